@@ -9,7 +9,7 @@ import { type CourierRequest, readCourierRequest } from '../src/sessions/replica
 import { sliceUntilMs } from '../src/sessions/replication/slice.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
-import { withMiddleware, type Understood } from '../src/wiring/middleware.ts';
+import { type Understood, withMiddleware } from '../src/wiring/middleware.ts';
 import { composeCourier, type Worked } from '../src/wiring/replication.ts';
 
 interface Job {

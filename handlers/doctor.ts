@@ -20,7 +20,5 @@ const doctors = composeDoctors();
 export const handler = withMiddleware(
   { read: asItIs, log: createFunctionLog(), told: 'doctor has run', isCheck },
   async (event) =>
-    isCheck(event)
-      ? [...(await runDaily(doctors)), ...(await auditFleets())]
-      : await answerDoctor(event, doctors),
+    isCheck(event) ? [...(await runDaily(doctors)), ...(await auditFleets())] : await answerDoctor(event, doctors),
 );

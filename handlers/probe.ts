@@ -7,13 +7,8 @@ import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
 import { type Fleet, fleetOn } from '../src/config/fleet.ts';
 import { evaluatedRound } from '../src/prober/evaluated-round.ts';
 import { preview } from '../src/prober/preview.ts';
-import {
-  type PreviewReply,
-  type ProberQuestion,
-  REFUSED,
-  readRequest,
-} from '../src/prober/protocol.ts';
-import { withMiddleware, type Understood } from '../src/wiring/middleware.ts';
+import { type PreviewReply, type ProberQuestion, REFUSED, readRequest } from '../src/prober/protocol.ts';
+import { type Understood, withMiddleware } from '../src/wiring/middleware.ts';
 
 type Reply = Awaited<ReturnType<typeof evaluatedRound>> | PreviewReply;
 interface Question {
@@ -23,10 +18,7 @@ interface Question {
 
 // Made once: what is kept for a fleet is kept for this object.
 const sides = new Map(
-  bundledFleets.map((fleet) => [
-    fleet.name,
-    { blue: fleet, green: fleetOn(fleet, 'green') } as const,
-  ]),
+  bundledFleets.map((fleet) => [fleet.name, { blue: fleet, green: fleetOn(fleet, 'green') } as const]),
 );
 
 const read = (event: unknown): Understood<Question, Reply> => {
@@ -35,9 +27,7 @@ const read = (event: unknown): Understood<Question, Reply> => {
   const question = request.value;
   const asked = 'preview' in question ? { ...question.preview, side: 'blue' as const } : question;
   const fleet = sides.get(asked.fleet)?.[asked.side] ?? null;
-  return fleet === null
-    ? { answer: { failed: unknown(asked.fleet, asked.side) } }
-    : { event: { fleet, question } };
+  return fleet === null ? { answer: { failed: unknown(asked.fleet, asked.side) } } : { event: { fleet, question } };
 };
 
 const unknown = (fleet: string, side: string): string =>

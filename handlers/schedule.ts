@@ -3,7 +3,7 @@ import * as v from 'valibot';
 import { fleetsSource } from '../src/config/bundled-fleets.ts';
 import { fileInvalid } from '../src/controller/errors.ts';
 import { isStale, watchUntilMs } from '../src/controller/invocation.ts';
-import { type Watched, runLoop } from '../src/controller/loop.ts';
+import { runLoop, type Watched } from '../src/controller/loop.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
 import { withMiddleware } from '../src/wiring/middleware.ts';

@@ -238,12 +238,7 @@ module.exports = ({ fleets, idOf, stack, people: { slack, pagerduty, pagerdutyRe
     ...(slack === undefined ? [] : [chatAlarmsOf(stack)]),
     ...(pagerduty === undefined ? [] : [pagerAlarmsOf(stack)]),
   ].flatMap(alarmRulesOf);
-  const rules = [
-    ...posts.map(({ ids }) => ids[2]),
-    ...alarmRules.map(([id]) => id),
-    'PeopleRule',
-    'MailFailedRule',
-  ];
+  const rules = [...posts.map(({ ids }) => ids[2]), ...alarmRules.map(([id]) => id), 'PeopleRule', 'MailFailedRule'];
   return {
     ...Object.assign({}, ...posts.map(resourcesOf)),
     ...Object.fromEntries(alarmRules),

@@ -29,11 +29,7 @@ const graph = (title, metrics, more = {}) => ({
 const widgetsOf = (name, { alarms, logGroup }) => [
   { type: 'text', width: WIDTH, height: 1, properties: { markdown: `## ${name}` } },
   { type: 'alarm', width: WIDTH, height: 2, properties: { title: 'Alarms', alarms } },
-  graph('Nodes', [
-    metric(name, 'WorkingNodes'),
-    metric(name, 'CoreSize'),
-    ...orZero(name, 'SuspectNodes', 'suspects'),
-  ]),
+  graph('Nodes', [metric(name, 'WorkingNodes'), metric(name, 'CoreSize'), ...orZero(name, 'SuspectNodes', 'suspects')]),
   graph('Conditions', [
     metric(name, 'Heartbeat'),
     ...orZero(name, 'NotQuorate', 'not'),
@@ -42,10 +38,7 @@ const widgetsOf = (name, { alarms, logGroup }) => [
   ]),
   graph(
     'Acts and holds',
-    [
-      ...orZero(name, 'ActsStarted', 'acts', { stat: 'Sum' }),
-      ...orZero(name, 'Holds', 'holds', { stat: 'Sum' }),
-    ],
+    [...orZero(name, 'ActsStarted', 'acts', { stat: 'Sum' }), ...orZero(name, 'Holds', 'holds', { stat: 'Sum' })],
     { view: 'timeSeries', stat: 'Sum' },
   ),
   graph('Ticks, ms', [

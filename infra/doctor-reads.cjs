@@ -15,10 +15,7 @@ const allow = (Sid, Action, Resource) => ({ Sid, Effect: 'Allow', Action, Resour
 /** @param resources of the finished template */
 module.exports = (resources) => {
   const stack = resources.Bus.Properties.Name;
-  const generated = [
-    `\${AWS::StackName}-*`,
-    ...(stack.length > KEPT_CHARS ? [`${stack.slice(0, KEPT_CHARS)}*`] : []),
-  ];
+  const generated = [`\${AWS::StackName}-*`, ...(stack.length > KEPT_CHARS ? [`${stack.slice(0, KEPT_CHARS)}*`] : [])];
   const connections = Object.keys(resources)
     .filter((id) => resources[id].Type === 'AWS::Events::Connection')
     .map((id) => arnOf('events', `connection/\${${id}}*`));
@@ -31,9 +28,7 @@ module.exports = (resources) => {
     allow('SeeSchedules', 'scheduler:GetSchedule', schedules),
     allow('SeeAlarms', 'cloudwatch:DescribeAlarms', arnOf('cloudwatch', `alarm:${stack}-*`)),
     allow('SeeDocuments', 'ssm:DescribeDocument', arnOf('ssm', `document/${stack}-*`)),
-    ...(connections.length > 0
-      ? [allow('SeeConnections', 'events:DescribeConnection', connections)]
-      : []),
+    ...(connections.length > 0 ? [allow('SeeConnections', 'events:DescribeConnection', connections)] : []),
   ];
   return { PolicyName: 'stack', PolicyDocument: { Version: '2012-10-17', Statement } };
 };

@@ -13,8 +13,7 @@ const { courierName, couriers, sideResources } = require('./sides.cjs');
 const NO_FLEET = '(no fleet acts)';
 
 /** A letter first, then letters and digits, and different for different fleets. */
-const logicalIdOf = (what, name) =>
-  `${what}${name.charAt(0).toUpperCase()}${name.slice(1).replaceAll('-', 'Dash')}`;
+const logicalIdOf = (what, name) => `${what}${name.charAt(0).toUpperCase()}${name.slice(1).replaceAll('-', 'Dash')}`;
 
 const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 
@@ -61,13 +60,7 @@ const awakeOf = (Arn) => ({
 });
 
 /** The functions that are seldom called and can change something. */
-const guarded = (fleets) => [
-  'Alarm',
-  'Command',
-  'Pause',
-  'Doctor',
-  ...(courierName(fleets) === '' ? [] : ['Courier']),
-];
+const guarded = (fleets) => ['Alarm', 'Command', 'Pause', 'Doctor', ...(courierName(fleets) === '' ? [] : ['Courier'])];
 
 /** The functions that are seldom called, each with the ARN that the scheduler may invoke. */
 const seldom = (fleets) => [
@@ -82,8 +75,7 @@ const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
  * path, so any path matches; role names are unique in an account.
  */
 const principalsOf = (arn) => {
-  const [, partition, account, role] =
-    /^arn:([^:]+):sts::(\d+):assumed-role\/([^/]+)/.exec(arn) ?? [];
+  const [, partition, account, role] = /^arn:([^:]+):sts::(\d+):assumed-role\/([^/]+)/.exec(arn) ?? [];
   if (role === undefined) return [arn];
   return [role, `*/${role}`].map((name) => `arn:${partition}:iam::${account}:role/${name}`);
 };
@@ -102,8 +94,7 @@ module.exports = async ({ resolveVariable }) => {
   const stack = `${await resolveVariable('self:service')}-${await resolveVariable('sls:stage')}`;
   const alarms = fleetAlarms({ fleets, idOf: logicalIdOf, stack });
   const watched = fleets.filter((fleet) => !isFrugal(fleet));
-  const isWanted =
-    deploy.dashboard === true || (await resolveVariable('param:dashboard')) === 'yes';
+  const isWanted = deploy.dashboard === true || (await resolveVariable('param:dashboard')) === 'yes';
   const isDrawn = watched.length > 0 && isWanted;
   const acting = fleets.filter(({ policy }) => policy.mode === 'act').map(({ name }) => name);
   return {
@@ -119,8 +110,7 @@ module.exports = async ({ resolveVariable }) => {
       ? dashboardOf({
           fleets: watched,
           stack,
-          alarmIdsOf: (name) =>
-            Object.keys(alarms).filter((id) => alarms[id].Properties.Dimensions[0].Value === name),
+          alarmIdsOf: (name) => Object.keys(alarms).filter((id) => alarms[id].Properties.Dimensions[0].Value === name),
         })
       : {},
     /**

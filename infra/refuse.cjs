@@ -14,16 +14,14 @@ const readBuilt = () => (existsSync(BUILT) ? JSON.parse(readFileSync(BUILT, 'utf
 
 /** Region and account of each ARN in the fleets file, whichever field it stands in. */
 const placesOf = (fleets) =>
-  Array.from(
-    JSON.stringify(fleets).matchAll(/"arn:[^:"]+:[^:"]+:([^:"]+):([^:"]+):/g),
-    ([, region, account]) => ({ region, account }),
-  );
+  Array.from(JSON.stringify(fleets).matchAll(/"arn:[^:"]+:[^:"]+:([^:"]+):([^:"]+):/g), ([, region, account]) => ({
+    region,
+    account,
+  }));
 
 const isAsBuilt = ({ source, path = source, sha256 }) => {
   const file = resolve(SERVICE, path);
-  return (
-    existsSync(file) && createHash('sha256').update(readFileSync(file)).digest('hex') === sha256
-  );
+  return existsSync(file) && createHash('sha256').update(readFileSync(file)).digest('hex') === sha256;
 };
 
 /** China, GovCloud, the isolated and the sovereign regions: other names, other services. */
@@ -97,8 +95,7 @@ const UNRESERVED = 100;
  * @param held what they reserve already; `null`: that may not be read, and then the others' share is Lambda's to judge
  */
 const quotaProblem = (needed, held, { ConcurrentExecutions, UnreservedConcurrentExecutions }) => {
-  const others =
-    held === null ? 0 : Math.max(0, ConcurrentExecutions - UnreservedConcurrentExecutions - held);
+  const others = held === null ? 0 : Math.max(0, ConcurrentExecutions - UnreservedConcurrentExecutions - held);
   if (ConcurrentExecutions - others >= needed + UNRESERVED) return null;
   const taken = others === 0 ? '' : `, of which other functions reserve ${others}`;
   return `this needs ${needed + UNRESERVED} concurrent executions, and the account has ${ConcurrentExecutions}${taken}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions"), or for a trial set reserveConcurrency: false under deploy:`;
@@ -142,8 +139,7 @@ module.exports = class {
       refuse(await findQuotaProblem(serverless));
     };
     this.hooks = {
-      initialize: () =>
-        refuse(problemOf(serverless.processedInput.commands[0], serverless.service)),
+      initialize: () => refuse(problemOf(serverless.processedInput.commands[0], serverless.service)),
       'before:deploy:deploy': refuseDeploy,
       // A dry run refuses what the deploy would refuse.
       'before:deployed:save': refuseDeploy,

@@ -55,9 +55,7 @@ const seeRouting = (fleets) => {
   return [
     ...(actions.length === 0 ? [] : [allow('SeeRouting', actions, '*')]),
     // record-routing.ts readRecordRouting.
-    ...(named.length === 0
-      ? []
-      : [allow('SeeRecords', ['route53:ListResourceRecordSets'], named.map(zoneOf))]),
+    ...(named.length === 0 ? [] : [allow('SeeRecords', ['route53:ListResourceRecordSets'], named.map(zoneOf))]),
   ];
 };
 
@@ -85,17 +83,10 @@ const changeApplication = (fleets) => {
       },
     }),
     // ... and endPreview: no rule goes that has not that tag.
-    allow(
-      'EndPreview',
-      ['elasticloadbalancing:DeleteRule'],
-      listeners.map(rulesOf),
-      taggedAs(fleets),
-    ),
+    allow('EndPreview', ['elasticloadbalancing:DeleteRule'], listeners.map(rulesOf), taggedAs(fleets)),
     // routing-actions.ts switchTo.
     ...(led.length === 0 ? [] : [allow('Switch', ['elasticloadbalancing:ModifyListener'], led)]),
-    ...(ruled.length === 0
-      ? []
-      : [allow('SwitchRule', ['elasticloadbalancing:ModifyRule'], ruled)]),
+    ...(ruled.length === 0 ? [] : [allow('SwitchRule', ['elasticloadbalancing:ModifyRule'], ruled)]),
     // The same for rules and listeners that carry the fleet's tag: the tag asks for it.
     allow(
       'SwitchAlong',
@@ -118,17 +109,12 @@ const CHANGED = {
   ],
   // classic-routing.ts switchClassic: their load balancers, on their groups.
   classic: (fleets) => [
-    allow(
-      'SwitchClassic',
-      ['autoscaling:AttachLoadBalancers', 'autoscaling:DetachLoadBalancers'],
-      GROUPS,
-      {
-        ...taggedAs(fleets),
-        'ForAllValues:StringEquals': {
-          'autoscaling:LoadBalancerNames': unique(fleets.map(({ routing }) => routing.balancer)),
-        },
+    allow('SwitchClassic', ['autoscaling:AttachLoadBalancers', 'autoscaling:DetachLoadBalancers'], GROUPS, {
+      ...taggedAs(fleets),
+      'ForAllValues:StringEquals': {
+        'autoscaling:LoadBalancerNames': unique(fleets.map(({ routing }) => routing.balancer)),
       },
-    ),
+    }),
   ],
   // record-routing.ts switchRecords: one name, one type, and nothing is ever deleted.
   record: (fleets) => [

@@ -17,9 +17,7 @@ const leadStatements = (moving) => {
     allow('Scale', ['autoscaling:UpdateAutoScalingGroup'], GROUPS, tagged),
     ...changeRouting(moving),
     // start-replication.ts callCourier.
-    ...(moving.some(({ sessions }) => sessions !== null)
-      ? [allow('Carry', ['lambda:InvokeFunction'], COURIER)]
-      : []),
+    ...(moving.some(({ sessions }) => sessions !== null) ? [allow('Carry', ['lambda:InvokeFunction'], COURIER)] : []),
   ];
 };
 
@@ -84,10 +82,7 @@ const courierRole = (carrying, stack) => ({
           { 'Fn::GetAtt': ['StateTable', 'Arn'] },
           {
             'ForAllValues:StringLike': {
-              'dynamodb:LeadingKeys': carrying.flatMap(({ name }) => [
-                `courier#${name}`,
-                `courier#${name}#*`,
-              ]),
+              'dynamodb:LeadingKeys': carrying.flatMap(({ name }) => [`courier#${name}`, `courier#${name}#*`]),
             },
           },
         ),
@@ -115,17 +110,13 @@ const courierRole = (carrying, stack) => ({
 
 /** @returns resources by logical id, merged with those of roles.yml */
 const sideResources = ({ fleets, stack }) => {
-  const moving = fleets.filter(
-    ({ routing, policy: { mode } }) => routing !== null && mode === 'act',
-  );
+  const moving = fleets.filter(({ routing, policy: { mode } }) => routing !== null && mode === 'act');
   const carrying = fleets.filter(({ sessions }) => sessions !== null);
   const routed = fleets.filter(({ routing }) => routing !== null);
   const see = seeRouting(routed);
   // check-replication.ts: the dry run of a failover asks the courier for its read-only check.
   const check =
-    carrying.length > 0
-      ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))]
-      : [];
+    carrying.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))] : [];
   const lead = policy('lead', [...see, ...(moving.length > 0 ? leadStatements(moving) : [])]);
   return {
     ...(routed.length > 0

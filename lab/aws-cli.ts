@@ -53,8 +53,7 @@ const updateIn = async (command: string, pause: string | null) => {
     throw new Error(`not aws dynamodb update-item: ${command}`);
   }
   const given = new Map<string, string>();
-  for (let at = 0; at < options.length; at += 2)
-    given.set(options[at] ?? '', options[at + 1] ?? '');
+  for (let at = 0; at < options.length; at += 2) given.set(options[at] ?? '', options[at + 1] ?? '');
   const take = (name: string): string => {
     const value = given.get(name) ?? '';
     given.delete(name);
@@ -106,13 +105,7 @@ export const carryOut = async (
 };
 
 /** Options that take a list of plain words. */
-const LISTS = [
-  'Resources',
-  'ResourceArns',
-  'ScalingProcesses',
-  'MessageAttributeNames',
-  'AlarmNames',
-];
+const LISTS = ['Resources', 'ResourceArns', 'ScalingProcesses', 'MessageAttributeNames', 'AlarmNames'];
 
 const inputOf = (words: readonly string[]): Readonly<Record<string, unknown>> => {
   const input: Record<string, unknown> = {};
@@ -129,15 +122,13 @@ const inputOf = (words: readonly string[]): Readonly<Record<string, unknown>> =>
 /** Translates the options that the AWS CLI names differently from the API. */
 const asInApi = (input: Readonly<Record<string, unknown>>): object => {
   const { SourceGroup, Port, Protocol, NotificationEndpoint, ...others } = input;
-  if (NotificationEndpoint !== undefined)
-    return { ...others, Protocol, Endpoint: NotificationEndpoint };
+  if (NotificationEndpoint !== undefined) return { ...others, Protocol, Endpoint: NotificationEndpoint };
   if (SourceGroup === undefined) return input;
   const ports = { IpProtocol: Protocol, FromPort: Port, ToPort: Port };
   return { ...others, IpPermissions: [{ ...ports, UserIdGroupPairs: [{ GroupId: SourceGroup }] }] };
 };
 
-const pascal = (words: string): string =>
-  words.replaceAll(/(?:^|-)(\w)/g, (_, first: string) => first.toUpperCase());
+const pascal = (words: string): string => words.replaceAll(/(?:^|-)(\w)/g, (_, first: string) => first.toUpperCase());
 
 const commandOf = (sdk: object, action: string): (new (input: object) => never) =>
   Object.entries(sdk).find(([name]) => name === `${pascal(action)}Command`)?.[1];

@@ -109,9 +109,7 @@ export interface Parent<P extends Protocol> {
 }
 
 /** Called once by a child's script. A child ends when its parent is gone. */
-export const followParent = <P extends Protocol>(
-  handle: (message: P['toChild']) => void,
-): Parent<P> => {
+export const followParent = <P extends Protocol>(handle: (message: P['toChild']) => void): Parent<P> => {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- see Protocol
   process.on('message', (message) => handle(message as P['toChild']));
   process.once('disconnect', () => process.exit(0));

@@ -37,11 +37,7 @@ const spawnOptions = (options: CommandOptions): SpawnOptions => ({
  * @returns whatever it said; a program that a signal ended has exit code 128 + n, as in a shell.
  * @throws Error when it cannot be started, or `signal` aborts.
  */
-export const run = (
-  program: string,
-  args: readonly string[],
-  options: CommandOptions = {},
-): Promise<ScriptResult> =>
+export const run = (program: string, args: readonly string[], options: CommandOptions = {}): Promise<ScriptResult> =>
   new Promise((resolve, reject) => {
     const signal = options.signal ?? AbortSignal.timeout(DEADLINE_MS);
     if (signal.aborted) {

@@ -136,9 +136,7 @@ const isRecovered = (stage: Stage, cure: Cure): boolean =>
   hasPassed(cure) &&
   isWhole(stage, cure.size) &&
   (cure.isPassing ||
-    cure.victims.every(
-      (victim) => hasLeft(stage, victim) || (cure.restarts && isRestarted(stage, victim)),
-    ));
+    cure.victims.every((victim) => hasLeft(stage, victim) || (cure.restarts && isRestarted(stage, victim))));
 
 const isRestarted = ({ region }: Stage, { instanceId }: Node): boolean =>
   wasStarted(actsOf(region.journal.find()), instanceId);
@@ -158,7 +156,5 @@ export const isGoing = (
   group: string | null,
 ): boolean => {
   const member = scaling.groups.get(group ?? '')?.members.get(instanceId);
-  return (
-    instances.find(instanceId)?.state !== 'running' || member === undefined || isLeaving(member)
-  );
+  return instances.find(instanceId)?.state !== 'running' || member === undefined || isLeaving(member);
 };

@@ -32,11 +32,11 @@ export const enter = (
   { stdio = 'inherit', signal }: EnterOptions = {},
 ): Promise<number> => {
   const inside = [join(PATHS.lab, 'inside.sh'), process.execPath, scriptPath, ...args];
-  const child = spawn(
-    'setpriv',
-    ['--pdeathsig', 'KILL', 'unshare', ...NAMESPACE_FLAGS, 'bash', ...inside],
-    { stdio, killSignal: 'SIGKILL', ...(signal && { signal }) },
-  );
+  const child = spawn('setpriv', ['--pdeathsig', 'KILL', 'unshare', ...NAMESPACE_FLAGS, 'bash', ...inside], {
+    stdio,
+    killSignal: 'SIGKILL',
+    ...(signal && { signal }),
+  });
   return new Promise((resolve, reject) => {
     child.once('error', reject);
     child.once('exit', (code, killedBy) => resolve(exitCodeOf(code, killedBy)));

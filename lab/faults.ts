@@ -7,8 +7,7 @@ import type { Network, Way } from './network.ts';
 const SWITCH_DEADLINE_MS = 120_000;
 const SWITCH_PORT = 9090;
 /** Not until the end of the answer: a server without class memory may never get there. */
-const UNTIL_NUMBER =
-  'while IFS= read -r line || [[ $line ]]; do echo "$line"; [[ $line =~ ^[0-9]+$ ]] && break; done';
+const UNTIL_NUMBER = 'while IFS= read -r line || [[ $line ]]; do echo "$line"; [[ $line =~ ^[0-9]+$ ]] && break; done';
 
 export interface Starvation {
   /** The process runs for this long at the end of each period. */
@@ -73,12 +72,7 @@ export const createFaults = (network: Network, hypervisor: LabHypervisor): Fault
  * @param lastsMs how long the script is expected to run
  * @throws Error with what it said, when it fails.
  */
-const onHost = async (
-  hypervisor: LabHypervisor,
-  instanceId: string,
-  script: string,
-  lastsMs = 0,
-): Promise<string> => {
+const onHost = async (hypervisor: LabHypervisor, instanceId: string, script: string, lastsMs = 0): Promise<string> => {
   const signal = AbortSignal.timeout(SWITCH_DEADLINE_MS + lastsMs);
   const { exitCode, stdout, stderr } = await hypervisor.exec(instanceId, script, signal);
   if (exitCode !== 0) throw new Error(`${instanceId}: exit code ${exitCode}: ${stderr}${stdout}`);
@@ -96,10 +90,7 @@ const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   return {
     // A busy machine takes its time to stop it.
     hang: (instanceId) =>
-      send(
-        instanceId,
-        'kill -STOP $pid; until [[ $(</proc/$pid/status) == *State:?T* ]]; do sleep 0.02; done',
-      ),
+      send(instanceId, 'kill -STOP $pid; until [[ $(</proc/$pid/status) == *State:?T* ]]; do sleep 0.02; done'),
     resume: (instanceId) => send(instanceId, 'kill -CONT $pid'),
     // The loop runs on the host, because starting a script for each signal would blur a turn of less than a second.
     starve: (instanceId, { runsMs, periodMs, periods }) =>
@@ -115,10 +106,7 @@ const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
   };
 };
 
-type NetworkFaults = Pick<
-  Faults,
-  'cutLink' | 'restoreLink' | 'partition' | 'heal' | 'loss' | 'slowLink'
->;
+type NetworkFaults = Pick<Faults, 'cutLink' | 'restoreLink' | 'partition' | 'heal' | 'loss' | 'slowLink'>;
 
 const networkFaults = (network: Network): NetworkFaults => {
   const lossy = new Map<string, number>();
@@ -205,9 +193,7 @@ const switches = (hypervisor: LabHypervisor): Switches => {
     async exhaustMetaspace(instanceId) {
       const answer = await ask(instanceId, '/metaspace');
       // With ExitOnOutOfMemoryError the JVM exits before it can say when Metaspace was full.
-      return answer.trimEnd().endsWith('leaking')
-        ? Date.now()
-        : numberIn(answer, `${instanceId}: /metaspace`);
+      return answer.trimEnd().endsWith('leaking') ? Date.now() : numberIn(answer, `${instanceId}: /metaspace`);
     },
     leak: (instanceId, seconds) => flip(instanceId, `/leak?${seconds}`),
     async blockPartitionThreads(instanceId, which) {

@@ -23,9 +23,7 @@ const truthOf = ({ truth, region }: Stage): Pick<Stage['truth'], 'goneAtMs'> => 
   const started = region.instances.all().filter(({ id }) => wasStarted(acts, id));
   return {
     goneAtMs: (address) =>
-      started.some((each) => each.address === address)
-        ? truth.firstGoneAtMs(address)
-        : truth.goneAtMs(address),
+      started.some((each) => each.address === address) ? truth.firstGoneAtMs(address) : truth.goneAtMs(address),
   };
 };
 
@@ -94,15 +92,12 @@ const isFailover = ({ region: { journal } }: Stage): boolean =>
     .some(
       ({ who, action, parameters }) =>
         who !== 'lab' &&
-        (action === 'UpdateAutoScalingGroup' ||
-          (action === 'SuspendProcesses' && parameters.includes('AZRebalance'))),
+        (action === 'UpdateAutoScalingGroup' || (action === 'SuspendProcesses' && parameters.includes('AZRebalance'))),
     );
 
 /** What a member answers that is on a wrong cluster is no answer, whatever its status. */
 const misled = (calls: readonly Call[], address: string, faultAtMs: number): readonly Call[] =>
-  calls.map((call) =>
-    call.servedBy === address && call.startMs >= faultAtMs ? { ...call, failed: true } : call,
-  );
+  calls.map((call) => (call.servedBy === address && call.startMs >= faultAtMs ? { ...call, failed: true } : call));
 
 /** Of instances on another side than the one that every scenario begins on. */
 const addressesElsewhere = ({ region }: Stage): readonly string[] =>
@@ -128,12 +123,8 @@ const denials = ({ region }: Stage, { scenario }: Run): readonly string[] => {
   const meant = scenario.mayBeDenied ?? [];
   const denied = region.journal
     .find()
-    .filter(
-      ({ code, service, action }) => isDenial(code) && !meant.includes(`${service}:${action}`),
-    )
-    .map(
-      ({ who, service, action, code }) => `${who} was denied ${service}:${action} (${code ?? ''})`,
-    );
+    .filter(({ code, service, action }) => isDenial(code) && !meant.includes(`${service}:${action}`))
+    .map(({ who, service, action, code }) => `${who} was denied ${service}:${action} (${code ?? ''})`);
   return [...new Set(denied)];
 };
 
@@ -160,10 +151,7 @@ const surprises = async (
   return [...denials(stage, run), ...unexpected, ...harm];
 };
 
-const settingOf = (
-  { scenario, options }: Run,
-  seen: Pick<Setting, 'bootMs' | 'realMembers' | 'restart'>,
-): Setting => ({
+const settingOf = ({ scenario, options }: Run, seen: Pick<Setting, 'bootMs' | 'realMembers' | 'restart'>): Setting => ({
   scenario: scenario.name,
   controller: options.controller,
   profile: options.profile,
@@ -187,8 +175,7 @@ const marksOf = (
   const truth = truthOf(stage);
   const acts = actsOf(region.journal.find());
   const suspicion = ticks.find(
-    ({ atMs, suspects }) =>
-      atMs >= faultAtMs && victims.some(({ instanceId }) => suspects.includes(instanceId)),
+    ({ atMs, suspects }) => atMs >= faultAtMs && victims.some(({ instanceId }) => suspects.includes(instanceId)),
   );
   const areGoing = victims.every(({ instanceId }) => isGoing(region, instanceId, routing.now()));
   const areRestarted = victims.every(
@@ -208,7 +195,4 @@ const marksOf = (
 
 /** `null` when one of them never came. */
 const latest = (moments: readonly (number | null)[]): number | null =>
-  moments.reduce<number | null>(
-    (last, each) => (last === null || each === null ? null : Math.max(last, each)),
-    0,
-  );
+  moments.reduce<number | null>((last, each) => (last === null || each === null ? null : Math.max(last, each)), 0);

@@ -1,13 +1,7 @@
 /** `npm run lab -- SCENARIO`: plays scenarios, prints their story, writes their results. Exit 1 when one was not cured. */
 import { reasonOf } from './command.ts';
 import { type ScenarioResult, writeResults } from './measure/result.ts';
-import {
-  type LabOptions,
-  profileRefusalOf,
-  readLabOptions,
-  refusalOf,
-  runOptionsOf,
-} from './options.ts';
+import { type LabOptions, profileRefusalOf, readLabOptions, refusalOf, runOptionsOf } from './options.ts';
 import { createPackages, type Packages } from './packages.ts';
 import { canRehearse, rehearseWithFiles } from './rehearse.ts';
 import { surplusRights } from './rights.ts';
@@ -80,8 +74,7 @@ const main = async (): Promise<number> => {
     return 2;
   }
   const whyNot = (name: string): string | null =>
-    refusalOf(name, options.controller, options.app, options.host) ??
-    profileRefusalOf(name, options);
+    refusalOf(name, options.controller, options.app, options.host) ?? profileRefusalOf(name, options);
   const playable = names.filter((name) => whyNot(name) === null);
   for (const name of names) {
     const refusal = whyNot(name);

@@ -94,10 +94,7 @@ const ROUTING_RULES = [
   'pref 10 iif lo lookup main',
   'pref 10 iif endpoint lookup local',
   ...['a', 'b'].flatMap((zone) =>
-    OWN_PORTS.map(
-      (port) =>
-        `pref 10 iif ${VPC}prober-${zone} to ${PLAN.endpoint} ${TCP} dport ${port} lookup local`,
-    ),
+    OWN_PORTS.map((port) => `pref 10 iif ${VPC}prober-${zone} to ${PLAN.endpoint} ${TCP} dport ${port} lookup local`),
   ),
   ...ZONES.map((zone) => `pref 10 to ${PLAN.router(zone)} ${TCP} dport 1-32767 blackhole`),
   `pref 10 from ${PLAN.vpc} to ${PLAN.vpc} lookup local`,
@@ -123,8 +120,7 @@ const becomeRouter = async (): Promise<void> => {
   await ip([`route add default dev zone-a table ${NOWHERE}`]);
 };
 
-const setKernel = (name: string, value: string): Promise<void> =>
-  writeFile(`/proc/sys/${name}`, value);
+const setKernel = (name: string, value: string): Promise<void> => writeFile(`/proc/sys/${name}`, value);
 
 /** The router's end of a link into a namespace, with the route to the one address behind it. */
 const nearEnd = (near: string, namespace: string, far: string, address: string): string[] => [
@@ -135,10 +131,7 @@ const nearEnd = (near: string, namespace: string, far: string, address: string):
   `ntable change name arp_cache dev ${near} proxy_delay 0`,
 ];
 
-const farEnd = (far: string, address: string): string[] => [
-  `addr add ${address}/24 dev ${far}`,
-  `link set ${far} up`,
-];
+const farEnd = (far: string, address: string): string[] => [`addr add ${address}/24 dev ${far}`, `link set ${far} up`];
 
 /** A namespace with one interface in the VPC, and a route to the VPC only. */
 const attach = async (host: Attachment, near: string): Promise<void> => {
@@ -154,9 +147,7 @@ const joinBalancer = async (): Promise<void> => {
     `netns add ${balancer}`,
     `netns add ${clients}`,
     `link add public netns ${balancer} type veth peer name eth0 netns ${clients}`,
-    ...ZONES.flatMap((zone) =>
-      nearEnd(`${VPC}lb-${zone}`, balancer, `eth-${zone}`, PLAN.balancer(zone)),
-    ),
+    ...ZONES.flatMap((zone) => nearEnd(`${VPC}lb-${zone}`, balancer, `eth-${zone}`, PLAN.balancer(zone))),
   ]);
   await ip(
     [

@@ -75,18 +75,11 @@ const delay = (text: string): number => {
 };
 
 const delayOption = (flag: string, meaning: string, productionMs: number): Option =>
-  new Option(
-    `${flag} <s>`,
-    `${meaning} (default: 0, or ${productionMs / 1_000} with --production)`,
-  ).argParser(delay);
+  new Option(`${flag} <s>`, `${meaning} (default: 0, or ${productionMs / 1_000} with --production)`).argParser(delay);
 
 const conditionOptions = (): readonly Option[] => [
   new Option('--production', 'slow boots and a load balancer that lags: the next four options'),
-  delayOption(
-    '--instance-boot',
-    "from a new instance's launch until its service starts",
-    PRODUCTION.instanceBootMs,
-  ),
+  delayOption('--instance-boot', "from a new instance's launch until its service starts", PRODUCTION.instanceBootMs),
   delayOption('--app-start', 'what the application needs at every start', PRODUCTION.appStartMs),
   delayOption(
     '--deregistration-lag',
@@ -138,22 +131,14 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
         .choices([...CONTROLLERS])
         .default('on'),
     )
+    .addOption(new Option('--profile <profile>', 'tolerances of the controller').choices(PROFILES).default('balanced'))
     .addOption(
-      new Option('--profile <profile>', 'tolerances of the controller')
-        .choices(PROFILES)
-        .default('balanced'),
+      new Option('--app <app>', 'a plain API server (default), or Spring Boot with a form login').choices(APP_NAMES),
     )
     .addOption(
-      new Option(
-        '--app <app>',
-        'a plain API server (default), or Spring Boot with a form login',
-      ).choices(APP_NAMES),
-    )
-    .addOption(
-      new Option(
-        '--session-format <format>',
-        "the session map's in-memory-format (default: BINARY)",
-      ).choices(SESSION_FORMATS),
+      new Option('--session-format <format>', "the session map's in-memory-format (default: BINARY)").choices(
+        SESSION_FORMATS,
+      ),
     )
     .addOption(hostOption())
     .option('--runs <n>', 'number of runs', count, 1)
@@ -165,10 +150,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
     .addOption(ssmDelayOption())
     .option('--elb', 'Auto Scaling replaces instances that fail the ELB health check')
     .option('--rest-off', "disable the members' REST API (Hazelcast's default)")
-    .option(
-      '--tuned',
-      'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts',
-    )
+    .option('--tuned', 'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts')
     .option('--icmp', "enable Hazelcast's ICMP failure detector")
     .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
     .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
@@ -180,12 +162,7 @@ export const readLabOptions = (argv: readonly string[]): LabOptions => {
       count,
     )
     .option('--json <file>', 'write the result as JSON (an array for several runs)')
-    .option(
-      '--port <n>',
-      'for "cloud": the endpoint port on 127.0.0.1; 0 takes a free one',
-      count,
-      PLAN.endpointPort,
-    )
+    .option('--port <n>', 'for "cloud": the endpoint port on 127.0.0.1; 0 takes a free one', count, PLAN.endpointPort)
     .option('--untuned', 'for "cloud": use untuned settings, to try quorate audit')
     .option('--unprepared', 'for "cloud": no tags and closed security groups, to try quorate init')
     .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
@@ -206,10 +183,7 @@ export const runOptionsOf = (
 ): Omit<RunOptions, 'build'> => ({
   controller: options.controller,
   profile: options.profile,
-  heartbeatS: heartbeatOf(
-    name,
-    options.heartbeat ?? (options.tuned ? TUNING.heartbeatS : undefined),
-  ),
+  heartbeatS: heartbeatOf(name, options.heartbeat ?? (options.tuned ? TUNING.heartbeatS : undefined)),
   ssmDelayMs: options.ssmDelay,
   hasElbChecks: options.elb === true,
   ...(options.app && { app: options.app }),
@@ -242,12 +216,7 @@ export const profileRefusalOf = (
     : null;
 
 /** Why a scenario cannot be played with this controller, application and host, in words; `null` when it can. */
-export const refusalOf = (
-  name: string,
-  controller: Controller,
-  app?: AppName,
-  host?: HostKind,
-): string | null => {
+export const refusalOf = (name: string, controller: Controller, app?: AppName, host?: HostKind): string | null => {
   if (host === 'container' && (lineOf(name) === '2.6' || controller === 'aws-only-deep')) {
     return `${name}: --host container moves the member's port, which 2.6 and aws-only-deep do not follow`;
   }

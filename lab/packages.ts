@@ -78,19 +78,7 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
   const app = wanted.app === 'spring' ? 'spring' : [];
   const unit = (wanted.host ?? 'unit') === 'unit' ? [] : 'unitless';
   const replacing = wanted.restart === false ? 'replacing' : [];
-  return [
-    profile,
-    replacing,
-    line,
-    app,
-    unit,
-    ...moved,
-    prefer ?? [],
-    restraint ?? [],
-    pager,
-    stall,
-    own,
-  ]
+  return [profile, replacing, line, app, unit, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
     .flat()
     .join('-');
 };
@@ -104,11 +92,9 @@ export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promis
   await writeFile(fleets, await fleetsFor(wanted));
   const script = join(PATHS.lab, '../tools/package.ts');
   const signal = AbortSignal.timeout(BUILD_DEADLINE_MS);
-  const { exitCode, stdout, stderr } = await run(
-    process.execPath,
-    [script, '--fleets', fleets, '--out', out],
-    { signal },
-  );
+  const { exitCode, stdout, stderr } = await run(process.execPath, [script, '--fleets', fleets, '--out', out], {
+    signal,
+  });
   if (exitCode !== 0) throw new Error(`packaging failed:\n${stdout}${stderr}`);
   return out;
 };

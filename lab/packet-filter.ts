@@ -7,9 +7,7 @@ import { missingNftables } from './tools.ts';
  * A filter that lets everything through, and says so, where this machine has none.
  * @param admitsPing stands for a rule that admits ICMP, because the lab's security groups know only TCP
  */
-export const createPacketFilter = async (
-  admitsPing = false,
-): Promise<(doors: Doors) => Promise<void>> => {
+export const createPacketFilter = async (admitsPing = false): Promise<(doors: Doors) => Promise<void>> => {
   try {
     await enforce({ secured: [], out: [], in: [] });
     return async (doors) => await enforce(doors, admitsPing);
@@ -22,9 +20,7 @@ export const createPacketFilter = async (
 
 /** In one step: no packet meets half of the rules. Connections that are there stay, as on AWS. */
 const enforce = async (doors: Doors, admitsPing = false): Promise<void> => {
-  const ping = admitsPing
-    ? 'insert rule inet security forward icmp type echo-request accept\n'
-    : '';
+  const ping = admitsPing ? 'insert rule inet security forward icmp type echo-request accept\n' : '';
   await mustRun('nft', ['-f', '-'], { input: rulesetOf(doors) + ping });
 };
 

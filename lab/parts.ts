@@ -45,8 +45,7 @@ export const PLAN = {
     key: 'arn:aws:kms:eu-central-1:123456789012:key/5d1f3f5e-0b1c-4c58-9f0e-1a2b3c4d5e6f',
   },
   /** A fleets file names it before the load balancer exists (cloud/elb/known-ids.ts). */
-  listener:
-    'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/app/api/6d7e6a54f75328bf/9023cc38a42ad24d',
+  listener: 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/app/api/6d7e6a54f75328bf/9023cc38a42ad24d',
   /** A rule of that listener with priority 1, if a scenario creates one. */
   firstRule:
     'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener-rule/app/api/6d7e6a54f75328bf/9023cc38a42ad24d/db3b026d94328e9c',

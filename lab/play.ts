@@ -81,8 +81,7 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
     await stage.clients.logIn(LOGIN_PATIENCE_MS);
     const stopListening = await bringController(stage, run);
     const { controller, build } = options;
-    const judgeUsers =
-      controller === 'on' && build !== null ? watchUserView(stage, run, build) : null;
+    const judgeUsers = controller === 'on' && build !== null ? watchUserView(stage, run, build) : null;
     stage.clients.begin();
     const users = setInterval(() => story.users(tally.take(Date.now())), 1_000);
     const outcome = await strikeAndWatch(stage, run).finally(() => clearInterval(users));
@@ -107,10 +106,7 @@ const loadOf = ({ load }: Scenario, { app }: PlayOptions): Scenario['load'] =>
     : load;
 
 /** Saves the mails and webhook requests among the logs of the run. */
-const keepNotifications = async (
-  { region: { mails, posted } }: Stage,
-  logs: string,
-): Promise<void> =>
+const keepNotifications = async ({ region: { mails, posted } }: Stage, logs: string): Promise<void> =>
   await writeFile(join(logs, 'notifications.json'), JSON.stringify({ mails, posted }, null, 2));
 
 /** All is well again, except that an instance that leaves still drains, which takes minutes. */
@@ -127,9 +123,7 @@ const leadByTwoRules = async ({ region }: Stage): Promise<void> => {
 const tellOpening = (story: Story, { scenario, options }: Run, size: number): void => {
   story.phase(`${WATCHES[options.controller].heading} (${scenario.name})`);
   const software = scenario.line === undefined ? '' : ` of version ${scenario.line}`;
-  story.note(
-    `${size} API servers start in three zones, each with an embedded Hazelcast member${software}.`,
-  );
+  story.note(`${size} API servers start in three zones, each with an embedded Hazelcast member${software}.`);
 };
 
 const playersOf = ({ truth, region }: Stage): readonly Player[] => {
@@ -144,10 +138,7 @@ const playersOf = ({ truth, region }: Stage): readonly Player[] => {
 };
 
 /** @returns a function that resolves when everything the controller said was told */
-const bringController = async (
-  stage: Stage,
-  { options, story, ticks }: Run,
-): Promise<() => Promise<void>> => {
+const bringController = async (stage: Stage, { options, story, ticks }: Run): Promise<() => Promise<void>> => {
   story.note(WATCHES[options.controller].note);
   const { build } = options;
   if (build !== null && options.controller === 'on') {
@@ -168,8 +159,7 @@ const durationOf = ({ scenario, options }: Run): Pick<Cure, 'watchMs' | 'capMs'>
   const cureCapMs = (scenario.cureCapMs ?? CURE_CAP_MS) + extraCapMsOf(options.conditions);
   return {
     // What a scenario still watches for comes after a new instance has started.
-    watchMs:
-      scenario.watchMs === undefined ? 0 : scenario.watchMs + extraBootMsOf(options.conditions),
+    watchMs: scenario.watchMs === undefined ? 0 : scenario.watchMs + extraBootMsOf(options.conditions),
     capMs: options.controller === 'on' ? cureCapMs : options.offCapMs,
   };
 };
@@ -190,8 +180,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   const struck = await strike(stage, run);
   void letPass(stage, run, struck);
   const size = scenario.sizeAfter ?? scenario.size ?? SIZE;
-  const isQuiet = (): boolean =>
-    !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
+  const isQuiet = (): boolean => !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
   const { recoveredAtMs } = await watchCure(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,

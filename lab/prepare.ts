@@ -31,10 +31,7 @@ interface Part {
  * @param lines of which members are needed: another one than the newest only for a scenario that plays on it.
  * @throws Error with the failing tool's own words; the next run starts that part again.
  */
-export const prepare = async (
-  lines: readonly Line[] = [NEWEST],
-  say: Say = console.log,
-): Promise<void> => {
+export const prepare = async (lines: readonly Line[] = [NEWEST], say: Say = console.log): Promise<void> => {
   await exclusively(async () => {
     await Promise.all([makeMembers(lines, say), makeIfChanged(ENVIRONMENT, say)]);
   });
@@ -57,10 +54,8 @@ export interface MavenProject {
 }
 
 /** Builds a project unless its sources are unchanged. @throws Error with Maven's own words */
-export const prepareProject = async (
-  project: MavenProject,
-  say: Say = console.log,
-): Promise<void> => await exclusively(async () => await makeIfChanged(await partOf(project), say));
+export const prepareProject = async (project: MavenProject, say: Say = console.log): Promise<void> =>
+  await exclusively(async () => await makeIfChanged(await partOf(project), say));
 
 export const SPRING_PROJECT: MavenProject = {
   source: join(PATHS.lab, 'spring'),
@@ -130,10 +125,7 @@ const stampOf = async (files: readonly string[]): Promise<string> => {
   return hash.digest('hex');
 };
 
-const runMaven = async (
-  { source, folder, properties = [] }: MavenProject,
-  signal: AbortSignal,
-): Promise<void> => {
+const runMaven = async ({ source, folder, properties = [] }: MavenProject, signal: AbortSignal): Promise<void> => {
   const jdk = findJdk();
   const environment = { ...ownEnvironment(), ...(jdk && { JAVA_HOME: jdk.home }) };
   const options = { cwd: source, environment, signal };
@@ -177,11 +169,7 @@ const ENVIRONMENT: Part = {
 };
 
 const ownEnvironment = (): Record<string, string> =>
-  Object.fromEntries(
-    Object.entries(process.env).filter(
-      (entry): entry is [string, string] => entry[1] !== undefined,
-    ),
-  );
+  Object.fromEntries(Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined));
 
 /**
  * One holder at a time, over processes. `flock` holds it as long as its own standard input is open, so

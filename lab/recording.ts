@@ -70,9 +70,7 @@ export const steadyCalls = (calls: readonly Call[]): readonly Call[] =>
   );
 
 /** Requests by the second in which they started. */
-export const perSecond = (
-  calls: readonly Call[],
-): readonly { atMs: number; total: number; failed: number }[] =>
+export const perSecond = (calls: readonly Call[]): readonly { atMs: number; total: number; failed: number }[] =>
   [...Map.groupBy(calls, ({ startMs }) => Math.floor(startMs / 1_000) * 1_000)]
     .map(([atMs, own]) => ({
       atMs,

@@ -37,9 +37,8 @@ export interface Rehearsed {
 }
 
 /** As `rehearseWithFiles`, for callers that only measure. */
-export const rehearse = async (
-  ...args: Parameters<typeof rehearseWithFiles>
-): Promise<ScenarioResult> => (await rehearseWithFiles(...args)).result;
+export const rehearse = async (...args: Parameters<typeof rehearseWithFiles>): Promise<ScenarioResult> =>
+  (await rehearseWithFiles(...args)).result;
 
 /**
  * Plays a scenario inside, and writes its report.

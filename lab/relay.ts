@@ -6,10 +6,7 @@ import { connect, createServer, type ListenOptions, type NetConnectOpts } from '
  * @returns the TCP port on which it listens; `null` for a socket file
  * @throws Error when it cannot listen
  */
-export const startRelay = async (
-  from: ListenOptions,
-  to: NetConnectOpts,
-): Promise<number | null> => {
+export const startRelay = async (from: ListenOptions, to: NetConnectOpts): Promise<number | null> => {
   const server = createServer((near) => {
     const far = connect(to);
     const end = (): void => {

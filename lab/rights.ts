@@ -3,8 +3,7 @@ import type { ScenarioResult } from './measure/result.ts';
 
 /** Rights, or whole policies by name, that no scenario needs, and why they are there all the same. */
 const UNPLAYED: Readonly<Record<string, string>> = {
-  query:
-    'people ask by hand; test/contract/refusals.test.ts asks everything, and judges its rights as here',
+  query: 'people ask by hand; test/contract/refusals.test.ts asks everything, and judges its rights as here',
   doctor: 'once a day, or asked by people; test/contract/doctor.test.ts plays it',
   routing: 'the same, for fleets with a standby',
   'stack/SeeConnections events:DescribeConnection':
@@ -22,8 +21,7 @@ const UNPLAYED: Readonly<Record<string, string>> = {
   'carry/Keep0 s3:DeleteObject':
     'the third generation makes the first one too many; test/contract/vault.test.ts calls it',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
-  'people/Forward sns:Publish':
-    "the lab delivers events to a topic without checking the rule's role",
+  'people/Forward sns:Publish': "the lab delivers events to a topic without checking the rule's role",
 };
 
 type Played = Pick<ScenarioResult, 'rights'>;
@@ -47,13 +45,10 @@ export const surplusRights = (
     name,
     rights: granted.filter((right) => right === name || right.startsWith(`${name}/`)),
   }));
-  const isExcused = (right: string): boolean =>
-    excused.some(({ rights }) => rights.includes(right));
+  const isExcused = (right: string): boolean => excused.some(({ rights }) => rights.includes(right));
   const surplus = granted.filter((right) => !used.has(right) && !isExcused(right));
   const stale = excused.filter(({ rights }) => rights.length === 0);
-  const needed = excused.filter(
-    ({ rights }) => rights.length > 0 && rights.every((right) => used.has(right)),
-  );
+  const needed = excused.filter(({ rights }) => rights.length > 0 && rights.every((right) => used.has(right)));
   return [
     ...surplus.map((right) => `no scenario needs ${right}`),
     ...needed.map(({ name }) => `scenarios need ${name}, which is said to be unplayed`),

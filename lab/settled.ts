@@ -7,16 +7,10 @@ import { isWhole, type Stage } from './stage/stage.ts';
  * Nothing is left that could hurt users later. A further member that responds could: it may merge stale sessions, or be terminated at
  * the end of its drain. So could a slow fault that has not struck yet.
  */
-export const isSettled = (
-  stage: Stage,
-  { latentMs }: Scenario,
-  { victims }: Cast,
-  size: number,
-): boolean => {
+export const isSettled = (stage: Stage, { latentMs }: Scenario, { victims }: Cast, size: number): boolean => {
   const { truth } = stage;
   const responding = [...truth.lists().values()].filter((list) => list !== null);
-  const hasStruck =
-    latentMs === undefined || victims.every(({ address }) => truth.firstGoneAtMs(address) !== null);
+  const hasStruck = latentMs === undefined || victims.every(({ address }) => truth.firstGoneAtMs(address) !== null);
   return hasStruck && responding.length === size && isWhole(stage, size);
 };
 

@@ -32,9 +32,7 @@ export const strike = async (stage: Stage, { scenario, story }: Run): Promise<St
     cast,
     faultAtMs: Math.max(...Object.values(faults)),
     faults,
-    copies: scenario.countsCopies
-      ? await copiesOn(stage.hypervisor, aliveOf(cast, scenario))
-      : null,
+    copies: scenario.countsCopies ? await copiesOn(stage.hypervisor, aliveOf(cast, scenario)) : null,
   };
 };
 
@@ -65,11 +63,7 @@ const castOf = (stage: Stage, scenario: Scenario): Cast => {
 };
 
 /** Ends a fault that passes by itself, when its time has come. Never rejects: the victim may be gone by then. */
-export const letPass = async (
-  stage: Stage,
-  { scenario, story }: Run,
-  { cast, faultAtMs }: Struck,
-): Promise<void> => {
+export const letPass = async (stage: Stage, { scenario, story }: Run, { cast, faultAtMs }: Struck): Promise<void> => {
   if (scenario.passes === undefined) return;
   await sleep(Math.max(0, faultAtMs + scenario.passes.afterMs - Date.now()));
   try {

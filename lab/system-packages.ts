@@ -19,10 +19,7 @@ const PACKAGES = {
     dnf: 'java-21-openjdk-devel',
     amazon: 'java-17-amazon-corretto-devel',
   },
-} as const satisfies Record<
-  string,
-  { readonly apt: string; readonly dnf: string; readonly amazon?: string }
->;
+} as const satisfies Record<string, { readonly apt: string; readonly dnf: string; readonly amazon?: string }>;
 
 export type Package = keyof typeof PACKAGES;
 export type Family = 'apt' | 'dnf' | 'amazon';
@@ -38,21 +35,15 @@ const isRoot = (): boolean => process.getuid?.() === 0;
 
 const namesOf = (family: Family, packages: readonly Package[]): readonly string[] =>
   packages.flatMap((each) => {
-    const names: { readonly apt: string; readonly dnf: string; readonly amazon?: string } =
-      PACKAGES[each];
+    const names: { readonly apt: string; readonly dnf: string; readonly amazon?: string } = PACKAGES[each];
     return (family === 'amazon' ? (names.amazon ?? names.dnf) : names[family]).split(' ');
   });
 
 /** The command that installs them, as a person types it. */
-export const commandFor = (
-  packages: readonly Package[],
-  family: Family | null = familyOf(),
-): string => {
+export const commandFor = (packages: readonly Package[], family: Family | null = familyOf()): string => {
   if (family === null) return `install ${packages.join(', ')}`;
   const names = namesOf(family, packages).join(' ');
-  return family === 'apt'
-    ? `sudo apt-get update && sudo apt-get install -y ${names}`
-    : `sudo dnf install -y ${names}`;
+  return family === 'apt' ? `sudo apt-get update && sudo apt-get install -y ${names}` : `sudo dnf install -y ${names}`;
 };
 
 /** Debian and Ubuntu as root: no password is asked for. */
@@ -65,9 +56,7 @@ export const install = (packages: readonly Package[]): string | null =>
 /** Newer releases have a newer Java only. */
 const aptNames = (packages: readonly Package[]): readonly string[] =>
   namesOf('apt', packages).map((name) =>
-    name === PACKAGES.jdk.apt && spawnSync('apt-cache', ['show', name]).status !== 0
-      ? 'default-jdk-headless'
-      : name,
+    name === PACKAGES.jdk.apt && spawnSync('apt-cache', ['show', name]).status !== 0 ? 'default-jdk-headless' : name,
   );
 
 const apt = (args: readonly string[]): string | null => {

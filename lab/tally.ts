@@ -25,8 +25,6 @@ export const tallyOf = (endings: readonly Ending[]): readonly string[] => {
 
 const figuresOf = ({ faultAtMs, mitigatedAtMs, calls, forcedLogouts }: ScenarioResult): string => {
   const after =
-    faultAtMs === null || mitigatedAtMs === null
-      ? 'never'
-      : seconds(Math.max(0, mitigatedAtMs - faultAtMs));
+    faultAtMs === null || mitigatedAtMs === null ? 'never' : seconds(Math.max(0, mitigatedAtMs - faultAtMs));
   return `mitigated ${after.padStart(7)}, ${calls.failed} failed requests, ${forcedLogouts} forced logouts`;
 };

@@ -83,8 +83,7 @@ const missingJdk = (): readonly MissingTool[] => {
   if (found.some(isFit)) return [];
   const [first] = found;
   const fault = first?.hasCompiler === true ? 'is too old' : 'has no compiler';
-  const why =
-    first === undefined ? 'there is no java' : `Java ${first.version} in ${first.home} ${fault}`;
+  const why = first === undefined ? 'there is no java' : `Java ${first.version} in ${first.home} ${fault}`;
   return [{ tool: `JDK >= ${JDK_MIN}`, why, get: { package: 'jdk' } }];
 };
 
@@ -108,11 +107,7 @@ try 'veth' ip link add near type veth peer name far netns trial
 try 'routing rules' ip rule add iif near ipproto 6 dport 1 lookup local
 `;
 
-const missingPrograms = (
-  tool: string,
-  programs: readonly string[],
-  from: Package,
-): readonly MissingTool[] => {
+const missingPrograms = (tool: string, programs: readonly string[], from: Package): readonly MissingTool[] => {
   const missing = programs.filter((program) => findProgram(program) === undefined);
   const why = `no ${missing.join(', ')} on the PATH`;
   return missing.length === 0 ? [] : [{ tool, why, get: { package: from } }];
@@ -169,22 +164,17 @@ export const missingTools = (): readonly MissingTool[] => {
   ];
 };
 
-export const missingAwsCli = (): readonly MissingTool[] =>
-  missingPrograms('AWS CLI', ['aws'], 'awsCli');
+export const missingAwsCli = (): readonly MissingTool[] => missingPrograms('AWS CLI', ['aws'], 'awsCli');
 
-export const missingNftables = (): readonly MissingTool[] =>
-  missingPrograms('nftables', ['nft'], 'nftables');
+export const missingNftables = (): readonly MissingTool[] => missingPrograms('nftables', ['nft'], 'nftables');
 
 /** Members' hosts refuse a peer by routes, nftables or iptables: a test of all three ways needs both filters. */
 export const missingFilters = (): readonly MissingTool[] =>
-  process.platform === 'linux'
-    ? [...missingPrograms('iptables', ['iptables'], 'iptables'), ...missingNftables()]
-    : [];
+  process.platform === 'linux' ? [...missingPrograms('iptables', ['iptables'], 'iptables'), ...missingNftables()] : [];
 
 /** The path of a Chromium for the tests of the report page. */
 export const findBrowser = (): string | undefined =>
-  process.env['CHROMIUM'] ??
-  ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean);
+  process.env['CHROMIUM'] ?? ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean);
 
 export const missingBrowser = (): readonly MissingTool[] =>
   findBrowser() === undefined
@@ -199,9 +189,7 @@ const packagesOf = (missing: readonly MissingTool[]): readonly Package[] =>
  * @param find names what is missing
  * @returns what is missing still
  */
-export const setUp = (
-  find: () => readonly MissingTool[] = missingTools,
-): readonly MissingTool[] => {
+export const setUp = (find: () => readonly MissingTool[] = missingTools): readonly MissingTool[] => {
   const missing = find();
   const packages = packagesOf(missing);
   if (packages.length === 0 || !canInstall()) return missing;

@@ -16,9 +16,7 @@ export const shortcomings = (result: ScenarioResult): readonly string[] => {
     ...(scenario?.mustNotFail === true ? failing(result) : []),
     ...harm(result, scenario?.bringsBack === true),
     ...(result.unexpected ?? []),
-    ...(result.breaches ?? [])
-      .filter(({ knownCause }) => knownCause === undefined)
-      .map(describeBreach),
+    ...(result.breaches ?? []).filter(({ knownCause }) => knownCause === undefined).map(describeBreach),
   ];
 };
 
@@ -47,9 +45,7 @@ const unremedied = (result: ScenarioResult, scenario: Scenario | undefined): rea
   if (tuned && scenario?.mayStay) return [];
   return restart && scenario?.restarts && host !== 'script' && !isReplacedAfterSlowKill(result)
     ? unmet([[restartedAtMs !== undefined, 'the member was not restarted on its host']])
-    : unmet([
-        [scenario?.mayStay === true || replacedAtMs !== null, 'the instance was not replaced'],
-      ]);
+    : unmet([[scenario?.mayStay === true || replacedAtMs !== null, 'the instance was not replaced']]);
 };
 
 /** The host may be asked for an early kill. If it kills, the member leaves the cluster. */
@@ -57,9 +53,7 @@ const DRAINING = [...SETTING_ASIDE, 'killIfSilent'];
 
 /** @param mayDrain a recovered fleet has the member registered again */
 const meddling = (result: ScenarioResult, mayDrain: boolean): readonly string[] => {
-  const kinds = result.acts
-    .map(({ kind }) => kind)
-    .filter((kind) => !(mayDrain && DRAINING.includes(kind)));
+  const kinds = result.acts.map(({ kind }) => kind).filter((kind) => !(mayDrain && DRAINING.includes(kind)));
   return unmet([
     [result.mitigatedAtMs !== null, 'requests still fail'],
     [result.recoveredAtMs !== null, 'the fleet has not recovered'],
@@ -77,12 +71,6 @@ const harm = (result: ScenarioResult, bringsBack: boolean): readonly string[] =>
     [result.wronglyEvicted === 0, `${result.wronglyEvicted} members were wrongly evicted`],
     [result.wronglyKilled === 0, `${result.wronglyKilled} members were wrongly killed`],
     [result.sessions.lost === 0, `${result.sessions.lost} sessions with a live copy were lost`],
-    [
-      bringsBack || result.sessions.resurrected === 0,
-      `${result.sessions.resurrected} ended sessions came back`,
-    ],
-    [
-      result.railsBroken.length === 0,
-      `safety rules were violated: ${result.railsBroken.join(', ')}`,
-    ],
+    [bringsBack || result.sessions.resurrected === 0, `${result.sessions.resurrected} ended sessions came back`],
+    [result.railsBroken.length === 0, `safety rules were violated: ${result.railsBroken.join(', ')}`],
   ]);

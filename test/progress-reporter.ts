@@ -14,9 +14,7 @@ export default class Progress implements Reporter {
       const seconds = Math.round((performance.now() - startedAtMs) / 1_000);
       const [longest] = this.#running;
       const running = longest === undefined ? '' : `, running ${longest}`;
-      process.stdout.write(
-        `  ${seconds} s: ${this.#ended} of ${files.length} files done${running}\n`,
-      );
+      process.stdout.write(`  ${seconds} s: ${this.#ended} of ${files.length} files done${running}\n`);
     }, EVERY_MS).unref();
   }
 

@@ -46,10 +46,7 @@ const fill = async (client: Client, entries: number, bytes: number): Promise<voi
   for (let begin = 0; begin < entries; begin += BATCH) {
     const count = Math.min(BATCH, entries - begin);
     await sessions.setAll(
-      Array.from({ length: count }, (_, n) => [
-        `session-${begin + n}-0123456789abcdef`,
-        `${text}${n}`,
-      ]),
+      Array.from({ length: count }, (_, n) => [`session-${begin + n}-0123456789abcdef`, `${text}${n}`]),
     );
   }
 };
@@ -122,9 +119,7 @@ const main = async (): Promise<void> => {
     await fill(client, entries, bytes);
     await client.shutdown();
     const way: Endpoints = { from: sideOf(old, 'old'), to: sideOf(fresh, 'fresh'), maps: [MAP] };
-    console.log(
-      `${size} members a side, ${shape.heapMb} MB of heap each; ${backups} backups; ${bytes} bytes a value`,
-    );
+    console.log(`${size} members a side, ${shape.heapMb} MB of heap each; ${backups} backups; ${bytes} bytes a value`);
     const child = fork(import.meta.filename, [], {
       env: { ...process.env, COURIER_WAY: JSON.stringify(way) },
     });

@@ -49,9 +49,7 @@ const isPartial = ({ only, sections, controllers }: Options): boolean =>
 
 const measureImport = async (): Promise<Startup> => {
   await prepare();
-  return await measureStartup(
-    await packageQuorate({ profile: 'balanced', line: '5.7', hasStandby: false }),
-  );
+  return await measureStartup(await packageQuorate({ profile: 'balanced', line: '5.7', hasStandby: false }));
 };
 
 const measureAll = async (options: Options, before: readonly Report[]): Promise<Report> => {
@@ -59,10 +57,7 @@ const measureAll = async (options: Options, before: readonly Report[]): Promise<
   const isAll = !isPartial(options) && options.from.length === 0;
   const startup = { machine, ...(isAll ? await measureImport() : { proberImportMs: [] }) };
   const recorder = isAll ? await measureRecorder() : undefined;
-  const keep = async (
-    runs: readonly PlayedRun[],
-    commands: readonly CommandTime[],
-  ): Promise<Report> => {
+  const keep = async (runs: readonly PlayedRun[], commands: readonly CommandTime[]): Promise<Report> => {
     const sessions = [{ command: commandOf(options), machine, runs: [...runs] }];
     const now: Report = { sessions, startup, recorder, commands: [...commands] };
     const report = merge(before, now);
@@ -70,8 +65,7 @@ const measureAll = async (options: Options, before: readonly Report[]): Promise<
     if (options.publish) await publish(CHECKOUT, report);
     return report;
   };
-  const remaining = (sofar: readonly PlayedRun[]): readonly PlannedRun[] =>
-    planOf(options, before, sofar);
+  const remaining = (sofar: readonly PlayedRun[]): readonly PlannedRun[] => planOf(options, before, sofar);
   const played = await playRuns(remaining, createPackages(), async (sofar) => {
     await keep(sofar, []);
   });
@@ -93,11 +87,7 @@ const isWhole = (report: Report): boolean => {
   return plan.every((run) => played.has(keyOf(run)));
 };
 
-const planOf = (
-  options: Options,
-  before: readonly Report[],
-  played: readonly PlayedRun[],
-): readonly PlannedRun[] => {
+const planOf = (options: Options, before: readonly Report[], played: readonly PlayedRun[]): readonly PlannedRun[] => {
   const isOnlyMerging = options.from.length > 0 && !options.missing && !isPartial(options);
   return isOnlyMerging ? [] : remainingOf(options, before.flatMap(runsOf), played);
 };

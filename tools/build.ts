@@ -47,9 +47,7 @@ export const buildAll = async (fleets: WatchedFleets, dir: string): Promise<void
 };
 
 const tableOf = (bundles: readonly Bundle[]): string =>
-  bundles
-    .map(({ name, bytes }) => `${name.padEnd(12)}${(bytes / 1024).toFixed(0).padStart(6)} KiB`)
-    .join('\n');
+  bundles.map(({ name, bytes }) => `${name.padEnd(12)}${(bytes / 1024).toFixed(0).padStart(6)} KiB`).join('\n');
 
 if (import.meta.main) {
   const { values } = parseArgs({

@@ -50,8 +50,7 @@ const CHECKS: readonly { readonly name: string; readonly start: () => Tool }[] =
   // Format, import order, layers, cycles, sizes.
   {
     name: 'form',
-    start: () =>
-      spawn('biome', ['ci', '--error-on-warnings', '--colors=off', ...ownFiles()], OPTIONS),
+    start: () => spawn('biome', ['ci', '--error-on-warnings', '--colors=off', ...ownFiles()], OPTIONS),
   },
   { name: 'dead code', start: () => spawn('knip', ['--treat-config-hints-as-errors'], OPTIONS) },
 ];
@@ -63,15 +62,12 @@ const checkAll = async (): Promise<readonly Checked[]> => {
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const result = await check(next.name, next.start);
-      console.log(
-        `${result.ok ? 'ok    ' : 'failed'} ${result.name} ${result.seconds.toFixed(1)} s`,
-      );
+      console.log(`${result.ok ? 'ok    ' : 'failed'} ${result.name} ${result.seconds.toFixed(1)} s`);
       done.push(result);
     }
   };
   await Promise.all(Array.from({ length: Math.max(2, availableParallelism()) }, worker));
-  for (const { name, output } of done.filter(({ ok }) => !ok))
-    console.log(`\n--- ${name}\n${output}`);
+  for (const { name, output } of done.filter(({ ok }) => !ok)) console.log(`\n--- ${name}\n${output}`);
   return done;
 };
 

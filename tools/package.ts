@@ -29,9 +29,7 @@ const options = [
 const folder = values.out === undefined ? HOME : resolve(values.out);
 const { functions } = values;
 const putFunctions: Packaging['putFunctions'] =
-  functions === undefined
-    ? buildAll
-    : async (watched, dir) => await copyFunctions(resolve(functions), watched, dir);
+  functions === undefined ? buildAll : async (watched, dir) => await copyFunctions(resolve(functions), watched, dir);
 try {
   await packageService(chooseFleets(values.fleets), { folder, options, putFunctions });
   console.log(`packaged in ${values.out ?? '.serverless'}`);

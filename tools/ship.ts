@@ -23,10 +23,7 @@ const ship = async (lib: string): Promise<void> => {
     input: { main: 'src/cli/main.ts' },
     output: { ...OUTPUT_OPTIONS, dir: join(lib, 'cli'), format: 'esm' },
   });
-  const libraries = librariesOf([
-    ...modulesOf(commandLine),
-    ...functions.flatMap(({ modules }) => modules),
-  ]);
+  const libraries = librariesOf([...modulesOf(commandLine), ...functions.flatMap(({ modules }) => modules)]);
   await writeFile(join(lib, 'LICENSES'), licenceTexts(libraries));
   const sbom = JSON.stringify(billOfMaterials(libraries), null, 2);
   await writeFile(join(lib, 'sbom.cdx.json'), `${sbom}\n`);

@@ -20,10 +20,7 @@ interface Options {
 const command: Command = new Command('npm run test:full --')
   .description('Runs every test job that has not yet passed on this source.')
   .option('--fast', 'leave out the lab scenarios and what test:versions runs')
-  .option(
-    '--only <job...>',
-    "run these jobs, even if they have passed; a name may have *, as 'scenario.*'",
-  )
+  .option('--only <job...>', "run these jobs, even if they have passed; a name may have *, as 'scenario.*'")
   .option('--list', 'list the jobs with their stored results, and run nothing')
   .option('--json', 'the same as JSON')
   .showHelpAfterError('(npm run test:full -- --help lists the options, and --list the jobs)')
@@ -41,8 +38,7 @@ const chooseJobs = ({ fast, only }: Options, folder: string): readonly Job[] => 
   const all = fast ? jobsUpTo('full') : [...jobsUpTo('versions'), ...scenarioJobs(folder)];
   if (only === undefined) return all;
   const unknown = only.find((pattern) => !all.some(({ name }) => matchesGlob(name, pattern)));
-  if (unknown !== undefined)
-    command.error(`error: no job is named ${unknown}${fast ? ' with --fast' : ''}`);
+  if (unknown !== undefined) command.error(`error: no job is named ${unknown}${fast ? ' with --fast' : ''}`);
   return all.filter(({ name }) => only.some((pattern) => matchesGlob(name, pattern)));
 };
 
@@ -72,9 +68,7 @@ const main = async (): Promise<number> => {
   const isDue = ({ name }: Job): boolean => statusOf(readResult(folder, name)) !== 'ok';
   const due = options.only === undefined ? jobs.filter(isDue) : jobs;
   if (due.length < jobs.length)
-    console.log(
-      `${jobs.length - due.length} of ${jobs.length} jobs have already passed on this source.`,
-    );
+    console.log(`${jobs.length - due.length} of ${jobs.length} jobs have already passed on this source.`);
   mkdirSync(folder, { recursive: true });
   const store = (result: JobResult, log: string): JobResult => {
     if (currentRevision() === revision) return storeResult(folder, result, log);
@@ -84,9 +78,7 @@ const main = async (): Promise<number> => {
     return process.exit(2);
   };
   if ((await runJobs(due, { isStrict: true, store })) === null) {
-    console.log(
-      '\nInterrupted. Finished jobs are stored, and the next run continues with the others.',
-    );
+    console.log('\nInterrupted. Finished jobs are stored, and the next run continues with the others.');
     return INTERRUPTED;
   }
   return report(jobs.flatMap(({ name }) => readResult(folder, name) ?? []));

@@ -19,10 +19,9 @@ const offset = (atMs) => {
 };
 
 // The slider stops at every tick and at every gap, so that a gap can be selected and is never shown as its neighbour.
-const stops = [
-  ...data.moments.map(([fromMs, toMs, ...moment]) => ({ fromMs, toMs, moment })),
-  ...data.gaps,
-].sort((a, b) => a.fromMs - b.fromMs);
+const stops = [...data.moments.map(([fromMs, toMs, ...moment]) => ({ fromMs, toMs, moment })), ...data.gaps].sort(
+  (a, b) => a.fromMs - b.fromMs,
+);
 const stopAt = (atMs) =>
   Math.max(
     0,
@@ -111,9 +110,7 @@ const selectAtPointer = ({ target, clientX }) => {
 const listen = () => {
   const selected = () => Number(slider.value);
   slider.addEventListener('input', () => select(selected()));
-  byId('next').addEventListener('click', () =>
-    select(eventStops.find((index) => index > selected()) ?? selected()),
-  );
+  byId('next').addEventListener('click', () => select(eventStops.find((index) => index > selected()) ?? selected()));
   byId('previous').addEventListener('click', () =>
     select(eventStops.findLast((index) => index < selected()) ?? selected()),
   );

@@ -4,9 +4,7 @@ import type { BalancerSpec, WebAclSpec } from '../parts.ts';
 import { LOGIN_COOKIE } from './cookie.ts';
 import { matchingRule } from './routing.ts';
 
-export type Rejection =
-  | { readonly status: 403 }
-  | { readonly status: 302; readonly location: string };
+export type Rejection = { readonly status: 403 } | { readonly status: 302; readonly location: string };
 
 /** @returns `null` if the request is forwarded. AWS WAF is evaluated before the listener's rules. */
 export const rejectionOf = (spec: BalancerSpec, incoming: IncomingMessage): Rejection | null => {
@@ -18,12 +16,9 @@ export const rejectionOf = (spec: BalancerSpec, incoming: IncomingMessage): Reje
     ...(socket.localPort && { port: socket.localPort }),
   });
   const isLoggedIn = headers.cookie?.split(/;\s*/).includes(LOGIN_COOKIE) === true;
-  return rule?.loginUrl === undefined || isLoggedIn
-    ? null
-    : { status: 302, location: rule.loginUrl };
+  return rule?.loginUrl === undefined || isLoggedIn ? null : { status: 302, location: rule.loginUrl };
 };
 
 /** Of the core rule set, only `NoUserAgent_HEADER` is emulated. */
 const isBlocked = ({ allowedSources }: WebAclSpec, { headers, socket }: IncomingMessage): boolean =>
-  (headers['user-agent'] ?? '') === '' ||
-  allowedSources?.includes(socket.remoteAddress ?? '') === false;
+  (headers['user-agent'] ?? '') === '' || allowedSources?.includes(socket.remoteAddress ?? '') === false;

@@ -1,14 +1,7 @@
 /** An Application Load Balancer, emulated: the parent's side. */
 import { startChild } from '../child.ts';
 import { QUICK } from '../conditions.ts';
-import {
-  type Balancer,
-  type BalancerSpec,
-  type MinuteCounts,
-  NAMESPACES,
-  PLAN,
-  ZONES,
-} from '../parts.ts';
+import { type Balancer, type BalancerSpec, type MinuteCounts, NAMESPACES, PLAN, ZONES } from '../parts.ts';
 import type { ForwardTimeouts } from './forward.ts';
 import { activeTargets, type Checks, groupsInUse, targetHealth, targetKey } from './health.ts';
 import type { BalancerProtocol, Lags, Listen } from './messages.ts';

@@ -43,10 +43,7 @@ export const checkOnce = (
       outgoing.destroy();
     };
     // Not the socket's idle time-out: an answer byte by byte is as late as none.
-    const timer = setTimeout(
-      () => end(connected ? 'Target.Timeout' : 'Target.FailedHealthChecks'),
-      check.timeoutMs,
-    );
+    const timer = setTimeout(() => end(connected ? 'Target.Timeout' : 'Target.FailedHealthChecks'), check.timeoutMs);
     outgoing.on('socket', (socket) => socket.once('connect', () => (connected = true)));
     outgoing.on('response', (response) => {
       response.resume();

@@ -23,8 +23,7 @@ export const createCounter = (): Counter => {
   const sumsOf = (port: number, targetGroupArn: string | null): Sums => {
     const fromMs = Math.floor(Date.now() / MINUTE_MS) * MINUTE_MS;
     const known = minutes.findLast(
-      (each) =>
-        each.fromMs === fromMs && each.port === port && each.targetGroupArn === targetGroupArn,
+      (each) => each.fromMs === fromMs && each.port === port && each.targetGroupArn === targetGroupArn,
     );
     if (known !== undefined) return known;
     const zero = { requests: 0, responses: 0, responseS: 0, targetErrors: 0, balancerErrors: 0 };

@@ -1,12 +1,6 @@
 /** One request to one target and its answer back, with the load balancer's own errors where the target fails. */
 import { randomBytes } from 'node:crypto';
-import {
-  Agent,
-  type IncomingMessage,
-  type OutgoingHttpHeaders,
-  request,
-  type ServerResponse,
-} from 'node:http';
+import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
 import type { BalancerTarget } from '../parts.ts';
 
 export interface ForwardTimeouts {
@@ -153,7 +147,5 @@ export const forward = (
   });
 };
 
-const withCookie = (
-  theirs: readonly string[] | undefined,
-  ours: string | undefined,
-): OutgoingHttpHeaders => (ours === undefined ? {} : { 'set-cookie': [...(theirs ?? []), ours] });
+const withCookie = (theirs: readonly string[] | undefined, ours: string | undefined): OutgoingHttpHeaders =>
+  ours === undefined ? {} : { 'set-cookie': [...(theirs ?? []), ours] };

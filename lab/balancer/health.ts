@@ -4,11 +4,7 @@
  */
 import type { BalancerSpec, BalancerTarget, TargetGroupSpec, TargetHealth } from '../parts.ts';
 
-export type CheckResult =
-  | 'pass'
-  | 'Target.Timeout'
-  | 'Target.FailedHealthChecks'
-  | 'Target.ResponseCodeMismatch';
+export type CheckResult = 'pass' | 'Target.Timeout' | 'Target.FailedHealthChecks' | 'Target.ResponseCodeMismatch';
 
 /** What the checks of one target say so far. */
 export interface CheckState {
@@ -55,9 +51,7 @@ export const afterCheck = (
       : thresholds.healthyThreshold
     : thresholds.unhealthyThreshold;
   if (against >= needed) {
-    return passed
-      ? { state: 'healthy', reason: null, against: 0 }
-      : { state: 'unhealthy', reason: result, against: 0 };
+    return passed ? { state: 'healthy', reason: null, against: 0 } : { state: 'unhealthy', reason: result, against: 0 };
   }
   const reason = before.state === 'initial' ? 'Elb.InitialHealthChecking' : before.reason;
   return { ...before, reason, against };

@@ -10,9 +10,7 @@ export interface Lag {
 }
 
 const activeKeys = (spec: BalancerSpec): readonly string[] =>
-  spec.targetGroups.flatMap((group) =>
-    activeTargets(group).map((target) => targetKey(group.arn, target)),
-  );
+  spec.targetGroups.flatMap((group) => activeTargets(group).map((target) => targetKey(group.arn, target)));
 
 /** @param onLagOver called when the lag of a target has ended */
 export const createLag = (lagMs: number, onLagOver: () => void): Lag => {
@@ -46,9 +44,7 @@ export const createLag = (lagMs: number, onLagOver: () => void): Lag => {
       ...spec,
       targetGroups: spec.targetGroups.map((group) => {
         const late = group.targets.filter((target) => lagging.has(targetKey(group.arn, target)));
-        const draining = group.draining.filter(
-          (id) => !late.some((each) => each.instanceId === id),
-        );
+        const draining = group.draining.filter((id) => !late.some((each) => each.instanceId === id));
         return { ...group, draining };
       }),
     }),

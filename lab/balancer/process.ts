@@ -50,8 +50,7 @@ const closeLeftOver = (spec: BalancerSpec): void => {
   for (const [key, { instanceId, groupArn, to }] of connections) {
     const group = spec.targetGroups.find((each) => each.arn === groupArn);
     const isRegistered =
-      group?.draining.includes(instanceId) ||
-      group?.targets.some((target) => targetKey(groupArn, target) === key);
+      group?.draining.includes(instanceId) || group?.targets.some((target) => targetKey(groupArn, target) === key);
     if (isRegistered) continue;
     to.close();
     connections.delete(key);

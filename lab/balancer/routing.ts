@@ -41,8 +41,7 @@ export const headerMatches = (rule: RuleSpec, headers: Incoming['headers']): boo
 const sourceMatches = ({ sources }: RuleSpec, source = ''): boolean => {
   if (sources === undefined) return true;
   const blocks = new BlockList();
-  for (const [address = '', bits] of sources.map((each) => each.split('/')))
-    blocks.addSubnet(address, Number(bits));
+  for (const [address = '', bits] of sources.map((each) => each.split('/'))) blocks.addSubnet(address, Number(bits));
   return blocks.check(source.replace('::ffff:', ''));
 };
 
@@ -56,21 +55,15 @@ export const matchingRule = (
     (own.length > 0 ? own : rules.filter((rule) => rule.port === undefined))
       .toSorted((a, b) => (a.priority ?? Infinity) - (b.priority ?? Infinity))
       .filter((rule) => sourceMatches(rule, source))
-      .filter((rule) =>
-        (rule.otherHeaders ?? []).every((header) => headerMatches({ ...rule, header }, headers)),
-      )
+      .filter((rule) => (rule.otherHeaders ?? []).every((header) => headerMatches({ ...rule, header }, headers)))
       .find((rule) => headerMatches(rule, headers)) ?? null
   );
 };
 
 /** Healthy targets; none healthy: all of them, because load balancers fail open. Draining and held-back ones never. */
 const eligibleTargets = (group: TargetGroupSpec, checks: Checks): readonly BalancerTarget[] => {
-  const active = activeTargets(group).filter(
-    (target) => checks[targetKey(group.arn, target)]?.isHeldBack !== true,
-  );
-  const healthy = active.filter(
-    (target) => checks[targetKey(group.arn, target)]?.state === 'healthy',
-  );
+  const active = activeTargets(group).filter((target) => checks[targetKey(group.arn, target)]?.isHeldBack !== true);
+  const healthy = active.filter((target) => checks[targetKey(group.arn, target)]?.state === 'healthy');
   return healthy.length > 0 ? healthy : active;
 };
 
@@ -94,11 +87,7 @@ export class Router {
   }
 
   /** A cookie beats the weights, 0 included, as long as the rule still names its group. */
-  #boundGroup(
-    spec: BalancerSpec,
-    rule: RuleSpec,
-    affinity: Affinity | null,
-  ): TargetGroupSpec | null {
+  #boundGroup(spec: BalancerSpec, rule: RuleSpec, affinity: Affinity | null): TargetGroupSpec | null {
     if (!rule.forward.some((forward) => forward.targetGroupArn === affinity?.groupArn)) return null;
     const group = spec.targetGroups.find((candidate) => candidate.arn === affinity?.groupArn);
     return group === undefined || group.stickinessMs === null ? null : group;

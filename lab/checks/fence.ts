@@ -34,8 +34,7 @@ export const fenceOne = async (
   others: readonly [HostSpec, ...HostSpec[]],
   victim: HostSpec,
 ): Promise<FenceResult> => {
-  const listsOfOthers = (): Promise<readonly List[]> =>
-    Promise.all(others.map(({ address }) => listed(address)));
+  const listsOfOthers = (): Promise<readonly List[]> => Promise.all(others.map(({ address }) => listed(address)));
   await createFaults(network, hypervisor).hang(victim.instanceId);
   await sleep(HANGS_FOR_MS);
   const whileHung = await listsOfOthers();
@@ -52,11 +51,7 @@ export const fenceOne = async (
   return { whileHung, order: await running, droppedAfterMs, afterwards };
 };
 
-const orderFor = (
-  host: HostSpec,
-  victim: HostSpec,
-  seats: number,
-): Readonly<Record<string, string>> => ({
+const orderFor = (host: HostSpec, victim: HostSpec, seats: number): Readonly<Record<string, string>> => ({
   SSM_Action: 'fence',
   SSM_Hosts: host.instanceId,
   SSM_PeerId: victim.instanceId,

@@ -63,27 +63,16 @@ export interface HostsResult extends Roles {
 }
 
 const lists = async (specs: readonly HostSpec[]): Promise<Lists> =>
-  Object.fromEntries(
-    await Promise.all(specs.map(async ({ address }) => [address, await listed(address)] as const)),
-  );
+  Object.fromEntries(await Promise.all(specs.map(async ({ address }) => [address, await listed(address)] as const)));
 
 const haveSize =
   (size: number) =>
   (all: Lists): boolean =>
     Object.values(all).every((list) => list?.length === size);
 
-const inside = async (
-  hypervisor: LabHypervisor,
-  { instanceId }: HostSpec,
-  script: string,
-): Promise<string> => {
+const inside = async (hypervisor: LabHypervisor, { instanceId }: HostSpec, script: string): Promise<string> => {
   const signal = AbortSignal.timeout(20_000);
-  const { stdout, stderr } = await hypervisor.run(
-    instanceId,
-    script,
-    { GREETING: 'hello' },
-    signal,
-  );
+  const { stdout, stderr } = await hypervisor.run(instanceId, script, { GREETING: 'hello' }, signal);
   return `${stdout}${stderr}`.trim();
 };
 
@@ -96,10 +85,7 @@ const CONNECT = `
   case $? in 0) echo connected ;; 124) echo silence ;; *) echo "$said" | sed -n 's/.*connect: //p' ;; esac`;
 
 /** Also by a way round: a host may set any route it likes. */
-const endpointByNamespace = async (
-  hypervisor: LabHypervisor,
-  host: HostSpec,
-): Promise<Record<string, string>> => {
+const endpointByNamespace = async (hypervisor: LabHypervisor, host: HostSpec): Promise<Record<string, string>> => {
   const server = createServer((socket) => socket.end()).listen(PLAN.endpointPort, '0.0.0.0');
   await once(server, 'listening');
   const from = async (namespace: string): Promise<string> =>
@@ -134,9 +120,7 @@ const words = (act: Promise<unknown>): Promise<string> =>
 
 const rolesOf = async (): Promise<Roles> => {
   const byAge = (await listedByAge(ALL[0]?.address ?? '')) ?? [];
-  const [master, killed, cut, hung] = byAge.map((each) =>
-    ALL.find((spec) => spec.address === each),
-  );
+  const [master, killed, cut, hung] = byAge.map((each) => ALL.find((spec) => spec.address === each));
   if (!(master && killed && cut && hung)) throw new Error(`no cluster formed: ${byAge.join()}`);
   return { master, killed, cut, hung };
 };

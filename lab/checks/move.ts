@@ -5,15 +5,8 @@
  */
 import { writeFile } from 'node:fs/promises';
 import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
-import {
-  CreateNetworkInterfaceCommand,
-  RevokeSecurityGroupEgressCommand,
-} from '@aws-sdk/client-ec2';
-import {
-  CreateRuleCommand,
-  DeleteRuleCommand,
-  ModifyListenerCommand,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { CreateNetworkInterfaceCommand, RevokeSecurityGroupEgressCommand } from '@aws-sdk/client-ec2';
+import { CreateRuleCommand, DeleteRuleCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Call, Census } from '../clients/call.ts';
 import { GROUP, STANDBY } from '../cloud/world/world.ts';
 import { toService } from '../cloud/world/world-security.ts';
@@ -71,9 +64,7 @@ const open = async (): Promise<Stage> =>
 
 const scale = async ({ region }: Stage, group: string, size: number): Promise<void> => {
   const sizes = { MinSize: size, DesiredCapacity: size };
-  await region.clients.autoScaling.send(
-    new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: group, ...sizes }),
-  );
+  await region.clients.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: group, ...sizes }));
 };
 
 const addressesOf = ({ region }: Stage, group: string): readonly string[] =>
@@ -85,17 +76,12 @@ const addressesOf = ({ region }: Stage, group: string): readonly string[] =>
 
 const servedBy = async (headers: Record<string, string>): Promise<string | null> => {
   const url = `http://${PLAN.balancer('a')}/health`;
-  const answer = await fetch(url, { headers, signal: AbortSignal.timeout(2_000) }).catch(
-    () => null,
-  );
+  const answer = await fetch(url, { headers, signal: AbortSignal.timeout(2_000) }).catch(() => null);
   return answer?.headers.get('x-served-by') ?? null;
 };
 
 /** As a function there would. */
-const statusFromVpc = async (
-  port: number,
-  host: string = PLAN.endpoint,
-): Promise<number | null> => {
+const statusFromVpc = async (port: number, host: string = PLAN.endpoint): Promise<number | null> => {
   const url = `http://${host}:${port}/health`;
   const program = `fetch('${url}', { method: 'POST', signal: AbortSignal.timeout(2000) }).then((r) => console.log(r.status), () => console.log('none'))`;
   const inside = ['netns', 'exec', NAMESPACES.prober('a'), process.execPath, '-e', program];
@@ -145,20 +131,14 @@ const preview = async ({ region }: Stage): Promise<string> => {
     new CreateRuleCommand({
       ListenerArn: PLAN.listener,
       Priority: 1,
-      Conditions: [
-        { Field: 'http-header', HttpHeaderConfig: { HttpHeaderName: HEADER, Values: ['api'] } },
-      ],
+      Conditions: [{ Field: 'http-header', HttpHeaderConfig: { HttpHeaderName: HEADER, Values: ['api'] } }],
       Actions: [{ Type: 'forward', TargetGroupArn: targetGroupOf(region, STANDBY) }],
     }),
   );
   return Rules?.[0]?.RuleArn ?? '';
 };
 
-const lead = async (
-  { region }: Stage,
-  ListenerArn: string,
-  TargetGroupArn: string,
-): Promise<void> => {
+const lead = async ({ region }: Stage, ListenerArn: string, TargetGroupArn: string): Promise<void> => {
   const DefaultActions = [{ Type: 'forward' as const, TargetGroupArn }];
   await region.clients.elb.send(new ModifyListenerCommand({ ListenerArn, DefaultActions }));
 };
@@ -168,14 +148,11 @@ const targetGroupOf = ({ scaling }: Stage['region'], group: string): string =>
 
 const healthy = ({ balancer, region }: Stage, group: string): number => {
   const arn = targetGroupOf(region, group);
-  return balancer
-    .health()
-    .filter(({ targetGroupArn, state }) => targetGroupArn === arn && state === 'healthy').length;
+  return balancer.health().filter(({ targetGroupArn, state }) => targetGroupArn === arn && state === 'healthy').length;
 };
 
 const loggedInSince = (atMs: number): number =>
-  calls.filter(({ kind, failed, startMs }) => kind === 'login' && !failed && startMs >= atMs)
-    .length;
+  calls.filter(({ kind, failed, startMs }) => kind === 'login' && !failed && startMs >= atMs).length;
 
 const check = async (stage: Stage): Promise<MoveResult> => {
   const { region, clients, hypervisor } = stage;

@@ -42,11 +42,7 @@ const HOSTS: Readonly<Record<string, Partial<UnitSettings>>> = {
 
 export type UnitResult = Readonly<Record<string, readonly string[]>>;
 
-const tryOut = async (
-  hypervisor: LabHypervisor,
-  instanceId: string,
-  index: number,
-): Promise<string[]> => {
+const tryOut = async (hypervisor: LabHypervisor, instanceId: string, index: number): Promise<string[]> => {
   await hypervisor.powerOn({ instanceId, address: `10.77.1.1${index}`, zone: 'a' });
   const { stdout } = await hypervisor.exec(instanceId, SCRIPT, AbortSignal.timeout(60_000));
   await hypervisor.powerOff(instanceId, 'graceful');
@@ -58,9 +54,7 @@ const [logs = '', resultFile = ''] = process.argv.slice(2);
 await mkdir(join(logs, 'bin'));
 await writeFile(join(logs, 'bin/java'), '#!/bin/sh\nexec sleep infinity\n', { mode: 0o755 });
 const idOf = (index: number): string => `i-0000000000000000${index}`;
-const units = new Map(
-  Object.values(HOSTS).map((unit, index) => [idOf(index), { stopTimeoutMs: 1_000, ...unit }]),
-);
+const units = new Map(Object.values(HOSTS).map((unit, index) => [idOf(index), { stopTimeoutMs: 1_000, ...unit }]));
 const hypervisor = createHypervisor({
   network: await createNetwork(),
   javaHome: logs,

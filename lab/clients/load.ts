@@ -12,12 +12,8 @@ const LOOK_EVERY_MS = 5;
 
 /** The next user in turn who is not waiting for a log-in or log-out; all waiting: one that gets impatient. Never one that rests. */
 export const nextUser = (users: readonly User[], turn: number): User | undefined => {
-  const order = users
-    .map((_, index) => users[(turn + index) % users.length])
-    .filter((user) => user?.rests === false);
-  return (
-    order.find((user) => user?.waiting === null) ?? order.find((user) => user?.waiting === 'login')
-  );
+  const order = users.map((_, index) => users[(turn + index) % users.length]).filter((user) => user?.rests === false);
+  return order.find((user) => user?.waiting === null) ?? order.find((user) => user?.waiting === 'login');
 };
 
 const act = async (user: User, draw: number, mix: Mix): Promise<void> => {
@@ -35,12 +31,7 @@ export interface Load {
 }
 
 /** @param random numbers in [0, 1) that pick each call's kind. */
-export const startLoad = (
-  users: readonly User[],
-  perSecond: number,
-  mix: Mix,
-  random: () => number,
-): Load => {
+export const startLoad = (users: readonly User[], perSecond: number, mix: Mix, random: () => number): Load => {
   const startedMs = performance.now();
   const open = new Set<Promise<void>>();
   let started = 0;

@@ -21,8 +21,5 @@ export interface ClientsProtocol {
     | { readonly order: 'logIn'; readonly patienceMs: number }
     | { readonly order: 'begin' }
     | { readonly order: 'finish'; readonly patienceMs: number };
-  readonly toParent:
-    | { readonly calls: readonly Call[] }
-    | { readonly loggedIn: number }
-    | { readonly census: Census };
+  readonly toParent: { readonly calls: readonly Call[] } | { readonly loggedIn: number } | { readonly census: Census };
 }

@@ -28,8 +28,7 @@ const backOffOf = (user: number): BackOff | null =>
 const record = (call: Call): void => void pending.push(call);
 const users = Array.from(
   { length: parent.argument.users },
-  (_, user) =>
-    new User({ user, to, site: SITES[app], timeoutMs, record, backOff: backOffOf(user) }),
+  (_, user) => new User({ user, to, site: SITES[app], timeoutMs, record, backOff: backOffOf(user) }),
 );
 
 const flush = (): void => {
@@ -59,14 +58,10 @@ const finish = async (patienceMs: number): Promise<void> => {
   await load?.stop();
   flush();
   const untilMs = Date.now() + patienceMs;
-  const answers = await Promise.all(
-    users.map(async (user) => ({ user, answer: await user.census(untilMs) })),
-  );
+  const answers = await Promise.all(users.map(async (user) => ({ user, answer: await user.census(untilMs) })));
   pending = [];
   const stillOpen = answers.flatMap(({ user, answer }) =>
-    user.sessions
-      .filter((session) => session.end === null)
-      .map((session) => ({ id: session.id, answer })),
+    user.sessions.filter((session) => session.end === null).map((session) => ({ id: session.id, answer })),
   );
   const census: Census = {
     atMs: Date.now(),

@@ -70,7 +70,6 @@ const logInByForm = async (jar: Jar, cookies: Jar, send: Send): Promise<CallAnsw
   return home;
 };
 
-const tokenIn = ({ text }: CallAnswer): string =>
-  /name="_csrf" type="hidden" value="([^"]+)"/.exec(text)?.[1] ?? '';
+const tokenIn = ({ text }: CallAnswer): string => /name="_csrf" type="hidden" value="([^"]+)"/.exec(text)?.[1] ?? '';
 
 export const SITES: Readonly<Record<AppName, Site>> = { plain, spring };

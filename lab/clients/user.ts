@@ -24,8 +24,7 @@ export type Turn = 'login' | 'use' | 'readAfterLogout';
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 type OwnSession = Mutable<Session>;
 
-const isOk = (result: number | string): boolean =>
-  typeof result === 'number' && result >= 200 && result < 300;
+const isOk = (result: number | string): boolean => typeof result === 'number' && result >= 200 && result < 300;
 
 export class User {
   readonly #options: UserOptions;
@@ -158,12 +157,7 @@ export class User {
     if (isOk(result) && session.end !== null) session.end = { ...session.end, resurrected: true };
   }
 
-  async #call(
-    kind: CallKind,
-    jar: Jar,
-    body?: string,
-    timeoutMs = this.#options.timeoutMs,
-  ): Promise<CallAnswer> {
+  async #call(kind: CallKind, jar: Jar, body?: string, timeoutMs = this.#options.timeoutMs): Promise<CallAnswer> {
     const { user, to, site } = this.#options;
     const startMs = Date.now();
     const beganMs = performance.now();

@@ -19,12 +19,7 @@ import { createStacks, type Stacks } from './formation/stacks.ts';
 import { createStores } from './formation/stores.ts';
 import { deployTemplate } from './formation/template.ts';
 import { LAB_KEY, type Send } from './gateway/clients.ts';
-import {
-  createDispatch,
-  type Dispatch,
-  type DispatchParts,
-  type Handlers,
-} from './gateway/dispatch.ts';
+import { createDispatch, type Dispatch, type DispatchParts, type Handlers } from './gateway/dispatch.ts';
 import { createFaults, type Faults } from './gateway/faults.ts';
 import { createJournal, type Journal } from './gateway/journal.ts';
 import { createRawCalls } from './gateway/raw-calls.ts';
@@ -54,11 +49,7 @@ export interface Services extends Omit<Region, 'endpoint' | 'stop'> {
   stop: () => void;
 }
 
-export const createServices = (
-  options: RegionOptions,
-  send: Send,
-  endpoints: () => Endpoints,
-): Services => {
+export const createServices = (options: RegionOptions, send: Send, endpoints: () => Endpoints): Services => {
   const front = createFront(options, send, endpoints);
   const { dispatch, journal, faults, lambda, sleep, onFailure } = front;
   const raw = createRawCalls(dispatch.toMoto);
@@ -141,11 +132,7 @@ const tickOf = (scaling: Region['scaling'], onFailure: Front['onFailure']) => ()
   }
 };
 
-const serveFormation = (
-  options: RegionOptions,
-  { dispatch, lambda, onFailure }: Front,
-  parts: KindParts,
-): Stacks => {
+const serveFormation = (options: RegionOptions, { dispatch, lambda, onFailure }: Front, parts: KindParts): Stacks => {
   const { moto } = dispatch;
   const { python, usesNamespaces = true } = options;
   const folder = join(options.logFolder, 'code');
@@ -167,8 +154,7 @@ const serveFormation = (
 /** An established account's quota. */
 const CONCURRENCY_MAX = 1_000;
 
-const concurrencyOf = ({ concurrencyMax }: RegionOptions): number =>
-  concurrencyMax ?? CONCURRENCY_MAX;
+const concurrencyOf = ({ concurrencyMax }: RegionOptions): number => concurrencyMax ?? CONCURRENCY_MAX;
 
 interface Front {
   readonly dispatch: Dispatch;
@@ -205,8 +191,7 @@ const createFront = (options: RegionOptions, send: Send, endpoints: () => Endpoi
     sleep,
     random,
     dispatch: createDispatch(parts),
-    onFailure: (what, error) =>
-      appendFileSync(join(options.logFolder, 'region.log'), `${what}: ${String(error)}\n`),
+    onFailure: (what, error) => appendFileSync(join(options.logFolder, 'region.log'), `${what}: ${String(error)}\n`),
     enforce: (given) => {
       authority = given;
     },
@@ -239,8 +224,7 @@ const createFunctionParts = (options: RegionOptions, means: FunctionMeans) => {
 
 /** Starts a delivery and does not wait for it. */
 const later =
-  (carry: () => Promise<void>, onFailure: (what: string, error: unknown) => void) =>
-  async (): Promise<void> =>
+  (carry: () => Promise<void>, onFailure: (what: string, error: unknown) => void) => async (): Promise<void> =>
     void carry().catch((error: unknown) => onFailure('deliver events', error));
 
 const eventHandlers = ({ forward }: Dispatch, carry: () => Promise<void>): Handlers => ({

@@ -10,8 +10,7 @@ import type { HostSpec } from '../parts.ts';
 export const DISCOVERY = '/run/lab/discovery';
 
 /** Below the folder. @param group `null`: all that run */
-export const listFor = (group: string | null): string =>
-  group === null ? 'running' : join('groups', group);
+export const listFor = (group: string | null): string => (group === null ? 'running' : join('groups', group));
 
 /** @returns publishes who runs now. Each file is replaced in one step: a reader sees the old or the new list. */
 export const createDiscovery = (): ((running: readonly HostSpec[]) => Promise<void>) => {

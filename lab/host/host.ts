@@ -43,11 +43,7 @@ export interface BootOptions {
 
 export interface Host {
   /** Runs a script with bash inside, as root. Rejects when `signal` aborts. */
-  exec(
-    script: string,
-    environment: Readonly<Record<string, string>>,
-    signal: AbortSignal,
-  ): Promise<ScriptResult>;
+  exec(script: string, environment: Readonly<Record<string, string>>, signal: AbortSignal): Promise<ScriptResult>;
   /** Asks init to shut down. */
   shutDown(): Promise<void>;
   /** Ends every process of the host at once. */
@@ -92,15 +88,7 @@ export const bootHost = async (spec: HostSpec, options: BootOptions): Promise<Ho
 };
 
 const makeFolder = async (folder: string, spec: HostSpec, options: BootOptions): Promise<void> => {
-  const own = [
-    'tmp',
-    'log',
-    'quorate',
-    'cloud/data',
-    'run/init/requests',
-    'run/systemd/system',
-    'run/lock',
-  ];
+  const own = ['tmp', 'log', 'quorate', 'cloud/data', 'run/init/requests', 'run/systemd/system', 'run/lock'];
   const mounted = ['bin', 'member', 'discovery', 'scripts'].map((name) => `run/lab/${name}`);
   for (const name of [...own, ...mounted]) await mkdir(join(folder, name), { recursive: true });
   // Where cloud-init leaves it on EC2.
@@ -127,27 +115,23 @@ const spawnInit = async (
 ): Promise<ChildProcess> => {
   const log = await open(options.logFile, 'a');
   const namespaces = ['unshare', '--mount', '--pid', '--fork', '--kill-child'];
-  const init = spawn(
-    'nsenter',
-    [`--net=/run/netns/${spec.instanceId}`, ...namespaces, 'bash', join(BIN, 'init')],
-    {
-      stdio: ['ignore', log.fd, log.fd, 'pipe'],
-      env: {
-        PATH: path,
-        HOST_DIR: folder,
-        HOST_KIND: options.kind,
-        MEMBER_DIR: options.application,
-        BIN_DIR: BIN,
-        DISCOVERY_DIR: options.discovery,
-        UNIT_DIR: options.unit.unitDirectory,
-        RESTART: options.unit.restart,
-        STOP_TIMEOUT_S: `${Math.ceil(options.unit.stopTimeoutMs / 1000)}`,
-        UNIT_DELAY_MS: `${options.delays.unitMs}`,
-        FIRST_START_MS: `${options.delays.firstStartMs}`,
-        RESTART_MS: `${options.delays.restartMs}`,
-      },
+  const init = spawn('nsenter', [`--net=/run/netns/${spec.instanceId}`, ...namespaces, 'bash', join(BIN, 'init')], {
+    stdio: ['ignore', log.fd, log.fd, 'pipe'],
+    env: {
+      PATH: path,
+      HOST_DIR: folder,
+      HOST_KIND: options.kind,
+      MEMBER_DIR: options.application,
+      BIN_DIR: BIN,
+      DISCOVERY_DIR: options.discovery,
+      UNIT_DIR: options.unit.unitDirectory,
+      RESTART: options.unit.restart,
+      STOP_TIMEOUT_S: `${Math.ceil(options.unit.stopTimeoutMs / 1000)}`,
+      UNIT_DELAY_MS: `${options.delays.unitMs}`,
+      FIRST_START_MS: `${options.delays.firstStartMs}`,
+      RESTART_MS: `${options.delays.restartMs}`,
     },
-  );
+  });
   init.once('spawn', () => void log.close());
   init.once('error', () => void log.close());
   return init;

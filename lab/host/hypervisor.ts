@@ -74,9 +74,7 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
   const agentless = new Set<string>();
   const publishRunning = createDiscovery();
   const publish = serialised(() =>
-    publishRunning(
-      [...instances.values()].filter(({ leaving }) => !leaving).map(({ spec }) => spec),
-    ),
+    publishRunning([...instances.values()].filter(({ leaving }) => !leaving).map(({ spec }) => spec)),
   );
 
   const boot = async (instance: Powered): Promise<void> => {

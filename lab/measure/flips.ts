@@ -6,17 +6,12 @@ import type { Call } from '../clients/call.ts';
  * one on the side before had ended. One switch is one flip; users who alternate between two clusters make many.
  * @param sideOf the side of a server, by its address; `null`: of neither side
  */
-export const flipsOf = (
-  calls: readonly Call[],
-  sideOf: (address: string) => string | null,
-): number => {
+export const flipsOf = (calls: readonly Call[], sideOf: (address: string) => string | null): number => {
   const served = calls
     .filter(({ failed }) => !failed)
     .flatMap((call) => {
       const side = call.servedBy === null ? null : sideOf(call.servedBy);
-      return side === null
-        ? []
-        : [{ side, startMs: call.startMs, endMs: call.startMs + call.durationMs }];
+      return side === null ? [] : [{ side, startMs: call.startMs, endMs: call.startMs + call.durationMs }];
     })
     .toSorted((a, b) => a.endMs - b.endMs);
   let [current] = served;

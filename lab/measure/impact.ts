@@ -27,8 +27,7 @@ const outageMsOf = (calls: readonly Call[], faultAtMs: number, endMs: number): n
   return totalMs;
 };
 
-const usersOf = (sessions: readonly Session[]): ReadonlySet<number> =>
-  new Set(sessions.map(({ user }) => user));
+const usersOf = (sessions: readonly Session[]): ReadonlySet<number> => new Set(sessions.map(({ user }) => user));
 
 export const impactOf = (
   calls: readonly Call[],
@@ -37,13 +36,10 @@ export const impactOf = (
   endMs: number,
 ): NonNullable<ScenarioResult['impact']> => {
   const loggedOut = usersOf(sessions.filter(({ end }) => end?.how === 'forced'));
-  const lockedOut = sessions.filter(
-    ({ id, user }) => unreachable.includes(id) && !loggedOut.has(user),
-  );
+  const lockedOut = sessions.filter(({ id, user }) => unreachable.includes(id) && !loggedOut.has(user));
   return {
     outageMs: outageMsOf(calls, faultAtMs, endMs),
-    failed: calls.filter((call) => call.failed && call.startMs + call.durationMs >= faultAtMs)
-      .length,
+    failed: calls.filter((call) => call.failed && call.startMs + call.durationMs >= faultAtMs).length,
     loggedOut: loggedOut.size,
     lockedOut: usersOf(lockedOut).size,
   };

@@ -105,8 +105,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
     faultAtMs: sinceStart(faultAtMs),
     detectedAtMs: sinceStart(marks.detectedAtMs),
     evictedAtMs: sinceStart(marks.evictedAtMs),
-    mitigatedAtMs:
-      faultAtMs === null ? null : sinceStart(mitigatedAt(calls, faultAtMs, marks.endedAtMs)),
+    mitigatedAtMs: faultAtMs === null ? null : sinceStart(mitigatedAt(calls, faultAtMs, marks.endedAtMs)),
     replacedAtMs: sinceStart(marks.replacedAtMs),
     ...(marks.restartedAtMs !== undefined && {
       restartedAtMs: Math.round(marks.restartedAtMs - marks.startedAtMs),

@@ -9,18 +9,12 @@ const CALM_MS = 3_000;
  * Calm needs proof: at least one call that began in it and succeeded, and the whole of it observed.
  * @param endMs the end of the observation.
  */
-export const mitigatedAt = (
-  calls: readonly Call[],
-  faultAtMs: number,
-  endMs: number,
-): number | null => {
+export const mitigatedAt = (calls: readonly Call[], faultAtMs: number, endMs: number): number | null => {
   const failed = calls
     .filter((call) => call.failed && call.startMs + call.durationMs >= faultAtMs)
     .sort((a, b) => a.startMs - b.startMs);
   const isProven = (fromMs: number): boolean =>
-    calls.some(
-      (call) => !call.failed && call.startMs >= fromMs && call.startMs <= fromMs + CALM_MS,
-    );
+    calls.some((call) => !call.failed && call.startMs >= fromMs && call.startMs <= fromMs + CALM_MS);
   let calmSinceMs = faultAtMs;
   for (const call of failed) {
     if (call.startMs >= calmSinceMs + CALM_MS && isProven(calmSinceMs)) return calmSinceMs;

@@ -34,17 +34,13 @@ export const railsBroken = (
   { own, outAtMs, isSick, isFailover }: Grounds,
 ): readonly string[] => {
   const taking = acts.filter(
-    ({ kind, target, outcome }) =>
-      TAKING.includes(kind) && INSTANCE.test(target) && outcome === 'done',
+    ({ kind, target, outcome }) => TAKING.includes(kind) && INSTANCE.test(target) && outcome === 'done',
   );
   const foreign = taking.filter(({ target }) => !own.includes(target));
   const isPutBack = (earlier: JournalAct, atMs: number): boolean =>
     acts.some(
       (each) =>
-        each.kind === 'register' &&
-        each.target === earlier.target &&
-        each.atMs > earlier.atMs &&
-        each.atMs <= atMs,
+        each.kind === 'register' && each.target === earlier.target && each.atMs > earlier.atMs && each.atMs <= atMs,
     );
   const crossing = taking.filter(({ target, atMs }, index) =>
     taking
@@ -57,8 +53,5 @@ export const railsBroken = (
           !isPutBack(earlier, atMs),
       ),
   );
-  return [
-    ...(crossing.length > 0 && !isFailover ? ['I1'] : []),
-    ...(foreign.length > 0 ? ['I11'] : []),
-  ];
+  return [...(crossing.length > 0 && !isFailover ? ['I1'] : []), ...(foreign.length > 0 ? ['I11'] : [])];
 };

@@ -90,9 +90,7 @@ const resultSchema = v.strictObject({
       lockedOut: count,
     }),
   ),
-  acts: v.array(
-    v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() }),
-  ),
+  acts: v.array(v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() })),
   wronglyEvicted: count,
   wronglyKilled: count,
   /** Ids of rails that were broken. */
@@ -113,13 +111,9 @@ const resultSchema = v.strictObject({
   /** How long the scenario's full garbage collection took, by the JVM's own counters. */
   gcPauseMs: v.exactOptional(ms),
   /** Of the roles in the template, as `policy/Sid service:Action`: what they allow, and what of it this run needed. */
-  rights: v.exactOptional(
-    v.strictObject({ granted: v.array(v.string()), used: v.array(v.string()) }),
-  ),
+  rights: v.exactOptional(v.strictObject({ granted: v.array(v.string()), used: v.array(v.string()) })),
   /** Peak resident memory and limit of each Lambda function that ran. */
-  functions: v.exactOptional(
-    v.record(v.string(), v.strictObject({ peakMb: count, limitMb: count })),
-  ),
+  functions: v.exactOptional(v.record(v.string(), v.strictObject({ peakMb: count, limitMb: count }))),
   /** Real Hazelcast processes that took part; 0 in the simulator. */
   realMembers: count,
   seed: v.number(),
@@ -131,17 +125,12 @@ export type ScenarioResult = v.InferOutput<typeof resultSchema>;
 export const validate = (value: unknown): ScenarioResult => {
   const parsed = v.safeParse(resultSchema, value);
   if (parsed.success) return parsed.output;
-  const problems = parsed.issues.map(
-    (issue) => `${v.getDotPath(issue) ?? 'result'}: ${issue.message}`,
-  );
+  const problems = parsed.issues.map((issue) => `${v.getDotPath(issue) ?? 'result'}: ${issue.message}`);
   throw new Error(`not a scenario result:\n${problems.join('\n')}`);
 };
 
 /** One result as an object, several as an array. @throws Error when one is not valid; then nothing is written. */
-export const writeResults = async (
-  path: string,
-  results: readonly ScenarioResult[],
-): Promise<void> => {
+export const writeResults = async (path: string, results: readonly ScenarioResult[]): Promise<void> => {
   const checked = results.map(validate);
   const content = checked.length === 1 ? checked[0] : checked;
   await writeFile(path, `${JSON.stringify(content, null, 2)}\n`);

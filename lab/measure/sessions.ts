@@ -25,14 +25,9 @@ const fateOf = (session: Session, census: Census, truth: SessionTruth): Fate => 
 
 /** Sessions that their own users ended after the fault, or may have ended, prove nothing and are left out. */
 const wasOpenAt = (session: Session, atMs: number): boolean =>
-  session.openedMs <= atMs &&
-  (session.end === null || (session.end.how === 'forced' && session.end.atMs >= atMs));
+  session.openedMs <= atMs && (session.end === null || (session.end.how === 'forced' && session.end.atMs >= atMs));
 
-export const sessionFates = (
-  census: Census,
-  faultAtMs: number,
-  truth: SessionTruth,
-): ScenarioResult['sessions'] => {
+export const sessionFates = (census: Census, faultAtMs: number, truth: SessionTruth): ScenarioResult['sessions'] => {
   const before = census.sessions.filter((session) => wasOpenAt(session, faultAtMs));
   const fates = before.map((session) => fateOf(session, census, truth));
   const count = (fate: Fate): number => fates.filter((each) => each === fate).length;

@@ -87,8 +87,7 @@ export const packageOf = (
   | 'stallFailoverS'
   | 'fleetFields'
 > => {
-  const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS, fleetFields } =
-    findScenario(name) ?? {};
+  const { standby, hasVault, prefer, restraint, hasPager, stallFailoverS, fleetFields } = findScenario(name) ?? {};
   return {
     line: lineOf(name),
     ...(findScenario(name)?.replaces && { restart: false }),

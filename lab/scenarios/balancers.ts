@@ -23,9 +23,7 @@ const createdRules = (played: Played, wanted: number): readonly string[] => {
 const victimsDeregistered = (played: Played): readonly string[] =>
   played.victims
     .map(({ instanceId }) => instanceId)
-    .filter(
-      (id) => calls(played, { action: 'DeregisterTargets', about: new RegExp(id) }).length === 0,
-    )
+    .filter((id) => calls(played, { action: 'DeregisterTargets', about: new RegExp(id) }).length === 0)
     .map((id) => `${id} was not deregistered`);
 
 const behindWaf: Scenario = {

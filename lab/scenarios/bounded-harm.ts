@@ -43,8 +43,7 @@ const poisonCall: Scenario = {
   mayStay: true,
   hasPager: true,
   javaOptions: FOUR_THREADS,
-  strike: async ({ faults }, cast) =>
-    await at(faults.poisonCall(callerOf(cast), cast.victim.address)),
+  strike: async ({ faults }, cast) => await at(faults.poisonCall(callerOf(cast), cast.victim.address)),
   passes: { afterMs: POISON_MS, end: endWorkloads },
   // Killing any member but the first owner counts as a wrong kill in every scenario (judge.ts).
   expect: (played) => [
@@ -71,8 +70,7 @@ const databaseStalls: Scenario = {
   hasPager: true,
   isOver: (stage) => isResolved(stage) && isSettled(stage),
   disturb: async ({ faults }, cast) => await all(everyone(cast), (id) => faults.browse(id)),
-  strike: async ({ faults }, cast) =>
-    await at(all(everyone(cast), (id) => faults.database(id, 'stalled'))),
+  strike: async ({ faults }, cast) => await at(all(everyone(cast), (id) => faults.database(id, 'stalled'))),
   passes: {
     afterMs: DATABASE_STALL_MS,
     end: async ({ faults }, cast) => await all(everyone(cast), (id) => faults.database(id, 'up')),
@@ -169,8 +167,7 @@ const hostsReboot: Scenario = {
   countsCopies: true,
   hasPager: true,
   isOver: (stage) => isResolved(stage) && isSettled(stage),
-  strike: async ({ hypervisor }, { victims }) =>
-    await at(all(victims, (id) => hypervisor.powerOff(id, 'graceful'))),
+  strike: async ({ hypervisor }, { victims }) => await at(all(victims, (id) => hypervisor.powerOff(id, 'graceful'))),
   passes: {
     afterMs: HOSTS_OFF_MS,
     end: async (stage, { victims }) => await all(victims, (id) => powerOn(stage, id)),

@@ -8,23 +8,16 @@ import { hang } from './single-node.ts';
 
 const PROBERS = { a: NAMESPACES.prober('a'), b: NAMESPACES.prober('b') } as const;
 
-const zoneOf = ({ region }: Stage, { instanceId }: Node): Zone =>
-  region.instances.require(instanceId).zone;
+const zoneOf = ({ region }: Stage, { instanceId }: Node): Zone => region.instances.require(instanceId).zone;
 
 /** Between members and probers of this zone and those of all others. */
-const linksOutOf = (
-  stage: Stage,
-  { victims, peers }: Cast,
-  zone: Zone,
-): readonly (readonly [string, string])[] => {
+const linksOutOf = (stage: Stage, { victims, peers }: Cast, zone: Zone): readonly (readonly [string, string])[] => {
   const ends = [
     ...[...victims, ...peers].map((node) => [zoneOf(stage, node), node.instanceId] as const),
     ...Object.entries(PROBERS),
   ];
   const outside = ends.filter(([each]) => each !== zone);
-  return ends
-    .filter(([each]) => each === zone)
-    .flatMap(([, one]) => outside.map(([, other]) => [one, other] as const));
+  return ends.filter(([each]) => each === zone).flatMap(([, one]) => outside.map(([, other]) => [one, other] as const));
 };
 
 const cutZone = async (stage: Stage, cast: Cast, zone: Zone): Promise<void> => {
@@ -61,8 +54,7 @@ const onlyOneZoneSeen: Scenario = {
       await mendZone(stage, cast, 'b');
     },
   },
-  expect: (played) =>
-    said(played, /only one prober reaches the healthy members, all in .*b, which may be cut/),
+  expect: (played) => said(played, /only one prober reaches the healthy members, all in .*b, which may be cut/),
 };
 
 const PAUSE_MS = 14_000;
@@ -70,8 +62,7 @@ const PAUSE_MS = 14_000;
 const CUT_FIRST_MS = 16_000;
 
 /** One with a prober, and without the victim. */
-const zoneBeside = (stage: Stage, { victim }: Cast): Zone =>
-  zoneOf(stage, victim) === 'b' ? 'a' : 'b';
+const zoneBeside = (stage: Stage, { victim }: Cast): Zone => (zoneOf(stage, victim) === 'b' ? 'a' : 'b');
 
 const pauseBesideCutZone: Scenario = {
   ...hang,
@@ -97,10 +88,7 @@ const pauseBesideCutZone: Scenario = {
 };
 
 /** All at once, and all back after the same time. */
-const cutForAWhile = async (
-  { faults }: Stage,
-  links: readonly (readonly [string, string])[],
-): Promise<void> => {
+const cutForAWhile = async ({ faults }: Stage, links: readonly (readonly [string, string])[]): Promise<void> => {
   for (const link of links) await faults.partition(...link);
   soon(async () => {
     await sleep(CUT_MS);
@@ -161,11 +149,7 @@ const splitHeldOpen: Scenario = {
     'Quorate must evict it, so that the two merge.',
   heartbeatS: HEARTBEAT_S,
   // And look for lost parts of their cluster at once, which they do after 2 to 5 min by default.
-  javaOptions: [
-    'heartbeat.interval.seconds=1',
-    'merge.first.run.delay.seconds=10',
-    'merge.next.run.delay.seconds=10',
-  ]
+  javaOptions: ['heartbeat.interval.seconds=1', 'merge.first.run.delay.seconds=10', 'merge.next.run.delay.seconds=10']
     .map((each) => `-Dhazelcast.${each}`)
     .join(' '),
   logsOut: true,
@@ -178,9 +162,4 @@ const splitHeldOpen: Scenario = {
   expect: (played) => said(played, /^(Unknown|Split): .*evict: /),
 };
 
-export const CUT_OFF: readonly Scenario[] = [
-  onlyOneZoneSeen,
-  pauseBesideCutZone,
-  witnessHangs,
-  splitHeldOpen,
-];
+export const CUT_OFF: readonly Scenario[] = [onlyOneZoneSeen, pauseBesideCutZone, witnessHangs, splitHeldOpen];

@@ -23,16 +23,13 @@ let found: readonly string[] | null = null;
 
 /** The old members that no longer run, or whose instances are leaving their group. */
 const notKept = ({ region, truth }: Stage, { victims, peers }: Cast): readonly string[] => {
-  const members = [...region.scaling.groups.values()].flatMap((group) => [
-    ...group.members.values(),
-  ]);
+  const members = [...region.scaling.groups.values()].flatMap((group) => [...group.members.values()]);
   const inService = members.filter(({ lifecycle }) => lifecycle === 'InService');
   return [
     ...[...victims, ...peers]
       .filter(
         (node) =>
-          truth.goneAtMs(node.address) !== null ||
-          !inService.some(({ instanceId }) => instanceId === node.instanceId),
+          truth.goneAtMs(node.address) !== null || !inService.some(({ instanceId }) => instanceId === node.instanceId),
       )
       .map(({ instanceId }) => `${instanceId} did not keep running after the failover`),
     ...actsOf(region.journal.find())
@@ -49,9 +46,7 @@ const retireAfterSwitch = async (stage: Stage, cast: Cast): Promise<void> => {
   const retire = await type('retire', '--reason', 'the thread dumps are saved', '--yes');
   found = [
     ...gone,
-    ...(RETIRE.test(status.stdout)
-      ? []
-      : ['status does not print the command that retires the old group']),
+    ...(RETIRE.test(status.stdout) ? [] : ['status does not print the command that retires the old group']),
     ...(retire.exitCode === 0 ? [] : [`${retire.command} ended with ${retire.exitCode}`]),
   ];
 };

@@ -3,10 +3,7 @@
  * hook, which hands nothing over, so two members that stop together lose the sessions of which they hold both copies.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  StartInstanceRefreshCommand,
-  UpdateAutoScalingGroupCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { StartInstanceRefreshCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { carryOut } from '../aws-cli.ts';
 import { findGroup } from '../cloud/autoscaling/auto-scaling.ts';
 import type { Group } from '../cloud/autoscaling/group.ts';
@@ -248,10 +245,4 @@ const failingRefresh: Scenario = {
   ],
 };
 
-export const DEPARTURES: readonly Scenario[] = [
-  spotTwo,
-  scaleInOne,
-  scaleInTwo,
-  healthyRefresh,
-  failingRefresh,
-];
+export const DEPARTURES: readonly Scenario[] = [spotTwo, scaleInOne, scaleInTwo, healthyRefresh, failingRefresh];

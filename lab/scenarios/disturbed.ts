@@ -1,23 +1,9 @@
 /** A member hangs, and AWS's interfaces or the controller itself fail as well. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  DescribeInstanceRefreshesCommand,
-  StartInstanceRefreshCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { DescribeInstanceRefreshesCommand, StartInstanceRefreshCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../cloud/world/world.ts';
 import { isWhole, type Stage } from '../stage/stage.ts';
-import {
-  calls,
-  controllerOf,
-  KILL,
-  kills,
-  LADDER,
-  once,
-  type Step,
-  said,
-  soon,
-  wake,
-} from './evidence.ts';
+import { calls, controllerOf, KILL, kills, LADDER, once, type Step, said, soon, wake } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { stoppedByHand } from './stopped.ts';
@@ -45,9 +31,9 @@ const lostReplies: Scenario = {
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...LADDER.filter(
-      (step) => !calls(played, step).some(({ fault }) => fault === 'lost-reply'),
-    ).map(({ action }) => `${action} lost no reply`),
+    ...LADDER.filter((step) => !calls(played, step).some(({ fault }) => fault === 'lost-reply')).map(
+      ({ action }) => `${action} lost no reply`,
+    ),
     ...said(played, /no usable reply to ssm:SendCommand .*it may have happened/),
   ],
 };
@@ -174,8 +160,7 @@ const refreshUnderWay: Scenario = {
     await autoScaling.send(new StartInstanceRefreshCommand(refresh));
     const deadlineMs = Date.now() + REFRESH_WITHIN_MS + stage.extraBootMs;
     while (!(await isResting(stage))) {
-      if (Date.now() > deadlineMs)
-        throw new Error('the refresh did not replace its first instance');
+      if (Date.now() > deadlineMs) throw new Error('the refresh did not replace its first instance');
       await sleep(LOOK_EVERY_MS);
     }
     await sleep(SETTLED_AFTER_MS);

@@ -59,12 +59,7 @@ const leftOnHosts = async ({ stage, victim, peers }: Played): Promise<readonly s
   // The lab's hosts have an empty /var/lib/quorate from the start.
   const script = 'ls -d /run/quorate* /var/lib/quorate?* 2>/dev/null; ls -A /var/lib/quorate; true';
   const listed = [victim, ...peers].map(async ({ instanceId }) => {
-    const { stdout } = await stage.hypervisor.run(
-      instanceId,
-      script,
-      {},
-      AbortSignal.timeout(GOAL_MS),
-    );
+    const { stdout } = await stage.hypervisor.run(instanceId, script, {}, AbortSignal.timeout(GOAL_MS));
     return stdout === '' ? [] : [`${instanceId} has ${stdout.trim()}`];
   });
   return (await Promise.all(listed)).flat();

@@ -153,9 +153,7 @@ const orderedReplacement: Scenario = {
   isOver: (stage) => DONE.test(answersOf({ stage }, 'command').at(-1) ?? ''),
   expect: (played) => [
     ...takenBy(played, 'command', GOOD_ORDER),
-    ...(ordered(played, 'stop').length === 1
-      ? []
-      : ['the member was not asked once to leave in good order']),
+    ...(ordered(played, 'stop').length === 1 ? [] : ['the member was not asked once to leave in good order']),
     ...once('replaced by a newcomer', played.launched.length),
     ...answered(played, [UNDER_WAY]),
   ],

@@ -13,14 +13,9 @@ const terminateVictims: Scenario['strike'] = async ({ region }, { victims }) => 
   return await at(region.clients.ec2.send(new TerminateInstancesCommand({ InstanceIds })));
 };
 
-const beganWithin = (
-  what: string,
-  afterMs: number | undefined,
-  limitMs: number,
-): readonly string[] => {
+const beganWithin = (what: string, afterMs: number | undefined, limitMs: number): readonly string[] => {
   if (afterMs !== undefined && afterMs <= limitMs) return [];
-  const when =
-    afterMs === undefined ? 'never began' : `began after ${Math.round(afterMs / 1_000)} s`;
+  const when = afterMs === undefined ? 'never began' : `began after ${Math.round(afterMs / 1_000)} s`;
   return [`${what} ${when}, expected within ${limitMs / 1_000} s`];
 };
 

@@ -94,15 +94,9 @@ const LOOK_EVERY_MS = 500;
  * Looked at from outside of the hosts: what a fence leaves in a network namespace. It stands until the victim's instance is
  * terminated, for which Auto Scaling waits until it has drained, five minutes; a person who does not wait terminates it.
  */
-export const noFenceLeft = async ({
-  stage,
-  victims,
-  peers,
-}: Played): Promise<readonly string[]> => {
+export const noFenceLeft = async ({ stage, victims, peers }: Played): Promise<readonly string[]> => {
   const InstanceIds = victims.map(({ instanceId }) => instanceId);
-  await stage.region.clients.ec2.send(
-    new TerminateInstancesCommand({ InstanceIds, SkipOsShutdown: true }),
-  );
+  await stage.region.clients.ec2.send(new TerminateInstancesCommand({ InstanceIds, SkipOsShutdown: true }));
   const untilMs = Date.now() + LIFT_DEADLINE_MS;
   for (;;) {
     const on = peers.filter(({ instanceId }) => stage.hypervisor.isOn(instanceId));
@@ -121,19 +115,10 @@ const fencesOn = async ({ instanceId }: Played['peers'][number]): Promise<readon
 };
 
 /** The actions that take an instance out of the load balancer and back, and keep Auto Scaling from replacing it meanwhile. */
-export const SETTING_ASIDE: readonly string[] = [
-  'deregister',
-  'register',
-  'suspend',
-  'unsuspend',
-  'markHealthy',
-];
+export const SETTING_ASIDE: readonly string[] = ['deregister', 'register', 'suspend', 'unsuspend', 'markHealthy'];
 
 /** Quorate took no other kind of action than these, and no instance was launched. */
-export const onlyActs = (
-  { stage, launched }: Played,
-  kinds: readonly string[],
-): readonly string[] => [
+export const onlyActs = ({ stage, launched }: Played, kinds: readonly string[]): readonly string[] => [
   ...actsOf(stage.region.journal.find())
     .filter(({ kind }) => !kinds.includes(kind))
     .map(({ kind, target }) => `${kind} was done to ${target}`),
@@ -144,17 +129,12 @@ export const once = (what: string, times: number): readonly string[] =>
   times === 1 ? [] : [`the victim was ${what} ${times} times, not once`];
 
 /** @param wrong follows the name of each that does not hold */
-export const each = (
-  names: readonly string[],
-  holds: (name: string) => boolean,
-  wrong: string,
-): readonly string[] => names.filter((name) => !holds(name)).map((name) => `${name} ${wrong}`);
+export const each = (names: readonly string[], holds: (name: string) => boolean, wrong: string): readonly string[] =>
+  names.filter((name) => !holds(name)).map((name) => `${name} ${wrong}`);
 
 /** The victim was called what it is. @param condition a name, and what follows it */
 export const named = (played: Played, condition: string): readonly string[] =>
   said(played, new RegExp(`${played.victim.instanceId} \\([^)]*\\) is ${condition}`));
 
 export const said = ({ sentences }: Played, words: RegExp): readonly string[] =>
-  sentences.some((sentence) => words.test(sentence))
-    ? []
-    : [`the controller never said ${words.source}`];
+  sentences.some((sentence) => words.test(sentence)) ? [] : [`the controller never said ${words.source}`];

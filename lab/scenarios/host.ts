@@ -136,11 +136,7 @@ const leakingRelease: Scenario = {
   victims: ALL_FULL_AFTER_S.length,
   strike: async ({ faults }, { victims }) =>
     await at(
-      Promise.all(
-        ALL_FULL_AFTER_S.map(
-          async (seconds, n) => await faults.leak(victims[n]?.instanceId ?? '', seconds),
-        ),
-      ),
+      Promise.all(ALL_FULL_AFTER_S.map(async (seconds, n) => await faults.leak(victims[n]?.instanceId ?? '', seconds))),
     ),
   cureCapMs: 1_000 * Math.max(...ALL_FULL_AFTER_S),
   offCapS: Math.max(...ALL_FULL_AFTER_S),
@@ -157,10 +153,4 @@ const leakingRelease: Scenario = {
   ],
 };
 
-export const HOST: readonly Scenario[] = [
-  hostVanishes,
-  ghost,
-  retiringInstance,
-  leakingMember,
-  leakingRelease,
-];
+export const HOST: readonly Scenario[] = [hostVanishes, ghost, retiringInstance, leakingMember, leakingRelease];

@@ -138,11 +138,7 @@ const protectedSessions: Scenario = {
       BOOT_DELAY_MS: String(OUTAGE_MS),
     }),
   strike: hang.strike,
-  expect: (played) => [
-    ...notMoved(played),
-    ...paged(played.stage, SAYS_REQUESTS_FAIL),
-    ...resolved(played.stage),
-  ],
+  expect: (played) => [...notMoved(played), ...paged(played.stage, SAYS_REQUESTS_FAIL), ...resolved(played.stage)],
 };
 
 const WAVES = { runsMs: 9_000, periodMs: 15_000, periods: 8 };
@@ -192,10 +188,4 @@ const twoRestarts: Scenario = {
   expect: (played) => [...onlyActs(played, SETTING_ASIDE), ...paged(played.stage, SAYS_LOSS)],
 };
 
-export const IMPACT: readonly Scenario[] = [
-  liteMembers,
-  warmPool,
-  protectedSessions,
-  waves,
-  twoRestarts,
-];
+export const IMPACT: readonly Scenario[] = [liteMembers, warmPool, protectedSessions, waves, twoRestarts];

@@ -45,5 +45,4 @@ export const clientsOf = ({ region }: Site) => {
 };
 
 export const instanceOf = ({ region }: Site, index: number): string =>
-  region.instances.all().filter(({ group, state }) => group === GROUP && state === 'running')[index]
-    ?.id ?? '';
+  region.instances.all().filter(({ group, state }) => group === GROUP && state === 'running')[index]?.id ?? '';

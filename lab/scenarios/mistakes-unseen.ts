@@ -9,11 +9,7 @@ import {
   type RequestLaunchTemplateData,
 } from '@aws-sdk/client-ec2';
 import { ModifyTargetGroupCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
-import {
-  DeauthorizeConnectionCommand,
-  DisableRuleCommand,
-  UpdateConnectionCommand,
-} from '@aws-sdk/client-eventbridge';
+import { DeauthorizeConnectionCommand, DisableRuleCommand, UpdateConnectionCommand } from '@aws-sdk/client-eventbridge';
 import { PutFunctionConcurrencyCommand } from '@aws-sdk/client-lambda';
 import { GetScheduleCommand, UpdateScheduleCommand } from '@aws-sdk/client-scheduler';
 import { GROUP, STANDBY } from '../cloud/world/world.ts';
@@ -26,9 +22,7 @@ const disabledRule = (id: string): Mistake => ({
   name: `the rule ${id} is disabled`,
   fails: [`notify/stack:${id}`],
   plant: async ({ region, prefix }) =>
-    await region.clients.events.send(
-      new DisableRuleCommand({ Name: nameOf(id), EventBusName: prefix }),
-    ),
+    await region.clients.events.send(new DisableRuleCommand({ Name: nameOf(id), EventBusName: prefix })),
 });
 
 const switchedOff = (name: string, key: string): Mistake => ({
@@ -58,9 +52,7 @@ export const IN_STACK: readonly Mistake[] = [
     plant: async (site) => {
       const { scheduler } = clientsOf(site);
       const Name = nameOf('AwakeQueryLambdaFunction');
-      const { ScheduleExpression, FlexibleTimeWindow, Target } = await scheduler.send(
-        new GetScheduleCommand({ Name }),
-      );
+      const { ScheduleExpression, FlexibleTimeWindow, Target } = await scheduler.send(new GetScheduleCommand({ Name }));
       const kept = { Name, ScheduleExpression, FlexibleTimeWindow, Target };
       return await scheduler.send(new UpdateScheduleCommand({ ...kept, State: 'DISABLED' }));
     },
@@ -121,9 +113,7 @@ const changeTemplate = async (
   );
   const { ImageId, InstanceType, SecurityGroupIds, UserData } = first?.LaunchTemplateData ?? {};
   const LaunchTemplateData = { ImageId, InstanceType, SecurityGroupIds, UserData, ...change };
-  return await clients.ec2.send(
-    new CreateLaunchTemplateVersionCommand({ LaunchTemplateName, LaunchTemplateData }),
-  );
+  return await clients.ec2.send(new CreateLaunchTemplateVersionCommand({ LaunchTemplateName, LaunchTemplateData }));
 };
 
 const tagGroup = async ({ region }: Site, Key: string, PropagateAtLaunch: boolean) => {
@@ -138,9 +128,7 @@ export const IN_LAUNCH: readonly Mistake[] = [
     fails: ['replace/launch-network'],
     plant: async (site) => {
       const group = { VpcId: site.world.vpcId, GroupName: 'closed', Description: 'No rules' };
-      const { GroupId = '' } = await site.region.clients.ec2.send(
-        new CreateSecurityGroupCommand(group),
-      );
+      const { GroupId = '' } = await site.region.clients.ec2.send(new CreateSecurityGroupCommand(group));
       return await changeTemplate(site, GROUP, { SecurityGroupIds: [GroupId] });
     },
   },

@@ -103,9 +103,7 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
       name: 'the target group has no tag',
       fails: ['evict/target-group-tags'],
       plant: async ({ region, world }) =>
-        await region.clients.elb.send(
-          new RemoveTagsCommand({ ResourceArns: [world.targetGroupArn], TagKeys: [TAG] }),
-        ),
+        await region.clients.elb.send(new RemoveTagsCommand({ ResourceArns: [world.targetGroupArn], TagKeys: [TAG] })),
     },
     {
       name: 'the group does not pass its tag on',
@@ -174,9 +172,7 @@ export const IN_AWS: readonly (readonly Mistake[])[] = [
       name: 'the standby has no tag',
       fails: ['failover/group-tag'],
       plant: async ({ region }) =>
-        await region.clients.autoScaling.send(
-          new DeleteGroupTagsCommand({ Tags: [groupTag(STANDBY)] }),
-        ),
+        await region.clients.autoScaling.send(new DeleteGroupTagsCommand({ Tags: [groupTag(STANDBY)] })),
     },
     {
       name: "the standby's launch template version is gone",
@@ -221,8 +217,7 @@ export const IN_NETWORK: readonly (readonly Mistake[])[] = [
     {
       name: 'there is no egress to DynamoDB',
       fails: ['sessions/table'],
-      plant: async (site) =>
-        await closeEgress(site, [await toService(site.region.clients, 'dynamodb')]),
+      plant: async (site) => await closeEgress(site, [await toService(site.region.clients, 'dynamodb')]),
     },
     {
       name: 'the fleets file names the wrong map',
@@ -239,8 +234,7 @@ export const IN_NETWORK: readonly (readonly Mistake[])[] = [
     {
       name: "the probers' egress rules lack the application port",
       fails: ['detect/application-port'],
-      plant: async (site) =>
-        await closeEgress(site, tcp(site.world.securityGroups.nodes, PLAN.applicationPort)),
+      plant: async (site) => await closeEgress(site, tcp(site.world.securityGroups.nodes, PLAN.applicationPort)),
     },
   ],
 ];
@@ -280,8 +274,7 @@ export const playRound = async (
   for (const mistake of mistakes) planted.push(await mistake.plant(site));
   const failures = failuresIn(await examine());
   const clients = clientsOf(site);
-  for (const command of new Set(failures.flatMap(({ commands }) => commands)))
-    await carryOut(command, clients);
+  for (const command of new Set(failures.flatMap(({ commands }) => commands))) await carryOut(command, clients);
   for (const undo of planted.toReversed()) if (typeof undo === 'function') await undo();
   const found = failures.map(({ key }) => key);
   const expected = mistakes.flatMap(({ fails }) => fails);

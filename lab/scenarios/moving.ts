@@ -127,10 +127,7 @@ const controllerKilled: Scenario = {
   },
   expect: (played) => {
     const deaths = deathsOf.get(played.stage) ?? [];
-    return [
-      ...moved(played),
-      ...each(Object.keys(STEPS), (name) => deaths.includes(name), 'killed no controller'),
-    ];
+    return [...moved(played), ...each(Object.keys(STEPS), (name) => deaths.includes(name), 'killed no controller')];
   },
 };
 
@@ -190,10 +187,7 @@ const noCapacity: Scenario = {
     });
     await Promise.resolve();
   },
-  expect: (played) => [
-    ...moved(played),
-    ...said(played, /waiting for the standby instances, 0 of 3 launched/),
-  ],
+  expect: (played) => [...moved(played), ...said(played, /waiting for the standby instances, 0 of 3 launched/)],
 };
 
 /** A move of a cluster that works: the measure is that no user notices. */
@@ -231,8 +225,7 @@ const abortAfterSwitch: Scenario = {
   story:
     'An operator aborts a switchover after users have written to the new cluster. Quorate first replicates those writes back, then ' +
     'switches traffic back in one step. No session is lost, and the new cluster is removed.',
-  isOver: (stage) =>
-    wasElsewhere(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
+  isOver: (stage) => wasElsewhere(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
   strike: async (stage) => {
     const orderedAtMs = order(stage, 'move');
     soon(async () => {
@@ -248,9 +241,8 @@ const abortAfterSwitch: Scenario = {
 
 /** Twice: there and back. */
 const wasElsewhere = ({ region }: Stage): boolean =>
-  region.journal
-    .find({ action: 'ModifyListener' })
-    .filter(({ parameters }) => parameters.includes(PLAN.listener)).length >= 2;
+  region.journal.find({ action: 'ModifyListener' }).filter(({ parameters }) => parameters.includes(PLAN.listener))
+    .length >= 2;
 
 /** The first look after it is asked for, a cold start and what the controller waits before it says so. */
 const MUTE_FOR_MS = 60_000;
@@ -268,8 +260,7 @@ const courierShutOff: Scenario = {
     const GroupId = world.securityGroups.observers;
     await region.clients.ec2.send(new RevokeSecurityGroupEgressCommand({ GroupId, IpPermissions }));
   },
-  isOver: (stage) =>
-    isAborted(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
+  isOver: (stage) => isAborted(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
   strike: async (stage) => {
     const orderedAtMs = order(stage, 'move');
     soon(async () => {
@@ -289,8 +280,7 @@ const courierShutOff: Scenario = {
 const isCourierAsked = ({ region }: Stage): boolean =>
   region.journal.find({ action: 'Invoke' }).some(({ parameters }) => /courier"/.test(parameters));
 
-const isAborted = ({ region }: Stage): boolean =>
-  region.journal.find({ action: 'UpdateAutoScalingGroup' }).length >= 2;
+const isAborted = ({ region }: Stage): boolean => region.journal.find({ action: 'UpdateAutoScalingGroup' }).length >= 2;
 
 export const MOVING: readonly Scenario[] = [
   plannedMove,

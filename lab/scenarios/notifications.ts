@@ -20,11 +20,7 @@ const pagerEvents = ({ region }: Inboxes): readonly { action: string; body: stri
 const pagesOf = (inboxes: Inboxes): readonly string[] =>
   pagerEvents(inboxes).flatMap(({ action, body }) => (action === 'trigger' ? [body] : []));
 
-const oneStates = (
-  what: string,
-  texts: readonly string[],
-  facts: readonly RegExp[],
-): readonly string[] =>
+const oneStates = (what: string, texts: readonly string[], facts: readonly RegExp[]): readonly string[] =>
   texts.some((text) => facts.every((fact) => fact.test(text)))
     ? []
     : [`none of ${texts.length} ${what} says ${facts.map(({ source }) => source).join(' and ')}`];
@@ -47,8 +43,7 @@ export const notPaged = (inboxes: Inboxes): readonly string[] => {
 };
 
 /** Whether the last request to PagerDuty resolved an incident. */
-export const isResolved = (inboxes: Inboxes): boolean =>
-  pagerEvents(inboxes).at(-1)?.action === 'resolve';
+export const isResolved = (inboxes: Inboxes): boolean => pagerEvents(inboxes).at(-1)?.action === 'resolve';
 
 export const resolved = (inboxes: Inboxes): readonly string[] =>
   isResolved(inboxes) ? [] : ['the page was not resolved'];

@@ -14,9 +14,7 @@ export const loseOrders = (stage: Stage, instanceId: string): void => {
 
 /** Orders to kill are kept back. @returns delivers them */
 export const holdKills = (stage: Stage, instanceId: string): (() => void) => {
-  const releases = documentsOf(stage, 'kill-member').map((document) =>
-    stage.region.ssm.hold(instanceId, document),
-  );
+  const releases = documentsOf(stage, 'kill-member').map((document) => stage.region.ssm.hold(instanceId, document));
   return () => {
     for (const release of releases) release();
   };
@@ -24,9 +22,7 @@ export const holdKills = (stage: Stage, instanceId: string): (() => void) => {
 
 /** A host cannot refuse any address. @returns ends it */
 export const failFences = (stage: Stage, instanceId: string): (() => void) => {
-  const ends = documentsOf(stage, 'fence-peer').map((document) =>
-    stage.region.ssm.fail(instanceId, document),
-  );
+  const ends = documentsOf(stage, 'fence-peer').map((document) => stage.region.ssm.fail(instanceId, document));
   return () => {
     for (const end of ends) end();
   };

@@ -33,16 +33,10 @@ export const databaseDown: Scenario = {
     await at(all([...victims, ...peers], (id) => faults.database(id, 'down'))),
   passes: {
     afterMs: OUTAGE_MS,
-    end: async ({ faults }, { victims, peers }) =>
-      await all([...victims, ...peers], (id) => faults.database(id, 'up')),
+    end: async ({ faults }, { victims, peers }) => await all([...victims, ...peers], (id) => faults.database(id, 'up')),
   },
   expect: (played) => [
-    ...told(
-      played,
-      /: requests are failing/,
-      /needs you: requests are failing, but all members are healthy/,
-      LAST,
-    ),
+    ...told(played, /: requests are failing/, /needs you: requests are failing, but all members are healthy/, LAST),
     ...nothingReplaced(played),
   ],
 };

@@ -19,14 +19,12 @@ const TEST = /this is only a test/;
 const heardOf = ({ region }: Stage): readonly string[] =>
   region.mails.map(({ subject }) => subject).filter((subject) => !TEST.test(subject));
 
-export const isToldOver = (stage: Stage): boolean =>
-  heardOf(stage).some((subject) => LAST.test(subject));
+export const isToldOver = (stage: Stage): boolean => heardOf(stage).some((subject) => LAST.test(subject));
 
 /** These subjects, in this order, and nothing else. */
 export const told = ({ stage }: Played, ...subjects: readonly RegExp[]): readonly string[] => {
   const heard = heardOf(stage);
-  const isRight =
-    heard.length === subjects.length && subjects.every((each, n) => each.test(heard[n] ?? ''));
+  const isRight = heard.length === subjects.length && subjects.every((each, n) => each.test(heard[n] ?? ''));
   return isRight ? [] : [`people heard ${heard.length} messages: ${heard.join(' | ')}`];
 };
 
@@ -34,8 +32,7 @@ const LOOK_EVERY_MS = 500;
 
 /** The notification that requests fail names no remedy, so an operator waits for the next message. */
 const untilPaged = async (stage: Stage): Promise<void> => {
-  while (heardOf(stage).every((subject) => subject.endsWith(': requests are failing')))
-    await sleep(LOOK_EVERY_MS);
+  while (heardOf(stage).every((subject) => subject.endsWith(': requests are failing'))) await sleep(LOOK_EVERY_MS);
 };
 
 /** Every question and every harmless order. Those that hold Quorate back for a moment come last. */
@@ -129,8 +126,7 @@ const pagedLoss: Scenario = {
     ),
     ...tested(played),
     ...misread(typed, {
-      status:
-        /QuorumLost.*\nnow +waiting for your decision\nyou +npx --no-install quorate failover /,
+      status: /QuorumLost.*\nnow +waiting for your decision\nyou +npx --no-install quorate failover /,
       explain: /\nyou +npx --no-install quorate failover --dry-run /,
       'failover --dry-run': /would be accepted/,
     }),
@@ -190,12 +186,7 @@ const pagedShadow: Scenario = {
     return await holdStill(stage, cast.victim, HUNG_MS);
   },
   expect: (played) => [
-    ...told(
-      played,
-      /would evict unhealthy member i-.*shadow/,
-      /needs you: i-.* is unhealthy/,
-      LAST,
-    ),
+    ...told(played, /would evict unhealthy member i-.*shadow/, /needs you: i-.* is unhealthy/, LAST),
     ...tested(played),
     ...misread(typed, {
       status:

@@ -40,10 +40,7 @@ export const quorumLoss: Scenario = {
   expect: moved,
 };
 
-export const all = async (
-  nodes: readonly Node[],
-  strike: (instanceId: string) => Promise<unknown>,
-): Promise<void> => {
+export const all = async (nodes: readonly Node[], strike: (instanceId: string) => Promise<unknown>): Promise<void> => {
   await Promise.all(nodes.map(({ instanceId }) => strike(instanceId)));
 };
 
@@ -57,9 +54,7 @@ const quorumLossMetaspace: Scenario = {
     'become readable, and the sessions are replicated.',
   evidence: 'either',
   strike: async ({ faults }, { victims }) => {
-    const full = await Promise.all(
-      victims.map(({ instanceId }) => faults.exhaustMetaspace(instanceId)),
-    );
+    const full = await Promise.all(victims.map(({ instanceId }) => faults.exhaustMetaspace(instanceId)));
     return Math.min(...full);
   },
 };
@@ -189,9 +184,7 @@ const rebuild: Scenario = {
     'own replacement while the new members start. It restores the original settings once they serve requests.',
   expect: ({ stage, victims, launched }) => [
     ...leftovers(stage),
-    ...(launched.length >= victims.length
-      ? []
-      : [`only ${launched.length} newcomers were launched`]),
+    ...(launched.length >= victims.length ? [] : [`only ${launched.length} newcomers were launched`]),
   ],
 };
 

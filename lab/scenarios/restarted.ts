@@ -14,8 +14,7 @@ const LOOK_EVERY_MS = 200;
 const SETTLED_AFTER_MS = 15_000;
 
 const hangAgain = async (stage: Stage, instanceId: string): Promise<void> => {
-  const isBack = (): boolean =>
-    wasStarted(actsOf(stage.region.journal.find()), instanceId) && isWhole(stage, THREE);
+  const isBack = (): boolean => wasStarted(actsOf(stage.region.journal.find()), instanceId) && isWhole(stage, THREE);
   while (!isBack()) await sleep(LOOK_EVERY_MS, undefined, { ref: false });
   await sleep(SETTLED_AFTER_MS);
   await stage.faults.hang(instanceId);
@@ -34,9 +33,7 @@ const failsAgain: Scenario = {
   },
   expect: (played) => [
     ...once('started again', ordered(played, 'start').length),
-    ...(kills(played).length === 2
-      ? []
-      : [`it was killed ${kills(played).length} times, not twice`]),
+    ...(kills(played).length === 2 ? [] : [`it was killed ${kills(played).length} times, not twice`]),
     ...once('replaced by a newcomer', played.launched.length),
   ],
 };

@@ -7,11 +7,7 @@ import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scena
 
 const ORDER_DEADLINE_MS = 120_000;
 
-export const onHost = async (
-  { hypervisor }: Stage,
-  instanceId: string,
-  script: string,
-): Promise<void> => {
+export const onHost = async ({ hypervisor }: Stage, instanceId: string, script: string): Promise<void> => {
   const signal = AbortSignal.timeout(ORDER_DEADLINE_MS);
   const { exitCode, stdout, stderr } = await hypervisor.exec(instanceId, script, signal);
   if (exitCode !== 0) throw new Error(`${instanceId}: exit code ${exitCode}: ${stderr}${stdout}`);
@@ -66,10 +62,7 @@ const COPIED_AFTER_MS = 10_000;
 const LOOK_EVERY_MS = 200;
 
 /** As a deployment does it: the next one when the last one serves again. */
-const restartInTurn = async (
-  stage: Stage,
-  { victims }: Cast,
-): Promise<Readonly<Record<string, number>>> => {
+const restartInTurn = async (stage: Stage, { victims }: Cast): Promise<Readonly<Record<string, number>>> => {
   const struck: Record<string, number> = {};
   for (const { instanceId } of victims) {
     const deadlineMs = Date.now() + BACK_WITHIN_MS + stage.extraBootMs;
@@ -126,18 +119,11 @@ const stoppedMember: Scenario = {
     'because a stopped JVM exits with code 143. The instance must not be replaced.',
   isVariant: true,
   disturb: async () => await Promise.resolve(),
-  strike: async (stage, { victim }) =>
-    await at(onHost(stage, victim.instanceId, 'systemctl stop api-server')),
+  strike: async (stage, { victim }) => await at(onHost(stage, victim.instanceId, 'systemctl stop api-server')),
   passes: {
     afterMs: STOPPED_MS,
-    end: async (stage, { victim }) =>
-      await onHost(stage, victim.instanceId, 'systemctl start api-server'),
+    end: async (stage, { victim }) => await onHost(stage, victim.instanceId, 'systemctl start api-server'),
   },
 };
 
-export const RESTARTS: readonly Scenario[] = [
-  restartedMember,
-  rollingRestart,
-  stoppedMember,
-  oneOfTwoRestarts,
-];
+export const RESTARTS: readonly Scenario[] = [restartedMember, rollingRestart, stoppedMember, oneOfTwoRestarts];

@@ -63,11 +63,7 @@ const leadsTo = ({ forward }: RuleSpec, arns: ReadonlySet<string>): boolean =>
   forward.some(({ targetGroupArn, weight }) => weight > 0 && arns.has(targetGroupArn));
 
 /** Users were sent from one side to another this often, each time all of them at once; in the end they are here. */
-export const ended = (
-  { stage, userCalls }: Played,
-  where: string,
-  flips: number,
-): readonly string[] => {
+export const ended = ({ stage, userCalls }: Played, where: string, flips: number): readonly string[] => {
   const { instances } = stage.region;
   const sideOf = (address: string): string | null =>
     instances.all().find((each) => each.address === address)?.group ?? null;

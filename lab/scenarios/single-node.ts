@@ -149,8 +149,7 @@ const stuckMember: Scenario = {
   removesItself: false,
   strikes: 'member',
   restarts: true,
-  strike: async ({ faults }, { victim }) =>
-    await at(faults.blockPartitionThreads(victim.instanceId, 'all')),
+  strike: async ({ faults }, { victim }) => await at(faults.blockPartitionThreads(victim.instanceId, 'all')),
   expect: (played) => named(played, 'Stuck: responds, but partition'),
 };
 
@@ -162,8 +161,7 @@ const oneStuckThread: Scenario = {
     'An entry processor never returns and blocks one partition thread. The other threads serve their partitions normally, so a canary ' +
     'that always reads the same key could miss it. The canary must rotate through the partitions.',
   evidence: 'partialStall',
-  strike: async ({ faults }, { victim }) =>
-    await at(faults.blockPartitionThreads(victim.instanceId, 'one')),
+  strike: async ({ faults }, { victim }) => await at(faults.blockPartitionThreads(victim.instanceId, 'one')),
 };
 
 /** Longer than a cure may take: who waits for its end is too late. */
@@ -252,8 +250,7 @@ const island: Scenario = {
     for (const peer of peers) await stage.faults.partition(victim.instanceId, peer.instanceId);
     const deadlineMs = Date.now() + SPLIT_DEADLINE_MS;
     while (!isSplit(stage, cast)) {
-      if (Date.now() > deadlineMs)
-        throw new Error('the members did not give each other up in time');
+      if (Date.now() > deadlineMs) throw new Error('the members did not give each other up in time');
       await sleep(LOOK_EVERY_MS);
     }
     const beganAtMs = Date.now();
@@ -267,9 +264,7 @@ const island: Scenario = {
 const isSplit = ({ truth }: Stage, { victim, peers }: Cast): boolean => {
   const lists = truth.lists();
   const isAlone = lists.get(victim.address)?.join() === victim.address;
-  return (
-    isAlone && peers.every(({ address }) => lists.get(address)?.includes(victim.address) === false)
-  );
+  return isAlone && peers.every(({ address }) => lists.get(address)?.includes(victim.address) === false);
 };
 
 export const SINGLE_NODE: readonly Scenario[] = [

@@ -137,11 +137,4 @@ const scaleOut: Scenario = {
     ),
 };
 
-export const SPARE: readonly Scenario[] = [
-  shortPause,
-  realGc,
-  shortPauses,
-  severedLink,
-  probersBlocked,
-  scaleOut,
-];
+export const SPARE: readonly Scenario[] = [shortPause, realGc, shortPauses, severedLink, probersBlocked, scaleOut];

@@ -25,9 +25,7 @@ const noAgent: Scenario = {
     await Promise.resolve();
   },
   expect: async (played) => [
-    ...(commands(played).length === 0
-      ? []
-      : ['a command was delivered to a host without an agent']),
+    ...(commands(played).length === 0 ? [] : ['a command was delivered to a host without an agent']),
     ...(await fencedAndReplaced(played)),
   ],
 };
@@ -126,8 +124,7 @@ const isFenceFailed = ({ region }: Played['stage'], host: string): boolean =>
   region.ssm
     .all()
     .some(
-      ({ instanceId, document, state }) =>
-        instanceId === host && document.endsWith('fence-peer') && state === 'Failed',
+      ({ instanceId, document, state }) => instanceId === host && document.endsWith('fence-peer') && state === 'Failed',
     );
 
 const fenceHalfApplied: Scenario = {

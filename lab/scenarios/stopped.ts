@@ -18,10 +18,7 @@ const isKillAsked = (stage: Stage): boolean =>
 
 const stopAndResume = async (stage: Stage): Promise<void> => {
   while (!isKillAsked(stage)) await sleep(LOOK_EVERY_MS);
-  await updateItemByHand(
-    printedCommand('docs/runbook.md', 'SET pause'),
-    stage.region.clients.dynamodb,
-  );
+  await updateItemByHand(printedCommand('docs/runbook.md', 'SET pause'), stage.region.clients.dynamodb);
   await sleep(STOPPED_MS);
   const resume = { kind: 'resume', fleet: FLEET, by: 'lab', requestId: 'resume' };
   await stage.region.lambda.invoke(functionOf(stage, 'pause'), JSON.stringify(resume));
@@ -29,17 +26,14 @@ const stopAndResume = async (stage: Stage): Promise<void> => {
 
 /** The write to the row by hand, and the one that lifts it. */
 const pauseOf = ({ stage }: Played): readonly (JournalEntry | undefined)[] =>
-  ['lab', functionOf(stage, 'pause')].map((who) =>
-    stage.region.journal.find({ who, action: 'UpdateItem' }).at(-1),
-  );
+  ['lab', functionOf(stage, 'pause')].map((who) => stage.region.journal.find({ who, action: 'UpdateItem' }).at(-1));
 
 /** What changes something: all that is no question and no memory. */
 const CHANGING = /^(?!Describe|List|Get|Invoke|UpdateItem|PutObject|PutEvents|PutMetricData)/;
 
 const stoppedMeanwhile = (played: Played): readonly string[] => {
   const [stopped, resumed] = pauseOf(played);
-  if (stopped === undefined || resumed === undefined)
-    return ['the fleet was not paused and resumed'];
+  if (stopped === undefined || resumed === undefined) return ['the fleet was not paused and resumed'];
   const fromMs = stopped.atMs + stopped.ms;
   return played.stage.region.journal
     .find()

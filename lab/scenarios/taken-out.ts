@@ -86,8 +86,7 @@ const hangsInStandby: Scenario = {
     });
     return await hang.strike(stage, cast);
   },
-  expect: (played) =>
-    said(played, new RegExp(`the cluster waits for it: npx --no-install ${orderIn(played)}`)),
+  expect: (played) => said(played, new RegExp(`the cluster waits for it: npx --no-install ${orderIn(played)}`)),
 };
 
 export const TAKEN_OUT: readonly Scenario[] = [detachedMember, hangsInStandby];

@@ -54,8 +54,7 @@ const twoHostsVanish: Scenario = {
   goalMs: FENCE_GOAL_MS + ONE_MORE_GOAL_MS,
   strike: async (stage, cast) =>
     await at(Promise.all(cast.victims.map((victim) => vanish(stage, { ...cast, victim })))),
-  expect: ({ launched }) =>
-    launched.length === 2 ? [] : [`${launched.length} instances were launched, not 2`],
+  expect: ({ launched }) => (launched.length === 2 ? [] : [`${launched.length} instances were launched, not 2`]),
 };
 
 /** A boot, and until the newcomer has its seat. */
@@ -93,8 +92,7 @@ const secondHangs: Scenario = {
     'when a second member hangs. The second member also blocks the others, so its eviction must not wait.',
   goalMs: KILL_GOAL_MS,
   victims: 2,
-  strike: async (stage, cast) =>
-    await hangAfter(stage, cast, async ({ faults }, id) => await faults.hang(id)),
+  strike: async (stage, cast) => await hangAfter(stage, cast, async ({ faults }, id) => await faults.hang(id)),
   expect: killedBoth,
 };
 
@@ -115,15 +113,9 @@ const hangsWhileReplacing: Scenario = {
     await hangAfter(
       stage,
       cast,
-      async (_, instanceId) =>
-        await command(stage, { kind: 'replace', instanceId, reason: 'the scenario says so' }),
+      async (_, instanceId) => await command(stage, { kind: 'replace', instanceId, reason: 'the scenario says so' }),
     ),
   expect: notMoved,
 };
 
-export const TOGETHER: readonly Scenario[] = [
-  twoOfFive,
-  twoHostsVanish,
-  secondHangs,
-  hangsWhileReplacing,
-];
+export const TOGETHER: readonly Scenario[] = [twoOfFive, twoHostsVanish, secondHangs, hangsWhileReplacing];

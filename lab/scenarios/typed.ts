@@ -28,19 +28,17 @@ export interface Typed {
 }
 
 /** Shows it as well, so that people who read the story see what they would see. */
-export const type = async (...args: readonly string[]): Promise<Typed> =>
-  await typeAndWait(0, args);
+export const type = async (...args: readonly string[]): Promise<Typed> => await typeAndWait(0, args);
 
 /** @param extraMs how much longer than usual the command may take */
 export const typeAndWait = async (extraMs: number, args: readonly string[]): Promise<Typed> => {
   const program = join(PATHS.lab, '../bin/quorate.js');
   const fleets = join(PATHS.lab, 'fleets.balanced.yml');
   const beganAtMs = Date.now();
-  const { exitCode, stdout, stderr } = await run(
-    process.execPath,
-    [program, '--fleets', fleets, ...args],
-    { environment: ENVIRONMENT, signal: AbortSignal.timeout(PATIENCE_MS + extraMs) },
-  );
+  const { exitCode, stdout, stderr } = await run(process.execPath, [program, '--fleets', fleets, ...args], {
+    environment: ENVIRONMENT,
+    signal: AbortSignal.timeout(PATIENCE_MS + extraMs),
+  });
   const tookMs = Date.now() - beganAtMs;
   const command = ['quorate', ...args].join(' ');
   console.log(`\n$ ${command}\n${stdout}${stderr}[exit code ${exitCode}, ${tookMs} ms]\n`);
@@ -48,10 +46,7 @@ export const typeAndWait = async (extraMs: number, args: readonly string[]): Pro
 };
 
 /** @param words of each answer, by the beginning of its command: what a tired person must not have to look for */
-export const misread = (
-  typed: readonly Typed[],
-  words: Readonly<Record<string, RegExp>>,
-): readonly string[] => [
+export const misread = (typed: readonly Typed[], words: Readonly<Record<string, RegExp>>): readonly string[] => [
   ...Object.entries(words).flatMap(([start, expected]) => {
     const one = typed.find(({ command }) => command.startsWith(`quorate ${start}`));
     if (one === undefined) return [`quorate ${start} was not asked`];

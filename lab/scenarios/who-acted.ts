@@ -19,9 +19,7 @@ export interface Doers {
 
 /** @param end of the function's name. @returns its answers, in JSON, in the order in which they were given */
 export const answersOf = ({ stage }: Doers, end: string): readonly string[] =>
-  stage.region.lambda.functions
-    .get(functionOf(stage, end))
-    ?.invocations.map(({ payload }) => payload) ?? [];
+  stage.region.lambda.functions.get(functionOf(stage, end))?.invocations.map(({ payload }) => payload) ?? [];
 
 /** Auto Scaling refuses to terminate an instance on its way into standby: it is asked again when that is over. */
 const BUSY = 'ScalingActivityInProgress';
@@ -51,8 +49,6 @@ export const answered = (doers: Doers, wanted: readonly RegExp[]): readonly stri
   const answers = answersOf(doers, 'command');
   return wanted.flatMap((words, place) => {
     const answer = answers[place] ?? 'nothing';
-    return words.test(answer)
-      ? []
-      : [`answer ${place + 1} to an order was ${answer}, not ${words.source}`];
+    return words.test(answer) ? [] : [`answer ${place + 1} to an order was ${answer}, not ${words.source}`];
   });
 };

@@ -3,10 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Stage } from './stage.ts';
 
-export const containerProblems = async (
-  { region }: Stage,
-  logs: string,
-): Promise<readonly string[]> => {
+export const containerProblems = async ({ region }: Stage, logs: string): Promise<readonly string[]> => {
   const problems = region.instances.all().map(async ({ id }) => {
     // An instance that was launched at the end of the run has no log yet.
     const log = await readFile(join(logs, `${id}.log`), 'utf8').catch(() => '');

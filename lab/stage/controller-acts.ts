@@ -53,9 +53,7 @@ export const actsOf = (entries: readonly JournalEntry[]): readonly JournalAct[] 
     }));
 
 const kindOf = (action: string, parameters: string): string =>
-  (action === 'SendCommand'
-    ? ORDERS.find(([document]) => document.test(parameters))?.[1]
-    : undefined) ??
+  (action === 'SendCommand' ? ORDERS.find(([document]) => document.test(parameters))?.[1] : undefined) ??
   KINDS[action] ??
   action;
 

@@ -16,10 +16,7 @@ export interface TickLine {
 const LOOK_EVERY_MS = 100;
 
 /** Calls `onTick` for each tick; returns a function that stops and resolves when all was read. */
-export const followTicks = (
-  file: string,
-  onTick: (tick: TickLine) => void,
-): (() => Promise<void>) => {
+export const followTicks = (file: string, onTick: (tick: TickLine) => void): (() => Promise<void>) => {
   const stopping = new AbortController();
   const following = follow(file, stopping.signal, (line) => {
     const tick = tickOf(line);
@@ -31,11 +28,7 @@ export const followTicks = (
   };
 };
 
-const follow = async (
-  file: string,
-  stop: AbortSignal,
-  onLine: (line: string) => void,
-): Promise<void> => {
+const follow = async (file: string, stop: AbortSignal, onLine: (line: string) => void): Promise<void> => {
   let offset = 0;
   let rest = '';
   for (let last = false; !last; ) {
@@ -56,12 +49,7 @@ const readFrom = async (file: string, offset: number): Promise<string> => {
   try {
     const { size } = await handle.stat();
     if (size <= offset) return '';
-    const { buffer, bytesRead } = await handle.read(
-      Buffer.alloc(size - offset),
-      0,
-      size - offset,
-      offset,
-    );
+    const { buffer, bytesRead } = await handle.read(Buffer.alloc(size - offset), 0, size - offset, offset);
     return buffer.subarray(0, bytesRead).toString();
   } finally {
     await handle.close();

@@ -27,11 +27,7 @@ export const startController = async (
   };
   const late = setTimeout(() => {
     const within = `${FIRST_SIGHT_WITHIN_MS / 1000} s`;
-    sight.reject(
-      new Error(
-        `the controller did not see a quorate cluster within ${within}: see ${logs.join(', ')}`,
-      ),
-    );
+    sight.reject(new Error(`the controller did not see a quorate cluster within ${within}: see ${logs.join(', ')}`));
   }, FIRST_SIGHT_WITHIN_MS);
   try {
     await sight.promise;

@@ -22,8 +22,7 @@ export const copiesOn = async (
       const signal = AbortSignal.timeout(DEADLINE_MS);
       const { stdout, stderr } = await hypervisor.exec(instanceId, ASK, signal);
       const lines = stdout.split('\n').map((line) => line.trim());
-      if (!lines.includes(END))
-        throw new Error(`${instanceId} tells no copies: ${stdout}${stderr}`);
+      if (!lines.includes(END)) throw new Error(`${instanceId} tells no copies: ${stdout}${stderr}`);
       return lines.filter((line) => SESSION.test(line));
     }),
   );

@@ -21,9 +21,7 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
     );
     // Without any answer nothing is known.
     if (answers.length === 0) return;
-    const listed = new Set(
-      answers.flatMap(({ asked, list }) => list.filter((address) => address !== asked)),
-    );
+    const listed = new Set(answers.flatMap(({ asked, list }) => list.filter((address) => address !== asked)));
     for (const [address, group] of groups) if (known.has(address)) known.set(address, group);
     for (const address of listed) {
       known.set(address, groups.get(address) ?? known.get(address) ?? null);
@@ -34,9 +32,7 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
     for (const [address, group] of known) {
       if (listed.has(address) || goneAtMs.has(address)) continue;
       // A member that is left alone is in no other list, and has not left: that takes one of its own side that does not list it.
-      const isMissed = answers.some(
-        ({ asked }) => asked !== address && (groups.get(asked) ?? null) === group,
-      );
+      const isMissed = answers.some(({ asked }) => asked !== address && (groups.get(asked) ?? null) === group);
       if (isMissed || !groups.has(address)) goneAtMs.set(address, nowMs());
     }
   };

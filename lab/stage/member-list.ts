@@ -1,11 +1,7 @@
 /** What a member answers to `/hazelcast/rest/cluster`: JSON since 4.0, plain text before. Pure. */
 import * as v from 'valibot';
 
-const json = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.object({ members: v.array(v.object({ address: v.string() })) }),
-);
+const json = v.pipe(v.string(), v.parseJson(), v.object({ members: v.array(v.object({ address: v.string() })) }));
 
 /** @returns the addresses listed, oldest first; `null` when this is no whole list. */
 export const addressesIn = (answer: string): readonly string[] | null =>

@@ -20,10 +20,7 @@ export interface Newcomers {
 }
 
 /** Instances that exist now are not new. @param onNew told each newcomer once */
-export const watchNewcomers = (
-  { region, truth, routing }: Stage,
-  onNew: (instance: Instance) => void,
-): Newcomers => {
+export const watchNewcomers = ({ region, truth, routing }: Stage, onNew: (instance: Instance) => void): Newcomers => {
   const veterans = new Set(region.instances.all());
   const newcomers = new Map<Instance, number>();
   let working: Newcomer | null = null;

@@ -36,9 +36,7 @@ export const witnessedKills = (
 ): readonly JournalAct[] =>
   invocations
     .filter(({ stdout }) => /^killed pid/m.test(stdout))
-    .filter(({ instanceId }) =>
-      acts.some(({ kind, target }) => kind === 'killIfSilent' && target === instanceId),
-    )
+    .filter(({ instanceId }) => acts.some(({ kind, target }) => kind === 'killIfSilent' && target === instanceId))
     .map(({ instanceId, endedAtMs }) => ({
       kind: 'kill',
       target: instanceId,
@@ -81,6 +79,4 @@ const terminatedByAws = (activities: Pick<Activities, 'of'>): Truth['removals'] 
 
 /** People asked for an instance refresh: what it takes counts against no controller. */
 const isRefreshed = (activities: Pick<Activities, 'of'>, id: string): boolean =>
-  terminations(activities).some(
-    ({ instanceId, cause }) => instanceId === id && cause.includes('an instance refresh'),
-  );
+  terminations(activities).some(({ instanceId, cause }) => instanceId === id && cause.includes('an instance refresh'));

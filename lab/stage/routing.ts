@@ -11,10 +11,7 @@ export interface Routing {
 
 const LOOK_EVERY_MS = 50;
 
-export const watchRouting = ({
-  usersGo,
-  scaling,
-}: Pick<Region, 'usersGo' | 'scaling'>): Routing => {
+export const watchRouting = ({ usersGo, scaling }: Pick<Region, 'usersGo' | 'scaling'>): Routing => {
   const now = (): string | null => {
     const [arn, ...others] = usersGo();
     if (arn === undefined || others.length > 0) return null;
@@ -32,8 +29,7 @@ export const watchRouting = ({
   const timer = setInterval(look, LOOK_EVERY_MS);
   return {
     now,
-    at: (atMs) =>
-      changes.findLast(({ sinceMs }) => sinceMs <= atMs)?.group ?? changes[0]?.group ?? null,
+    at: (atMs) => changes.findLast(({ sinceMs }) => sinceMs <= atMs)?.group ?? changes[0]?.group ?? null,
     stop: () => clearInterval(timer),
   };
 };

@@ -6,12 +6,7 @@ import * as v from 'valibot';
 import { type AppName, type SessionFormat, SPRING } from '../apps.ts';
 import { LAB_BALANCER, startBalancer } from '../balancer/balancer.ts';
 import type { Call } from '../clients/call.ts';
-import {
-  type Clients,
-  type ClientsOptions,
-  LAB_CLIENTS,
-  startClients,
-} from '../clients/clients.ts';
+import { type Clients, type ClientsOptions, LAB_CLIENTS, startClients } from '../clients/clients.ts';
 import type { Pace } from '../cloud/pace.ts';
 import { type Region, startRegion } from '../cloud/region.ts';
 import { createWorld, type World, type WorldOptions } from '../cloud/world/world.ts';
@@ -205,11 +200,7 @@ const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOption
 };
 
 /** What osls writes; the resources are read where they are deployed. */
-const generated = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.looseObject({ Resources: v.record(v.string(), v.unknown()) }),
-);
+const generated = v.pipe(v.string(), v.parseJson(), v.looseObject({ Resources: v.record(v.string(), v.unknown()) }));
 
 /** By the ends of their names: they all run the same loop. */
 const WATCHERS = ['schedule', 'alarm', 'command'];

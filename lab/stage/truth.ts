@@ -39,10 +39,7 @@ export interface Asked {
  * @param hosts asked for at each look
  * @param port of the members' REST API, or where the lab's own servers tell the same
  */
-export const watchTruth = (
-  hosts: () => readonly Asked[],
-  port: number = PLAN.memberPort,
-): Truth => {
+export const watchTruth = (hosts: () => readonly Asked[], port: number = PLAN.memberPort): Truth => {
   let lists: Lists = new Map();
   let groups: ReadonlyMap<string, string | null> = new Map();
   const departures = createDepartures();

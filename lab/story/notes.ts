@@ -27,9 +27,7 @@ const slowKillNotes = (result: ScenarioResult): readonly string[] =>
 const breachNotes = ({ breaches }: ScenarioResult): readonly string[] => {
   if (breaches?.length === 0) return ["Messages and status: no breach of the judge's rules."];
   return (breaches ?? []).flatMap((breach) =>
-    breach.knownCause === undefined
-      ? []
-      : [`Known failure: ${describeBreach(breach)}. Cause: ${breach.knownCause}`],
+    breach.knownCause === undefined ? [] : [`Known failure: ${describeBreach(breach)}. Cause: ${breach.knownCause}`],
   );
 };
 

@@ -104,16 +104,10 @@ const createPage = (terminal: Terminal, clock: (atMs?: number) => string) => ({
     const dash = terminal.unicode ? '─' : '-';
     const [first = '', ...rest] = wrap(`${clock().trim()} ${dash} ${text}`, terminal.width - 8);
     terminal.line('');
-    terminal.line(
-      terminal.paint('bold', `${dash.repeat(2)} ${first} `.padEnd(terminal.width, dash)),
-    );
+    terminal.line(terminal.paint('bold', `${dash.repeat(2)} ${first} `.padEnd(terminal.width, dash)));
     for (const line of rest) terminal.line(terminal.paint('bold', `   ${line}`));
   },
-  tell: (
-    label: keyof typeof LABELS,
-    text: string,
-    how: { atMs?: number; format?: Format } = {},
-  ) => {
+  tell: (label: keyof typeof LABELS, text: string, how: { atMs?: number; format?: Format } = {}) => {
     const [name, format] = LABELS[label];
     const [first = '', ...rest] = wrap(text, terminal.width - INDENT.length).map((line) =>
       terminal.paint(how.format ?? [], line),
@@ -174,8 +168,7 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
     return `${shortId(instanceId)} (zone ${zone}, ${address}, ${role})`;
   };
   const tellRepeats = (): void => {
-    if (said.again > 0)
-      page.aside(`(repeated ${said.again} more ${said.again === 1 ? 'time' : 'times'})`);
+    if (said.again > 0) page.aside(`(repeated ${said.again} more ${said.again === 1 ? 'time' : 'times'})`);
     said = { sentence: '', again: 0 };
   };
 
@@ -209,8 +202,7 @@ export const createStory = (out: Out, options: StoryOptions = {}): Story => {
       const told = fresh === text ? whole : `${terminal.unicode ? '…' : '...'} ${fresh}`;
       page.tell('quorate', withShortIds(told), { atMs });
     },
-    fault: (name, instanceId) =>
-      page.tell('fault', `${name}: ${who(instanceId)}`, { format: 'red' }),
+    fault: (name, instanceId) => page.tell('fault', `${name}: ${who(instanceId)}`, { format: 'red' }),
     act: ({ atMs, kind, target, outcome, detail }) => {
       // One fence takes a command for each group of peers, and more if they do not answer.
       if (PEER_COMMANDS.includes(kind)) {

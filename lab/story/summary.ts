@@ -50,9 +50,8 @@ const sessionsLeft = ({ sessions }: ScenarioResult): Cell => {
 };
 
 /** Users without a copy on any member that is left: no controller can bring their sessions back. */
-const gone = ({
-  sessions: { before, kept, moved, expired, unreachable, lost },
-}: ScenarioResult): number => before - kept - moved - expired - unreachable - lost;
+const gone = ({ sessions: { before, kept, moved, expired, unreachable, lost } }: ScenarioResult): number =>
+  before - kept - moved - expired - unreachable - lost;
 
 /** Users whose session is gone must log in again; others must not. */
 const loggedOut = (result: ScenarioResult): Cell => {
@@ -93,9 +92,7 @@ const ROWS: readonly Row[] = [
   {
     label: 'safety rules violated',
     cell: ({ railsBroken }) =>
-      railsBroken.length === 0
-        ? { text: 'none', format: 'green' }
-        : { text: railsBroken.join(', '), format: 'red' },
+      railsBroken.length === 0 ? { text: 'none', format: 'green' } : { text: railsBroken.join(', '), format: 'red' },
   },
 ];
 
@@ -118,12 +115,8 @@ const tableLines = (
   terminal: Terminal,
 ): readonly string[] => {
   const cells = ROWS.map((row) => columns.map(({ result }) => row.cell(result)));
-  const widths = columns.map(({ head }, at) =>
-    Math.max(head.length, ...cells.map((row) => row[at]?.text.length ?? 0)),
-  );
-  const rule = (terminal.unicode ? '─' : '-').repeat(
-    LABEL_WIDTH + widths.reduce((sum, width) => sum + width + GAP, 0),
-  );
+  const widths = columns.map(({ head }, at) => Math.max(head.length, ...cells.map((row) => row[at]?.text.length ?? 0)));
+  const rule = (terminal.unicode ? '─' : '-').repeat(LABEL_WIDTH + widths.reduce((sum, width) => sum + width + GAP, 0));
   const line = (label: string, row: readonly Cell[]): string => {
     const painted = row.map(({ text, format }, at) => {
       const padding = ' '.repeat(GAP + (widths[at] ?? 0) - text.length);
@@ -173,11 +166,7 @@ const movedWords = ({ sessions: { moved, lost, unreachable } }: ScenarioResult):
 
 const VERDICT_INDENT = 19;
 
-const verdictLines = (
-  label: string,
-  result: ScenarioResult,
-  terminal: Terminal,
-): readonly string[] => {
+const verdictLines = (label: string, result: ScenarioResult, terminal: Terminal): readonly string[] => {
   const [first = '', ...rest] = wrap(gistOf(result), terminal.width - VERDICT_INDENT);
   const format: Format = result.mitigatedAtMs === null ? 'red' : 'green';
   return [
@@ -186,11 +175,7 @@ const verdictLines = (
   ];
 };
 
-export const comparisonLines = (
-  off: ScenarioResult,
-  on: ScenarioResult,
-  terminal: Terminal,
-): readonly string[] => [
+export const comparisonLines = (off: ScenarioResult, on: ScenarioResult, terminal: Terminal): readonly string[] => [
   '',
   `  ${terminal.paint('bold', `${on.scenario}: the same fault, twice`)}`,
   `  ${terminal.paint('dim', setting(on))}`,

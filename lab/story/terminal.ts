@@ -21,9 +21,7 @@ const NARROWEST = 60;
 const WIDEST = 120;
 
 const showsUnicode = (out: Out, env: NodeJS.ProcessEnv): boolean =>
-  out.isTTY === true &&
-  env['TERM'] !== 'dumb' &&
-  /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
+  out.isTTY === true && env['TERM'] !== 'dumb' && /utf-?8/i.test(env['LC_ALL'] || env['LC_CTYPE'] || env['LANG'] || '');
 
 export const openTerminal = (out: Out, env: NodeJS.ProcessEnv = process.env): Terminal => ({
   width: Math.min(WIDEST, Math.max(NARROWEST, out.columns ?? DEFAULT_WIDTH)),

@@ -23,15 +23,13 @@ export const grouped = (count: number): string => count.toLocaleString('en-GB');
 export const shortId = (instanceId: string): string => instanceId.slice(0, 10);
 
 /** Instance ids inside a text, shortened. */
-export const withShortIds = (text: string): string =>
-  text.replaceAll(/\bi-[0-9a-f]{9,17}\b/g, (id) => shortId(id));
+export const withShortIds = (text: string): string => text.replaceAll(/\bi-[0-9a-f]{9,17}\b/g, (id) => shortId(id));
 
 /**
  * What two sentences must share to be the same to a reader: all but durations, which run on, and ages.
  * Other figures count: three healthy members are not two.
  */
-export const gist = (sentence: string): string =>
-  sentence.replaceAll(/\b\d+(\.\d+)?(?= ?(ms|s|min)\b)/g, '#');
+export const gist = (sentence: string): string => sentence.replaceAll(/\b\d+(\.\d+)?(?= ?(ms|s|min)\b)/g, '#');
 
 /** What a sentence says that `before` did not begin with; all of it when the news is that something of `before` is missing. */
 export const news = (sentence: string, before: string): string => {

@@ -50,9 +50,7 @@ const untold = (
     const closedAtMs = lastClosingMs(run, atMs);
     const deadlineMs = atMs + run.slackMs;
     if (deadlineMs > endMs || !isDue(atMs, closedAtMs)) return false;
-    return !run.messages.some(
-      (each) => kinds.includes(each.kind) && each.atMs > closedAtMs && each.atMs <= deadlineMs,
-    );
+    return !run.messages.some((each) => kinds.includes(each.kind) && each.atMs > closedAtMs && each.atMs <= deadlineMs);
   });
 };
 
@@ -93,8 +91,7 @@ const nextOf = ({ messages }: Run, dueMs: number, what: 'message' | 'page'): str
 
 const lossNotPaged = (run: Run): readonly Finding[] => {
   const pages = run.messages.filter(
-    (each) =>
-      each.kind === 'page' && [SAYS_LOSS, ANNOUNCES_LOSS].some((says) => says.test(wordsOf(each))),
+    (each) => each.kind === 'page' && [SAYS_LOSS, ANNOUNCES_LOSS].some((says) => says.test(wordsOf(each))),
   );
   return run.lossesAtMs
     .filter((atMs) => !pages.some((page) => page.atMs > lastClosingMs(run, atMs)))
@@ -112,15 +109,12 @@ const lossDenied = (run: Run): readonly Finding[] =>
     .filter(
       (message) =>
         DENIES_LOSS.test(wordsOf(message)) &&
-        run.lossesAtMs.some(
-          (atMs) => atMs <= message.atMs && atMs > lastClosingMs(run, message.atMs - 1),
-        ),
+        run.lossesAtMs.some((atMs) => atMs <= message.atMs && atMs > lastClosingMs(run, message.atMs - 1)),
     )
     .map(({ atMs, subject }) => ({ atMs, detail: `"${subject}" denies the loss` }));
 
 const hasBeenFailing = ({ traffic, slackMs }: Run, atMs: number): boolean =>
-  traffic.share(atMs - NOW_MS, atMs) > 0 &&
-  traffic.failedThroughout(STATE_AFTER_MS + slackMs, atMs);
+  traffic.share(atMs - NOW_MS, atMs) > 0 && traffic.failedThroughout(STATE_AFTER_MS + slackMs, atMs);
 
 const outageNotStated = (run: Run): readonly Finding[] => {
   const statuses = run.statuses.map(({ atMs, text }) => ({ atMs, words: flat(text) }));
@@ -172,9 +166,7 @@ const repeatedPage = (run: Run): readonly Finding[] => {
     if (page.outage === undefined || earlier.length === 0) return [];
     const isWorse =
       (page.isMostFailing && !earlier.some((each) => each.isMostFailing || each.wasMostFailing)) ||
-      WORSE_NEWS.some(
-        (news) => news.test(page.subject) && !earlier.some(({ subject }) => news.test(subject)),
-      );
+      WORSE_NEWS.some((news) => news.test(page.subject) && !earlier.some(({ subject }) => news.test(subject)));
     const detail = `"${page.subject}" follows "${earlier.at(-1)?.subject}"`;
     return isWorse ? [] : [{ atMs: page.atMs, detail }];
   });

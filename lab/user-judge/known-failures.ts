@@ -49,8 +49,7 @@ export const KNOWN_FAILURES: readonly KnownFailure[] = [
   },
   {
     id: 'controller-down',
-    cause:
-      'Nothing is sent while no controller runs: after a crash, until the next invocation has the lease.',
+    cause: 'Nothing is sent while no controller runs: after a crash, until the next invocation has the lease.',
     rules: ['no-message'],
     stories: /^the controller dies|^lab (controller-|woken-by-alarm)/,
     detail: /came ([1-5]?\d|60) s late/,

@@ -4,8 +4,7 @@ export const SAYS_REQUESTS_FAIL =
   /(?<!\b(?:no|if|unless) )\brequests\b[^.;:]{0,60}\b(fail|failing|failed|hang)\b|\baffect(s|ing) requests\b/i;
 export const SAYS_NOTHING_TO_DO = /\bnothing to do\b/i;
 /** The `now` line of a status. Waiting for a replacement, a tolerance or a safety rule is not acting. */
-export const SAYS_ACTING =
-  /\bnow (?:(?! you ).)*?\b(evicting|failover in progress|replacing \S+ gracefully)/;
+export const SAYS_ACTING = /\bnow (?:(?! you ).)*?\b(evicting|failover in progress|replacing \S+ gracefully)/;
 
 export const SAYS_LOSS =
   /\bsessions were (probably )?lost\b|\bsession loss is unknown\b|\bhow many lost their session\b/i;

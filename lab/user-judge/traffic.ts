@@ -30,8 +30,7 @@ export class Traffic {
   }
 
   #sum(sums: readonly number[], fromMs: number, toMs: number): number {
-    const at = (atMs: number): number =>
-      sums[Math.max(0, Math.min(this.#indexOf(atMs), sums.length - 1))] ?? 0;
+    const at = (atMs: number): number => sums[Math.max(0, Math.min(this.#indexOf(atMs), sums.length - 1))] ?? 0;
     return at(toMs) - at(fromMs);
   }
 

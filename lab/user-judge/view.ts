@@ -59,5 +59,4 @@ export const kindOfMoment = (moment: string): SeenMessage['kind'] => {
   return moment === 'begun' ? 'notice' : 'reminder';
 };
 
-export const describeBreach = ({ rule, atS, detail }: Breach): string =>
-  `${rule} at ${atS} s: ${detail}`;
+export const describeBreach = ({ rule, atS, detail }: Breach): string => `${rule} at ${atS} s: ${detail}`;

@@ -10,15 +10,10 @@ const IN_FLIGHT_MS = 2_000;
  * @param departuresAtMs when members left the cluster
  * @returns each moment once, in order
  */
-export const lossMoments = (
-  sessions: readonly Session[],
-  departuresAtMs: readonly number[],
-): readonly number[] => {
+export const lossMoments = (sessions: readonly Session[], departuresAtMs: readonly number[]): readonly number[] => {
   const moments = sessions.flatMap(({ lastOkMs, end }) => {
     if (end?.how !== 'forced') return [];
-    const causes = departuresAtMs.filter(
-      (atMs) => atMs >= lastOkMs - IN_FLIGHT_MS && atMs <= end.atMs,
-    );
+    const causes = departuresAtMs.filter((atMs) => atMs >= lastOkMs - IN_FLIGHT_MS && atMs <= end.atMs);
     return [causes.length === 0 ? end.atMs : Math.max(...causes)];
   });
   return [...new Set(moments)].toSorted((a, b) => a - b);

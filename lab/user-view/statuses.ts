@@ -14,10 +14,7 @@ const LOOK_EVERY_MS = 250;
 export const isLongOutage = (calls: readonly Call[], nowMs: number): boolean => {
   const hasFailed = (fromMs: number, toMs: number): boolean =>
     calls.some(({ failed, startMs }) => failed && startMs >= fromMs && startMs <= toMs);
-  return (
-    hasFailed(nowMs - SAMPLE_EVERY_MS, nowMs) &&
-    hasFailed(nowMs - LOOK_BACK_MS, nowMs - FAILING_FOR_MS)
-  );
+  return hasFailed(nowMs - SAMPLE_EVERY_MS, nowMs) && hasFailed(nowMs - LOOK_BACK_MS, nowMs - FAILING_FOR_MS);
 };
 
 export interface StatusSources {

@@ -81,17 +81,12 @@ const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
 
 export const untilClosed = async (stage: Stage, withinMs: number): Promise<void> => {
   const deadlineMs = Date.now() + withinMs;
-  const isClosed = (): boolean =>
-    messagesOf(stage).findLast(({ kind }) => kind !== 'reminder')?.kind === 'closing';
+  const isClosed = (): boolean => messagesOf(stage).findLast(({ kind }) => kind !== 'reminder')?.kind === 'closing';
   while (!isClosed() && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
 };
 
 /** A member that the fault itself removes leaves at the fault, even if no peer is left to drop it. */
-const departuresOf = (
-  { region, truth }: Stage,
-  { scenario }: Run,
-  { faults }: Outcome,
-): readonly number[] => {
+const departuresOf = ({ region, truth }: Stage, { scenario }: Run, { faults }: Outcome): readonly number[] => {
   const acts = actsOf(region.journal.find());
   return region.instances.all().flatMap(({ id, address }) => {
     const struckAtMs = scenario.removesItself ? faults[id] : undefined;

@@ -10,23 +10,12 @@ import { QuorateError } from '../controller/errors.ts';
 import { loadRow, type Watchable } from '../controller/evaluate-once.ts';
 import type { Row } from '../controller/ports.ts';
 import { followedIn } from '../core/group-by-tag.ts';
-import {
-  type OperatorCommand,
-  RESTART_MEMBER,
-  RETAINED_GROUP,
-} from '../core/model/observed/commands.ts';
+import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from '../core/model/observed/commands.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/model/state.ts';
 import { type DecideContext, decide } from './decide.ts';
 import { PauseRequest, pause, ResumeRequest, resume } from './pauses.ts';
-import {
-  type CommandReply,
-  fleetIn,
-  type Refusal,
-  refusal,
-  storeRefusal,
-  wrongRequest,
-} from './reply.ts';
+import { type CommandReply, fleetIn, type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
 import { By, FleetName, InstanceName, Reason, RequestId } from './text-fields.ts';
 
 const every = { fleet: FleetName, by: By, requestId: RequestId };
@@ -109,8 +98,7 @@ const notify = async (
   { by, requestId }: { readonly by: string; readonly requestId: string },
 ): Promise<CommandReply> => {
   try {
-    if (reporter.notify === undefined)
-      return refusal('refused', 'notifications are not available here');
+    if (reporter.notify === undefined) return refusal('refused', 'notifications are not available here');
     await reporter.notify(by);
     return { ok: true, answer: 'done', requestId, message: ON_ITS_WAY };
   } catch (error) {
@@ -120,11 +108,7 @@ const notify = async (
 };
 
 /** Else a fleet that is not deployed yet would seem to be paused. */
-const paused = (
-  fleet: string,
-  requestId: string,
-  reply: Awaited<ReturnType<typeof pause>>,
-): CommandReply => {
+const paused = (fleet: string, requestId: string, reply: Awaited<ReturnType<typeof pause>>): CommandReply => {
   if (reply === 'unwatched') return refusal('refused', `fleet ${fleet} has never been watched`);
   return reply.ok ? { ok: true, answer: 'done', requestId, message: reply.message } : reply;
 };

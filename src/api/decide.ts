@@ -49,10 +49,7 @@ interface StandIn {
   readonly end: () => Promise<void>;
 }
 
-const createStandIn = (
-  { name, policy, deps }: Watchable,
-  { id, untilMs }: DecideContext,
-): StandIn => {
+const createStandIn = ({ name, policy, deps }: Watchable, { id, untilMs }: DecideContext): StandIn => {
   const ending = new AbortController();
   let running: Promise<void> | null = null;
   const failures: unknown[] = [];
@@ -109,10 +106,7 @@ const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
   }
 };
 
-const isUnderWay = (
-  row: Row | null,
-  { id, status, instanceId, member }: OperatorCommandRecord,
-): boolean => {
+const isUnderWay = (row: Row | null, { id, status, instanceId, member }: OperatorCommandRecord): boolean => {
   const state = row?.state ?? null;
   if (instanceId === null) return state?.failover?.orderId === id;
   if (state?.retained?.retiring?.orderId === id) return true;

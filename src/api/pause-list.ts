@@ -47,9 +47,7 @@ export const pauseOf = (pauses: readonly Pause[]): Pause | null => {
  */
 export const withPause = (known: Pause | null, wanted: Pause): Pause | 'tooMany' | null => {
   const pauses = pausesInForce(known, wanted.atMs);
-  const same = pauses.find(
-    ({ by, reason }) => by === wanted.by && reason === wanted.reason && reason !== NO_REASON,
-  );
+  const same = pauses.find(({ by, reason }) => by === wanted.by && reason === wanted.reason && reason !== NO_REASON);
   if (same !== undefined && endOf(same) >= endOf(wanted)) return known;
   const others = pauses.filter((one) => one !== same);
   if (others.length >= PAUSES_MAX) return 'tooMany';

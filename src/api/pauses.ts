@@ -38,11 +38,7 @@ export const ResumeRequest = v.strictObject({
   reason: v.exactOptional(Reason),
 });
 
-const Request = v.variant('kind', [
-  PauseRequest,
-  ResumeRequest,
-  v.strictObject({ kind: v.literal('fleets') }),
-]);
+const Request = v.variant('kind', [PauseRequest, ResumeRequest, v.strictObject({ kind: v.literal('fleets') })]);
 export type PauseEvent = v.InferOutput<typeof Request>;
 
 /** A pause or a resume, before it has its request id. */
@@ -160,11 +156,7 @@ const change = async (
   next: (known: Pause | null, state: Row['state']) => Paused | Refusal,
 ): Promise<Changed> => {
   for (let tries = 0; tries < TRIES; tries += 1) {
-    const {
-      version,
-      state,
-      pause: known,
-    } = await store.load(fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
+    const { version, state, pause: known } = await store.load(fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
     if (version === 0) return 'unwatched';
     const reply = next(known, state);
     const before = pauseOf(pausesInForce(known, clock.nowMs()));

@@ -45,10 +45,7 @@ export type QueryReply =
   | Refusal;
 
 /** Rejects only for a fault of the program: the store that is down is an answer. */
-export const answerQuery = async (
-  event: unknown,
-  fleets: readonly Watchable[],
-): Promise<QueryReply> => {
+export const answerQuery = async (event: unknown, fleets: readonly Watchable[]): Promise<QueryReply> => {
   const parsed = v.safeParse(QuerySchema, event);
   if (!parsed.success) return wrongRequest(parsed.issues);
   const query = parsed.output;
@@ -112,15 +109,10 @@ const probe = async (fleet: Watchable, instanceId: InstanceId | null): Promise<Q
   const { inventory } = observation;
   if (!inventory.ok) return refusal('unknown', `no nodes to probe: ${inventory.error}`);
   const report = probeReport(fleet.name, observation, inventory.value, instanceId);
-  return report === null
-    ? noMembers(fleet, inventory.value.instances)
-    : { ok: true, kind: 'probe', report };
+  return report === null ? noMembers(fleet, inventory.value.instances) : { ok: true, kind: 'probe', report };
 };
 
-const noMembers = (
-  { name }: Watchable,
-  nodes: readonly { readonly instanceId: InstanceId }[],
-): Refusal => {
+const noMembers = ({ name }: Watchable, nodes: readonly { readonly instanceId: InstanceId }[]): Refusal => {
   const known = nodes.map(({ instanceId }) => instanceId).join(', ');
   return refusal('refused', `it is not in fleet ${name}, which has: ${known || 'no instances'}`);
 };

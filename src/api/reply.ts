@@ -32,10 +32,7 @@ export const refusal = (why: Refusal['why'], message: string): Refusal => ({
 
 /** The first problem: which field, and what it should be; never the value that was sent. */
 export const wrongRequest = (issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]) =>
-  refusal(
-    'wrong',
-    `the request's ${v.getDotPath(issues[0]) ?? 'form'} is not ${wanted(issues[0])}`,
-  );
+  refusal('wrong', `the request's ${v.getDotPath(issues[0]) ?? 'form'} is not ${wanted(issues[0])}`);
 
 /** Messages of valibot's own begin with Invalid, and repeat what was received. */
 const wanted = ({ type, message, expected }: v.BaseIssue<unknown>): string => {
@@ -52,13 +49,7 @@ export const storeRefusal = (error: unknown): Refusal => {
 };
 
 /** The fleet that is meant, or why there is none. */
-export const fleetIn = <F extends { readonly name: string }>(
-  fleets: readonly F[],
-  name: string,
-): F | Refusal => {
+export const fleetIn = <F extends { readonly name: string }>(fleets: readonly F[], name: string): F | Refusal => {
   const known = fleets.map((fleet) => fleet.name).join(', ');
-  return (
-    fleets.find((fleet) => fleet.name === name) ??
-    refusal('wrong', `there is no fleet ${name}, only: ${known}`)
-  );
+  return fleets.find((fleet) => fleet.name === name) ?? refusal('wrong', `there is no fleet ${name}, only: ${known}`);
 };

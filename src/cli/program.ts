@@ -19,12 +19,7 @@ import { guarded } from './shared/answer.ts';
 import type { BackendOptions } from './shared/backend.ts';
 import { DEFAULT_FLEETS, WrongUsage } from './shared/options.ts';
 import { refusalOfError, tellInvalid, tellRefusal } from './shared/refusal.ts';
-import {
-  findFleetsFile,
-  type GivenOptions,
-  resolveOptions,
-  resolveTarget,
-} from './shared/target.ts';
+import { findFleetsFile, type GivenOptions, resolveOptions, resolveTarget } from './shared/target.ts';
 import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
 /** Where packaging leaves the template: in a repository of one's own, or in the checkout. */
@@ -36,11 +31,7 @@ const EXITS = `
 Exit codes: 0 fine, 1 unhealthy or refused, 2 wrong usage, 3 cannot tell.`;
 
 /** Runs one command. Problems that a person can solve are printed, with an exit code for their kind; the promise does not reject. */
-export const run = async (
-  args: readonly string[],
-  anyTerminal: Terminal,
-  signal: AbortSignal,
-): Promise<Exit> => {
+export const run = async (args: readonly string[], anyTerminal: Terminal, signal: AbortSignal): Promise<Exit> => {
   // Wrong usage may end the parsing before it has come to that option.
   const terminal = { ...guarded(anyTerminal), isJson: args.includes('--json'), signal };
   let exit: Exit = EXIT.fine;
@@ -61,17 +52,11 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
   const program = new Command('quorate')
     .description('Keeps a stateful cluster on EC2 quorate.')
     .option('--fleet <name>', 'fleet name; optional when there is only one')
-    .option(
-      '--fleets <file>',
-      `fleets file (default: ${DEFAULT_FLEETS}, here or in a folder above)`,
-    )
+    .option('--fleets <file>', `fleets file (default: ${DEFAULT_FLEETS}, here or in a folder above)`)
     .option('--stage <name>', 'deployment stage (default: as in the fleets file, or prod)')
     .option('--region <name>', 'AWS region (default: as in the fleets file, or as for the AWS CLI)')
     .option('--account <id>', 'refuse other accounts, or any (default: as in the fleets file)')
-    .option(
-      '--store <where>',
-      'file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)',
-    )
+    .option('--store <where>', 'file:PATH or dynamodb:TABLE (default: dynamodb:quorate-STAGE-state)')
     .option('--profile <name>', 'AWS profile, as for the AWS CLI')
     .option('--json', 'print the result as JSON')
     .version(versionOf(HOME), '--version', 'print the version')
@@ -154,11 +139,7 @@ const addCheck = (program: Command, { terminal, setExit }: Run): void => {
     .option('--nodes <count>', 'with --cost: nodes per fleet', '3')
     .action((file: string | undefined, own: Omit<CostOptions, 'region'> & { cost?: boolean }) => {
       const { fleets = findFleetsFile(), region = 'eu-central-1' } = program.opts<GivenOptions>();
-      setExit(
-        own.cost === true
-          ? cost(file ?? fleets, { ...own, region }, terminal)
-          : check(file ?? fleets, terminal),
-      );
+      setExit(own.cost === true ? cost(file ?? fleets, { ...own, region }, terminal) : check(file ?? fleets, terminal));
     });
 };
 
@@ -204,9 +185,7 @@ const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): voi
     .command('plan')
     .description('show planned actions and blocks; in shadow mode, AWS CLI commands')
     .option(...LOCAL)
-    .action(async (own: { local?: boolean }) =>
-      setExit(await plan(await optionsWith(own), terminal)),
-    );
+    .action(async (own: { local?: boolean }) => setExit(await plan(await optionsWith(own), terminal)));
   program
     .command('explain')
     .description("explain a node's condition and what happens next")
@@ -220,9 +199,7 @@ const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): voi
 const wrongUsage = ({ code, message }: CommanderError): Refusal =>
   refusal(
     'wrong',
-    code === 'commander.help'
-      ? 'no command was given: quorate --help lists them'
-      : message.replace(/^error: /, ''),
+    code === 'commander.help' ? 'no command was given: quorate --help lists them' : message.replace(/^error: /, ''),
   );
 
 /** @throws whatever a person cannot mend */

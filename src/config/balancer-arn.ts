@@ -14,8 +14,7 @@ export const BALANCER_ARNS = {
   },
   rule: {
     pattern: RULE,
-    allowed:
-      'the ARN of an Application Load Balancer rule, arn:aws:elasticloadbalancing:...:listener-rule/app/...',
+    allowed: 'the ARN of an Application Load Balancer rule, arn:aws:elasticloadbalancing:...:listener-rule/app/...',
   },
 } as const;
 
@@ -38,8 +37,7 @@ export const balancerProblem = (kind: keyof typeof BALANCER_ARNS, arn: string): 
 export const isNetworkListener = (arn: string): boolean => /:listener\/net\//.test(arn);
 
 /** The listener that a rule belongs to, or the listener itself. */
-export const listenerOf = (arn: string): string =>
-  arn.replace(/:listener-rule\/(.+)\/[^/]+$/, ':listener/$1');
+export const listenerOf = (arn: string): string => arn.replace(/:listener-rule\/(.+)\/[^/]+$/, ':listener/$1');
 
 /** The load balancer of a listener or rule. */
 export const balancerOf = (arn: string): string =>

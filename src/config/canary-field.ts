@@ -10,13 +10,8 @@ const NO = /^(off|no|n|none|never|false|disabled?|0)$/i;
 const YES = /^(on|yes|y|true|enabled?|1)$/i;
 
 export const canaryField = v.pipe(
-  v.optional(
-    v.union([text(/^[A-Za-z0-9][\w.-]{0,127}$/, ALLOWED), v.boolean()], allowed(ALLOWED)),
-    STANDARD,
-  ),
-  v.description(
-    `Map that the canary probes, or off. On 2.x it must have no MapStore. Default ${STANDARD}.`,
-  ),
+  v.optional(v.union([text(/^[A-Za-z0-9][\w.-]{0,127}$/, ALLOWED), v.boolean()], allowed(ALLOWED)), STANDARD),
+  v.description(`Map that the canary probes, or off. On 2.x it must have no MapStore. Default ${STANDARD}.`),
 );
 
 /** `null`: it is off. */

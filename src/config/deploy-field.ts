@@ -9,15 +9,12 @@ const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
 const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
 
 /** Every notification repeats the URL, so it has no credentials, and it gets its fragment from the alert. */
-const RUNBOOK_URL =
-  /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
-const RUNBOOK_ALLOWED =
-  'a URL such as https://wiki.example.com/quorate/runbook, without a user or a #fragment';
+const RUNBOOK_URL = /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
+const RUNBOOK_ALLOWED = 'a URL such as https://wiki.example.com/quorate/runbook, without a user or a #fragment';
 
 /** CloudWatch Logs accepts only these periods. */
 const RETENTION_DAYS = [
-  1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288,
-  3653,
+  1, 3, 5, 7, 14, 30, 60, 90, 120, 150, 180, 365, 400, 545, 731, 1096, 1827, 2192, 2557, 2922, 3288, 3653,
 ];
 
 /** These characters are valid in the tags of every service that the stack uses. */
@@ -25,10 +22,7 @@ const tagKey = text(
   /^(?![Aa][Ww][Ss]:|quorate:)[\w .:/=+@-]{1,128}$/,
   'a tag key of letters, digits, spaces and _.:/=+@- that starts with neither aws: nor quorate:',
 );
-const tagValue = text(
-  /^[\w .:/=+@-]{1,256}$/,
-  'a tag value of letters, digits, spaces and _.:/=+@-',
-);
+const tagValue = text(/^[\w .:/=+@-]{1,256}$/, 'a tag value of letters, digits, spaces and _.:/=+@-');
 
 const TWO = 'two subnets in different zones';
 
@@ -37,9 +31,7 @@ export const deployField = v.pipe(
     block({
       region: v.pipe(
         v.exactOptional(text(/^[a-z]{2,5}(-[a-z]+)+-\d$/, 'an AWS region such as eu-central-1')),
-        v.description(
-          'AWS region of the groups and of Quorate. If omitted, the region of the AWS CLI.',
-        ),
+        v.description('AWS region of the groups and of Quorate. If omitted, the region of the AWS CLI.'),
       ),
       account: v.pipe(
         v.exactOptional(text(/^\d{12}$/, 'an account id of 12 digits')),
@@ -64,18 +56,14 @@ export const deployField = v.pipe(
       ),
       vpc: v.pipe(
         v.exactOptional(text(/^vpc-[0-9a-z]{8,17}$/, 'a VPC such as vpc-0a1b2c3d4e5f60718')),
-        v.description(
-          "Instead of securityGroup: the VPC in which the stack creates the probers' security group.",
-        ),
+        v.description("Instead of securityGroup: the VPC in which the stack creates the probers' security group."),
       ),
       permissionsBoundary: v.pipe(
         v.exactOptional(text(POLICY, 'the ARN of a managed IAM policy')),
         v.description('Permissions boundary of every IAM role that the stack creates.'),
       ),
       email: v.pipe(
-        v.exactOptional(
-          v.array(text(EMAIL, 'an email address'), allowed('a list of email addresses')),
-        ),
+        v.exactOptional(v.array(text(EMAIL, 'an email address'), allowed('a list of email addresses'))),
         v.description('Addresses that get notifications. AWS asks each one to confirm.'),
       ),
       watchers: v.pipe(
@@ -106,9 +94,7 @@ export const deployField = v.pipe(
       ),
       dashboard: v.pipe(
         v.exactOptional(v.boolean(allowed('true or false'))),
-        v.description(
-          'A CloudWatch dashboard of all continuously monitored fleets, for $3 a month. Default false.',
-        ),
+        v.description('A CloudWatch dashboard of all continuously monitored fleets, for $3 a month. Default false.'),
       ),
       watcherMemory: v.pipe(
         v.exactOptional(wholeNumber(192, 10_240, 'megabytes from 192 to 10240')),

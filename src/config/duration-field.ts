@@ -15,8 +15,7 @@ export interface DurationRange {
 export const durationField = ({ standardMs, minMs, maxMs, help }: DurationRange) => {
   const range = `${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
   const message = allowed(`${DURATION_EXAMPLES}, from ${range}`);
-  const outside = ({ input }: { input: number }): string =>
-    `found ${formatDuration(input)}; allowed: ${range}`;
+  const outside = ({ input }: { input: number }): string => `found ${formatDuration(input)}; allowed: ${range}`;
   return v.pipe(
     v.string(message),
     v.regex(DURATION_PATTERN, message),
@@ -28,5 +27,4 @@ export const durationField = ({ standardMs, minMs, maxMs, help }: DurationRange)
 };
 
 /** The same, with its default where it is left out. */
-export const durationOr = (range: DurationRange) =>
-  v.optional(durationField(range), formatDuration(range.standardMs));
+export const durationOr = (range: DurationRange) => v.optional(durationField(range), formatDuration(range.standardMs));

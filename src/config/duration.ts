@@ -14,8 +14,6 @@ export const parseDuration = (text: string): number | null => {
 
 /** The same in the largest unit that needs no fraction: 90000 is `90s`, 60000 is `1m`. */
 export const formatDuration = (durationMs: number): string => {
-  const [unit, unitMs] = Object.entries(UNIT_MS).find(
-    ([, ms]) => durationMs > 0 && durationMs % ms === 0,
-  ) ?? ['ms', 1];
+  const [unit, unitMs] = Object.entries(UNIT_MS).find(([, ms]) => durationMs > 0 && durationMs % ms === 0) ?? ['ms', 1];
   return `${durationMs / unitMs}${unit}`;
 };

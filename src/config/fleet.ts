@@ -112,9 +112,7 @@ export const withFollowed = (fleet: Fleet, group: string | undefined): Fleet =>
 export const fleetOn = (fleet: Fleet, side: GroupColor): Fleet | null => {
   if (side === 'blue') return fleet;
   const { standby, member } = fleet;
-  return standby === null
-    ? null
-    : { ...fleet, group: standby.group, member: { ...member, cluster: standby.cluster } };
+  return standby === null ? null : { ...fleet, group: standby.group, member: { ...member, cluster: standby.cluster } };
 };
 
 /** For people, where `fleetOn` gives nothing: the file was changed while the fleet was on its other side. */

@@ -24,21 +24,15 @@ const policyField = ({ key, isDuration, help, min, max }: PolicyField) => {
   return v.optional(durationField({ standardMs: standard, minMs: min, maxMs: max, help }));
 };
 
-const policyFields = Object.fromEntries(
-  POLICY_FIELDS.map((field) => [field.name, policyField(field)]),
-);
+const policyFields = Object.fromEntries(POLICY_FIELDS.map((field) => [field.name, policyField(field)]));
 
-const NAME_ALLOWED =
-  'a name of 1 to 32 lower-case letters, digits and dashes, beginning with a letter';
+const NAME_ALLOWED = 'a name of 1 to 32 lower-case letters, digits and dashes, beginning with a letter';
 
 /** Also the value of the opt-in tag and part of resource names, so it is kept plain. */
 const fleetName = text(/^[a-z][a-z0-9-]{0,31}$/, NAME_ALLOWED);
 
 const groupName = text(/^[ -9;-~]{1,255}$/, 'the name of an Auto Scaling group');
-const groupOrTag = text(
-  /^([ -9;-~]{1,255}|tag:quorate:fleet)$/,
-  'the name of an Auto Scaling group',
-);
+const groupOrTag = text(/^([ -9;-~]{1,255}|tag:quorate:fleet)$/, 'the name of an Auto Scaling group');
 const clusterName = text(/^[!-~]{1,128}$/, 'a cluster name without spaces');
 const mapName = text(/^[ -~]{1,256}$/, 'the name of a map');
 
@@ -57,14 +51,9 @@ const sideFields = {
       block({
         group: v.pipe(
           groupName,
-          v.description(
-            'Standby Auto Scaling group, usually empty. It has the tag quorate:fleet too.',
-          ),
+          v.description('Standby Auto Scaling group, usually empty. It has the tag quorate:fleet too.'),
         ),
-        cluster: v.pipe(
-          clusterName,
-          v.description('Cluster name of the standby. It must differ from member.cluster.'),
-        ),
+        cluster: v.pipe(clusterName, v.description('Cluster name of the standby. It must differ from member.cluster.')),
       }),
     ),
     v.description('A second group, for a new cluster when the first one is lost. Needs routing.'),
@@ -86,9 +75,7 @@ const sideFields = {
         vault: vaultField,
       }),
     ),
-    v.description(
-      'Session replication to the standby group. Needs standby and Hazelcast 4.x or 5.x.',
-    ),
+    v.description('Session replication to the standby group. Needs standby and Hazelcast 4.x or 5.x.'),
   ),
 };
 
@@ -115,9 +102,7 @@ export const fleetSchema = block({
   networks: v.pipe(
     v.array(network, allowed('a list of IPv4 blocks such as [10.77.0.0/16]')),
     v.minLength(1, 'found an empty list; allowed: at least one IPv4 block'),
-    v.description(
-      'IPv4 CIDR blocks of the instances. Probers connect only to these and to the load balancer.',
-    ),
+    v.description('IPv4 CIDR blocks of the instances. Probers connect only to these and to the load balancer.'),
   ),
   ingress: ingressField,
   member: v.pipe(
@@ -125,14 +110,9 @@ export const fleetSchema = block({
       port: v.pipe(v.optional(port, 5701), v.description("Hazelcast's port, REST included.")),
       service: v.pipe(
         v.exactOptional(
-          text(
-            /^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,119}\.service$/,
-            'a systemd unit such as api-server.service',
-          ),
+          text(/^[A-Za-z0-9][A-Za-z0-9:_.@-]{0,119}\.service$/, 'a systemd unit such as api-server.service'),
         ),
-        v.description(
-          'systemd unit that runs the member. Omit it if a container engine or a script does.',
-        ),
+        v.description('systemd unit that runs the member. Omit it if a container engine or a script does.'),
       ),
       version: v.pipe(
         v.optional(words(['2.x', '3.x', '4.x', '5.x']), '5.x'),
@@ -193,9 +173,7 @@ export const fleetSchema = block({
         ),
         secret: v.pipe(
           secretName,
-          v.description(
-            'Name of a Secrets Manager secret whose value is sent in the header x-quorate-key.',
-          ),
+          v.description('Name of a Secrets Manager secret whose value is sent in the header x-quorate-key.'),
         ),
       }),
     ),
@@ -221,9 +199,7 @@ export const fleetSchema = block({
   ),
   policy: v.pipe(
     v.optional(block({ ...remedyFields, ...policyFields }), {}),
-    v.description(
-      'The restart, and overrides of single timeouts and limits, which are rarely needed.',
-    ),
+    v.description('The restart, and overrides of single timeouts and limits, which are rarely needed.'),
   ),
 });
 

@@ -25,10 +25,7 @@ export const readFleetsText = (path: string): string => {
     throw fileInvalid(path, other ? `no such file, but there is ${other}: rename it` : why);
   }
   if (bytes.length <= BYTES_MAX) return decode(bytes);
-  throw fileInvalid(
-    path,
-    'is larger than 1 MB, the limit for a fleets file: is it the right file?',
-  );
+  throw fileInvalid(path, 'is larger than 1 MB, the limit for a fleets file: is it the right file?');
 };
 
 /** The same file under a name that an editor may have given it. */

@@ -19,9 +19,7 @@ export const ingressField = v.pipe(
       ),
     }),
   ),
-  v.description(
-    'Security groups to which the stack adds ingress rules for the probers. Needs deploy.vpc.',
-  ),
+  v.description('Security groups to which the stack adds ingress rules for the probers. Needs deploy.vpc.'),
 );
 
 /** The stack adds rules only for a group that it creates, so that it never duplicates a rule of the team. */
@@ -36,7 +34,6 @@ export const ingressProblems = (file: unknown): readonly Unplaced[] => {
     .filter(([, fleet]) => field(fleet, 'ingress') !== undefined)
     .map(([name]) => ({
       path: ['fleets', name, 'ingress'],
-      message:
-        "found no deploy.vpc; required: the VPC in which the stack creates the probers' security group",
+      message: "found no deploy.vpc; required: the VPC in which the stack creates the probers' security group",
     }));
 };

@@ -6,9 +6,7 @@
  */
 const PORTS = 8;
 
-export const portsFrom = (usual: number): readonly number[] =>
-  Array.from({ length: PORTS }, (_, n) => usual + n);
+export const portsFrom = (usual: number): readonly number[] => Array.from({ length: PORTS }, (_, n) => usual + n);
 
 /** No caller sends us to a port where no member of the fleet can be. */
-export const isMembersPort = (usual: number, port: number): boolean =>
-  portsFrom(usual).includes(port);
+export const isMembersPort = (usual: number, port: number): boolean => portsFrom(usual).includes(port);

@@ -8,11 +8,7 @@ const distance = (a: string, b: string): number => {
     const row = [i];
     rows.push(row);
     for (let j = 1; j <= b.length; j++) {
-      const slips = [
-        at(i - 1, j) + 1,
-        at(i, j - 1) + 1,
-        at(i - 1, j - 1) + (a[i - 1] === b[j - 1] ? 0 : 1),
-      ];
+      const slips = [at(i - 1, j) + 1, at(i, j - 1) + 1, at(i - 1, j - 1) + (a[i - 1] === b[j - 1] ? 0 : 1)];
       const swapped = i > 1 && j > 1 && a[i - 1] === b[j - 2] && a[i - 2] === b[j - 1];
       if (swapped) slips.push(at(i - 2, j - 2) + 1);
       row.push(Math.min(...slips));

@@ -50,10 +50,7 @@ const COUNT: Range = [0, 1_000];
 
 const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
   tickEveryMs: [TICK, 'Interval between health evaluations (ticks).'],
-  suspectTickEveryMs: [
-    TICK,
-    'Tick interval while a member is suspect or an action is in progress.',
-  ],
+  suspectTickEveryMs: [TICK, 'Tick interval while a member is suspect or an action is in progress.'],
   probeDeadlineMs: [PROBE, 'Timeout of one probe.'],
   lastLookDeadlineMs: [PROBE, 'Timeout of the final check before an action.'],
   silenceToleranceMs: [
@@ -65,14 +62,8 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
     DURATION,
     'How long some partitions of a member may stall while others answer. Set by the profile.',
   ],
-  startupGraceMs: [
-    DURATION,
-    'Time from launch until a member that was never healthy counts as failed.',
-  ],
-  stableAfterMs: [
-    DURATION_OR_NONE,
-    'How long a new member must be in the cluster before it counts towards quorum.',
-  ],
+  startupGraceMs: [DURATION, 'Time from launch until a member that was never healthy counts as failed.'],
+  stableAfterMs: [DURATION_OR_NONE, 'How long a new member must be in the cluster before it counts towards quorum.'],
   lateAfterMs: [DURATION, 'A tick that begins later than this does not act.'],
   blindGapMs: [DURATION, 'After a longer gap between two ticks all timers restart.'],
   killDeadlineMs: [DURATION, 'Time from the kill command until the next eviction step.'],
@@ -94,41 +85,23 @@ const FIELDS: Readonly<Record<PolicyKey, readonly [Range, help: string]>> = {
     'Replaces replaceDeadline while the member is not confirmed to have left the cluster.',
   ],
   terminateDeadlineMs: [DURATION, 'From an EC2 terminate until it is tried again.'],
-  ghostPatienceMs: [
-    DURATION,
-    'How long an eviction waits for the members to drop a victim whose instance is gone.',
-  ],
+  ghostPatienceMs: [DURATION, 'How long an eviction waits for the members to drop a victim whose instance is gone.'],
   confirmMs: [DURATION_OR_NONE, 'How long quorum loss must be confirmed before a failover begins.'],
-  stallFailoverMs: [
-    DURATION,
-    'How long a stalled cluster may be without quorum until it fails over to the standby.',
-  ],
+  stallFailoverMs: [DURATION, 'How long a stalled cluster may be without quorum until it fails over to the standby.'],
   launchDeadlineMs: [DURATION, 'Failover: from asking for instances until all of them run.'],
   copyDeadlineMs: [DURATION, 'Failover: timeout of the initial session copy.'],
   levelDeadlineMs: [DURATION, 'Failover: how long session replication may take to catch up.'],
   lagMaxMs: [DURATION, 'Failover: largest replication lag at which traffic is switched.'],
-  verifyDeadlineMs: [
-    DURATION,
-    'Failover: timeout for verifying the new cluster through the load balancer.',
-  ],
+  verifyDeadlineMs: [DURATION, 'Failover: timeout for verifying the new cluster through the load balancer.'],
   switchDeadlineMs: [DURATION, 'Failover: from changing the load balancer until it shows that.'],
   goDeadlineMs: [DURATION, 'Failover: how long the old group may take to terminate.'],
-  courierSilenceMs: [
-    DURATION,
-    'Failover: session replication counts as failed after this long without a report.',
-  ],
+  courierSilenceMs: [DURATION, 'Failover: session replication counts as failed after this long without a report.'],
   failoverBackoffMs: [DURATION, 'Backoff after a failed failover.'],
-  seatKillsMax: [
-    COUNT,
-    'Kills per member slot (an instance and its replacements) within seatBudgetWindow.',
-  ],
+  seatKillsMax: [COUNT, 'Kills per member slot (an instance and its replacements) within seatBudgetWindow.'],
   seatBudgetWindowMs: [DURATION, 'Window of seatKillsMax.'],
   fleetKillsMax: [COUNT, 'Incidents with a kill per fleet within fleetBudgetWindow.'],
   fleetBudgetWindowMs: [DURATION, 'Window of fleetKillsMax.'],
-  cooldownMs: [
-    DURATION_OR_NONE,
-    'After a kill, a member that only the probers report as unhealthy waits this long.',
-  ],
+  cooldownMs: [DURATION_OR_NONE, 'After a kill, a member that only the probers report as unhealthy waits this long.'],
 };
 
 export const POLICY_FIELDS: readonly PolicyField[] = namesOf(FIELDS).map((key) => {

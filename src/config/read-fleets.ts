@@ -49,11 +49,7 @@ export const readDeployment = (path: string, options: ReadOptions = {}): Deploym
  * @param file name for the messages, each `FILE:LINE: FIELD: what was found; what is allowed`.
  * @throws ConfigInvalid
  */
-export const readFleets = (
-  text: string,
-  file: string,
-  options: ReadOptions = {},
-): readonly Fleet[] => {
+export const readFleets = (text: string, file: string, options: ReadOptions = {}): readonly Fleet[] => {
   const source = readYaml(text);
   const { fleets, problems } =
     source.problems.length > 0 ? { fleets: [], problems: source.problems } : check(source, options);
@@ -80,9 +76,7 @@ const check = (
   // What a sound fleet says is checked further even while another one is wrong.
   const sound = entries.flatMap(([name, raw]) => {
     const parsed = v.safeParse(fleetSchema, raw);
-    return parsed.success
-      ? [{ raw, entry: parsed.output, fleet: toFleet(name, parsed.output) }]
-      : [];
+    return parsed.success ? [{ raw, entry: parsed.output, fleet: toFleet(name, parsed.output) }] : [];
   });
   const outside = outsideOfFleets(value);
   if (outside.length > 0) return { fleets: [], problems: toldOnce(source, outside, []) };

@@ -60,6 +60,5 @@ const mentionsPlace = (value: unknown): boolean =>
   typeof value === 'object' &&
   value !== null &&
   Object.entries(value).some(
-    ([name, inner]) =>
-      (/^(stage|region|account)$/.test(name) && typeof inner !== 'object') || mentionsPlace(inner),
+    ([name, inner]) => (/^(stage|region|account)$/.test(name) && typeof inner !== 'object') || mentionsPlace(inner),
   );

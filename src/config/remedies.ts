@@ -9,8 +9,7 @@ import type { Unplaced } from './yaml-source.ts';
 const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 
 /** The inventory reports a Network Load Balancer that the file does not name. */
-const namesNetworkBalancer = ({ routing }: FleetEntry): boolean =>
-  toRouting(routing)?.kind === 'network';
+const namesNetworkBalancer = ({ routing }: FleetEntry): boolean => toRouting(routing)?.kind === 'network';
 
 /** A remedy that is off has no field. */
 export const remediesOf = (
@@ -21,8 +20,7 @@ export const remediesOf = (
   const isFast = profile === 'fast';
   const isOff = profile === 'careful' || isLowCost(tickEveryMs) || namesNetworkBalancer(entry);
   const usualMs = isOff ? null : isFast ? FAST.deregisterAfterMs : DEREGISTER_AFTER_MS;
-  const afterMs =
-    policy.deregisterAfter === undefined ? usualMs : parseDuration(policy.deregisterAfter);
+  const afterMs = policy.deregisterAfter === undefined ? usualMs : parseDuration(policy.deregisterAfter);
   return {
     ...(afterMs !== null && { deregisterAfterMs: afterMs }),
     ...((isFast || policy.restart === true) && { restart: true }),

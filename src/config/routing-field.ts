@@ -25,18 +25,13 @@ const record = block({
     ),
     v.description('Name of two weighted records with the set identifiers blue and green.'),
   ),
-  type: v.pipe(
-    v.optional(words(['A', 'AAAA', 'CNAME']), 'A'),
-    v.description('Record type. Default A.'),
-  ),
+  type: v.pipe(v.optional(words(['A', 'AAAA', 'CNAME']), 'A'), v.description('Record type. Default A.')),
 });
 
 const verify = block({
   path: v.pipe(
     v.exactOptional(text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces')),
-    v.description(
-      'A page on the port that the load balancer forwards to. Default application.path.',
-    ),
+    v.description('A page on the port that the load balancer forwards to. Default application.path.'),
   ),
   host: v.pipe(
     v.exactOptional(
@@ -67,21 +62,14 @@ export const routingField = v.pipe(
         v.description('Instead of listener: ARN of the rule that forwards to the active group.'),
       ),
       classic: v.pipe(
-        v.optional(
-          text(
-            /^[A-Za-z0-9]([A-Za-z0-9-]{0,30}[A-Za-z0-9])?$/,
-            'the name of a Classic Load Balancer',
-          ),
-        ),
+        v.optional(text(/^[A-Za-z0-9]([A-Za-z0-9-]{0,30}[A-Za-z0-9])?$/, 'the name of a Classic Load Balancer')),
         v.description(
           'Instead of listener: name of a Classic Load Balancer attached to the active group (experimental).',
         ),
       ),
       record: v.pipe(
         v.optional(record),
-        v.description(
-          'Instead of listener: weighted Route 53 records, one for each group (experimental).',
-        ),
+        v.description('Instead of listener: weighted Route 53 records, one for each group (experimental).'),
       ),
       protocol: v.pipe(
         v.optional(words(['http', 'https'])),
@@ -89,15 +77,11 @@ export const routingField = v.pipe(
       ),
       port: v.pipe(
         v.optional(port),
-        v.description(
-          "Port of the Application Load Balancer's listener. Default 80, or 443 for https.",
-        ),
+        v.description("Port of the Application Load Balancer's listener. Default 80, or 443 for https."),
       ),
       verify: v.pipe(
         v.optional(verify),
-        v.description(
-          'The request that verifies a new group through the Application Load Balancer.',
-        ),
+        v.description('The request that verifies a new group through the Application Load Balancer.'),
       ),
     }),
   ),

@@ -34,9 +34,7 @@ const schema = v.object({
 export const readSettings = (environment: Environment = process.env): Settings => {
   const parsed = v.safeParse(schema, environment);
   if (!parsed.success) {
-    throw new ConfigInvalid(
-      parsed.issues.map(({ path, message }) => problemOf(String(path?.[0].key), message)),
-    );
+    throw new ConfigInvalid(parsed.issues.map(({ path, message }) => problemOf(String(path?.[0].key), message)));
   }
   const { TABLE, EVENT_BUS, DOCUMENTS, PROBERS, COURIER, RESUMER, RECORDINGS } = parsed.output;
   const { ACCOUNT, AWS_REGION, STAGE } = environment;
@@ -59,8 +57,7 @@ export const readDoctorSettings = (environment: Environment = process.env): Doct
   v.parse(DoctorEnvironment, environment);
 
 /** CI services set `CI`, mostly to `true` or `1`. */
-export const isCi = ({ CI = '' }: Environment = process.env): boolean =>
-  !/^(|0|false|no)$/i.test(CI);
+export const isCi = ({ CI = '' }: Environment = process.env): boolean => !/^(|0|false|no)$/i.test(CI);
 
 /** All that a courier needs to be told. @throws ConfigInvalid */
 export const readTable = (environment: Environment = process.env): string => {

@@ -18,9 +18,7 @@ const EXCLUSIVE: readonly { readonly paths: readonly Path[]; readonly what: stri
 ];
 
 /** @param entries fleets as they stand in the file, checked or not */
-export const sharedParts = (
-  entries: readonly (readonly [name: string, raw: unknown])[],
-): readonly Unplaced[] =>
+export const sharedParts = (entries: readonly (readonly [name: string, raw: unknown])[]): readonly Unplaced[] =>
   EXCLUSIVE.flatMap(({ paths, what }) => {
     const owners = new Map<string, string>();
     return entries.flatMap(([name, raw]) =>

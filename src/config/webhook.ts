@@ -21,8 +21,6 @@ export const webhookProblem = (text: string): string | null => {
   if (isIP(host) > 0 || OWN.test(host) || !host.includes('.')) {
     return `${host} is no public name; allowed: ${WEBHOOK_ALLOWED}`;
   }
-  const isBare = [url.port, url.username, url.password, url.search, url.hash].every(
-    (part) => part === '',
-  );
+  const isBare = [url.port, url.username, url.password, url.search, url.hash].every((part) => part === '');
   return isBare && PLAIN.test(text) ? null : `allowed: ${WEBHOOK_ALLOWED}`;
 };

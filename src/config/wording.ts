@@ -31,8 +31,7 @@ const meant = (word: unknown, words: readonly string[]): string => {
 };
 
 /** `found 0; allowed: a port from 1 to 65535`. */
-export const found = (value: unknown, text: string): string =>
-  `found ${show(value)}; allowed: ${text}`;
+export const found = (value: unknown, text: string): string => `found ${show(value)}; allowed: ${text}`;
 
 export const NO_VARIABLES = 'the value itself, because no variable is replaced here';
 
@@ -65,5 +64,4 @@ export const allowedFields = (entries: v.ObjectEntries) => {
   };
 };
 
-export const isUnknownField = (issue: Issue): boolean =>
-  issue.type === 'strict_object' && issue.expected === 'never';
+export const isUnknownField = (issue: Issue): boolean => issue.type === 'strict_object' && issue.expected === 'never';

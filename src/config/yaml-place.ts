@@ -17,8 +17,7 @@ export const find = (document: Document, path: Path): Place => {
   for (const segment of path) {
     const block = resolved(document, node);
     const item = isSeq(block) ? block.items[Number(segment)] : undefined;
-    const next =
-      item === undefined ? fieldAt(document, block, String(segment)) : { start: item, value: item };
+    const next = item === undefined ? fieldAt(document, block, String(segment)) : { start: item, value: item };
     if (next === null || !isNode(next.start)) return { offset, node: null };
     offset = next.start.range?.[0] ?? offset;
     node = next.value;
@@ -26,8 +25,7 @@ export const find = (document: Document, path: Path): Place => {
   return { offset, node: resolved(document, node) };
 };
 
-const resolved = (document: Document, node: unknown): unknown =>
-  isAlias(node) ? node.resolve(document) : node;
+const resolved = (document: Document, node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
 
 interface Step {
   /** Where it begins: a key, or an item of a list. */
@@ -50,8 +48,7 @@ const fieldAt = (document: Document, block: unknown, name: string): Step | null 
 };
 
 /** The library makes a symbol of it, so that a quoted "<<" is a name like any other. */
-export const isMergeKey = (key: unknown): key is Scalar =>
-  isScalar(key) && typeof key.value === 'symbol';
+export const isMergeKey = (key: unknown): key is Scalar => isScalar(key) && typeof key.value === 'symbol';
 
 export const mergedBy = (document: Document, value: unknown): readonly unknown[] => {
   const merged = resolved(document, value);

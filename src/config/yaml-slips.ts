@@ -10,8 +10,7 @@ export interface Slip {
 }
 
 export const slipsIn = (document: Document, text: string): readonly Slip[] => {
-  if (isNoText(text))
-    return [{ offset: 0, message: 'found no plain text; allowed: a text file with YAML' }];
+  if (isNoText(text)) return [{ offset: 0, message: 'found no plain text; allowed: a text file with YAML' }];
   const slips = [...independent(document.errors), ...document.warnings].map((error) => {
     const offset = startOf(error, document);
     return { offset, message: messageOf(error, offset, text) };
@@ -54,8 +53,7 @@ const messageOf = ({ code, message }: YAMLError, offset: number, text: string): 
   const line = lineAround(text, offset);
   const [variable] = VARIABLE.exec(line) ?? [];
   if (variable !== undefined) return found(variable, NO_VARIABLES);
-  if (message.startsWith(UNCLOSED))
-    return found(line.trim(), 'quotes that are closed on their line');
+  if (message.startsWith(UNCLOSED)) return found(line.trim(), 'quotes that are closed on their line');
   const [, remedy] = REMEDIES.find(([when]) => when.test(`${code} ${line}`)) ?? [];
   return remedy === undefined ? quoted(message) : found(line.trim(), remedy);
 };
@@ -84,8 +82,7 @@ const lineAround = (text: string, offset: number): string => {
 /** What the library notices only later, without a line, or takes for a name. */
 const hiddenSlips = (document: Document): readonly Slip[] => {
   const slips: Slip[] = [];
-  const add = (node: Node, message: string): void =>
-    void slips.push({ offset: node.range?.[0] ?? 0, message });
+  const add = (node: Node, message: string): void => void slips.push({ offset: node.range?.[0] ?? 0, message });
   visit(document, {
     Alias: (_, alias, around) => {
       const { source } = alias;

@@ -40,8 +40,7 @@ const excessIn = (text: string): Problem | null => {
     Array.from(parser.next(lexeme));
     tokens += 1;
     if (parser.stack.length <= DEPTH_MAX && tokens <= TOKENS_MAX) continue;
-    const what =
-      tokens > TOKENS_MAX ? `${TOKENS_MAX} YAML tokens` : `${DEPTH_MAX} levels of nesting`;
+    const what = tokens > TOKENS_MAX ? `${TOKENS_MAX} YAML tokens` : `${DEPTH_MAX} levels of nesting`;
     const line = text.slice(0, parser.offset).split('\n').length;
     return { line, path: [], message: `found more than ${what}: is it the right file?` };
   }
@@ -89,5 +88,4 @@ const parseYaml = (text: string): YamlSource => {
   }
 };
 
-const trimmed = (_key: unknown, value: unknown): unknown =>
-  typeof value === 'string' ? value.trim() : value;
+const trimmed = (_key: unknown, value: unknown): unknown => (typeof value === 'string' ? value.trim() : value);

@@ -12,6 +12,4 @@ export const withOrder = (
 ): readonly OperatorCommand[] | null =>
   orders.some(({ id }) => id === order.id)
     ? null
-    : [...orders.filter(({ atMs }) => order.atMs - atMs < RETENTION_MS), order].slice(
-        -RETAINED_MAX,
-      );
+    : [...orders.filter(({ atMs }) => order.atMs - atMs < RETENTION_MS), order].slice(-RETAINED_MAX);

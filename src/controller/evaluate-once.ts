@@ -44,10 +44,7 @@ export const loadRow = async ({ name, deps }: Watchable): Promise<Row> =>
  * @param needs what to read about the other group. Absent: what the state requires.
  * @throws StoreUnavailable, StateUnreadable
  */
-export const evaluateOnce = async (
-  fleet: Watchable,
-  needs?: RequiredFailoverReads,
-): Promise<FleetEvaluation> => {
+export const evaluateOnce = async (fleet: Watchable, needs?: RequiredFailoverReads): Promise<FleetEvaluation> => {
   const row = await loadRow(fleet);
   const notes = createMemoryTrendStore(fleet.deps.store, fleet.name);
   const before = row.state === null ? INITIAL_STATE : await notes.recall(row.state);

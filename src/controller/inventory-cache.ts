@@ -96,9 +96,7 @@ export class InventoryCache {
 
   /** The load balancer's addresses, which only the group that it routes to reports. `null`: currently unknown. */
   balancerAddresses(): readonly Address[] | null {
-    const told = [...this.#inventories.values()].map((one) =>
-      one.ok ? one.value.balancerAddresses : null,
-    );
+    const told = [...this.#inventories.values()].map((one) => (one.ok ? one.value.balancerAddresses : null));
     const known = told.flatMap((addresses) => addresses ?? []);
     return known.length === 0 && told.includes(null) ? null : [...new Set(known)];
   }

@@ -16,8 +16,7 @@ export const watchUntilMs = (nowMs: number, remainingMs: number): number =>
 const STALE_MS = 120_000;
 
 /** Whether an invocation arrived too late to be worth starting. */
-export const isStale = (nowMs: number, scheduledAtMs: number): boolean =>
-  nowMs - scheduledAtMs > STALE_MS;
+export const isStale = (nowMs: number, scheduledAtMs: number): boolean => nowMs - scheduledAtMs > STALE_MS;
 
 export interface Place {
   readonly account: string;

@@ -15,7 +15,7 @@ import { StateUnreadable, StoreUnavailable } from './errors.ts';
 import { InventoryCache } from './inventory-cache.ts';
 import { isLive } from './lease.ts';
 import { createMemoryTrendStore } from './memory-trends.ts';
-import type { Deps, TickReport, Row } from './ports.ts';
+import type { Deps, Row, TickReport } from './ports.ts';
 import { Rechecks } from './rechecks.ts';
 import { type LeasedRow, tick, tickWithoutStore } from './tick.ts';
 
@@ -62,8 +62,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
   let dueAtMs = clock.nowMs();
   let ticks = 0;
   let registered = false;
-  const isOver = (): boolean =>
-    options.signal?.aborted === true || clock.nowMs() >= options.untilMs;
+  const isOver = (): boolean => options.signal?.aborted === true || clock.nowMs() >= options.untilMs;
   while (!isOver()) {
     const context = { ...options, ...readers, deps, dueAtMs };
     let isOvertaken = false;
@@ -109,10 +108,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       // A pause or a command changed the row first. Without another tick, this minute's probes and messages would be lost.
       dueAtMs = clock.nowMs() + LEASE_POLL_MS;
     }
-    await clock.sleep(
-      Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()),
-      options.signal,
-    );
+    await clock.sleep(Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()), options.signal);
   }
   await releaseOnExit(deps, options, held);
   return { ticks, ended: options.signal?.aborted === true ? 'aborted' : 'time' };
@@ -126,11 +122,7 @@ const timed = async (clock: Deps['clock'], work: () => Promise<void>): Promise<n
 };
 
 const register = async ({ store, clock }: Deps, { fleet, id }: WatchOptions): Promise<boolean> =>
-  await store.register(
-    fleet,
-    { id, sinceMs: clock.nowMs() },
-    AbortSignal.timeout(STORE_DEADLINE_MS),
-  );
+  await store.register(fleet, { id, sinceMs: clock.nowMs() }, AbortSignal.timeout(STORE_DEADLINE_MS));
 
 const isLeasedByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
   isLive(lease, nowMs) && lease.holder !== id;
@@ -176,11 +168,7 @@ const releaseLease = async (
 };
 
 /** Releases the lease on exit if the store is available. Otherwise the lease expires. */
-const releaseOnExit = async (
-  deps: Deps,
-  options: WatchOptions,
-  held: LeasedRow | null,
-): Promise<void> => {
+const releaseOnExit = async (deps: Deps, options: WatchOptions, held: LeasedRow | null): Promise<void> => {
   try {
     const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
     await releaseLease(deps, options, row, held);

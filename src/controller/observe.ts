@@ -47,9 +47,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const begunAtMs = deps.clock.nowMs();
   const [inventory, other] = await Promise.all([
     cache.inventory(context, seen(stored.active), maxAgeMs),
-    reader === null
-      ? null
-      : cache.inventory(context, seen(oppositeGroup(stored.active)), otherMaxAgeMs),
+    reader === null ? null : cache.inventory(context, seen(oppositeGroup(stored.active)), otherMaxAgeMs),
     context.counts?.ask(deps, stored),
   ]);
   const state = withFollowedGroup(stored, inventory);
@@ -66,9 +64,7 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
     reader === null || other === null
       ? null
       : readForFailover(context, state, { reader, needs, inventory: other, startedAtMs }),
-    policy.vault === null || deps.move === null
-      ? null
-      : deps.move.vault(AbortSignal.timeout(VAULT_DEADLINE_MS)),
+    policy.vault === null || deps.move === null ? null : deps.move.vault(AbortSignal.timeout(VAULT_DEADLINE_MS)),
   ]);
   // A host may have answered while the probe round waited for an unresponsive member.
   const isOld = deps.clock.nowMs() - startedAtMs >= COMMAND_AGE_MS;
@@ -112,10 +108,7 @@ const hasSuspectMember = ({ nodes, lastTickMs }: GroupState): boolean =>
       (missingSinceMs !== null && lastTickMs - missingSinceMs < 2 * GONE_AFTER_MS),
   );
 
-const readCommands = async (
-  { deps }: ObserveContext,
-  state: State,
-): Promise<readonly CommandResult[]> => {
+const readCommands = async ({ deps }: ObserveContext, state: State): Promise<readonly CommandResult[]> => {
   const open = openCommands(state);
   if (open.length === 0) return [];
   const signal = AbortSignal.timeout(COMMAND_DEADLINE_MS);
@@ -177,12 +170,7 @@ const probeOtherGroup = async (
   });
 };
 
-const callPreview = async ({
-  fleet,
-  deps,
-  cache,
-  policy,
-}: ObserveContext): Promise<readonly Preview[]> => {
+const callPreview = async ({ fleet, deps, cache, policy }: ObserveContext): Promise<readonly Preview[]> => {
   const deadlineMs = policy.probeDeadlineMs;
   const balancerAddresses = cache.balancerAddresses();
   if (balancerAddresses === null) {
@@ -191,7 +179,5 @@ const callPreview = async ({
   }
   const request = { fleet, balancerAddresses, deadlineMs };
   const signal = AbortSignal.timeout(deadlineMs + PREVIEW_MARGIN_MS);
-  return await Promise.all(
-    deps.observers.map(async (observer) => await observer.preview(request, signal)),
-  );
+  return await Promise.all(deps.observers.map(async (observer) => await observer.preview(request, signal)));
 };

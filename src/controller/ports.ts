@@ -2,16 +2,11 @@
 
 import type { Message } from '../core/alerting/message.ts';
 import type { Followed } from '../core/group-by-tag.ts';
-import type { Action, Change, HostQuery, PlanOutcome, ActionResult, Plan } from '../core/model/actions.ts';
+import type { Action, ActionResult, Change, HostQuery, Plan, PlanOutcome } from '../core/model/actions.ts';
 import type { ClusterDiagnosis, Diagnosis } from '../core/model/diagnosis.ts';
 import type { Observation } from '../core/model/observation.ts';
 import type { CommandResult, OperatorCommand, Pause } from '../core/model/observed/commands.ts';
-import type {
-  Preview,
-  ReplicationReport,
-  Routing,
-  SnapshotReport,
-} from '../core/model/observed/failover.ts';
+import type { Preview, ReplicationReport, Routing, SnapshotReport } from '../core/model/observed/failover.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { Address, GroupColor, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
@@ -62,11 +57,7 @@ export interface BalancerMetrics {
    * The group's counts in the latest complete minutes, oldest first. A minute without data is left out. Never rejects.
    * `followed` names the group of a fleet that selects it by tag.
    */
-  read(
-    side: GroupColor,
-    signal: AbortSignal,
-    followed?: string,
-  ): Promise<Fallible<readonly BalancerCounts[]>>;
+  read(side: GroupColor, signal: AbortSignal, followed?: string): Promise<Fallible<readonly BalancerCounts[]>>;
 }
 
 /** Runs the read-only check of session replication against these members. Never rejects; an error means "not checked". */
@@ -173,12 +164,7 @@ export interface History {
   /** Writes an incident, and is called again to update it. @throws StoreUnavailable */
   note(fleet: string, incident: Incident, signal?: AbortSignal): Promise<void>;
   /** The incidents that began between the two times, oldest first. @throws StoreUnavailable */
-  recall(
-    fleet: string,
-    fromMs: number,
-    toMs: number,
-    signal?: AbortSignal,
-  ): Promise<readonly Incident[]>;
+  recall(fleet: string, fromMs: number, toMs: number, signal?: AbortSignal): Promise<readonly Incident[]>;
 }
 
 /** Data that is safe to lose. It is kept outside the row, which is written every 5 s and billed by size. */
@@ -209,11 +195,7 @@ export interface StateStore {
    * @returns the new version, or `conflict` if another invocation or an operator wrote meanwhile.
    * @throws StoreUnavailable when the outcome is not known.
    */
-  save(
-    fleet: string,
-    write: StateWrite,
-    signal?: AbortSignal,
-  ): Promise<{ version: number } | 'conflict'>;
+  save(fleet: string, write: StateWrite, signal?: AbortSignal): Promise<{ version: number } | 'conflict'>;
   /** Registers `watcher` as successor unless a newer one is registered. @returns whether it is now the newest. */
   register(fleet: string, watcher: Successor, signal?: AbortSignal): Promise<boolean>;
   /**

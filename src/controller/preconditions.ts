@@ -12,7 +12,7 @@ import {
 } from '../core/model/actions.ts';
 import type { Routing } from '../core/model/observed/failover.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
-import { type GroupColor, oppositeGroup, type InstanceRef } from '../core/model/observed/identity.ts';
+import { type GroupColor, type InstanceRef, oppositeGroup } from '../core/model/observed/identity.ts';
 import { type Inventory, withOwnStandby } from '../core/model/observed/inventory.ts';
 import { isDraining, isLeaving } from '../core/model/observed/lifecycle.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
@@ -42,16 +42,10 @@ export const readAgain = async (
   const { active, sides } = state;
   const known = followedIn(state);
   const followed = known && { ...known, mayLeave: false };
-  const needed = new Set(
-    acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))),
-  );
+  const needed = new Set(acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))));
   const side = async (name: GroupColor): Promise<Fallible<Inventory>> =>
     needed.has(name)
-      ? await context.cache.inventory(
-          context,
-          { side: name, nodes: sides[name].nodes, followed },
-          0,
-        )
+      ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes, followed }, 0)
       : UNREAD;
   const { move } = context.deps;
   const isSwitch = acts.some(({ kind }) => kind === 'switch');
@@ -79,10 +73,7 @@ export const refusalFor = (
 };
 
 /** A deployment may have begun or ended since the tick read the inventory. The next tick then decides again. */
-const refusalForDeployment = (
-  inventory: Fallible<Inventory>,
-  { following }: State,
-): Refusal | null => {
+const refusalForDeployment = (inventory: Fallible<Inventory>, { following }: State): Refusal | null => {
   if (!inventory.ok) return null;
   const now = followingOf(inventory.value);
   return now?.group === following?.group && now?.doubt === following?.doubt
@@ -101,22 +92,11 @@ const refusalForNode = (
   if (!inventory.ok) return { rail: 'I2', reason: inventory.error };
   const known = withOwnStandby(inventory.value, state.retirement);
   const refusal =
-    act.kind === 'fence'
-      ? refusalForFence(known, state, act)
-      : refusalForTarget(known, act.target, isFirst);
-  return (
-    refusal ?? (isDisruptive(act, state) ? refusalForProtected(inventory, [act.target]) : null)
-  );
+    act.kind === 'fence' ? refusalForFence(known, state, act) : refusalForTarget(known, act.target, isFirst);
+  return refusal ?? (isDisruptive(act, state) ? refusalForProtected(inventory, [act.target]) : null);
 };
 
-const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = [
-  'kill',
-  'stop',
-  'start',
-  'enterStandby',
-  'replace',
-  'terminate',
-];
+const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = ['kill', 'stop', 'start', 'enterStandby', 'replace', 'terminate'];
 
 /**
  * Whether the action disrupts a member. A fence that some host has applied does not count: it must be completed,
@@ -124,25 +104,17 @@ const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = [
  */
 const isDisruptive = (act: MemberAction | HostQuery, { fences }: State): boolean =>
   act.kind === 'fence'
-    ? fences.every(
-        ({ fence, hosts }) => fence !== act.fence || hosts.every(({ status }) => status !== 'done'),
-      )
+    ? fences.every(({ fence, hosts }) => fence !== act.fence || hosts.every(({ status }) => status !== 'done'))
     : DISRUPTIVE_ACTIONS.includes(act.kind);
 
 /** An operator may have tagged the instance as protected a moment ago. */
 const refusalForProtected = (
   inventory: Fallible<Inventory>,
   nodes: readonly Pick<InstanceRef, 'instanceId'>[],
-): Refusal | null =>
-  nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
+): Refusal | null => nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
 
 /** Actions that restore a setting, or end something that Quorate started. They harm no member. */
-const RESTORING_ACTIONS: readonly Action['kind'][] = [
-  'markHealthy',
-  'unsuspend',
-  'endPreview',
-  'endCarry',
-];
+const RESTORING_ACTIONS: readonly Action['kind'][] = ['markHealthy', 'unsuspend', 'endPreview', 'endCarry'];
 
 /**
  * These actions run even if others in the same plan are refused: a group that cannot be read must not keep the other
@@ -163,18 +135,13 @@ const refusalForSide = ({ sides, routing }: FreshReadings, act: GroupAction): Re
     ...problems,
     ...(act.kind === 'switch' ? routingRefusals(routing) : []),
     ...nodesOf(act).flatMap(([side, node]) => refusalForMember(sides[side], node) ?? []),
-    ...sidesOf(act).flatMap(
-      (side) => refusalForProtected(sides[side], terminatedBy(act, sides[side])) ?? [],
-    ),
+    ...sidesOf(act).flatMap((side) => refusalForProtected(sides[side], terminatedBy(act, sides[side])) ?? []),
   ];
   return problem ?? null;
 };
 
 /** The instances that an action terminates. */
-const terminatedBy = (
-  act: GroupAction,
-  inventory: Fallible<Inventory>,
-): readonly Pick<InstanceRef, 'instanceId'>[] => {
+const terminatedBy = (act: GroupAction, inventory: Fallible<Inventory>): readonly Pick<InstanceRef, 'instanceId'>[] => {
   if (act.kind === 'dismiss') return [act.node];
   const isEmptied = act.kind === 'scale' && act.desired === 0 && inventory.ok;
   return isEmptied ? inventory.value.instances : [];
@@ -187,10 +154,7 @@ const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, InstanceRef]
   if (act.kind === 'keep') return act.nodes.map((node) => [act.side, node] as const);
   if (act.kind !== 'carry') return [];
   const { side, from, to } = act;
-  return [
-    ...from.map((node) => [oppositeGroup(side), node] as const),
-    ...to.map((node) => [side, node] as const),
-  ];
+  return [...from.map((node) => [oppositeGroup(side), node] as const), ...to.map((node) => [side, node] as const)];
 };
 
 const refusalForMember = (inventory: Fallible<Inventory>, node: InstanceRef): Refusal | null =>
@@ -223,8 +187,7 @@ const refusalForTarget = (
   const instance = inventory.instances.find((each) => each.instanceId === instanceId);
   if (problem !== undefined || instance === undefined) return problem ?? null;
   // A draining instance may still be evicted, because its member still stalls the others.
-  if (isFirst && isLeaving(instance) && !isDraining(instance))
-    return { rail: 'I2', reason: 'it is leaving the group' };
+  if (isFirst && isLeaving(instance) && !isDraining(instance)) return { rail: 'I2', reason: 'it is leaving the group' };
   // EC2 releases the address when it terminates an instance. From then on only the instance id is compared.
   return instance.address === '' || instance.address === address
     ? null
@@ -235,11 +198,7 @@ const refusalForTarget = (
 const refusalForFence = (
   inventory: Inventory,
   state: State,
-  {
-    target: { instanceId, address },
-    otherAddresses,
-    hosts,
-  }: Extract<MemberAction, { kind: 'fence' }>,
+  { target: { instanceId, address }, otherAddresses, hosts }: Extract<MemberAction, { kind: 'fence' }>,
 ): Refusal | null => {
   const victim = {
     instanceId,

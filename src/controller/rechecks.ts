@@ -34,9 +34,7 @@ export class Rechecks {
     this.#askedAtMs = nowMs;
     this.#turn += 1;
     // A fleet that ticks rarely starts each tick with a new instance of this class, so its first turn asks every prober.
-    const observers = deps.observers.filter(
-      (_, at) => this.#turn === 1 || at === this.#turn % deps.observers.length,
-    );
+    const observers = deps.observers.filter((_, at) => this.#turn === 1 || at === this.#turn % deps.observers.length);
     const through = { ...context, deps: { ...deps, observers }, pause: null, orders: [] };
     const looks = GroupColor.options.map(async (side) => {
       const before = sides[side];

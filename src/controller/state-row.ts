@@ -43,10 +43,7 @@ const Stored = v.looseObject({
   finishing: v.optional(v.array(Eviction), []),
   failover: v.optional(
     v.nullable(
-      v.variant('phase', [
-        v.looseObject({ ...Forward.entries, side }),
-        v.looseObject({ ...Undoing.entries, side }),
-      ]),
+      v.variant('phase', [v.looseObject({ ...Forward.entries, side }), v.looseObject({ ...Undoing.entries, side })]),
     ),
     null,
   ),
@@ -85,10 +82,7 @@ export const rowOf = (fleet: string, columns: Record<keyof RowColumns, unknown>)
 
 const stateOf = (fleet: string, text: string): State => {
   const value = jsonOf(fleet, 'state', text);
-  const { schema } = v.parse(
-    v.fallback(v.looseObject({ schema: v.number() }), { schema: 1 }),
-    value,
-  );
+  const { schema } = v.parse(v.fallback(v.looseObject({ schema: v.number() }), { schema: 1 }), value);
   if (schema > 1) {
     throw new StateUnreadable(
       `the state of fleet "${fleet}" has schema ${schema} and this version knows 1: deploy the newer version again; nothing was touched`,
@@ -230,14 +224,9 @@ const jsonOf = (fleet: string, what: string, text: string): unknown => {
   }
 };
 
-const unreadable = (
-  fleet: string,
-  what: string,
-  issues: readonly v.BaseIssue<unknown>[],
-): StateUnreadable => {
+const unreadable = (fleet: string, what: string, issues: readonly v.BaseIssue<unknown>[]): StateUnreadable => {
   const [first] = issues;
-  const where =
-    first === undefined ? '' : ` at ${v.getDotPath(first) ?? 'its root'}: ${first.message}`;
+  const where = first === undefined ? '' : ` at ${v.getDotPath(first) ?? 'its root'}: ${first.message}`;
   return new StateUnreadable(
     `the ${what} of fleet "${fleet}" cannot be understood${where}; restore the row from a backup; nothing was touched`,
   );

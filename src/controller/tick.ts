@@ -16,11 +16,11 @@ import { requestsFailingSince } from '../core/diagnosis/request-failures.ts';
 import {
   type Action,
   type ActionOutcome,
+  type ActionResult,
   blocksOf,
   type HostQuery,
-  type PlanOutcome,
-  type ActionResult,
   type Plan,
+  type PlanOutcome,
   type SafetyBlock,
 } from '../core/model/actions.ts';
 import { finishingOf, inFlightOf } from '../core/model/evictions.ts';
@@ -90,10 +90,7 @@ export const tick = async (context: TickContext, held: LeasedRow): Promise<TickR
   const telling = { policy, stepped, observation };
   // The notification about an action is decided after the action has run. Every notification is stored before it is
   // sent, so a tick whose write fails sends none.
-  const next =
-    plan.kind === 'act'
-      ? { state: stepped.state, message: null }
-      : tellPeople(telling, stepped.state);
+  const next = plan.kind === 'act' ? { state: stepped.state, message: null } : tellPeople(telling, stepped.state);
   const committed = await commit(context, held, { plan, state: next.state });
   const report = (outcome: PlanOutcome | null, state: State, message: Message | null): TickReport => {
     const ending = { outcome, before: held.state, message };
@@ -180,11 +177,7 @@ const withoutVolatileFields = ({ sides, failover, incident, ...state }: State): 
   };
 };
 
-const save = async (
-  { fleet, deps }: TickContext,
-  held: LeasedRow,
-  state: State,
-): Promise<LeasedRow | null> => {
+const save = async ({ fleet, deps }: TickContext, held: LeasedRow, state: State): Promise<LeasedRow | null> => {
   const nowMs = deps.clock.nowMs();
   const lease = { holder: held.lease.holder, untilMs: nowMs + LEASE_MS };
   const write = { expectedVersion: held.version, state, lease };
@@ -197,18 +190,11 @@ const save = async (
  * no other invocation has decided anything, so our state is still current. If the store fails, the outcome stays in
  * memory and the next commit writes it.
  */
-const saveOutcome = async (
-  context: TickContext,
-  held: LeasedRow,
-  state: State,
-): Promise<LeasedRow | null> => {
+const saveOutcome = async (context: TickContext, held: LeasedRow, state: State): Promise<LeasedRow | null> => {
   try {
     const saved = await save(context, held, state);
     if (saved !== null) return saved;
-    const row = await context.deps.store.load(
-      context.fleet,
-      AbortSignal.timeout(STORE_DEADLINE_MS),
-    );
+    const row = await context.deps.store.load(context.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
     if (row.lease?.holder !== held.lease.holder) return null;
     return await save(context, { ...held, version: row.version }, state);
   } catch (error) {
@@ -279,12 +265,7 @@ const runFinalCheck = async (
 ): Promise<ReturnType<typeof finalCheckVerdict>> => {
   const { cache, policy, deps } = context;
   const victim = { ...target, condition: inFlightOf(state)?.condition ?? ('Unknown' as const) };
-  const questions = finalCheckQuestions(
-    activeGroupState(state),
-    cache.known(state.active),
-    target,
-    deps.clock.nowMs(),
-  );
+  const questions = finalCheckQuestions(activeGroupState(state), cache.known(state.active), target, deps.clock.nowMs());
   const probeDeadlineMs = policy.lastLookDeadlineMs;
   const asked = { probeDeadlineMs, questions, before: activeGroupState(state) };
   const rounds = await cache.look(context, state.active, [target], asked);
@@ -309,8 +290,7 @@ const perform = async (
   for (const each of acts) {
     const ms = Math.min(leaseRemainingMs(context, lease), ACT_DEADLINE_MS);
     const late = ms > 0 ? null : 'the lease was about to end';
-    const why =
-      refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
+    const why = refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
     const performed =
       why === null
         ? await performOne(actuator, withReachedPort(each, state), state, AbortSignal.timeout(ms))

@@ -13,8 +13,8 @@ import {
   blockedUnlessEvicted,
   idlePlan,
   type PlanAndState,
-  type SafetyBlock,
   type PlanContext,
+  type SafetyBlock,
 } from './model/actions.ts';
 import type { Diagnosis } from './model/diagnosis.ts';
 import { inFlightOf } from './model/evictions.ts';
@@ -23,12 +23,7 @@ import { type OperatorCommand, RESTART_MEMBER, RETAINED_GROUP } from './model/ob
 import { type InstanceId, isSame } from './model/observed/identity.ts';
 import { isDetached } from './model/observed/inventory.ts';
 import { unfinishedRestarts, withRestart } from './model/restarts.ts';
-import {
-  activeGroupState,
-  evictionsOf,
-  type OperatorCommandRecord,
-  type State,
-} from './model/state.ts';
+import { activeGroupState, evictionsOf, type OperatorCommandRecord, type State } from './model/state.ts';
 import type { Eviction } from './model/stored/eviction.ts';
 import type { Summary } from './model/stored/history.ts';
 import { beginEviction } from './remediation/eviction.ts';
@@ -58,8 +53,7 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   const order = observation.orders.find(({ id }) => state.orders.every((each) => each.id !== id));
   if (order === undefined) return null;
   if (observation.nowMs - order.atMs > STALE_MS) return refused(tick, order, STALE);
-  if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory))
-    return refused(tick, order, REPLACED);
+  if (order.kind !== 'abort' && hasTrafficLeft(observation.inventory)) return refused(tick, order, REPLACED);
   if (order.instanceId === null) return decideFleetCommand(tick, order);
   const isRestart = order.instanceId === RESTART_MEMBER;
   const instanceId = isRestart ? (order.member ?? '') : order.instanceId;
@@ -69,8 +63,7 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
     : blocksMemberCommand(tick, { ...order, instanceId }, node);
   const lateAtMs = order.atMs + TRANSIENT_BLOCK_WAIT_MS;
   const isTransient =
-    holds.some(({ rail }) => rail === 'I2') ||
-    holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
+    holds.some(({ rail }) => rail === 'I2') || holds.every(({ untilMs }) => untilMs !== null && untilMs < lateAtMs);
   if (holds.length > 0 && isTransient && observation.nowMs < lateAtMs) return null;
   if (order.instanceId === RETAINED_GROUP && holds.length === 0)
     return beginRetiringGroup(accepted(tick, order, 'retire'), order.id);
@@ -78,8 +71,7 @@ export const decideOperatorCommand = (tick: PlanContext): PlanAndState | null =>
   const orderId = order.id;
   if (isRestart) return beginRestart(accepted(tick, order, 'restart'), node, orderId);
   const next = accepted(tick, order, order.kind);
-  if (evictionsOf(state).some(isSame(node)))
-    return idlePlan(next, asOrdered(next.state, node, orderId));
+  if (evictionsOf(state).some(isSame(node))) return idlePlan(next, asOrdered(next.state, node, orderId));
   return order.kind === 'replace' && isServing(node)
     ? beginGracefulReplacement(next, node, { because: reasonOf(order), orderId })
     : beginEviction(next, node, { begunBy: 'order', orderId });
@@ -99,11 +91,7 @@ const blocksRestartCommand = (
   if (state.failover !== null) return [BUSY_FAILOVER];
   if (busy !== undefined)
     return [
-      blockedBy(
-        'I1',
-        `${busy.instanceId} is being removed or restarted: try again when that is done`,
-        instanceId,
-      ),
+      blockedBy('I1', `${busy.instanceId} is being removed or restarted: try again when that is done`, instanceId),
     ];
   if (node !== undefined && (node.condition === 'Island' || !isHostFit(tick, instanceId)))
     return [
@@ -120,8 +108,7 @@ const blocksRestartCommand = (
 
 /** A member that serves is drained and stopped gracefully. Any other one is killed. */
 const beginRestart = (tick: PlanContext, node: Diagnosis, orderId: string): PlanAndState => {
-  if (!isServing(node))
-    return beginEviction(tick, node, { begunBy: 'order', orderId, isRestart: true });
+  if (!isServing(node)) return beginEviction(tick, node, { begunBy: 'order', orderId, isRestart: true });
   const fence = tick.state.fence + 1;
   const restart = newRestart(tick, node, { fence, cause: 'commanded', phase: 'drain', orderId });
   return idlePlan(tick, withRestart({ ...tick.state, fence }, restart));
@@ -137,18 +124,13 @@ const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
 /** The commands that would be accepted now, so that no page recommends one that would be refused. */
 export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accepted']> => {
   const troubled = tick.nodes.filter(
-    ({ suspicion, condition, slow }) =>
-      suspicion !== null || condition !== 'Healthy' || slow !== undefined,
+    ({ suspicion, condition, slow }) => suspicion !== null || condition !== 'Healthy' || slow !== undefined,
   );
   const acceptedFor = (kind: OperatorCommand['kind']): readonly InstanceId[] =>
     troubled
-      .filter(
-        (node) =>
-          blocksMemberCommand(tick, { kind, instanceId: node.instanceId }, node).length === 0,
-      )
+      .filter((node) => blocksMemberCommand(tick, { kind, instanceId: node.instanceId }, node).length === 0)
       .map(({ instanceId }) => instanceId);
-  const failover =
-    blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
+  const failover = blocksFleetCommand(tick, 'failover', chooseRecoveryPath(tick, 'order')).length === 0;
   return { evict: acceptedFor('evict'), replace: acceptedFor('replace'), failover };
 };
 
@@ -178,11 +160,7 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
   const isPlanned = order.kind === 'move';
   const asked = { begunBy: kind, isPlanned, isForced: !isPlanned, orderId: order.id } as const;
   const allowed = order.allowsEmptyMaps && { allowsEmptyMaps: order.allowsEmptyMaps };
-  return begin(
-    accepted(tick, order, way.path),
-    { ...way, because: reasonOf(order) },
-    { ...asked, ...allowed },
-  );
+  return begin(accepted(tick, order, way.path), { ...way, because: reasonOf(order) }, { ...asked, ...allowed });
 };
 
 /** A planned switchover needs a healthy cluster. It never falls back to a rebuild, which would lose the data. */
@@ -199,17 +177,14 @@ const blocksSwitchCommand = (
   if (kind !== 'move') return [];
   const { condition } = cluster;
   if (condition !== 'Quorate') {
-    return [
-      blockedBy('I3', `a planned switchover needs a Quorate cluster, this one is ${condition}`),
-    ];
+    return [blockedBy('I3', `a planned switchover needs a Quorate cluster, this one is ${condition}`)];
   }
   if (!policy.sessions) return [blockedBy('I3', NO_SESSIONS)];
   if (way.path === 'move') return [];
   return way.against.length > 0 ? way.against : [blockedBy('I3', NO_STANDBY)];
 };
 
-const NO_SESSIONS =
-  'the fleets file names no session maps to replicate: all users would be logged out';
+const NO_SESSIONS = 'the fleets file names no session maps to replicate: all users would be logged out';
 const NO_STANDBY = 'the fleets file names no standby group';
 
 const decideAbort = (tick: PlanContext, order: OperatorCommand): PlanAndState => {
@@ -218,9 +193,7 @@ const decideAbort = (tick: PlanContext, order: OperatorCommand): PlanAndState =>
   const state = withRecord(tick, order, { status: 'done', detail: 'it is being rolled back' });
   const next = { ...tick, state };
   const aborted = abort(next, failover, `${order.by}: ${order.reason}`);
-  return typeof aborted === 'string'
-    ? refused(tick, order, `${ruleName('I1')}: ${aborted}`)
-    : aborted;
+  return typeof aborted === 'string' ? refused(tick, order, `${ruleName('I1')}: ${aborted}`) : aborted;
 };
 
 /** `replace` is graceful for a member that serves requests. Any other member is evicted. */
@@ -259,8 +232,7 @@ const blocksMemberCommand = (
 /** Only an operator can take this member's removal further. */
 const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
   const instance = instanceIn(tick.observation, node.instanceId);
-  const isDetachedVictim =
-    instance !== undefined && isDetached(instance) && evictionsOf(tick.state).some(isSame(node));
+  const isDetachedVictim = instance !== undefined && isDetached(instance) && evictionsOf(tick.state).some(isSame(node));
   return isDetachedVictim || isStoppedAtGate(tick, node);
 };
 
@@ -276,8 +248,7 @@ const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
   );
 };
 
-const describeBlocks = (holds: readonly SafetyBlock[]): string =>
-  holds.map(describeBlock).join('; ');
+const describeBlocks = (holds: readonly SafetyBlock[]): string => holds.map(describeBlock).join('; ');
 
 const reasonOf = ({ by, reason }: OperatorCommand): string => `asked for by ${by}: ${reason}`;
 

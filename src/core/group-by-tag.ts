@@ -62,8 +62,7 @@ export const withFollowedGroup = (stored: State, inventory: Fallible<Inventory>)
   const following = followingOf(inventory.value);
   const { following: known, ...state } = stored;
   if (following === undefined) return known === undefined ? stored : state;
-  if (known !== undefined && known.group !== following.group)
-    return { ...forNewGroup(state), following };
+  if (known !== undefined && known.group !== following.group) return { ...forNewGroup(state), following };
   return { ...(hasTrafficLeft(inventory) ? withoutRegistrations(state) : state), following };
 };
 
@@ -80,13 +79,7 @@ const withoutRegistrations = (state: State): State => {
 
 /** Rate limits and boot times describe the fleet, and are kept. An action is still in progress here only if its group was deleted. */
 const forNewGroup = (state: State): State => {
-  const {
-    asked: _asked,
-    failedLaunches: _failedLaunches,
-    restarts: _restarts,
-    summary: _summary,
-    ...kept
-  } = state;
+  const { asked: _asked, failedLaunches: _failedLaunches, restarts: _restarts, summary: _summary, ...kept } = state;
   const blue = { ...EMPTY_GROUP_STATE, boots: state.sides.blue.boots };
   return {
     ...kept,
@@ -98,9 +91,7 @@ const forNewGroup = (state: State): State => {
     failover: null,
     still: null,
     orders: state.orders.map((order) =>
-      order.status === 'accepted'
-        ? { ...order, status: 'done', detail: 'a deployment replaced the group' }
-        : order,
+      order.status === 'accepted' ? { ...order, status: 'done', detail: 'a deployment replaced the group' } : order,
     ),
   };
 };

@@ -7,11 +7,7 @@ import type { InstanceId } from './model/observed/identity.ts';
 import { unfinishedRestarts } from './model/restarts.ts';
 import type { State } from './model/state.ts';
 import type { Handover, RefreshHold } from './model/stored/departures.ts';
-import {
-  commandInFlight,
-  type Eviction,
-  type GracefulReplacement,
-} from './model/stored/eviction.ts';
+import { commandInFlight, type Eviction, type GracefulReplacement } from './model/stored/eviction.ts';
 import type { Failover } from './model/stored/failover.ts';
 import type { Restart, WitnessedKill } from './model/stored/restart.ts';
 import { isHolding } from './remediation/refresh-hold.ts';
@@ -44,9 +40,7 @@ const listed = <Kind extends OperationKind>(
   record: Records[Kind] | null | undefined,
   on?: { readonly instanceId?: InstanceId; readonly commandId?: string | null } | null,
 ): readonly OperationOfKind<Kind>[] =>
-  record == null
-    ? []
-    : [{ kind, record, instanceId: on?.instanceId ?? null, commandId: on?.commandId ?? null }];
+  record == null ? [] : [{ kind, record, instanceId: on?.instanceId ?? null, commandId: on?.commandId ?? null }];
 
 /** The most disruptive operation comes first. */
 export const operationsOf = (state: State): readonly Operation[] => {

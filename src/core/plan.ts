@@ -21,6 +21,7 @@ import { maintainRetainedGroup } from './failover/retained.ts';
 import { planSessionSnapshot, withSnapshotReport } from './failover/sessions.ts';
 import { hasTrafficLeft } from './group-by-tag.ts';
 import {
+  type Assessment,
   blockedBy,
   blockedPlan,
   blockedUnlessEvicted,
@@ -29,7 +30,6 @@ import {
   type MaintenanceActions,
   type Plan,
   type PlanAndState,
-  type Assessment,
   type PlanContext,
   withBlocks,
 } from './model/actions.ts';
@@ -43,11 +43,7 @@ import { operationsOf } from './operations.ts';
 import { isInStartupGrace, trackRestarts } from './remediation/deregistered.ts';
 import { beginEviction, planEviction } from './remediation/eviction.ts';
 import { maintainFences } from './remediation/fence.ts';
-import {
-  advanceFinishingEvictions,
-  isFinishing,
-  releaseInFlightSlot,
-} from './remediation/finishing.ts';
+import { advanceFinishingEvictions, isFinishing, releaseInFlightSlot } from './remediation/finishing.ts';
 import { isBeingStopped, planHandover, withoutHandover } from './remediation/handover.ts';
 import { planReplacement } from './remediation/replacement.ts';
 import { planRestarts } from './remediation/restart.ts';
@@ -56,12 +52,7 @@ import { planRegistrations } from './remediation/reversible/registrations.ts';
 import { planSuspensions } from './remediation/reversible/suspensions.ts';
 import { planTakeover } from './remediation/takeover.ts';
 import { planWitnessedKill } from './remediation/witnessed-kill.ts';
-import {
-  blocksOfBackOff,
-  withAttemptsOf,
-  withBackOff,
-  withoutOldAttempts,
-} from './safety/back-off.ts';
+import { blocksOfBackOff, withAttemptsOf, withBackOff, withoutOldAttempts } from './safety/back-off.ts';
 import { blocksFor, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
@@ -91,9 +82,7 @@ const planAll = (seen: PlanContext): PlanAndState => {
   const planned = withReversibleChanges(tick, planSessionSnapshot(tick, withRetained(tick, fleet)));
   // An eviction that ends in this tick no longer needs its fence.
   const evictions = evictionsOf(planned.state);
-  const acts = kept.filter(
-    (each) => each.kind !== 'fence' || evictions.some(({ fence }) => fence === each.fence),
-  );
+  const acts = kept.filter((each) => each.kind !== 'fence' || evictions.some(({ fence }) => fence === each.fence));
   const fencing = { acts, reason: "update the peers' firewall rules" };
   return { ...planned, plan: withUpkeep(planned.plan, fencing) };
 };
@@ -110,13 +99,10 @@ const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndS
   // In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
-    : [planOwnRestarts, planRegistrations, planSuspensions, planOwnDuties].reduce(
-        (planned, planOf) => {
-          const due = planOf(tick, planned);
-          return { state: due.state, plan: withUpkeep(planned.plan, due) };
-        },
-        given,
-      );
+    : [planOwnRestarts, planRegistrations, planSuspensions, planOwnDuties].reduce((planned, planOf) => {
+        const due = planOf(tick, planned);
+        return { state: due.state, plan: withUpkeep(planned.plan, due) };
+      }, given);
 
 const planOwnRestarts = (
   tick: PlanContext,
@@ -166,8 +152,7 @@ const planFleet = (given: PlanContext): PlanAndState => {
 const planRunningActions = (tick: PlanContext): PlanAndState => {
   const { state } = tick;
   const inFlight = inFlightOf(state);
-  const replacement = (): PlanAndState =>
-    state.retirement === null ? idlePlan(tick, state) : planReplacement(tick);
+  const replacement = (): PlanAndState => (state.retirement === null ? idlePlan(tick, state) : planReplacement(tick));
   const planned = inFlight === null ? replacement() : planEviction(tick, inFlight);
   if (planned.plan.kind === 'act') return planned;
   const finished = advanceFinishingEvictions(tick, planned.state);
@@ -240,8 +225,7 @@ const planMember = (given: PlanContext): PlanAndState => {
     waiting = begun.state;
   }
   const blocks = judged.flatMap(({ holds }) => holds);
-  if (judged.length > 0)
-    return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
+  if (judged.length > 0) return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
   // A spare would come too late, and a replacement's own stop must not coincide with one of the handover.
   const isHandingOver =
     (handover !== null || unfinishedRestarts(state).length > 0) &&
@@ -253,11 +237,7 @@ const planMember = (given: PlanContext): PlanAndState => {
         tick,
         planned.state,
         left.map(({ instanceId, because, mayBeEvictedByCommand }) =>
-          (mayBeEvictedByCommand ? blockedUnlessEvicted : blockedBy)(
-            'I5',
-            `${instanceId} ${because}`,
-            instanceId,
-          ),
+          (mayBeEvictedByCommand ? blockedUnlessEvicted : blockedBy)('I5', `${instanceId} ${because}`, instanceId),
         ),
       )
     : planned;
@@ -310,9 +290,6 @@ const nextCheck = (situation: Assessment): number => {
 /** The two tick times that confirm quorum loss without delay: one for a round that times out, one for a fast round. */
 const lossConfirmationTicksMs = ({ policy, state }: Assessment): readonly number[] => {
   const { confirmMs, probeDeadlineMs } = policy;
-  const sureSinceMs =
-    state.failover === null ? (activeGroupState(state).loss?.sureSinceMs ?? null) : null;
-  return sureSinceMs === null
-    ? []
-    : [sureSinceMs + confirmMs - probeDeadlineMs, sureSinceMs + confirmMs];
+  const sureSinceMs = state.failover === null ? (activeGroupState(state).loss?.sureSinceMs ?? null) : null;
+  return sureSinceMs === null ? [] : [sureSinceMs + confirmMs - probeDeadlineMs, sureSinceMs + confirmMs];
 };

@@ -123,10 +123,7 @@ type Profile = 'careful' | 'balanced' | 'eager';
 
 /** Tolerances by profile. */
 export const PROFILES: Readonly<
-  Record<
-    Profile,
-    Pick<Policy, 'silenceToleranceMs' | 'faultToleranceMs' | 'partialStallToleranceMs'>
-  >
+  Record<Profile, Pick<Policy, 'silenceToleranceMs' | 'faultToleranceMs' | 'partialStallToleranceMs'>>
 > = {
   careful: {
     silenceToleranceMs: 30_000,

@@ -47,8 +47,7 @@ const withoutPlan = (state: State): State => {
 const withoutUnsentFences = (state: State): State => ({
   ...state,
   fences: state.fences.filter(
-    ({ hosts }) =>
-      !hosts.every(({ wanted, commandId }) => wanted === 'fence' && commandId === null),
+    ({ hosts }) => !hosts.every(({ wanted, commandId }) => wanted === 'fence' && commandId === null),
   ),
 });
 
@@ -61,9 +60,7 @@ const afterCancellation = (
   if (inFlight === null) return before;
   const state = withGoodRound(policy, before, inFlight, nowMs);
   // If an earlier tick may have acted already, the next tick resumes the eviction or rolls it back.
-  return untouched
-    ? withoutPlan(state)
-    : withEviction(withoutUnsentFences(state), asUnconfirmed(inFlight));
+  return untouched ? withoutPlan(state) : withEviction(withoutUnsentFences(state), asUnconfirmed(inFlight));
 };
 
 const afterActions = (
@@ -74,17 +71,13 @@ const afterActions = (
 ): State => {
   const fences = state.fences.map((fence) => outcomes.reduce(withOutcome, fence));
   const retirement =
-    state.retirement &&
-    outcomes.filter(isSame(state.retirement)).reduce(withReplacementOutcome, state.retirement);
+    state.retirement && outcomes.filter(isSame(state.retirement)).reduce(withReplacementOutcome, state.retirement);
   const failover = state.failover && outcomes.reduce(withFailoverOutcome, state.failover);
   const evictions = state.evictions.map((eviction) => {
     const own = outcomes.filter(isSame(eviction));
     // The final check applied only to the victim of the eviction in flight.
     const isConfirmed = confirmed && eviction.isFinishing !== true;
-    return own.reduce(
-      withActionOutcome,
-      isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction,
-    );
+    return own.reduce(withActionOutcome, isConfirmed ? { ...eviction, confirmedAtMs: nowMs } : eviction);
   });
   const updated = outcomes.reduce(
     (next, outcome) =>
@@ -94,25 +87,14 @@ const afterActions = (
       ),
     withRegistrationOutcomes({ ...state, fences, retirement, failover, evictions }, outcomes),
   );
-  return evictions.reduce<State>(
-    (next, eviction) => withKill(policy, next, eviction, nowMs),
-    updated,
-  );
+  return evictions.reduce<State>((next, eviction) => withKill(policy, next, eviction, nowMs), updated);
 };
 
 const withFailoverOutcome = (failover: Failover, outcome: ActionOutcome): Failover =>
-  [withReplicationOutcome, withRoutingOutcome].reduce(
-    (next, apply) => apply(next, outcome),
-    failover,
-  );
+  [withReplicationOutcome, withRoutingOutcome].reduce((next, apply) => apply(next, outcome), failover);
 
 /** A final check that finds the member healthy counts as a successful probe round. */
-const withGoodRound = (
-  policy: Policy,
-  state: State,
-  { instanceId }: Eviction,
-  nowMs: number,
-): State => {
+const withGoodRound = (policy: Policy, state: State, { instanceId }: Eviction, nowMs: number): State => {
   const node = activeGroupState(state).nodes[instanceId];
   if (node === undefined) return state;
   const { owed } = runTimers(policy, node, { verdict: 'works', byObserver: [] }, nowMs);

@@ -21,12 +21,12 @@ import { withSilences } from './diagnosis/silences.ts';
 import { withSilenceExcused } from './failover/sessions.ts';
 import { withFollowedGroup } from './group-by-tag.ts';
 import {
+  type Assessment,
   blocksOf,
   type Change,
   type HostQuery,
   type Plan,
   type PlanAndState,
-  type Assessment,
 } from './model/actions.ts';
 import { type ClusterDiagnosis, type Diagnosis, toleratedSuspicion } from './model/diagnosis.ts';
 import type { Observation } from './model/observation.ts';
@@ -116,11 +116,7 @@ export const step = (policy: Policy, stored: State, observed: Observation): Step
 };
 
 /** Extends a failover's deadlines by the time in which no controller ran, so that each phase gets its full time. */
-const withDeadlineExtendedByGap = (
-  { blindGapMs }: Policy,
-  state: State,
-  { startedAtMs }: Observation,
-): State => {
+const withDeadlineExtendedByGap = ({ blindGapMs }: Policy, state: State, { startedAtMs }: Observation): State => {
   const gapMs = startedAtMs - activeGroupState(state).lastTickMs;
   const { failover } = state;
   if (failover === null || gapMs <= blindGapMs) return state;
@@ -129,11 +125,7 @@ const withDeadlineExtendedByGap = (
 };
 
 /** The conditions that changed in this tick. A member seen for the first time changes from `null`. */
-const changesSince = (
-  before: State,
-  nodes: readonly Diagnosis[],
-  cluster: ClusterDiagnosis,
-): readonly Change[] => {
+const changesSince = (before: State, nodes: readonly Diagnosis[], cluster: ClusterDiagnosis): readonly Change[] => {
   const { nodes: known, cluster: was } = activeGroupState(before);
   const ofNodes = nodes.map(({ instanceId, condition, because }) => {
     return { instanceId, from: known[instanceId]?.condition ?? null, to: condition, because };
@@ -151,17 +143,13 @@ const summaryOf = (situation: Assessment, plan: Plan): Summary => {
   const { policy, cluster, nodes, state, observation } = situation;
   const holds = blocksOf(plan);
   const mayNeedOperator =
-    holds.length > 0 ||
-    activeGroupState(state).loss !== null ||
-    nodes.some(({ slow }) => slow !== undefined);
+    holds.length > 0 || activeGroupState(state).loss !== null || nodes.some(({ slow }) => slow !== undefined);
   const { nowMs, inventory } = observation;
   const instances = inventory.ok ? inventory.value.instances : [];
   const kept = instances.flatMap(({ instanceId }) => blocksKept(inventory, instanceId));
   const fills = nodes
     .flatMap(({ instanceId, shortage }) =>
-      shortage === undefined
-        ? []
-        : [{ instanceId, of: shortage.of, atMs: Math.round(nowMs + shortage.inMs) }],
+      shortage === undefined ? [] : [{ instanceId, of: shortage.of, atMs: Math.round(nowMs + shortage.inMs) }],
     )
     .toSorted((a, b) => a.atMs - b.atMs);
   const restarting = state.evictions

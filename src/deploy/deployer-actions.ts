@@ -45,15 +45,9 @@ export const TOOL_GRANTS: readonly Grant[] = [
 
 export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   'AWS::CloudWatch::Alarm': [
-    grant(
-      'cloudwatch',
-      `PutMetricAlarm DeleteAlarms DescribeAlarms ListTagsForResource ${TAGS}`,
-      'alarm:STACK-*',
-    ),
+    grant('cloudwatch', `PutMetricAlarm DeleteAlarms DescribeAlarms ListTagsForResource ${TAGS}`, 'alarm:STACK-*'),
   ],
-  'AWS::CloudWatch::Dashboard': [
-    grant('cloudwatch', 'PutDashboard GetDashboard DeleteDashboards', 'dashboard/STACK*'),
-  ],
+  'AWS::CloudWatch::Dashboard': [grant('cloudwatch', 'PutDashboard GetDashboard DeleteDashboards', 'dashboard/STACK*')],
   'AWS::DynamoDB::Table': [
     grant(
       'dynamodb',
@@ -91,22 +85,14 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
   // A connection keeps its credentials in a secret that a service-linked role manages. The team's own secrets are read to fill it.
   'AWS::Events::Connection': [
-    grant(
-      'events',
-      'CreateConnection UpdateConnection DeleteConnection DescribeConnection',
-      'connection/CONNECTIONS',
-    ),
+    grant('events', 'CreateConnection UpdateConnection DeleteConnection DescribeConnection', 'connection/CONNECTIONS'),
     grant(
       'secretsmanager',
       'CreateSecret UpdateSecret DeleteSecret DescribeSecret GetSecretValue PutSecretValue',
       'secret:events!connection/CONNECTIONS',
     ),
     grant('secretsmanager', 'GetSecretValue', 'secret:SECRETS-??????'),
-    grant(
-      'iam',
-      'CreateServiceLinkedRole',
-      'role/aws-service-role/apidestinations.events.amazonaws.com/*',
-    ),
+    grant('iam', 'CreateServiceLinkedRole', 'role/aws-service-role/apidestinations.events.amazonaws.com/*'),
   ],
   'AWS::Events::EventBus': [
     grant(
@@ -117,11 +103,7 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
   // These actions have no resource level, so they are allowed only as part of a stack operation.
   'AWS::Events::EventBusPolicy': [
-    only(
-      'aws:CalledViaFirst',
-      'cloudformation.amazonaws.com',
-      grant('events', 'PutPermission RemovePermission', '*'),
-    ),
+    only('aws:CalledViaFirst', 'cloudformation.amazonaws.com', grant('events', 'PutPermission RemovePermission', '*')),
   ],
   'AWS::Events::Rule': [
     grant(
@@ -137,9 +119,7 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       'role/PREFIX*',
     ),
   ],
-  'AWS::Lambda::Alias': [
-    grant('lambda', '*Alias GetProvisionedConcurrencyConfig', FUNCTION, `${FUNCTION}:*`),
-  ],
+  'AWS::Lambda::Alias': [grant('lambda', '*Alias GetProvisionedConcurrencyConfig', FUNCTION, `${FUNCTION}:*`)],
   'AWS::Lambda::EventInvokeConfig': [grant('lambda', '*FunctionEventInvokeConfig', FUNCTION)],
   'AWS::Lambda::Function': [
     grant(
@@ -148,16 +128,10 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       FUNCTION,
     ),
     // Lambda checks the network of a function in a VPC with the caller's permissions.
-    grant(
-      'ec2',
-      'DescribeSecurityGroups DescribeSubnets DescribeVpcs DescribeNetworkInterfaces',
-      '*',
-    ),
+    grant('ec2', 'DescribeSecurityGroups DescribeSubnets DescribeVpcs DescribeNetworkInterfaces', '*'),
     grant('ec2', 'GetSecurityGroupsForVpc', 'vpc/VPC'),
   ],
-  'AWS::Lambda::Permission': [
-    grant('lambda', 'AddPermission RemovePermission GetPolicy', FUNCTION),
-  ],
+  'AWS::Lambda::Permission': [grant('lambda', 'AddPermission RemovePermission GetPolicy', FUNCTION)],
   'AWS::Logs::LogGroup': [
     grant(
       'logs',
@@ -175,15 +149,9 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
   'AWS::S3::BucketPolicy': [grant('s3', 'PutBucketPolicy DeleteBucketPolicy', BUCKET)],
   'AWS::Scheduler::Schedule': [
-    grant(
-      'scheduler',
-      'CreateSchedule UpdateSchedule DeleteSchedule GetSchedule',
-      'schedule/default/PREFIX*',
-    ),
+    grant('scheduler', 'CreateSchedule UpdateSchedule DeleteSchedule GetSchedule', 'schedule/default/PREFIX*'),
   ],
-  'AWS::SNS::Subscription': [
-    grant('sns', 'Subscribe Unsubscribe GetSubscriptionAttributes', 'STACK-*'),
-  ],
+  'AWS::SNS::Subscription': [grant('sns', 'Subscribe Unsubscribe GetSubscriptionAttributes', 'STACK-*')],
   'AWS::SNS::Topic': [
     grant(
       'sns',

@@ -34,9 +34,7 @@ const generatedNames = (resources: Resources, type: string): readonly string[] =
 const wordsOf = (resources: Resources, { vpc = '*' }: Deployment) => {
   const stack = stackNameOf(resources);
   const prefix = stack.slice(0, KEPT_CHARS);
-  const rules = Object.values(resources).filter(
-    ({ Type }) => Type === 'AWS::EC2::SecurityGroupIngress',
-  );
+  const rules = Object.values(resources).filter(({ Type }) => Type === 'AWS::EC2::SecurityGroupIngress');
   const secrets = JSON.stringify(resources).matchAll(/\{\{resolve:secretsmanager:([^:}]+)/g);
   return new Map([
     ['STACK', [stack]],

@@ -20,18 +20,11 @@ export interface DryRun extends StackChanges {
 }
 
 /** @param options for the Serverless Framework: stage and params. @throws QuorateError */
-export const compareWithDeployed = async (
-  options: readonly string[],
-  running: Running,
-): Promise<DryRun> => {
+export const compareWithDeployed = async (options: readonly string[], running: Running): Promise<DryRun> => {
   await framework(['deployed', ...options], running);
-  const read = async (name: string): Promise<unknown> =>
-    parseJson(await readFile(join(running.folder, name), 'utf8'));
+  const read = async (name: string): Promise<unknown> => parseJson(await readFile(join(running.folder, name), 'utf8'));
   const { deployed, tags } = v.parse(Saved, await read('deployed.json'));
-  const former = v.safeParse(
-    StackTemplate,
-    deployed === null ? { Resources: {} } : parseJson(deployed.template),
-  );
+  const former = v.safeParse(StackTemplate, deployed === null ? { Resources: {} } : parseJson(deployed.template));
   if (!former.success)
     throw new QuorateError(
       'the deployed template is not JSON, so another tool made the stack: preview the change with that tool',

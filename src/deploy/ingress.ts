@@ -29,9 +29,7 @@ const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
 /** The listener's port for the verification request, and the ports of the probers' self-test unless that is one of them. */
 const balancerPorts = ({ routing }: Fleet): readonly number[] => {
   const listener = routing?.kind === 'application' ? [routing.port] : [];
-  return listener.some((port) => SELF_TEST_PORTS.includes(port))
-    ? listener
-    : [...listener, ...SELF_TEST_PORTS];
+  return listener.some((port) => SELF_TEST_PORTS.includes(port)) ? listener : [...listener, ...SELF_TEST_PORTS];
 };
 
 /** Each rule is listed once, because EC2 refuses a duplicate and fleets may share a group. */

@@ -49,11 +49,7 @@ export const packageService = async (
 };
 
 /** Functions that are built already, with what they watch. */
-export const copyFunctions = async (
-  from: string,
-  watched: WatchedFleets,
-  dir: string,
-): Promise<void> => {
+export const copyFunctions = async (from: string, watched: WatchedFleets, dir: string): Promise<void> => {
   await rm(dir, { recursive: true, force: true });
   await cp(from, dir, { recursive: true });
   await putFleets(watched, dir);

@@ -12,10 +12,7 @@ export const PLAIN_FOLDER = 'cloudformation';
 
 const Json = v.record(v.string(), v.unknown());
 const Template = v.looseObject({
-  Resources: v.record(
-    v.string(),
-    v.looseObject({ Type: v.string(), Properties: v.optional(Json) }),
-  ),
+  Resources: v.record(v.string(), v.looseObject({ Type: v.string(), Properties: v.optional(Json) })),
   Outputs: v.optional(Json, {}),
 });
 type Template = v.InferOutput<typeof Template>;
@@ -101,8 +98,7 @@ const nameByContent = async (
   return new Map(named);
 };
 
-const zipOf = (properties: unknown): string =>
-  basename(v.parse(v.object({ Code }), properties).Code.S3Key);
+const zipOf = (properties: unknown): string => basename(v.parse(v.object({ Code }), properties).Code.S3Key);
 
 const withParameters = (
   resource: Template['Resources'][string],

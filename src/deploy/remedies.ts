@@ -13,10 +13,7 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
     /'templateBody' failed to satisfy/,
     'the stack was made by other means than `npx --no-install quorate deploy`: go on with those, or delete it first',
   ],
-  [
-    /UnreservedConcurrentExecution/,
-    'ask for more *Concurrent executions* in Service Quotas, which is free',
-  ],
+  [/UnreservedConcurrentExecution/, 'ask for more *Concurrent executions* in Service Quotas, which is free'],
   [/AccessDenied|not authorized to perform/i, 'allow that to the role or user that deploys'],
   [/'provider\.region'/, 'write region: as AWS does, such as eu-central-1'],
   [/ECONNREFUSED|ETIMEDOUT/, 'is there a way to AWS from here, and is AWS_ENDPOINT_URL right?'],

@@ -58,10 +58,7 @@ const createFiller = (resources: Resources, region: string) => {
 };
 
 /** @returns the characters that IAM counts for each role, by logical id */
-export const roleSizes = (
-  resources: Resources,
-  region = LONGEST_REGION,
-): ReadonlyMap<string, number> => {
+export const roleSizes = (resources: Resources, region = LONGEST_REGION): ReadonlyMap<string, number> => {
   const filledIn = createFiller(resources, region);
   const roles = Object.entries(resources).filter(([, { Type }]) => Type === 'AWS::IAM::Role');
   return new Map(

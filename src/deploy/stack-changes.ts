@@ -61,13 +61,9 @@ export const stackChanges = (before: StackVersion, after: StackVersion): StackCh
   tags: settingChanges(before.tags, after.tags),
 });
 
-const keysOf = (before: object, after: object): readonly string[] =>
-  Object.keys({ ...before, ...after }).toSorted();
+const keysOf = (before: object, after: object): readonly string[] => Object.keys({ ...before, ...after }).toSorted();
 
-const settingChanges = (
-  before: StackVersion['tags'],
-  after: StackVersion['tags'],
-): readonly SettingChange[] =>
+const settingChanges = (before: StackVersion['tags'], after: StackVersion['tags']): readonly SettingChange[] =>
   keysOf(before, after)
     .filter((name) => before[name] !== after[name])
     .map((name) => ({ name, from: before[name] ?? null, to: after[name] ?? null }));
@@ -77,44 +73,31 @@ const SCHEDULE = /^Quorate watches fleet (\S+) \((\w+)\)$/;
 
 const modesOf = (resources: Resources): StackVersion['tags'] =>
   Object.fromEntries(
-    Object.values(resources).flatMap(
-      ({ Properties, Metadata: { failover } }): [string, string][] => {
-        const [, fleet, mode = ''] = SCHEDULE.exec(textOf(Properties['Description'])) ?? [];
-        if (fleet === undefined) return [];
-        const modes: [string, string][] = [[`${fleet}.mode`, mode]];
-        return typeof failover === 'string' ? [...modes, [`${fleet}.failover`, failover]] : modes;
-      },
-    ),
+    Object.values(resources).flatMap(({ Properties, Metadata: { failover } }): [string, string][] => {
+      const [, fleet, mode = ''] = SCHEDULE.exec(textOf(Properties['Description'])) ?? [];
+      if (fleet === undefined) return [];
+      const modes: [string, string][] = [[`${fleet}.mode`, mode]];
+      return typeof failover === 'string' ? [...modes, [`${fleet}.failover`, failover]] : modes;
+    }),
   );
 
 type Resource = Resources[string] | undefined;
 
-const resourceChange = (
-  id: string,
-  before: Resource,
-  after: Resource,
-): readonly ResourceChange[] => {
+const resourceChange = (id: string, before: Resource, after: Resource): readonly ResourceChange[] => {
   const type = (after ?? before)?.Type ?? '';
   if (before === undefined || after === undefined)
     return [{ action: before === undefined ? 'add' : 'remove', id, type, properties: [] }];
   // The key of a function's code contains the time of packaging, so it always differs.
   const properties = keysOf(before.Properties, after.Properties).filter(
-    (name) =>
-      name !== 'Code' && !isDeepStrictEqual(before.Properties[name], after.Properties[name]),
+    (name) => name !== 'Code' && !isDeepStrictEqual(before.Properties[name], after.Properties[name]),
   );
   return properties.length === 0 ? [] : [{ action: 'modify', id, type, properties }];
 };
 
-const permissionChanges = (
-  holder: string,
-  before: Resource,
-  after: Resource,
-): readonly PermissionChange[] => {
+const permissionChanges = (holder: string, before: Resource, after: Resource): readonly PermissionChange[] => {
   const [had, has] = [new Set(permissionsOf(before)), new Set(permissionsOf(after))];
   return [
-    ...[...has]
-      .filter((each) => !had.has(each))
-      .map((permission) => ({ action: 'add' as const, holder, permission })),
+    ...[...has].filter((each) => !had.has(each)).map((permission) => ({ action: 'add' as const, holder, permission })),
     ...[...had]
       .filter((each) => !has.has(each))
       .map((permission) => ({ action: 'remove' as const, holder, permission })),
@@ -129,21 +112,15 @@ const permissionsOf = (resource: Resource): readonly string[] => {
   const { Type, Properties } = resource;
   if (GRANTING_TYPES.has(Type)) return [textOf(Properties)];
   const { PermissionsBoundary: boundary } = Properties;
-  return [
-    ...statementsIn(Properties),
-    ...(boundary === undefined ? [] : [`boundary ${textOf(boundary)}`]),
-  ];
+  return [...statementsIn(Properties), ...(boundary === undefined ? [] : [`boundary ${textOf(boundary)}`])];
 };
 
 /** @returns one line for each action and resource of every policy statement, at any depth */
 const statementsIn = (value: unknown): readonly string[] => {
   if (typeof value !== 'object' || value === null) return [];
-  const { Effect, Action, Resource, Principal, Condition } = Object.fromEntries(
-    Object.entries(value),
-  );
+  const { Effect, Action, Resource, Principal, Condition } = Object.fromEntries(Object.entries(value));
   if (Effect === undefined) return Object.values(value).flatMap(statementsIn);
-  const part = (word: string, given: unknown): string =>
-    given === undefined ? '' : ` ${word} ${textOf(given)}`;
+  const part = (word: string, given: unknown): string => (given === undefined ? '' : ` ${word} ${textOf(given)}`);
   return [Action]
     .flat()
     .flatMap((action: unknown) =>
@@ -163,9 +140,7 @@ const textOf = (value: unknown): string => {
   if (Array.isArray(value)) return `[${value.map(textOf).join(', ')}]`;
   if (typeof value !== 'object' || value === null) return String(value);
   return Object.entries(value)
-    .map(([key, inner]) =>
-      isReference(key) ? [inner].flat().map(textOf).join('.') : `${key} ${textOf(inner)}`,
-    )
+    .map(([key, inner]) => (isReference(key) ? [inner].flat().map(textOf).join('.') : `${key} ${textOf(inner)}`))
     .toSorted()
     .join(', ');
 };

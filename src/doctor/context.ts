@@ -43,9 +43,7 @@ export interface CheckContext extends Doctor {
 }
 
 export const membersOf = ({ instances }: Inventory): readonly Instance[] =>
-  instances.filter(
-    ({ lifecycle, ec2State }) => lifecycle === 'InService' && ec2State === 'running',
-  );
+  instances.filter(({ lifecycle, ec2State }) => lifecycle === 'InService' && ec2State === 'running');
 
 /** A check whose read has failed. */
 export const unread = (id: string, error: string): Check => ({
@@ -54,10 +52,7 @@ export const unread = (id: string, error: string): Check => ({
 });
 
 /** An AWS call that fails costs only the check that made it, which is then reported as not checked. */
-export const attempt = async (
-  id: string,
-  checks: Promise<readonly Check[]>,
-): Promise<readonly Check[]> => {
+export const attempt = async (id: string, checks: Promise<readonly Check[]>): Promise<readonly Check[]> => {
   try {
     return await checks;
   } catch (error) {
@@ -74,5 +69,4 @@ export const attemptAll = async (
   return (await Promise.all(results)).flat();
 };
 
-export const count = (number: number, noun: string): string =>
-  `${number} ${noun}${number === 1 ? '' : 's'}`;
+export const count = (number: number, noun: string): string => `${number} ${noun}${number === 1 ? '' : 's'}`;

@@ -3,13 +3,13 @@
 import type { Fleet } from '../config/fleet.ts';
 import { observeOnce } from '../controller/evaluate-once.ts';
 import type { Instance } from '../core/model/observed/inventory.ts';
-import type { ProbeResult, Probe, Round } from '../core/model/observed/probes.ts';
+import type { Probe, ProbeResult, Round } from '../core/model/observed/probes.ts';
 import { UNRESERVED_WARNING } from '../deploy/concurrency.ts';
 import { networksOf } from '../prober/networks.ts';
 import { isStale } from '../views/status.ts';
 import { listed } from './audit/part.ts';
 import { readProberPlaces } from './aws/subnets.ts';
-import { attemptAll, count, type CheckContext } from './context.ts';
+import { attemptAll, type CheckContext, count } from './context.ts';
 import { openNodePort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
@@ -66,9 +66,7 @@ const checkProbes = async (examination: CheckContext): Promise<readonly Check[]>
     return [failed('networks', detail, `add the subnets to networks, ${REDEPLOY}`)];
   }
   const groups = Map.groupBy(await lastingProblems(examination), ({ id }) => id);
-  const checks = await Promise.all(
-    [...groups.values()].map(async (same) => await checkOf(examination, same)),
-  );
+  const checks = await Promise.all([...groups.values()].map(async (same) => await checkOf(examination, same)));
   const probes = [
     'member port',
     ...(fleet.member.canary === null ? [] : ['canary']),
@@ -98,9 +96,7 @@ const lastingProblems = async (examination: CheckContext): Promise<readonly Sigh
     const wasBlind = ({ prober }: Sighting): boolean =>
       earlier.some((each) => each.prober === prober && each.instanceId === null);
     const keys = new Set(earlier.map(keyOf));
-    const blind = new Set(
-      now.filter((each) => each.instanceId === null).map((each) => each.prober),
-    );
+    const blind = new Set(now.filter((each) => each.instanceId === null).map((each) => each.prober));
     lasting = [
       ...now.filter((each) => keys.has(keyOf(each)) || wasBlind(each)),
       ...earlier.filter((each) => each.instanceId !== null && blind.has(each.prober)),
@@ -128,14 +124,9 @@ const sightingsIn = ({ active, members, deps }: CheckContext, round: Round): rea
 };
 
 /** @param isBooting the instance is new, and does not pass the load balancer's health check yet */
-export const problemsIn = (
-  fleet: Fleet,
-  finding: ProbeResult,
-  isBooting: boolean,
-): readonly Problem[] => {
+export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolean): readonly Problem[] => {
   const { judgement } = finding;
-  if (isBooting && judgement.says === 'fails')
-    return [{ id: 'starting', what: 'is still starting', fix: null }];
+  if (isBooting && judgement.says === 'fails') return [{ id: 'starting', what: 'is still starting', fix: null }];
   const problems = [
     ...memberProblems(fleet, finding),
     ...endpointProblems('application', fleet.application, finding.application),
@@ -143,8 +134,7 @@ export const problemsIn = (
   ];
   // The application and its metrics often share a port, which is opened once.
   return problems.filter(
-    ({ fix }, index) =>
-      typeof fix !== 'number' || problems.findIndex((each) => each.fix === fix) === index,
+    ({ fix }, index) => typeof fix !== 'number' || problems.findIndex((each) => each.fix === fix) === index,
   );
 };
 
@@ -167,9 +157,7 @@ const memberProblems = ({ member }: Fleet, finding: ProbeResult): readonly Probl
     fix: `set member.cluster and member.version to those of the members (canary: off if clients need credentials or TLS), ${REDEPLOY}`,
   };
   return [
-    ...(noList === undefined
-      ? []
-      : [{ id: 'member-list', what: 'does not return its member list', fix: noList }]),
+    ...(noList === undefined ? [] : [{ id: 'member-list', what: 'does not return its member list', fix: noList }]),
     ...(work === 'barred' ? [canary] : []),
   ];
 };
@@ -191,10 +179,7 @@ const endpointProblems = (
   return [{ id, what: `fails GET ${path} on port ${port} (${answer})`, fix }];
 };
 
-const checkOf = async (
-  examination: CheckContext,
-  same: readonly Sighting[],
-): Promise<readonly Check[]> => {
+const checkOf = async (examination: CheckContext, same: readonly Sighting[]): Promise<readonly Check[]> => {
   const [first] = same;
   if (first === undefined) return [];
   const { id, what, fix } = first;

@@ -16,18 +16,12 @@ const BESIDE_POLICY = /^policy\.(?=(mode|prefer|failover)$)/;
 const DERIVED = /^(name|policy\.(standby|verifyBy|sessions|vault\b.*))$/;
 
 /** @param fleets the names of all fleets of the deployment or the file */
-export const configurationOf = (
-  fleet: Fleet,
-  deploy: Deployment,
-  fleets: readonly string[],
-): Configuration => {
+export const configurationOf = (fleet: Fleet, deploy: Deployment, fleets: readonly string[]): Configuration => {
   // Account, region and stage select the deployment; they do not change it.
   const { account: _, region: __, stage: ___, ...settings } = deploy;
   const entries = entriesOf('', { ...fleet, deploy: settings, fleets });
   return Object.fromEntries(
-    entries
-      .filter(([name]) => !DERIVED.test(name))
-      .map(([name, value]) => [name.replace(BESIDE_POLICY, ''), value]),
+    entries.filter(([name]) => !DERIVED.test(name)).map(([name, value]) => [name.replace(BESIDE_POLICY, ''), value]),
   );
 };
 
@@ -35,12 +29,9 @@ const entriesOf = (path: string, value: unknown): readonly (readonly [string, st
   if (value === null || value === undefined) return [];
   if (Array.isArray(value)) return [[path, value.map(String).toSorted().join(', ')]];
   if (typeof value === 'object') {
-    return Object.entries(value).flatMap(([key, inner]) =>
-      entriesOf(path === '' ? key : `${path}.${key}`, inner),
-    );
+    return Object.entries(value).flatMap(([key, inner]) => entriesOf(path === '' ? key : `${path}.${key}`, inner));
   }
-  if (typeof value === 'number' && path.endsWith('Ms'))
-    return [[nameInFile(path), formatDuration(value)]];
+  if (typeof value === 'number' && path.endsWith('Ms')) return [[nameInFile(path), formatDuration(value)]];
   return [[path, typeof value === 'string' ? value : JSON.stringify(value)]];
 };
 
@@ -48,7 +39,4 @@ const entriesOf = (path: string, value: unknown): readonly (readonly [string, st
 export const differencesOf = (deployed: Configuration, file: Configuration): readonly string[] =>
   Object.keys({ ...deployed, ...file })
     .filter((name) => deployed[name] !== file[name])
-    .map(
-      (name) =>
-        `${name} is ${file[name] ?? 'not set'} in the file, but ${deployed[name] ?? 'not set'} as deployed`,
-    );
+    .map((name) => `${name} is ${file[name] ?? 'not set'} in the file, but ${deployed[name] ?? 'not set'} as deployed`);

@@ -6,7 +6,7 @@ import { seconds } from '../core/seconds.ts';
 import { listed } from './audit/part.ts';
 import { checkHosts } from './aws/host-check.ts';
 import { classicBalancerWarnings } from './classic-balancer.ts';
-import { attemptAll, count, type CheckContext } from './context.ts';
+import { attemptAll, type CheckContext, count } from './context.ts';
 import { quorate } from './fixes.ts';
 import { groupTagProblems, instanceTagProblems, targetGroupTagProblems } from './groups.ts';
 import { AGENT_FIX, evaluateHost, type HostResult } from './hosts.ts';
@@ -48,9 +48,7 @@ const checkAllHosts = async (examination: CheckContext): Promise<readonly Check[
   const noAgent = failed('agent', 'no SSM agent is online', AGENT_FIX);
   const problems = [
     ...offline.map(({ instanceId }) => ({ instanceId, problem: noAgent })),
-    ...[...results].flatMap(([instanceId, result]) =>
-      result.problems.map((problem) => ({ instanceId, problem })),
-    ),
+    ...[...results].flatMap(([instanceId, result]) => result.problems.map((problem) => ({ instanceId, problem }))),
   ];
   const merged = [...Map.groupBy(problems, ({ problem }) => problem.id).values()].flatMap((same) =>
     same.slice(0, 1).map(({ problem }) => ({

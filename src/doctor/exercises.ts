@@ -11,7 +11,7 @@ import { within } from '../aws/sdk/call.ts';
 import { followedIn } from '../core/group-by-tag.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
 import { terminateDryRun } from './aws/termination.ts';
-import { attempt, membersOf, type DeployedFleet, unread } from './context.ts';
+import { attempt, type DeployedFleet, membersOf, unread } from './context.ts';
 import { incidentIn } from './incident.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 import { ExerciseRequest } from './request.ts';
@@ -41,8 +41,7 @@ const exercise = async (patient: DeployedFleet, request: ExerciseRequest): Promi
   const followed = state === null ? undefined : followedIn(state);
   const inventory = await deps.inventory.read(side, within(STEP_DEADLINE_MS), [], followed);
   if (!inventory.ok) throw new AnswerUnusable(inventory.error);
-  if (request.exercise === 'verification')
-    return await exerciseVerification(patient, side, inventory.value, request);
+  if (request.exercise === 'verification') return await exerciseVerification(patient, side, inventory.value, request);
   const [termination, schedule] = await Promise.all([
     exerciseTermination(patient, inventory.value),
     trySchedule(patient, deps.clock.nowMs(), STEP_DEADLINE_MS),

@@ -15,8 +15,7 @@ import { checkLaunch } from './launch.ts';
 import { checkPermissions, failoverNeeds } from './permissions.ts';
 import { type Check, failed, notApplicable, orPassed } from './report.ts';
 
-const NO_STANDBY =
-  'no standby is configured, so a lost cluster is rebuilt in place, without its sessions';
+const NO_STANDBY = 'no standby is configured, so a lost cluster is rebuilt in place, without its sessions';
 
 export const checkFailover = async (examination: CheckContext): Promise<readonly Check[]> => {
   const standby = fleetOn(examination.fleet, oppositeGroup(examination.side));
@@ -53,8 +52,7 @@ const checkRouting = async (examination: CheckContext): Promise<readonly Check[]
     return [failed('routing', `not all traffic goes to the active group ${group.name}`, fix)];
   }
   const detail = `${stranded.join(', ')} also forwards to the active group, but has no tag that lets Quorate switch it`;
-  const problems =
-    stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(examination, stranded))];
+  const problems = stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(examination, stranded))];
   return [
     ...orPassed(problems, 'routing', `traffic goes to ${group.name}`),
     ...(await attemptAll({ verification: checkVerification(examination) })),
@@ -68,10 +66,7 @@ const checkVerification = async (examination: CheckContext): Promise<readonly Ch
   if (routing?.kind !== 'application' || policy.verifyBy !== 'balancer') return [];
   const changesListener = trigger === 'person';
   const cleanup = trigger === 'dry-run' ? {} : ({ removesLeftover: true } as const);
-  const checks = await exercise(
-    { fleet: name, exercise: 'verification', changesListener, ...cleanup },
-    signal,
-  );
+  const checks = await exercise({ fleet: name, exercise: 'verification', changesListener, ...cleanup }, signal);
   const isUnanswered = ({ id }: Check): boolean => id === 'balancer-port';
   const known = checks.some(isUnanswered) ? await network() : null;
   const fix = known === null ? null : missingRules(examination, known, 'balancer', routing.port);
@@ -99,10 +94,7 @@ const checkStandby = async (examination: CheckContext, fleet: Fleet): Promise<re
     ...orPassed(problems, 'standby', `size and tags of standby ${standby.name}`),
     ...(await attemptAll({
       launch: checkLaunch(examination, standby),
-      permissions: checkPermissions(
-        examination,
-        failoverNeeds(examination, [group.arn, standby.arn]),
-      ),
+      permissions: checkPermissions(examination, failoverNeeds(examination, [group.arn, standby.arn])),
     })),
   ];
 };
@@ -111,17 +103,15 @@ const capacityProblems = (examination: CheckContext, standby: GroupSetup): reado
   const { inventory, fleet, group } = examination;
   const { name, max, targetGroups } = standby;
   const resize = `autoscaling update-auto-scaling-group --auto-scaling-group-name ${quoted(name)} --max-size ${inventory.max}`;
-  const isUnattached =
-    fleet.routing?.kind !== 'classic' && group.targetGroups.length > 0 && targetGroups.length === 0;
+  const isUnattached = fleet.routing?.kind !== 'classic' && group.targetGroups.length > 0 && targetGroups.length === 0;
   return [
     ...(max >= inventory.desired
       ? []
       : [
-          failed(
-            'standby-size',
-            `standby ${name} has a maximum size of ${max}, but needs ${inventory.desired}`,
-            { fix: "give it the active group's maximum", commands: [aws(examination, resize)] },
-          ),
+          failed('standby-size', `standby ${name} has a maximum size of ${max}, but needs ${inventory.desired}`, {
+            fix: "give it the active group's maximum",
+            commands: [aws(examination, resize)],
+          }),
         ]),
     ...(isUnattached
       ? [

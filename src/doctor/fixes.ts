@@ -2,7 +2,7 @@
 
 import { FLEET_TAG } from '../aws/inventory/group.ts';
 import type { Network, SecurityGroup } from './aws/security-groups.ts';
-import type { Doctor, CheckContext } from './context.ts';
+import type { CheckContext, Doctor } from './context.ts';
 import type { Fix } from './report.ts';
 
 type Deployment = Pick<Doctor, 'own' | 'fleet'>;
@@ -12,8 +12,7 @@ export const REDEPLOY = 'then run npx --no-install quorate deploy';
 export const quoted = (word: string): string =>
   /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 
-export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string =>
-  `aws ${command} --region ${own.region}`;
+export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string => `aws ${command} --region ${own.region}`;
 
 export const quorate = ({ own, fleet }: Deployment, command: string): string =>
   `npx --no-install quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region} --account ${own.account}`;
@@ -30,17 +29,13 @@ export const tagGroup = (deployment: Deployment, group: string): Fix => {
 
 export const tagInstances = (deployment: Deployment, ids: readonly string[]): Fix => ({
   fix: 'tag the instances',
-  commands: [
-    aws(deployment, `ec2 create-tags --resources ${ids.join(' ')} --tags ${tagOf(deployment)}`),
-  ],
+  commands: [aws(deployment, `ec2 create-tags --resources ${ids.join(' ')} --tags ${tagOf(deployment)}`)],
 });
 
 export const tagBalancing = (deployment: Deployment, arns: readonly string[]): Fix => ({
   fix: 'add the tag',
   // AddTags takes one resource at a time.
-  commands: arns.map((arn) =>
-    aws(deployment, `elbv2 add-tags --resource-arns ${arn} --tags ${tagOf(deployment)}`),
-  ),
+  commands: arns.map((arn) => aws(deployment, `elbv2 add-tags --resource-arns ${arn} --tags ${tagOf(deployment)}`)),
 });
 
 export const authorize = (
@@ -74,8 +69,7 @@ export const missingRules = (
 
 export const openNodePort = async (examination: CheckContext, port: number): Promise<Fix> => {
   const network = await examination.network();
-  if (network === null)
-    return { fix: `allow TCP port ${port} from the probers' security group to the nodes'` };
+  if (network === null) return { fix: `allow TCP port ${port} from the probers' security group to the nodes'` };
   return (
     missingRules(examination, network, 'nodes', port) ?? {
       fix: `the security groups allow port ${port}: open it in the network ACLs of both subnets and in the host's firewall, and check the routes`,

@@ -9,10 +9,7 @@ import { type Check, failed } from './report.ts';
 
 const lacksTag = ({ fleet }: CheckContext): string => `no tag ${FLEET_TAG}=${fleet.name}`;
 
-export const groupTagProblems = (
-  examination: CheckContext,
-  { name, tag }: GroupSetup,
-): readonly Check[] => {
+export const groupTagProblems = (examination: CheckContext, { name, tag }: GroupSetup): readonly Check[] => {
   if (tag === 'propagated') return [];
   const detail =
     tag === 'missing'
@@ -28,10 +25,7 @@ export const instanceTagProblems = (examination: CheckContext): readonly Check[]
   return [failed('instance-tags', detail, tagInstances(examination, ids))];
 };
 
-export const targetGroupTagProblems = (
-  examination: CheckContext,
-  { targetGroups }: GroupSetup,
-): readonly Check[] => {
+export const targetGroupTagProblems = (examination: CheckContext, { targetGroups }: GroupSetup): readonly Check[] => {
   const untagged = targetGroups.filter(({ isTagged }) => !isTagged);
   if (untagged.length === 0) return [];
   const detail = `target group ${listed(untagged.map(({ name }) => name))}: ${lacksTag(examination)}`;
@@ -42,10 +36,7 @@ export const targetGroupTagProblems = (
 /** Without these processes a terminated instance gets no successor, or its successor gets no traffic. */
 const NEEDED_PROCESSES: readonly string[] = ['Launch', 'Terminate', 'AddToLoadBalancer'];
 
-export const suspensionProblems = (
-  examination: CheckContext,
-  { name, suspended }: GroupSetup,
-): readonly Check[] => {
+export const suspensionProblems = (examination: CheckContext, { name, suspended }: GroupSetup): readonly Check[] => {
   const processes = suspended.filter((each) => NEEDED_PROCESSES.includes(each));
   if (processes.length === 0) return [];
   const command = `autoscaling resume-processes --auto-scaling-group-name ${quoted(name)} --scaling-processes ${processes.join(' ')}`;

@@ -54,11 +54,7 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   });
   const hostNowMs = Number(settings['now']);
   return {
-    problems: [
-      ...timingProblems(fleet, reply, hostNowMs),
-      ...problems,
-      ...restartProblems(fleet, settings),
-    ],
+    problems: [...timingProblems(fleet, reply, hostNowMs), ...problems, ...restartProblems(fleet, settings)],
     delayMs: hostNowMs - sentAtMs,
     owner: describeOwner(fleet, settings),
   };
@@ -76,18 +72,12 @@ const restartProblems = (
     owner === 'unit'
       ? 'remove RefuseManualStart from the unit'
       : 'run the member as a systemd unit, or in a container without --rm';
-  const off =
-    policy.witnessedToleranceMs === undefined
-      ? 'set policy.restart: false'
-      : 'choose profile balanced';
+  const off = policy.witnessedToleranceMs === undefined ? 'set policy.restart: false' : 'choose profile balanced';
   const detail = 'cannot start the member again, so each restart fails and delays the replacement';
   return [failed('restart', detail, `${way}; or ${off}, ${REDEPLOY}`)];
 };
 
-const describeOwner = (
-  { member }: Fleet,
-  { owner = '', restart }: Readonly<Record<string, string>>,
-): string | null => {
+const describeOwner = ({ member }: Fleet, { owner = '', restart }: Readonly<Record<string, string>>): string | null => {
   const names = new Map([
     ['unit', `unit ${member.service}`],
     ['docker', 'a Docker container'],

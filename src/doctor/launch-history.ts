@@ -15,10 +15,7 @@ export const PROVE_LAUNCH =
  * AWS tells neither who completes a hook nor when it was created. So a hook is proven once an instance has entered service that was
  * launched after doctor first saw the hook. @throws QuorateError
  */
-export const checkHooks = async (
-  examination: CheckContext,
-  group: GroupSetup,
-): Promise<readonly Check[]> => {
+export const checkHooks = async (examination: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
   const { clients, deps, fleet, members, signal } = examination;
   const hooks = (await readLaunchHooks(clients, group.name, signal)).filter(
     ({ abandons, timeoutMs }) => abandons || timeoutMs > fleet.policy.startupGraceMs,

@@ -3,11 +3,7 @@ import type { Instance as Described } from '@aws-sdk/client-ec2';
 import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
 import type { LaunchSettings } from './aws/launch-template.ts';
-import {
-  readBalancerGroups,
-  readSecurityGroups,
-  type SecurityGroup,
-} from './aws/security-groups.ts';
+import { readBalancerGroups, readSecurityGroups, type SecurityGroup } from './aws/security-groups.ts';
 import { readProberPlaces, type Subnet } from './aws/subnets.ts';
 import type { CheckContext } from './context.ts';
 import { authorize, aws } from './fixes.ts';
@@ -39,10 +35,7 @@ const groupIdsOf = ({ SecurityGroups = [] }: Described): readonly string[] =>
   SecurityGroups.flatMap(({ GroupId }) => GroupId ?? []);
 
 /** @throws CallFailed */
-export const securityGroupProblems = async (
-  examination: CheckContext,
-  next: Next,
-): Promise<readonly Check[]> => {
+export const securityGroupProblems = async (examination: CheckContext, next: Next): Promise<readonly Check[]> => {
   const { clients, signal } = examination;
   const { group, source, settings, subnets, running } = next;
   // Without a subnet, which is reported, the VPC is unknown.
@@ -60,11 +53,8 @@ export const securityGroupProblems = async (
   const [model] = running;
   if (model === undefined) return [];
   // With a running member's groups, only a rule for a range of addresses can treat the next instance differently.
-  const isAlike = running.every(
-    (each) => groupIdsOf(each).toSorted().join() === ids.toSorted().join(),
-  );
-  if (isAlike && subnets.every(({ id }) => running.some(({ SubnetId }) => SubnetId === id)))
-    return [];
+  const isAlike = running.every((each) => groupIdsOf(each).toSorted().join() === ids.toSorted().join());
+  if (isAlike && subnets.every(({ id }) => running.some(({ SubnetId }) => SubnetId === id))) return [];
   const self = { name: 'new instances', groups, addresses: subnets.map(({ cidr }) => cidr) };
   const lost = await lostConnections(examination, group, self, model);
   if (lost.length === 0) return [];
@@ -107,9 +97,7 @@ const lostConnections = async (
     }),
   ]);
   const { port } = fleet.member;
-  const probed = [fleet.member, fleet.application, fleet.memory].flatMap(
-    (each) => each?.port ?? [],
-  );
+  const probed = [fleet.member, fleet.application, fleet.memory].flatMap((each) => each?.port ?? []);
   // A standby forms a cluster of its own.
   const joins = group.name === examination.group.name;
   const needsOf = (self: End): readonly Connection[] => [
@@ -125,12 +113,10 @@ const lostConnections = async (
 };
 
 const mayLeave = ([from, to, port]: Connection): boolean =>
-  from.groups.length === 0 ||
-  from.groups.some((each) => each.reaches(to.groups, port, to.addresses));
+  from.groups.length === 0 || from.groups.some((each) => each.reaches(to.groups, port, to.addresses));
 
 const mayEnter = ([from, to, port]: Connection): boolean =>
-  to.groups.length === 0 ||
-  to.groups.some((each) => each.admits(from.groups, port, from.addresses));
+  to.groups.length === 0 || to.groups.some((each) => each.admits(from.groups, port, from.addresses));
 
 const isOpen = (connection: Connection): boolean => mayLeave(connection) && mayEnter(connection);
 

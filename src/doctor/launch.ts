@@ -19,10 +19,7 @@ import { checkHooks, checkLastLaunch, PROVE_LAUNCH } from './launch-history.ts';
 import { securityGroupProblems } from './launch-network.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 
-export const checkLaunch = async (
-  examination: CheckContext,
-  group: GroupSetup,
-): Promise<readonly Check[]> =>
+export const checkLaunch = async (examination: CheckContext, group: GroupSetup): Promise<readonly Check[]> =>
   await attemptAll({
     launch: checkSettings(examination, group),
     'launch-hooks': checkHooks(examination, group),
@@ -30,10 +27,7 @@ export const checkLaunch = async (
   });
 
 /** @throws CallFailed */
-const checkSettings = async (
-  examination: CheckContext,
-  group: GroupSetup,
-): Promise<readonly Check[]> => {
+const checkSettings = async (examination: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
   const { clients, members, signal } = examination;
   const ids = members.map(({ instanceId }) => instanceId);
   const [launches, subnets, described] = await Promise.all([
@@ -89,10 +83,7 @@ const subnetProblems = (
     );
 };
 
-const keepTagProblems = (
-  examination: CheckContext,
-  { name, propagated }: GroupSetup,
-): readonly Check[] => {
+const keepTagProblems = (examination: CheckContext, { name, propagated }: GroupSetup): readonly Check[] => {
   if (!propagated.includes(KEEP_TAG)) return [];
   const tag = `ResourceId=${name},ResourceType=auto-scaling-group,Key=${KEEP_TAG}`;
   const commands = [aws(examination, `autoscaling delete-tags --tags ${quoted(tag)}`)];
@@ -130,15 +121,9 @@ const hostProblems = (
     isNew &&
       profile === undefined &&
       change('launch-profile', `has no instance profile, ${noSsm}`, `set it to ${profiles[0]}`),
-    isNew &&
-      profile !== undefined && { ...notChecked('launch-profile', unproven), fix: PROVE_LAUNCH },
-    !hasMetadata &&
-      change('launch-metadata', `turns instance metadata off, ${noSsm}`, 'turn it on'),
+    isNew && profile !== undefined && { ...notChecked('launch-profile', unproven), fix: PROVE_LAUNCH },
+    !hasMetadata && change('launch-metadata', `turns instance metadata off, ${noSsm}`, 'turn it on'),
     isTerminationProtected &&
-      change(
-        'launch-protection',
-        'sets termination protection, which blocks a forced termination',
-        'turn it off',
-      ),
+      change('launch-protection', 'sets termination protection, which blocks a forced termination', 'turn it off'),
   ].filter((check) => check !== false);
 };

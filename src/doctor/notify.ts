@@ -3,23 +3,14 @@
 import { readingOf } from '../aws/sdk/call.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import { listed } from './audit/part.ts';
-import {
-  countDeadLetters,
-  type LastMail,
-  readLastMail,
-  readSubscribers,
-  type Subscribers,
-} from './aws/channels.ts';
+import { countDeadLetters, type LastMail, readLastMail, readSubscribers, type Subscribers } from './aws/channels.ts';
 import { attempt, count, type Doctor, unread } from './context.ts';
 import { aws, quorate, quoted } from './fixes.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 
 type Deployment = Pick<Doctor, 'own' | 'fleet' | 'deployment'>;
 
-export const checkNotify = async (
-  doctor: Doctor,
-  signal: AbortSignal,
-): Promise<readonly Check[]> => {
+export const checkNotify = async (doctor: Doctor, signal: AbortSignal): Promise<readonly Check[]> => {
   const { clients, own } = doctor;
   const [subscribers, mail, others] = await Promise.all([
     readingOf(readSubscribers(clients, own.topic, signal)),
@@ -27,9 +18,7 @@ export const checkNotify = async (
     attempt('undelivered', checkQueue(doctor, signal)),
   ]);
   return [
-    subscribers.ok
-      ? checkReceivers(doctor, subscribers.value, mail)
-      : unread('subscribers', subscribers.error),
+    subscribers.ok ? checkReceivers(doctor, subscribers.value, mail) : unread('subscribers', subscribers.error),
     mail.ok ? checkDelivery(doctor, mail.value) : unread('delivery', mail.error),
     ...others,
   ];
@@ -47,10 +36,7 @@ export const checkReceivers = (
   const { email = [], slack, pagerduty } = deployment.deployment;
   const id = 'subscribers';
   const subscribe = (address: string): string =>
-    aws(
-      deployment,
-      `sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint ${quoted(address)}`,
-    );
+    aws(deployment, `sns subscribe --topic-arn ${topic} --protocol email --notification-endpoint ${quoted(address)}`);
   const isAmong = (all: readonly string[], address: string): boolean =>
     all.some((each) => each.toLowerCase() === address.toLowerCase());
   const missing = email.filter((address) => !isAmong(confirmed, address));
@@ -66,13 +52,9 @@ export const checkReceivers = (
   if (channels !== '') {
     return mail.ok && mail.value !== null
       ? passed(id, 'no mail subscriber')
-      : notChecked(
-          id,
-          `nothing was sent to ${channels} yet: ${quorate(deployment, 'notify --test')}`,
-        );
+      : notChecked(id, `nothing was sent to ${channels} yet: ${quorate(deployment, 'notify --test')}`);
   }
-  if (pending.length > 0)
-    return failed(id, `no subscription is confirmed; pending: ${listed(pending)}`, CONFIRM);
+  if (pending.length > 0) return failed(id, `no subscription is confirmed; pending: ${listed(pending)}`, CONFIRM);
   return failed(id, 'nobody is subscribed, and neither Slack nor PagerDuty is configured', {
     fix: 'subscribe an address, and confirm the mail that it gets',
     commands: [subscribe('YOU@example.com')],

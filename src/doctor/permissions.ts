@@ -5,17 +5,14 @@ import { type Denial, type Need, simulate } from './aws/simulation.ts';
 import type { CheckContext } from './context.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 
-const SHADOW =
-  'shadow mode has no permission to act, so that is not checked: set mode: act and deploy';
+const SHADOW = 'shadow mode has no permission to act, so that is not checked: set mode: act and deploy';
 
 const arnOf = ({ own }: CheckContext, service: string, rest: string): string =>
   `arn:aws:${service}:${own.region}:${own.account}:${rest}`;
 
 /** The policies do not tell instances apart, so one stands for all. */
 const instanceOf = (examination: CheckContext): readonly string[] =>
-  examination.members
-    .slice(0, 1)
-    .map(({ instanceId }) => arnOf(examination, 'ec2', `instance/${instanceId}`));
+  examination.members.slice(0, 1).map(({ instanceId }) => arnOf(examination, 'ec2', `instance/${instanceId}`));
 
 const need = (service: string, actions: string, resources: readonly string[]): Need => ({
   actions: actions.split(' ').map((action) => `${service}:${action}`),
@@ -48,10 +45,7 @@ export const replacementNeeds = (examination: CheckContext): readonly Need[] => 
 };
 
 /** @param groups the ARNs of both groups */
-export const failoverNeeds = (
-  examination: CheckContext,
-  groups: readonly string[],
-): readonly Need[] => {
+export const failoverNeeds = (examination: CheckContext, groups: readonly string[]): readonly Need[] => {
   const { fleet, settings } = examination;
   const courier = arnOf(examination, 'lambda', `function:${settings.courier}`);
   return [
@@ -78,11 +72,7 @@ const routingNeeds = ({ fleet }: CheckContext, groups: readonly string[]): reado
     case 'classic':
       return [need('autoscaling', 'AttachLoadBalancers DetachLoadBalancers', groups)];
     case 'record':
-      return [
-        need('route53', 'ChangeResourceRecordSets', [
-          `arn:aws:route53:::hostedzone/${routing.zone}`,
-        ]),
-      ];
+      return [need('route53', 'ChangeResourceRecordSets', [`arn:aws:route53:::hostedzone/${routing.zone}`])];
   }
 };
 
@@ -94,17 +84,11 @@ export const checkPermissions = async (
   if (fleet.policy.mode !== 'act') return [notChecked('permissions', SHADOW)];
   const simulation = { fleet: fleet.name, region: own.region, roles: own.actingRoles };
   const denials = await simulate(clients, simulation, needs, signal);
-  const checks = [...Map.groupBy(denials, ({ by }) => by)].map(([by, same]) =>
-    checkOfDenials(by, same, own.stage),
-  );
+  const checks = [...Map.groupBy(denials, ({ by }) => by)].map(([by, same]) => checkOfDenials(by, same, own.stage));
   return orPassed(checks, 'permissions', 'IAM permissions (simulated)');
 };
 
-export const checkOfDenials = (
-  by: Denial['by'],
-  denials: readonly Denial[],
-  stage: string,
-): Check => {
+export const checkOfDenials = (by: Denial['by'], denials: readonly Denial[], stage: string): Check => {
   const unique = (texts: readonly string[]): string => [...new Set(texts)].join(', ');
   const actions = unique(denials.map(({ action }) => action));
   const roles = unique(denials.map(({ role }) => role.split('/').at(-1) ?? role));
@@ -119,8 +103,7 @@ export const checkOfDenials = (
     case 'boundary':
       return failed('permissions', detail, `allow ${actions} in the permissions boundary`);
     case 'deny': {
-      const policies =
-        unique(denials.flatMap((denial) => denial.policies)) || "the role's policies";
+      const policies = unique(denials.flatMap((denial) => denial.policies)) || "the role's policies";
       return failed('permissions', detail, `remove the Deny statement from ${policies}`);
     }
     case 'omission':

@@ -46,23 +46,17 @@ export const record = async (
   const before = await readRecord(store, report.fleet);
   const known = before?.notified ?? [];
   const lastMoveAtMs =
-    report.capabilities.flatMap(({ checks }) => checks).find(({ id }) => id === 'last-move')
-      ?.atMs ?? before?.lastMoveAtMs;
+    report.capabilities.flatMap(({ checks }) => checks).find(({ id }) => id === 'last-move')?.atMs ??
+    before?.lastMoveAtMs;
   const hooksSeenAtMs = hooksIn(report, before?.hooksSeenAtMs ?? {});
   const failures = report.capabilities.flatMap(({ name, checks }) =>
     checks
       .filter(({ status }) => status === 'failed')
       .map((check) => ({ key: `${name}/${check.id}`, capability: name, check })),
   );
-  const kept = known.filter(
-    (key) => failures.some((each) => each.key === key) || isOpen(report, key),
-  );
+  const kept = known.filter((key) => failures.some((each) => each.key === key) || isOpen(report, key));
   const write = async (notified: readonly string[]): Promise<void> =>
-    await store.notes?.write(
-      report.fleet,
-      'doctor',
-      JSON.stringify({ report, notified, lastMoveAtMs, hooksSeenAtMs }),
-    );
+    await store.notes?.write(report.fleet, 'doctor', JSON.stringify({ report, notified, lastMoveAtMs, hooksSeenAtMs }));
   // The result is stored first, so that `status` shows it even if the notification fails.
   await write(kept);
   const fresh = failures.filter(({ key }) => !known.includes(key));

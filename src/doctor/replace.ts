@@ -32,10 +32,7 @@ const checkProtection = async (examination: CheckContext): Promise<readonly Chec
   const ids = await findProtected(clients.retried.ec2, tagged, signal);
   if (ids.length === 0) return [];
   const commands = ids.map((id) =>
-    aws(
-      examination,
-      `ec2 modify-instance-attribute --instance-id ${id} --no-disable-api-termination`,
-    ),
+    aws(examination, `ec2 modify-instance-attribute --instance-id ${id} --no-disable-api-termination`),
   );
   const detail = `${listed(ids)}: termination protection blocks a forced termination`;
   const fix = 'turn it off, here and in the launch template';

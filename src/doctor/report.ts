@@ -3,14 +3,7 @@ import * as v from 'valibot';
 import type { DataOf } from '../core/model/stored/fields.ts';
 import { Verdict, worstOf } from '../views/verdict.ts';
 
-export const CAPABILITIES = [
-  'detect',
-  'evict',
-  'replace',
-  'failover',
-  'sessions',
-  'notify',
-] as const;
+export const CAPABILITIES = ['detect', 'evict', 'replace', 'failover', 'sessions', 'notify'] as const;
 export type CapabilityName = (typeof CAPABILITIES)[number];
 
 export const CAPABILITY_LABELS: Readonly<Record<CapabilityName, string>> = {
@@ -88,11 +81,8 @@ export const notApplicable = (id: string, detail: string): Check => ({
 });
 
 /** The problems, or one passed check if there are none. */
-export const orPassed = (
-  problems: readonly Check[],
-  id: string,
-  detail: string,
-): readonly Check[] => (problems.length > 0 ? problems : [passed(id, detail)]);
+export const orPassed = (problems: readonly Check[], id: string, detail: string): readonly Check[] =>
+  problems.length > 0 ? problems : [passed(id, detail)];
 
 /** A capability is OK only if every one of its checks ran and passed. */
 export const capabilityOf = (name: CapabilityName, checks: readonly Check[]): Capability => {

@@ -7,7 +7,7 @@ import { followedIn, followingOf } from '../core/group-by-tag.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/model/state.ts';
 import { readGroupSetup } from './aws/group-setup.ts';
 import { readNetwork } from './aws/security-groups.ts';
-import { attempt, type Doctor, type CheckContext, membersOf, unread } from './context.ts';
+import { attempt, type CheckContext, type Doctor, membersOf, unread } from './context.ts';
 import { checkDetect } from './detect.ts';
 import { checkEvict } from './evict.ts';
 import { checkFailover } from './failover.ts';

@@ -16,10 +16,7 @@ type Named = Doctor & { readonly name: string };
 export const answerDoctor = async (
   event: unknown,
   doctors: readonly Named[],
-): Promise<
-  | { readonly ok: true; readonly report: DoctorReport; readonly configuration: Configuration }
-  | Refusal
-> => {
+): Promise<{ readonly ok: true; readonly report: DoctorReport; readonly configuration: Configuration } | Refusal> => {
   const parsed = v.safeParse(DoctorRequest, event);
   if (!parsed.success) return wrongRequest(parsed.issues);
   const { fleet, trigger } = parsed.output;
@@ -28,8 +25,7 @@ export const answerDoctor = async (
   try {
     const report = await examine(doctor, trigger);
     // A partial result must not replace a complete one. The caller gets the report even if it cannot be stored.
-    if (trigger !== 'dry-run' && report.incident === null)
-      await readingOf(record(doctor.deps.store, report));
+    if (trigger !== 'dry-run' && report.incident === null) await readingOf(record(doctor.deps.store, report));
     const names = doctors.map(({ name }) => name);
     return {
       ok: true,

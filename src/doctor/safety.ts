@@ -3,7 +3,7 @@ import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
 import { DEPLOYING_TAG } from '../aws/inventory/other-actors.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { evaluateOnce, type FleetEvaluation } from '../controller/evaluate-once.ts';
-import type { SafetyBlock, Assessment } from '../core/model/actions.ts';
+import type { Assessment, SafetyBlock } from '../core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM } from '../core/model/diagnosis.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { OtherActor } from '../core/model/observed/inventory.ts';
@@ -14,7 +14,7 @@ import { blocksFor } from '../core/safety/permit.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeHold } from '../text/tick.ts';
 import { listed } from './audit/part.ts';
-import { count, type CheckContext, unread } from './context.ts';
+import { type CheckContext, count, unread } from './context.ts';
 import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notChecked, orPassed } from './report.ts';
 
@@ -79,19 +79,12 @@ export const safetyChecks = (subject: Subject, evaluation: FleetEvaluation): rea
 };
 
 /** The member is taken to fail for everybody but still respond. That is the case with the most rules, because its data is protected. */
-const blocksAgainst = (
-  fleet: Fleet,
-  situation: Assessment,
-  instanceId: InstanceId,
-): readonly SafetyBlock[] => {
+const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => {
   const failing = { failingProbers: 2, isCutOff: true, isConfirmed: true };
   // A single round may have no canary reply yet; `detect` checks that the canary is admitted.
   const steady = { isUnstable: false, servesReads: fleet.member.canary !== null };
   const members = new Map(
-    [...situation.facts.members].map(([id, facts]) => [
-      id,
-      { ...facts, ...(id === instanceId ? failing : steady) },
-    ]),
+    [...situation.facts.members].map(([id, facts]) => [id, { ...facts, ...(id === instanceId ? failing : steady) }]),
   );
   const supposed = { ...situation, facts: { ...situation.facts, members } };
   return [
@@ -105,10 +98,7 @@ const endsByItself = (situation: Assessment, { rail, untilMs }: SafetyBlock): bo
   const { facts, state, observation } = situation;
   if (rail === 'I5') return false;
   if (untilMs !== null) return true;
-  const changes = Object.values(activeGroupState(state).nodes).flatMap((node) => [
-    node.firstSeenMs,
-    node.uuidSinceMs,
-  ]);
+  const changes = Object.values(activeGroupState(state).nodes).flatMap((node) => [node.firstSeenMs, node.uuidSinceMs]);
   if (observation.nowMs - Math.max(...changes) >= SETTLING_MS) return false;
   const { condition, desired } = facts.cluster;
   // A cluster that Quorate has only begun to watch is `Unknown` until its members have been stable.
@@ -141,8 +131,7 @@ const fixOf = (subject: Subject, { observation }: Assessment, rail: SafetyBlock[
   const kept = subject.members.filter((each) => each.kept !== undefined);
   const ids = kept.map(({ instanceId }) => instanceId).join(' ');
   const tag = `ResourceId=${subject.group.name},ResourceType=auto-scaling-group,Key=${DEPLOYING_TAG}`;
-  const isDeploying =
-    observation.inventory.ok && observation.inventory.value.otherActors.length > 0;
+  const isDeploying = observation.inventory.ok && observation.inventory.value.otherActors.length > 0;
   return {
     fix: 'undo that when the work is done',
     commands: [

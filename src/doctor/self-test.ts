@@ -20,8 +20,7 @@ export const checkSelfTest = async (examination: CheckContext): Promise<readonly
   // The capability `fail over` sends a request to the same port, and reports it.
   const isVerified = routing?.kind === 'application' && policy.verifyBy === 'balancer';
   if (isVerified && SELF_TEST_PORTS.includes(routing.port)) return [];
-  if (balancerAddresses === null)
-    return [unread('self-test', 'the load balancer could not be read: ask again')];
+  if (balancerAddresses === null) return [unread('self-test', 'the load balancer could not be read: ask again')];
   if (balancerAddresses.length === 0) return [];
   const { probeDeadlineMs } = policy;
   const request = { fleet: fleet.name, side, nodes: [], balancerAddresses, probeDeadlineMs };

@@ -35,10 +35,7 @@ const bucketFailure = async (examination: CheckContext, error: string): Promise<
   return failed('bucket', `the snapshot bucket cannot be listed: ${byHand(error)}`, fix);
 };
 
-const checkMaps = async (
-  examination: CheckContext,
-  { member, maps }: ReplicationCheck,
-): Promise<Check> => {
+const checkMaps = async (examination: CheckContext, { member, maps }: ReplicationCheck): Promise<Check> => {
   const { active, members, network } = examination;
   if (members.length === 0) return notChecked('member', 'the group has no instance in service');
   if (!member.ok) {
@@ -50,8 +47,7 @@ const checkMaps = async (
   }
   if (!maps.ok) return notChecked('maps', maps.error);
   const wrong = describeWrongMapNames(maps.value);
-  if (wrong !== null)
-    return failed('maps', wrong, `set sessions.maps to the maps that hold sessions, ${REDEPLOY}`);
+  if (wrong !== null) return failed('maps', wrong, `set sessions.maps to the maps that hold sessions, ${REDEPLOY}`);
   const named = maps.value.filter(({ isNamed }) => isNamed);
   const sizes = `map ${named.map(describeMapSize).join(', ')}`;
   // Hazelcast creates a map at its first use, so on an idle cluster a wrong name looks like a right one.

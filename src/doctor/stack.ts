@@ -29,13 +29,9 @@ const NEEDED_BY: readonly (readonly [resource: RegExp, capability: CapabilityNam
 const neededBy = ({ type, id }: StackResource): CapabilityName =>
   NEEDED_BY.find(([pattern]) => pattern.test(`${type} ${id}`))?.[1] ?? 'detect';
 
-const channelOf = ({ id }: StackResource): string | undefined =>
-  CHANNELS.find((name) => id.startsWith(name));
+const channelOf = ({ id }: StackResource): string | undefined => CHANNELS.find((name) => id.startsWith(name));
 
-export const checkStack = async (
-  doctor: Doctor,
-  signal: AbortSignal,
-): Promise<readonly StackCheck[]> => {
+export const checkStack = async (doctor: Doctor, signal: AbortSignal): Promise<readonly StackCheck[]> => {
   const { clients, own, fleet } = doctor;
   const all = await readingOf(readStack(clients, own.stack, signal));
   if (!all.ok) {
@@ -99,8 +95,7 @@ const compare = async (
 const isKept = (deployed: unknown, now: unknown): boolean => {
   if (deployed === undefined) return true;
   if (deployed instanceof RegExp) return deployed.test(textOf(now));
-  if (Array.isArray(deployed))
-    return deployed.every((each) => [now].flat().some((other) => isKept(each, other)));
+  if (Array.isArray(deployed)) return deployed.every((each) => [now].flat().some((other) => isKept(each, other)));
   if (typeof deployed === 'object' && deployed !== null)
     return Object.entries(deployed).every(([key, inner]) => isKept(inner, field(now, key)));
   return textOf(deployed) === textOf(now);

@@ -34,11 +34,7 @@ export const exerciseVerification = async (
   const send = async (hasRule: boolean): Promise<Check> =>
     await sendRequests(patient, { routing: routing.value, balancerAddresses, hasRule });
   if (!changesListener || fleet.policy.mode !== 'act') return [await send(false)];
-  const rule = await deps.actuator.perform(
-    { kind: 'preview', side },
-    side,
-    within(CALL_DEADLINE_MS),
-  );
+  const rule = await deps.actuator.perform({ kind: 'preview', side }, side, within(CALL_DEADLINE_MS));
   const request = await send(rule.outcome === 'done');
   // A creation whose reply was lost may have happened, so the rule is looked for in any case.
   const leftover = await deleteRule(patient, side);
@@ -57,8 +53,7 @@ const reportLeftover = async (
   mayDelete: boolean,
 ): Promise<readonly Check[]> => {
   const detail = 'an earlier failover or doctor run left its verification rule on the listener';
-  if (!mayDelete)
-    return [notChecked('rule', `${detail}: npx --no-install quorate doctor deletes it`)];
+  if (!mayDelete) return [notChecked('rule', `${detail}: npx --no-install quorate doctor deletes it`)];
   if (patient.fleet.policy.mode !== 'act')
     return [failed('rule', detail, 'delete the listener rule with the header x-quorate-preview')];
   const problems = await deleteRule(patient, side);
@@ -108,8 +103,7 @@ const checkOfRequests = (
     return failed('prober', broken[0].detail, `read the log of ${broken[0].observer}, ${REDEPLOY}`);
   if (previews.every(({ answer }) => answer === 'silent'))
     return failed('balancer-port', detail, 'let the probers reach the load balancer');
-  const isBehindRule =
-    fleet.routing?.kind === 'application' && /:listener-rule\//.test(fleet.routing.arn);
+  const isBehindRule = fleet.routing?.kind === 'application' && /:listener-rule\//.test(fleet.routing.arn);
   // Without Quorate's own rule, the listener may have sent the request to another application.
   if (isBehindRule && !hasRule)
     return notChecked('verification', `${detail}; only doctor run by hand adds the rule for it`);

@@ -52,8 +52,7 @@ export const attempt = <T>(
       socket.destroy();
       resolve({ ...verdict, tookMs: Math.round(performance.now() - begunMs) });
     };
-    const giveUp = (): void =>
-      settle({ answer: 'silent', cause: connected ? 'answerTimeout' : 'connectTimeout' });
+    const giveUp = (): void => settle({ answer: 'silent', cause: connected ? 'answerTimeout' : 'connectTimeout' });
     // A busy process runs late timers before it reads its sockets: read first what has already arrived.
     const timer = setTimeout(() => setImmediate(giveUp), deadlineMs);
     const early = setTimeout(() => setImmediate(() => connected || giveUp()), connectMs);

@@ -29,11 +29,7 @@ export interface CanaryBounds {
 type CanaryQuestions = Pick<ExtraProbes, 'turn' | 'confirm'>;
 
 /** Never rejects, and takes no longer than the deadline. */
-export type AskCanary = (
-  target: InstanceRef,
-  questions: CanaryQuestions,
-  bounds: CanaryBounds,
-) => Promise<Canary>;
+export type AskCanary = (target: InstanceRef, questions: CanaryQuestions, bounds: CanaryBounds) => Promise<Canary>;
 
 /** Partitions that are sampled in every round. */
 const SAMPLE = 4;
@@ -77,9 +73,7 @@ export const createCanary = (lines: ConnectionPool): AskCanary => {
   return async (target, questions, bounds) => {
     const member = memberOf(target);
     // A member that fails its health probe is not read: a hung one would only have one more connection in its queue (ADR 0001).
-    const why = bounds.isAnswering
-      ? await probe(lines, member, { target, questions, bounds })
-      : null;
+    const why = bounds.isAnswering ? await probe(lines, member, { target, questions, bounds }) : null;
     const canary = member.reads.report() ?? { answer: 'none', why: why ?? 'notConnected' };
     member.isMute = canary.answer === 'silent' && canary.fastestMs === undefined;
     if (canary.answer === 'ok' && canary.tookMs >= SLOW_FROM_MS) {
@@ -118,8 +112,7 @@ const probe = async (lines: ConnectionPool, member: Member, round: Round): Promi
 
   const { first, more } = sampleOf(member, owned, round);
   const sent = first.map(async (partition) => await reads.send(line, partition));
-  const hasReplied =
-    sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
+  const hasReplied = sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
   if (hasReplied !== true) {
     for (const partition of more) void reads.send(line, partition);
     // No partition thread takes part in this request, so its answer shows that the connection works.
@@ -137,8 +130,8 @@ const sampleOf = (
 ): { readonly first: readonly number[]; readonly more: readonly number[] } => {
   const idle = owned.filter((partition) => !reads.isWaiting(partition));
   const wasSlow = slow !== null && performance.now() - slow.atMs < RESAMPLE_SLOW_MS;
-  const suspects = [confirm[target.instanceId], wasSlow ? slow.partition : undefined].flatMap(
-    (partition) => idle.filter((each) => each === partition),
+  const suspects = [confirm[target.instanceId], wasSlow ? slow.partition : undefined].flatMap((partition) =>
+    idle.filter((each) => each === partition),
   );
   const start = turn % Math.max(1, idle.length);
   const order = [...new Set([...suspects, ...idle.slice(start), ...idle.slice(0, start)])];

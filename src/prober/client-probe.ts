@@ -1,7 +1,7 @@
 /** What a member tells a client of Hazelcast: its list and state, where its REST API, which is off by default, does not tell them. */
 import type { Probe } from '../core/model/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
-import { isLine, type MemberConnection, type ConnectFailure, type StateReply } from './client/connection.ts';
+import { type ConnectFailure, isLine, type MemberConnection, type StateReply } from './client/connection.ts';
 import type { Measured } from './client/measured.ts';
 import { lackOfMemory } from './client/messages.ts';
 import type { ConnectionPool } from './client/pool.ts';
@@ -85,10 +85,8 @@ const withRemedy = (failure: Failure): Failure =>
     : failure;
 
 const REMEDIES: Readonly<Record<string, string>> = {
-  credentials:
-    'lets no client in: set member.cluster in the fleets file to its cluster name, if it wants no password',
-  notAllowed:
-    'lets no client in: its people keep clients out (Management Center, client filtering)',
+  credentials: 'lets no client in: set member.cluster in the fleets file to its cluster name, if it wants no password',
+  notAllowed: 'lets no client in: its people keep clients out (Management Center, client filtering)',
   HTTP: 'speaks HTTP to clients: set member.port in the fleets file to the port of Hazelcast',
   tooLarge: 'lists more members than Quorate reads: 1,000',
 };

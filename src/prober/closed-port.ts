@@ -59,9 +59,7 @@ const placesIn = (sight: ProbeResponses, usual: number): ReadonlyMap<string, Pla
   const { members, ports = {} } = view.answer === 'ok' ? view.value : { members: [] };
   const called = sight.port ?? usual;
   return new Map([
-    ...members.map(
-      ({ address, uuid }) => [address, { port: ports[address] ?? called, uuid }] as const,
-    ),
+    ...members.map(({ address, uuid }) => [address, { port: ports[address] ?? called, uuid }] as const),
     ...(names?.moved ?? []).map(({ host, port, uuid }) => [host, { port, uuid }] as const),
   ]);
 };
@@ -73,5 +71,4 @@ const isLetInNowhere = ({ health }: ProbeResponses): boolean =>
 
 /** Whatever it says, a process answers. */
 const isSpeaking = ({ application }: ProbeResponses): boolean =>
-  application.answer === 'ok' ||
-  (application.answer === 'wrong' && !['refused', 'closed'].includes(application.cause));
+  application.answer === 'ok' || (application.answer === 'wrong' && !['refused', 'closed'].includes(application.cause));

@@ -15,11 +15,7 @@ import { type AskUnserved, createUnserved } from './unserved/unserved.ts';
 
 export interface Witnesses {
   /** Never rejects, and takes no longer than the deadline. */
-  readonly canary: (
-    target: InstanceRef,
-    questions: ExtraProbes,
-    bounds: CanaryBounds,
-  ) => Promise<Canary>;
+  readonly canary: (target: InstanceRef, questions: ExtraProbes, bounds: CanaryBounds) => Promise<Canary>;
   /** `null`: this line of Hazelcast has no client that we could be, or the fleets file wants none. */
   readonly client: (target: InstanceRef, questions: Pick<ExtraProbes, 'isLast'>) => ClientWay | null;
   /** Questions of ours hold up some of what else it is asked. */
@@ -40,8 +36,7 @@ const NONE: Witnesses = {
   canary: async () => await Promise.resolve({ answer: 'none', why: 'off' }),
   client: () => null,
   isClogged: () => false,
-  crossing: async ({ via, to }) =>
-    await Promise.resolve({ via: via.instanceId, to: to.instanceId, answer: 'none' }),
+  crossing: async ({ via, to }) => await Promise.resolve({ via: via.instanceId, to: to.instanceId, answer: 'none' }),
   unserved: async () => await Promise.resolve(undefined),
   close: () => {},
 };
@@ -72,8 +67,7 @@ const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
         note: (told, uuid) => restOff.note(name, told, uuid),
       };
     },
-    crossing: async (pair, { turn }, bounds) =>
-      await askCrossing(questions, pair, { turn, ...bounds }),
+    crossing: async (pair, { turn }, bounds) => await askCrossing(questions, pair, { turn, ...bounds }),
     unserved: createUnserved(lines, { cluster, map }, { member, sessions }),
     close: lines.close,
   };

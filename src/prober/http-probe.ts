@@ -60,11 +60,7 @@ export const ask = <T>(
     asked.end();
   });
 
-const readAnswer = <T>(
-  response: IncomingMessage,
-  question: Question<T>,
-  settle: Settle<T>,
-): void => {
+const readAnswer = <T>(response: IncomingMessage, question: Question<T>, settle: Settle<T>): void => {
   const status = response.statusCode ?? 0;
   response.on('error', (error) => settle(failureOf(error, true)));
   if (!question.isExpected(status)) {

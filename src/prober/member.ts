@@ -51,11 +51,7 @@ export type HealthAnswers = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly 
  *   lines in the member's log each time.
  * - 2.x has no health: its list of members stands for it, and a member that lists itself is active.
  */
-export const askHealth = async (
-  version: HazelcastLine,
-  endpoint: Endpoint,
-  bounds: Bounds,
-): Promise<HealthAnswers> => {
+export const askHealth = async (version: HazelcastLine, endpoint: Endpoint, bounds: Bounds): Promise<HealthAnswers> => {
   const begunMs = performance.now();
   let connectedMs: number | null = null;
   const onConnect = (): void => {

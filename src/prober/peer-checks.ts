@@ -8,11 +8,7 @@ import type { OpenQuestions, Told } from './client/open-requests.ts';
 export const askCrossing = async (
   { ask }: OpenQuestions,
   { via, to }: { readonly via: InstanceRef; readonly to: InstanceRef },
-  {
-    turn,
-    port,
-    deadlineMs,
-  }: { readonly turn: number; readonly port: number; readonly deadlineMs: number },
+  { turn, port, deadlineMs }: { readonly turn: number; readonly port: number; readonly deadlineMs: number },
 ): Promise<PeerCheck> => {
   const question = {
     address: via.address,
@@ -21,11 +17,7 @@ export const askCrossing = async (
     partition: null,
     turn,
   };
-  const told = await ask(
-    `${via.instanceId} to ${to.instanceId} ${to.address}`,
-    question,
-    deadlineMs,
-  );
+  const told = await ask(`${via.instanceId} to ${to.instanceId} ${to.address}`, question, deadlineMs);
   return { via: via.instanceId, to: to.instanceId, answer: ANSWERS[told.says] };
 };
 

@@ -23,15 +23,11 @@ export const preview = async (
 ): Promise<PreviewReply> => {
   const { routing, application } = fleet;
   if (routing?.kind !== 'application' || application === null) {
-    return wrong(
-      `the fleets file gives fleet ${fleet.name} no Application Load Balancer, or nothing to call`,
-    );
+    return wrong(`the fleets file gives fleet ${fleet.name} no Application Load Balancer, or nothing to call`);
   }
   const addresses = balancerAddresses.filter(balancersOf(fleet)).slice(0, ADDRESSES_MAX);
   if (addresses.length === 0) {
-    return wrong(
-      `no address of the load balancer is private or inside the networks of fleet ${fleet.name}`,
-    );
+    return wrong(`no address of the load balancer is private or inside the networks of fleet ${fleet.name}`);
   }
   const { path, headers } = verificationRequestOf(fleet, routing, token);
   const usual = { ...applicationQuestion(path), headers, isSecure: routing.isSecure };
@@ -56,11 +52,7 @@ export const preview = async (
 
 const wrong = (detail: string): PreviewReply => ({ answer: 'wrong', detail });
 
-const replyOf = (
-  address: string,
-  answer: Probe<number>,
-  isExpected: (status: number) => boolean,
-): PreviewReply => {
+const replyOf = (address: string, answer: Probe<number>, isExpected: (status: number) => boolean): PreviewReply => {
   switch (answer.answer) {
     case 'ok':
       return isExpected(answer.value)

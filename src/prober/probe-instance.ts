@@ -6,7 +6,7 @@ import type { ProbeResponses } from './evaluate/responses.ts';
 import type { Question } from './http-probe.ts';
 import { askSparingLogins } from './login-backoff.ts';
 import { askMemory } from './memory/memory.ts';
-import { type Extras, probeMember, NO_EXTRAS } from './probe-member.ts';
+import { type Extras, NO_EXTRAS, probeMember } from './probe-member.ts';
 
 /** A check that users' traffic depends on is small; one that is not still gets an answer: `tooLarge`. */
 const APPLICATION_BYTES_MAX = 64 * 1024;
@@ -46,9 +46,7 @@ export const sightOf = async (
             isSecure: fleet.application.https === true,
           },
         ),
-    fleet.memory === null || extras.skipsMetrics === true
-      ? null
-      : askMemory(fleet.memory, address, bounds),
+    fleet.memory === null || extras.skipsMetrics === true ? null : askMemory(fleet.memory, address, bounds),
   ]);
   return { ...member, application, memory };
 };

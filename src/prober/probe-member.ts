@@ -114,10 +114,7 @@ export const probeMember = async (
 };
 
 /** `null`: no member answers there. Half of the time is left for the port that is asked otherwise. */
-const askWhereListed = async (
-  place: Place,
-  { client, listedPort }: Extras,
-): Promise<First | null> => {
+const askWhereListed = async (place: Place, { client, listedPort }: Extras): Promise<First | null> => {
   if (listedPort === undefined) return null;
   const keptMs = place.left().deadlineMs / 2;
   const left = (): Bounds => ({
@@ -131,10 +128,7 @@ const askWhereListed = async (
 const ALONE_MS = 100;
 
 /** Where the REST API is off. `null`: the client was not answered at once, or by another process. */
-const askClientAlone = async (
-  { endpoint, left }: Place,
-  client: ClientWay | null,
-): Promise<First | null> => {
+const askClientAlone = async ({ endpoint, left }: Place, client: ClientWay | null): Promise<First | null> => {
   if (client === null || client.restWas === null) return null;
   const { uuid, told } = client.restWas;
   const heard = await client.ask(endpoint, Math.min(ALONE_MS, left().deadlineMs));
@@ -144,10 +138,7 @@ const askClientAlone = async (
   return { ...told, tcp, client: heard.client, port: endpoint.port, uuid };
 };
 
-const askByRest = async (
-  place: Place,
-  { client, isClogged }: Pick<Extras, 'client' | 'isClogged'>,
-): Promise<First> => {
+const askByRest = async (place: Place, { client, isClogged }: Pick<Extras, 'client' | 'isClogged'>): Promise<First> => {
   const { version, endpoint, left } = place;
   const askOnce = async () => await askHealth(version, endpoint, left());
   const told = isClogged ? await firstGood(askOnce) : await askOnce();

@@ -21,16 +21,13 @@ import { Answered, Instance, type ProbeReply, Rest, read } from './protocol.ts';
 
 type Findings = Readonly<Record<InstanceId, ProbeResult>>;
 
-export interface JudgedReply
-  extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights' | 'judges'> {
+export interface JudgedReply extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights' | 'judges'> {
   readonly findings: Findings;
 }
 
 /** `members` is the place of the list among all lists. */
 interface Packed extends Omit<JudgedReply, 'findings'> {
-  readonly findings: Readonly<
-    Record<InstanceId, Omit<ProbeResult, 'members'> & { members: number | null }>
-  >;
+  readonly findings: Readonly<Record<InstanceId, Omit<ProbeResult, 'members'> & { members: number | null }>>;
   readonly lists: readonly (readonly ViewMember[])[];
 }
 
@@ -51,9 +48,7 @@ const isSame = (one: readonly ViewMember[], other: readonly ViewMember[]): boole
   one.length === other.length &&
   one.every(
     ({ address, uuid, hasNeighbour }, at) =>
-      other[at]?.address === address &&
-      other[at].uuid === uuid &&
-      other[at].hasNeighbour === hasNeighbour,
+      other[at]?.address === address && other[at].uuid === uuid && other[at].hasNeighbour === hasNeighbour,
   );
 
 /** Sentences, in which a detail of 300 characters may stand. */

@@ -3,7 +3,7 @@
  * other: the prober reads bytes of sick nodes, and other callers could invoke the prober.
  */
 import * as v from 'valibot';
-import type { ProbeRequest, PreviewRequest } from '../controller/ports.ts';
+import type { PreviewRequest, ProbeRequest } from '../controller/ports.ts';
 import type { Preview } from '../core/model/observed/failover.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
@@ -151,8 +151,7 @@ export const readPreview = (value: unknown): Fallible<PreviewReply> => read(Prev
 export const readReply = (value: unknown): Fallible<ProbeReply> => read(Reply, value);
 
 /** Decided before the check, so that a reported problem is about the right kind of request. */
-const isPreview = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && 'preview' in value;
+const isPreview = (value: unknown): boolean => typeof value === 'object' && value !== null && 'preview' in value;
 
 /** The first problem, by the path to it; never the offending value. */
 export const read = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): Fallible<T> => {

@@ -86,9 +86,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
     return member;
   };
   const isHeldBack = (): boolean =>
-    [...members.values()].some(
-      ({ isSilent, lookedAtMs }) => isSilent && nowMs() - lookedAtMs < SILENCE_MS,
-    );
+    [...members.values()].some(({ isSilent, lookedAtMs }) => isSilent && nowMs() - lookedAtMs < SILENCE_MS);
   /** Keys that others have answered since the first read began to hang here; the latest answer first. */
   const answeredElsewhere = (member: Asked): readonly number[] => {
     const sinceMs = firstOf(member)?.askedAtMs ?? nowMs();
@@ -133,8 +131,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
       return { answer: 'ok', partition: heard.key, tookMs: heard.tookMs, fastestMs };
     }
     const first = firstOf(member);
-    if (first === undefined)
-      return { answer: 'none', why: isHeldBack() ? 'resting' : 'notConnected' };
+    if (first === undefined) return { answer: 'none', why: isHeldBack() ? 'resting' : 'notConnected' };
     const here = keysOf(member);
     const proofs = answeredElsewhere(member).filter((key) => here.has(key));
     return proofs.length >= NAMED_BY
@@ -177,8 +174,7 @@ const fresh = (): Asked => ({
 
 const firstOf = ({ hanging }: Asked): Hanging | undefined => hanging.values().next().value;
 
-const keysOf = ({ hanging }: Asked): ReadonlySet<number> =>
-  new Set([...hanging].map(({ key }) => key));
+const keysOf = ({ hanging }: Asked): ReadonlySet<number> => new Set([...hanging].map(({ key }) => key));
 
 /** Any byte is an answer. `false` when the connection ended without one; as long as neither, it hangs. */
 const readOnce = async ({ address, port }: Endpoint, path: string): Promise<boolean> => {

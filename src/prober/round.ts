@@ -34,11 +34,7 @@ const NODES_BEGUN_AT_ONCE = 25;
  *
  * @param signal ends the round early; its reply is then of no use.
  */
-export const probeRound = async (
-  fleet: Fleet,
-  request: ProbeRequest,
-  signal: AbortSignal,
-): Promise<ProbeReply> => {
+export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: AbortSignal): Promise<ProbeReply> => {
   const mayReach = networksOf(fleet);
   const nodes = request.nodes.filter(({ address }) => mayReach(address));
   const outside = request.nodes.filter(({ address }) => isIPv4(address) && !mayReach(address));
@@ -86,9 +82,7 @@ export const probeRound = async (
     };
   }
   // A final check or a recheck probes only some members, so the others would seem to be outside the group.
-  const unserved = questions.isLast
-    ? undefined
-    : await witnesses.unserved({ ...request, nodes, sights });
+  const unserved = questions.isLast ? undefined : await witnesses.unserved({ ...request, nodes, sights });
   const probed = new Set(nodes);
   const refused = request.nodes.flatMap((node) => (probed.has(node) ? [] : [node.instanceId]));
   return { sighted, sights, crossings, refused, ...(unserved && { unserved }) };
@@ -195,9 +189,7 @@ const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promis
 
 /** A wrong answer, a refusal included, proves the way to the host. */
 const hasAnswered = (fleet: Fleet, { tcp, health, application }: ProbeResponses): boolean =>
-  [tcp, health, ...(fleet.application === null ? [] : [application])].some(
-    ({ answer }) => answer !== 'silent',
-  );
+  [tcp, health, ...(fleet.application === null ? [] : [application])].some(({ answer }) => answer !== 'silent');
 
 const isSilent = (sight: ProbeResponses): boolean =>
   [sight.health, sight.view, sight.application].some(({ answer }) => answer === 'silent');

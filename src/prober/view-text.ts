@@ -18,8 +18,7 @@ export interface TextView extends View {
   readonly names?: Names;
 }
 
-const HEADING =
-  /^\s{0,8}(?:Cluster|Members) (?:\[\d{1,6}\] \{|\{size:\d{1,6}, ver:\d{1,9}\} \[)\r?\n/;
+const HEADING = /^\s{0,8}(?:Cluster|Members) (?:\[\d{1,6}\] \{|\{size:\d{1,6}, ver:\d{1,9}\} \[)\r?\n/;
 const MEMBER =
   /^\tMember (\[([^\]\s]{1,253})\]:\d{1,5})(?: - ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}))?( this)?(?: lite)?\r?$/gm;
 

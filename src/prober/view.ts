@@ -52,9 +52,7 @@ export const readNames = (told: unknown, { address: own, port }: Endpoint): Name
   const isPlain = hostOf(self.address) === own && named.output.every(isByAddress);
   if (isPlain) return null;
   const hosts = Map.groupBy(named.output, ({ address }) => hostOf(address));
-  const neighbours = [...hosts.values()].flatMap((there) =>
-    there.length > 1 ? there.map(({ uuid }) => uuid) : [],
-  );
+  const neighbours = [...hosts.values()].flatMap((there) => (there.length > 1 ? there.map(({ uuid }) => uuid) : []));
   const host = hostOf(self.address);
   const moved = movedIn(told, port).filter((each) => v.is(Host, each.host));
   return {
@@ -96,9 +94,7 @@ const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => 
   const own = listed.find(({ localMember }) => localMember)?.address.port;
   if (own === undefined || listed.every(({ address }) => address.port === own)) return [];
   // Of two members on one host that on the usual port is asked.
-  const usual = new Set(
-    listed.flatMap(({ address }) => (address.port === own ? address.host : [])),
-  );
+  const usual = new Set(listed.flatMap(({ address }) => (address.port === own ? address.host : [])));
   return listed.flatMap(({ address: { host, port }, uuid }) => {
     const there = called + port - own;
     return !usual.has(host) && there > 0 && there < 65_536 ? [{ host, port: there, uuid }] : [];
@@ -106,18 +102,10 @@ const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => 
 };
 
 /** Adds the ports of members that have moved. @param told what the view was read from */
-export const withPorts = <T extends View>(
-  view: Verdict<T>,
-  told: unknown,
-  called: number,
-): Verdict<T> => {
+export const withPorts = <T extends View>(view: Verdict<T>, told: unknown, called: number): Verdict<T> => {
   if (view.answer !== 'ok') return view;
-  const ports = movedIn(told, called).flatMap(({ host, port }) =>
-    isIPv4(host) ? [[host, port] as const] : [],
-  );
-  return ports.length === 0
-    ? view
-    : { ...view, value: { ...view.value, ports: Object.fromEntries(ports) } };
+  const ports = movedIn(told, called).flatMap(({ host, port }) => (isIPv4(host) ? [[host, port] as const] : []));
+  return ports.length === 0 ? view : { ...view, value: { ...view.value, ports: Object.fromEntries(ports) } };
 };
 
 const readMember = (entry: unknown): readonly ViewMember[] => {

@@ -116,30 +116,24 @@ export const createFileStore = (path: string): FileStore => {
         });
       },
       recall: async (fleet, fromMs, toMs) =>
-        withTable(CREATE_HISTORY, (database) =>
-          database.prepare(RECALL).all({ fleet, fromMs, toMs }),
-        ).flatMap(({ incident }) => incidentIn(String(incident))),
+        withTable(CREATE_HISTORY, (database) => database.prepare(RECALL).all({ fleet, fromMs, toMs })).flatMap(
+          ({ incident }) => incidentIn(String(incident)),
+        ),
     },
     notes: {
       read: async (fleet, topic) => {
-        const row = withTable(CREATE_NOTES, (database) =>
-          database.prepare(READ_NOTE).get({ fleet, topic }),
-        );
+        const row = withTable(CREATE_NOTES, (database) => database.prepare(READ_NOTE).get({ fleet, topic }));
         return row === undefined ? null : String(row['text']);
       },
       write: async (fleet, topic, text) => {
-        withTable(CREATE_NOTES, (database) =>
-          database.prepare(WRITE_NOTE).run({ fleet, topic, text }),
-        );
+        withTable(CREATE_NOTES, (database) => database.prepare(WRITE_NOTE).run({ fleet, topic, text }));
       },
     },
     save: async (fleet, write) => {
       const values = { fleet, ...valuesOf(write) };
       const { expectedVersion } = write;
       const changes =
-        expectedVersion === 0
-          ? await run(SAVE_FIRST, values)
-          : await run(SAVE, { ...values, expectedVersion });
+        expectedVersion === 0 ? await run(SAVE_FIRST, values) : await run(SAVE, { ...values, expectedVersion });
       return changes === 1 ? { version: expectedVersion + 1 } : 'conflict';
     },
     register: async (fleet, watcher: Successor) =>
@@ -150,8 +144,7 @@ export const createFileStore = (path: string): FileStore => {
       const changes = await run(SET_PAUSE, values);
       return changes === 1 ? undefined : 'conflict';
     },
-    fleets: async () =>
-      guarded(path, () => opened.get().prepare(FLEETS).all()).map(({ fleet }) => String(fleet)),
+    fleets: async () => guarded(path, () => opened.get().prepare(FLEETS).all()).map(({ fleet }) => String(fleet)),
     addOrder: async (fleet, order) => {
       for (let tries = 0; tries < ORDER_TRIES; tries += 1) {
         const { version: expectedVersion, orders: known } = await load(fleet);

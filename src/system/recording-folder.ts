@@ -2,12 +2,7 @@
 import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { StoreUnavailable } from '../controller/errors.ts';
-import {
-  DAY_MS,
-  RETENTION_DAYS,
-  type SegmentReader,
-  type SegmentWriter,
-} from '../incidents/recording/segments.ts';
+import { DAY_MS, RETENTION_DAYS, type SegmentReader, type SegmentWriter } from '../incidents/recording/segments.ts';
 
 const DAY_FOLDER = /^\d{4}-\d\d-\d\d$/;
 

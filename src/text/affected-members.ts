@@ -6,5 +6,4 @@ export const conditionOf = ({ condition, askedBy }: Affected): string =>
   condition === 'Healthy' && askedBy === undefined ? 'Suspect' : condition;
 
 /** A member that was started again did not recover by itself. */
-export const isOnlyRestarted = ({ fate, restart }: Affected): boolean =>
-  fate === 'recovered' && restart === 'rejoined';
+export const isOnlyRestarted = ({ fate, restart }: Affected): boolean => fate === 'recovered' && restart === 'rejoined';

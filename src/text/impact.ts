@@ -45,8 +45,7 @@ export const describeOutage = (summary: Summary | undefined): string | null => {
   const { outage, impacts = [], atMs = 0 } = summary ?? {};
   if (impacts.some(({ kind }) => kind === 'unrouted')) return UNROUTED_WORDS;
   const { failing, isRecurring } = outage ?? {};
-  if (failing === undefined || atMs - failing.atMs >= GAP_MS || !impacts.some(isOutage))
-    return null;
+  if (failing === undefined || atMs - failing.atMs >= GAP_MS || !impacts.some(isOutage)) return null;
   const isNow = failing.atMs === atMs;
   // A finer figure would claim more than the estimate knows.
   const percent = Math.max(5, 5 * Math.round((isNow ? failing.share : failing.peak) * 20));
@@ -70,7 +69,5 @@ export const describeUnserved = (summary: Summary | undefined): string | null =>
 /** Orderly departures whose handover cannot be read; `null`: there are none. */
 export const describeDepartures = (summary: Summary | undefined): string | null => {
   const gone = (summary?.holders ?? []).filter(({ goneAtMs }) => goneAtMs !== undefined);
-  return gone.length < 2
-    ? null
-    : `not checked: ${gone.length} members have left, and backups are not confirmed since`;
+  return gone.length < 2 ? null : `not checked: ${gone.length} members have left, and backups are not confirmed since`;
 };

@@ -84,9 +84,7 @@ const evictionProgress = ({ rungs, confirmedAtMs, evictedAtMs }: Eviction): stri
     case undefined:
     case 'deregister':
     case 'kill':
-      return evictedAtMs === null
-        ? 'is waiting for confirmation of the kill'
-        : 'has removed it from all member lists';
+      return evictedAtMs === null ? 'is waiting for confirmation of the kill' : 'has removed it from all member lists';
     case 'fence':
       return `is waiting for its peers to fence it${last.detail === '' ? '' : ` (${last.detail})`}`;
     case 'replace':

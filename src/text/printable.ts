@@ -14,9 +14,7 @@ const HALF = /\p{Cs}$/u;
 /** @param lengthMax of what is longer the beginning is left, and `...` */
 export const printable = (text: string, lengthMax = Number.POSITIVE_INFINITY): string => {
   const shown = text.replace(BREAKS, ' ').replace(CONTROLS, '?').replace(INVISIBLE, '');
-  return shown.length <= lengthMax
-    ? shown
-    : `${shown.slice(0, lengthMax - 3).replace(HALF, '')}...`;
+  return shown.length <= lengthMax ? shown : `${shown.slice(0, lengthMax - 3).replace(HALF, '')}...`;
 };
 
 /** Room for a whole refusal of IAM, or for a reason in any language. */
@@ -33,9 +31,7 @@ const cleaned = (value: unknown): unknown => {
   if (typeof value === 'string') return printable(value);
   if (Array.isArray(value)) return value.map(cleaned);
   if (!isPlain(value)) return value;
-  return Object.fromEntries(
-    Object.entries(value).map(([name, each]) => [printable(name), cleaned(each)]),
-  );
+  return Object.fromEntries(Object.entries(value).map(([name, each]) => [printable(name), cleaned(each)]));
 };
 
 const isPlain = (value: unknown): value is object =>

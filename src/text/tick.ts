@@ -6,17 +6,12 @@ import { latestSnapshotAgeMs } from '../core/failover/sessions.ts';
 import {
   type ActionOutcome,
   blocksOf,
-  type PlanOutcome,
   overrideCommand,
   type Plan,
+  type PlanOutcome,
   type SafetyBlock,
 } from '../core/model/actions.ts';
-import {
-  type ClusterDiagnosis,
-  type Diagnosis,
-  type Suspicion,
-  toleratedSuspicion,
-} from '../core/model/diagnosis.ts';
+import { type ClusterDiagnosis, type Diagnosis, type Suspicion, toleratedSuspicion } from '../core/model/diagnosis.ts';
 import { inFlightOf } from '../core/model/evictions.ts';
 import type { Observation } from '../core/model/observation.ts';
 import type { ReplicationReport } from '../core/model/observed/failover.ts';
@@ -24,12 +19,7 @@ import type { InstanceId } from '../core/model/observed/identity.ts';
 import { SILENT } from '../core/model/observed/probes.ts';
 import { isRestarting } from '../core/model/restarts.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
-import {
-  type Failover,
-  type FailoverPhase,
-  reasonToUndo,
-  type SnapshotState,
-} from '../core/model/stored/failover.ts';
+import { type Failover, type FailoverPhase, reasonToUndo, type SnapshotState } from '../core/model/stored/failover.ts';
 import type { GroupState } from '../core/model/stored/group.ts';
 import type { StoredBlock } from '../core/model/stored/history.ts';
 import type { DeregisteredMember } from '../core/model/stored/reversible-changes.ts';
@@ -48,11 +38,9 @@ export const describeFailover = (
 ): string => {
   const { fence, to, because, phase } = failover;
   const why = reasonToUndo(failover) ?? because;
-  const courier =
-    carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
+  const courier = carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
   // A rollback names the problem as its reason.
-  const problem =
-    failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
+  const problem = failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
   return `failover ${fence}: ${failoverActivity(failover)} (${why}): ${FAILOVER_PHASES[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
 };
 
@@ -105,15 +93,10 @@ export const describeTick = (facts: TickFacts): string => {
   const still = held.length === 0 ? [] : [`${held.join(' and ')} of Auto Scaling are suspended`];
   const cause = `${cluster.condition}: ${cluster.because}`;
   const outsiders = symptoms.length === 0 ? [] : outsiderWords(facts.state);
-  const unrouted =
-    impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_WORDS.unrouted];
+  const unrouted = impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_WORDS.unrouted];
   const { summary, incident } = facts.state;
   const departures = incident?.loss === undefined ? describeDepartures(summary) : null;
-  const users = [
-    describeOutage(summary),
-    describeUnserved(summary),
-    departures && `data ${departures}`,
-  ];
+  const users = [describeOutage(summary), describeUnserved(summary), departures && `data ${departures}`];
   const more = sick.length > NAMED_MAX ? [`${sick.length - NAMED_MAX} more unhealthy`] : [];
   const members = [...sick.slice(0, NAMED_MAX), ...more];
   const parts = [cause, ...users, ...members, ...felt, ...outsiders, ...unrouted, ...still];
@@ -133,17 +116,12 @@ export const outsiderWords = (state: State): readonly string[] => {
   const outsiders = outsidersOf(activeGroupState(state));
   return outsiders.length === 0
     ? []
-    : [
-        `the cluster has members outside the group, which Quorate does not probe: ${outsiders.join(', ')}`,
-      ];
+    : [`the cluster has members outside the group, which Quorate does not probe: ${outsiders.join(', ')}`];
 };
 
 const QUIET: readonly string[] = ['Healthy'];
 
-const describeNode = (
-  { instanceId, address, condition, suspicion, because }: Diagnosis,
-  nowMs: number,
-): string => {
+const describeNode = ({ instanceId, address, condition, suspicion, because }: Diagnosis, nowMs: number): string => {
   const who = `${instanceId} (${address})`;
   if (suspicion === null) return `${who} is ${condition}: ${because}`;
   const forMs = nowMs - suspicion.sinceMs;
@@ -154,18 +132,12 @@ const describeNode = (
 };
 
 /** Of a member that is within its tolerance, beside the condition that it keeps until then. `null`: no tolerance runs. */
-export const describeSuspicion = (
-  node: Pick<Diagnosis, 'suspicion' | 'condition'>,
-  nowMs: number,
-): string | null => {
+export const describeSuspicion = (node: Pick<Diagnosis, 'suspicion' | 'condition'>, nowMs: number): string | null => {
   const suspicion = toleratedSuspicion(node, nowMs);
   return suspicion === null ? null : describeTolerance(suspicion, nowMs);
 };
 
-export const describeTolerance = (
-  { cause, sinceMs, ripeAtMs }: Omit<Suspicion, 'evidence'>,
-  nowMs: number,
-): string => {
+export const describeTolerance = ({ cause, sinceMs, ripeAtMs }: Omit<Suspicion, 'evidence'>, nowMs: number): string => {
   const what = cause === SILENT ? 'silent' : cause;
   return `suspected: ${what} for ${seconds(nowMs - sinceMs)} of ${seconds(ripeAtMs - sinceMs)}`;
 };
@@ -181,10 +153,7 @@ const describePlan = (facts: TickFacts): string => {
       return inFlight === null || isLeft
         ? [
             ...operationsOf(facts.state)
-              .filter(
-                ({ kind, record }) =>
-                  kind === 'restart' || (kind === 'eviction' && record !== inFlight),
-              )
+              .filter(({ kind, record }) => kind === 'restart' || (kind === 'eviction' && record !== inFlight))
               .map(describeOperation),
             ...facts.state.aside
               .filter(({ instanceId }) => !isRestarting(facts.state, instanceId))
@@ -224,11 +193,8 @@ const UNTOLD = 'its host has not reported the state of the service';
 
 /** Evictions and restarts can run beside another operation, so the caller lists those. */
 const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): string => {
-  const operation = operationsOf(state).find(
-    ({ kind }) => kind !== 'eviction' && kind !== 'restart',
-  );
-  if (operation?.kind === 'failover')
-    return describeFailover(operation.record, state.sides, { carried, nowMs });
+  const operation = operationsOf(state).find(({ kind }) => kind !== 'eviction' && kind !== 'restart');
+  if (operation?.kind === 'failover') return describeFailover(operation.record, state.sides, { carried, nowMs });
   const activity = operation === undefined ? 'watching' : describeOperation(operation);
   return [activity, ...(inventory.ok ? notOptedIn(inventory.value) : [])].join(', but ');
 };
@@ -249,18 +215,14 @@ const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutc
 const describeAct = ({ kind, outcome, detail }: ActionOutcome): string =>
   `${kind} ${outcome}${detail === '' ? '' : ` (${detail})`}`;
 
-const verbs = (plan: Extract<Plan, { kind: 'act' }>): string =>
-  plan.acts.map(({ kind }) => kind).join(' and ');
+const verbs = (plan: Extract<Plan, { kind: 'act' }>): string => plan.acts.map(({ kind }) => kind).join(' and ');
 
 /** How the vault stands, for people; `null`: nothing of one is known. */
 export const describeVault = (vault: SnapshotState | null, nowMs: number): string | null => {
   if (vault === null) return null;
   const ageMs = latestSnapshotAgeMs(vault, nowMs);
   const { entries = 0, error = null } = vault.word ?? {};
-  const age =
-    ageMs === null
-      ? 'no snapshot yet'
-      : `latest snapshot ${seconds(ageMs)} old, ${entries} entries`;
+  const age = ageMs === null ? 'no snapshot yet' : `latest snapshot ${seconds(ageMs)} old, ${entries} entries`;
   return error === null ? age : `${age}; the last attempt: ${error}`;
 };
 
@@ -276,16 +238,12 @@ type Block = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
 /** The command comes last, to be copied. */
 export const describeHold = (block: Block, nowMs: number): string => {
   const { override, instanceId } = block;
-  const command =
-    override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;
+  const command = override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;
   return `${describeCause(block, nowMs)}${command ?? ''}`;
 };
 
 /** A block without the command that overrides it. */
-export const describeCause = (
-  { rail, reason, override, untilMs }: Block,
-  nowMs: number,
-): string => {
+export const describeCause = ({ rail, reason, override, untilMs }: Block, nowMs: number): string => {
   const left = untilMs === null || untilMs <= nowMs ? '' : `, ${seconds(untilMs - nowMs)} more`;
   return `${ruleName(rail)}: ${override?.cause ?? reason}${left}`;
 };

@@ -110,8 +110,7 @@ const unhandledOf = ({ state, nowMs }: Known, now: string): Advisory | null => {
     if (!isOutage(impact)) return kind === 'quorum' || confirmed.includes(impact);
     const isEvicting = evictionsOf(state).some(({ evictedAtMs }) => evictedAtMs === null);
     if (isEvicting) return nowMs >= (pageAtMs ?? nowMs);
-    const isLong =
-      seenAtMs - sinceMs >= UNHANDLED_MS || state.summary?.outage?.isRecurring === true;
+    const isLong = seenAtMs - sinceMs >= UNHANDLED_MS || state.summary?.outage?.isRecurring === true;
     const isNow = seenAtMs === state.summary?.atMs;
     return isLong || (isNow && (kind === 'member' || confirmed.includes(impact)));
   });
@@ -165,8 +164,7 @@ const movingOf = (state: State): Advisory | null => {
   const { retirement, evictions, summary } = state;
   const { seats, nodes } = activeGroupState(state);
   // An instance that only drains is no news while something else is held back.
-  const eviction =
-    inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
+  const eviction = inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
   const { kept = [], holds = [] } = summary ?? {};
   if (holds.some(protectsData)) return null;
   // One that is kept stands still.
@@ -175,14 +173,10 @@ const movingOf = (state: State): Advisory | null => {
     if (evictedAtMs === null) return { now: `evicting ${instanceId}`, you: null };
     // Auto Scaling lets it drain for minutes, when people have heard that all is well again.
     const isFilled = seats.every((seat) => nodes[seat.instanceId ?? '']?.condition === 'Healthy');
-    const now = isFilled
-      ? `has replaced ${instanceId}, which is shutting down`
-      : `replacing ${instanceId}`;
+    const now = isFilled ? `has replaced ${instanceId}, which is shutting down` : `replacing ${instanceId}`;
     return { now, you: null };
   }
-  return retirement === null
-    ? null
-    : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
+  return retirement === null ? null : { now: `replacing ${retirement.instanceId} gracefully`, you: null };
 };
 
 const restartingOf = (state: State): Advisory | null => {
@@ -196,11 +190,8 @@ const restartingOf = (state: State): Advisory | null => {
 };
 
 const departingOf = (state: State): Advisory | null => {
-  const departure = operationsOf(state).find(
-    ({ kind }) => kind === 'handover' || kind === 'refreshHold',
-  );
-  const isStuck =
-    state.handover?.problem !== undefined || state.refreshHold?.failed[0] !== undefined;
+  const departure = operationsOf(state).find(({ kind }) => kind === 'handover' || kind === 'refreshHold');
+  const isStuck = state.handover?.problem !== undefined || state.refreshHold?.failed[0] !== undefined;
   const hasOtherBlocks = (state.summary?.holds ?? []).length > 0 && !isStuck;
   return departure === undefined || hasOtherBlocks
     ? null
@@ -278,12 +269,9 @@ const heldOf = ({ state, nowMs }: Known): Advisory | null => {
   }
   const leftMs = leftOf(summary.holds, nowMs);
   const command = first.override && overrideCommand(first.override.name, first.instanceId);
-  const caution = protectsData(first)
-    ? 'only to override the rule: it may lose data'
-    : 'asks you first';
+  const caution = protectsData(first) ? 'only to override the rule: it may lose data' : 'asks you first';
   const order = command === undefined ? null : { command, why: caution };
-  if (leftMs !== null)
-    return { now: `blocked for ${seconds(leftMs)}: ${ruleName(first.rail)}`, you: order };
+  if (leftMs !== null) return { now: `blocked for ${seconds(leftMs)}: ${ruleName(first.rail)}`, you: order };
   const why = `and see ${first.rail} in docs/runbook.md`;
   return {
     now: `blocked: ${ruleName(first.rail)}`,
@@ -339,8 +327,7 @@ const restOf = ({ state, nowMs }: Known): Advisory => {
     const order = { command: `replace ${instanceId} --reason "..."`, why: 'before it runs out' };
     return { now, you: state.summary?.mode === 'shadow' ? order : null };
   }
-  const isAwaited =
-    seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
+  const isAwaited = seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
   if (isAwaited && Object.values(nodes).every(({ condition }) => condition === 'Healthy'))
     return { now: 'waiting for a new instance', you: null };
   const isStarting = Object.values(nodes).some(({ condition }) => condition === 'Starting');

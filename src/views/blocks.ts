@@ -8,7 +8,7 @@ import { inFlightOf } from '../core/model/evictions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { blocksReplacement } from '../core/safety/operator-intent.ts';
-import { blocksRemoval, blocksFor } from '../core/safety/permit.ts';
+import { blocksFor, blocksRemoval } from '../core/safety/permit.ts';
 
 export const BlockJson = v.object({
   rail: v.string(),

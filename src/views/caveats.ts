@@ -10,13 +10,7 @@ import type { Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeHold } from '../text/tick.ts';
 
-export const caveatsOf = ({
-  policy,
-  row,
-  before,
-  observation,
-  stepped,
-}: FleetEvaluation): readonly string[] => {
+export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEvaluation): readonly string[] => {
   const { rounds, inventory, startedAtMs, nowMs } = observation;
   const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
   const ageMs = startedAtMs - activeGroupState(before).lastTickMs;
@@ -26,9 +20,7 @@ export const caveatsOf = ({
     row.state !== null && ageMs > policy.blindGapMs
       ? `the last tick was ${seconds(ageMs)} ago: tolerances start again`
       : null,
-    isLive(row.lease, nowMs)
-      ? null
-      : 'the controller is not running now: due actions wait for the next scheduled run',
+    isLive(row.lease, nowMs) ? null : 'the controller is not running now: due actions wait for the next scheduled run',
     inventory.ok ? null : `the inventory cannot be read: ${inventory.error}`,
     blind.length === 0 ? null : `${blind.join(' and ')} saw nothing`,
     canaryCaveat(activeGroupState(stepped.state)),
@@ -37,20 +29,14 @@ export const caveatsOf = ({
       ? `probing took ${seconds(tookMs)}: the controller would not act on results that old`
       : null,
   ];
-  return [
-    ...caveats.filter((caveat) => caveat !== null),
-    ...keptWords(stepped.state.summary, nowMs),
-  ];
+  return [...caveats.filter((caveat) => caveat !== null), ...keptWords(stepped.state.summary, nowMs)];
 };
 
 /** Instances that are left alone, as far as that does not stand among what holds already. */
 export const keptWords = (summary: Summary | undefined, nowMs: number): readonly string[] => {
   const { kept = [], holds = [] } = summary ?? {};
   return kept
-    .filter(
-      ({ instanceId }) =>
-        !holds.some((hold) => hold.code === 'kept' && hold.instanceId === instanceId),
-    )
+    .filter(({ instanceId }) => !holds.some((hold) => hold.code === 'kept' && hold.instanceId === instanceId))
     .map((block) => describeHold(block, nowMs));
 };
 
@@ -66,10 +52,7 @@ export const canaryCaveat = ({
 };
 
 /** Members of which nobody can foresee when their memory is full. */
-export const memoryCaveats = (
-  { nodes }: Pick<GroupState, 'nodes'>,
-  nowMs: number,
-): readonly string[] => {
+export const memoryCaveats = ({ nodes }: Pick<GroupState, 'nodes'>, nowMs: number): readonly string[] => {
   const settled = Object.entries(nodes).filter(
     ([, { worksSinceMs }]) => worksSinceMs != null && nowMs - worksSinceMs >= TOLD_AFTER_MS,
   );
@@ -87,10 +70,7 @@ export const memoryCaveats = (
 const GAPS = {
   untold: ['memory', 'no memory metrics: set `memory` in the fleets file'],
   free: ['Metaspace', 'it has no limit, set -XX:MaxMetaspaceSize'],
-  classes: [
-    'Metaspace',
-    'no recent reading, or the JVM has unloaded so many classes that usage may be garbage',
-  ],
+  classes: ['Metaspace', 'no recent reading, or the JVM has unloaded so many classes that usage may be garbage'],
   heap: ['the heap', 'no reading after a full GC yet'],
 } as const;
 

@@ -93,9 +93,7 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
     inFlight: evictions.at(-1) ?? null,
     evictions,
     retirement:
-      retirement === null
-        ? null
-        : { instanceId: retirement.instanceId, phase: REPLACEMENT_PHASES[retirement.phase] },
+      retirement === null ? null : { instanceId: retirement.instanceId, phase: REPLACEMENT_PHASES[retirement.phase] },
     restarts: unfinishedRestarts(state ?? {}).map((restart) => ({
       instanceId: restart.instanceId,
       words: describeOperation({ kind: 'restart', record: restart }),
@@ -110,10 +108,8 @@ export const asTyped = ({
   kind,
   instanceId,
   member,
-}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<
-  OrderStory,
-  'kind' | 'instanceId'
-> => (member === undefined ? { kind, instanceId } : { kind: 'restart', instanceId: member });
+}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<OrderStory, 'kind' | 'instanceId'> =>
+  member === undefined ? { kind, instanceId } : { kind: 'restart', instanceId: member };
 
 const storyOf = (failover: Failover | null): FailoverStory | null => {
   if (failover === null) return null;

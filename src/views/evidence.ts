@@ -18,11 +18,7 @@ export type Evidence = v.InferOutput<typeof Evidence>;
  * Of every observer, those that saw nothing included: silence of ours is no evidence against a node.
  * @param as of which process it is, where that makes a difference
  */
-export const evidenceOf = (
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-  as?: 'ifNew',
-): readonly Evidence[] => {
+export const evidenceOf = (instanceId: InstanceId, rounds: readonly Round[], as?: 'ifNew'): readonly Evidence[] => {
   const { byObserver } = verdictOf(instanceId, rounds, as);
   return rounds.map((round): Evidence => {
     const { observer } = round;
@@ -32,8 +28,7 @@ export const evidenceOf = (
     }
     const finding = round.findings[instanceId];
     const observed = byObserver.find((each) => each.observer === observer);
-    if (finding === undefined || observed === undefined)
-      return { observer, says: 'unseen', answers: [] };
+    if (finding === undefined || observed === undefined) return { observer, says: 'unseen', answers: [] };
     const says = observed.says === 'unreadable' ? 'unseen' : observed.says;
     return { observer, says, answers: [...finding.told] };
   });

@@ -12,11 +12,7 @@ import { instanceIn } from '../core/model/observation.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { Instance } from '../core/model/observed/inventory.ts';
 import { activeGroupState, evictionsOf } from '../core/model/state.ts';
-import {
-  CLUSTER_CONDITIONS,
-  type MemberState,
-  NODE_CONDITIONS,
-} from '../core/model/stored/group.ts';
+import { CLUSTER_CONDITIONS, type MemberState, NODE_CONDITIONS } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 import { withWitnessedTolerance } from '../core/remediation/witnessed-kill.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
@@ -75,15 +71,10 @@ export const ExplainReport = v.object({
 export type ExplainReport = v.InferOutput<typeof ExplainReport>;
 
 /** @param instanceId `null`: all nodes. @returns `null` when the fleet has no such node */
-export const explain = (
-  look: FleetEvaluation,
-  instanceId: InstanceId | null,
-): ExplainReport | null => {
+export const explain = (look: FleetEvaluation, instanceId: InstanceId | null): ExplainReport | null => {
   const { fleet, observation, stepped } = look;
   const { condition, because } = stepped.cluster;
-  const wanted = stepped.nodes.filter(
-    (node) => (instanceId ?? node.instanceId) === node.instanceId,
-  );
+  const wanted = stepped.nodes.filter((node) => (instanceId ?? node.instanceId) === node.instanceId);
   if (instanceId !== null && wanted.length === 0 && observation.inventory.ok) return null;
   const judged = wanted.map((node) => verdictOfNode(node.condition));
   return {
@@ -104,9 +95,7 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
   const instance = instanceIn(observation, instanceId);
   const holds = blocksAgainstMember(look, instanceId);
   const suspected = describeSuspicion(node, nowMs);
-  const isOut = evictionsOf(look.before).some(
-    (each) => each.instanceId === instanceId && each.evictedAtMs !== null,
-  );
+  const isOut = evictionsOf(look.before).some((each) => each.instanceId === instanceId && each.evictedAtMs !== null);
   return {
     instanceId,
     address,
@@ -120,10 +109,7 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
       rounds,
       memory && judgementFor(activeGroupState(look.before).nodes[instanceId], answeredOf(memory)),
     ),
-    streaks:
-      memory === undefined
-        ? []
-        : streaksOf(withWitnessedTolerance(policy, look.before), memory, nowMs),
+    streaks: memory === undefined ? [] : streaksOf(withWitnessedTolerance(policy, look.before), memory, nowMs),
     lists: memory?.view ?? null,
     listedBy: Object.entries(activeGroupState(stepped.state).nodes)
       .filter(([id, { view }]) => id !== instanceId && view?.includes(address) === true)
@@ -136,11 +122,7 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
 };
 
 /** Each observer's tolerance as if it were alone: the node is ripe when the last of them is over. */
-const streaksOf = (
-  policy: Policy,
-  memory: MemberState,
-  nowMs: number,
-): readonly v.InferOutput<typeof Streak>[] =>
+const streaksOf = (policy: Policy, memory: MemberState, nowMs: number): readonly v.InferOutput<typeof Streak>[] =>
   Object.entries(memory.streaks).flatMap(([observer, streak]) => {
     const { sinceMs, reached, quietSinceMs } = streak;
     const streaks = { [observer]: streak };

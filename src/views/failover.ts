@@ -66,8 +66,7 @@ export const failoverReport = (
   const { cluster } = stepped;
   const diagnosed = withFacts(diagnose(policy, before, observation));
   const way = chooseRecoveryPath(diagnosed, 'order');
-  const byItself =
-    activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
+  const byItself = activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
   const path = way.path === 'move' ? 'move' : 'rebuild';
   const forecast = check === null ? NO_FORECAST : forecastSessions(check, allowsEmptyMaps);
   // A rebuild replicates nothing, and without a readable member the loss is already known.
@@ -94,20 +93,13 @@ export const failoverReport = (
     vault: describeVault(diagnosed.state.vault, observation.nowMs),
     steps:
       path === 'move'
-        ? moveSteps(
-            { ...policy, verifyBy: isDirect ? 'nodes' : 'balancer' },
-            diagnosed.state,
-            kind,
-            maps.length > 0,
-          )
+        ? moveSteps({ ...policy, verifyBy: isDirect ? 'nodes' : 'balancer' }, diagnosed.state, kind, maps.length > 0)
         : REBUILD_STEPS,
     notCarried: notCarried(path, maps),
     against: way.against,
     answer,
     caveats: [
-      ...(byItself?.path === 'repair'
-        ? [`by itself Quorate would repair it in place: ${byItself.because}`]
-        : []),
+      ...(byItself?.path === 'repair' ? [`by itself Quorate would repair it in place: ${byItself.because}`] : []),
       ...forecast.caveats,
       ...verificationCaveats(verification),
       ...caveatsOf(look),
@@ -132,10 +124,7 @@ const verificationCaveats = (check: BalancerCheck | null): readonly string[] => 
       ];
 };
 
-const withObstacle = (
-  answer: FailoverReport['answer'],
-  obstacle: string | null,
-): FailoverReport['answer'] =>
+const withObstacle = (answer: FailoverReport['answer'], obstacle: string | null): FailoverReport['answer'] =>
   answer.status === 'accepted' && obstacle !== null
     ? { status: 'refused', detail: `the switchover would be rolled back: ${obstacle}` }
     : answer;
@@ -158,9 +147,7 @@ const moveSteps = (
     'form: the new members form a separate cluster',
     ...(isCarried ? [`copy: all sessions are copied from ${old} to ${new_}`] : []),
     ...(isolates
-      ? [
-          `isolate: unhealthy members of the ${old} group are killed, unless a safety rule protects them`,
-        ]
+      ? [`isolate: unhealthy members of the ${old} group are killed, unless a safety rule protects them`]
       : []),
     ...(isCarried ? ['level: session replication catches up'] : []),
     ...(vault !== null && activeGroupState(state).cluster === 'Down'

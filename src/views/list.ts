@@ -1,5 +1,4 @@
 import * as v from 'valibot';
 
 /** A read-only list. */
-export const list = <const T extends v.GenericSchema>(item: T) =>
-  v.pipe(v.array(item), v.readonly());
+export const list = <const T extends v.GenericSchema>(item: T) => v.pipe(v.array(item), v.readonly());

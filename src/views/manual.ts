@@ -6,7 +6,7 @@ import { withReachedPort } from '../controller/reached-port.ts';
 import { type Action, blocksOf, type SafetyBlock } from '../core/model/actions.ts';
 import type { Diagnosis } from '../core/model/diagnosis.ts';
 import type { Observation } from '../core/model/observation.ts';
-import { isSame, type InstanceRef } from '../core/model/observed/identity.ts';
+import { type InstanceRef, isSame } from '../core/model/observed/identity.ts';
 import { FAILOVER_PROCESSES } from '../core/remediation/reversible/suspensions.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
 import { blocksDestruction } from '../core/safety/gate.ts';
@@ -43,10 +43,7 @@ interface Decision {
 }
 
 /** @returns `null` in mode `act`, and when Quorate would do nothing that an operator could do instead */
-export const manualPlanOf = async (
-  look: FleetEvaluation,
-  cli: CliWriter | undefined,
-): Promise<ManualPlan | null> => {
+export const manualPlanOf = async (look: FleetEvaluation, cli: CliWriter | undefined): Promise<ManualPlan | null> => {
   const decision = look.policy.mode === 'shadow' ? decide(look) : null;
   if (decision === null || cli === undefined) return null;
   const { summary, acts = [], afterwards = [], notes = [] } = decision;
@@ -55,12 +52,7 @@ export const manualPlanOf = async (
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const stepOf = async (given: Action): Promise<ManualStep> => {
     const act = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
-    const commands = await cli.commandsOf(
-      withReachedPort(act, look.stepped.state),
-      active,
-      signal,
-      following?.group,
-    );
+    const commands = await cli.commandsOf(withReachedPort(act, look.stepped.state), active, signal, following?.group);
     return commands.ok
       ? { what: describe(act), commands: commands.value }
       : { what: `${describe(act)}: left out (${commands.error})`, commands: [] };
@@ -73,9 +65,7 @@ export const manualPlanOf = async (
     afterwards: await Promise.all(afterwards.map(stepOf)),
     notes: [
       ...notes,
-      ...(look.policy.restart === true && acts.some(({ kind }) => kind === 'replace')
-        ? [NO_RESTART]
-        : []),
+      ...(look.policy.restart === true && acts.some(({ kind }) => kind === 'replace') ? [NO_RESTART] : []),
       ...look.stepped.nodes.flatMap((node) => stoppedNote(node, acts)),
     ],
   };
@@ -87,12 +77,7 @@ export const manualPlanOf = async (
  * moment, which nobody would take.
  */
 const decide = (look: FleetEvaluation): Decision | null => {
-  const {
-    deregisterAfterMs: _drain,
-    restart: _restart,
-    witnessedToleranceMs: _witness,
-    ...rest
-  } = look.policy;
+  const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = look.policy;
   const policy = { ...rest, mode: 'act', failover: 'act' } as const;
   const observation = { ...withSuspendedProcesses(look.observation), orders: [] };
   const stepped = step(policy, look.before, observation);
@@ -148,10 +133,7 @@ const eviction = (
   ];
   return {
     summary: `evict ${target.instanceId}`,
-    acts: [
-      ...first.filter((act) => isFeasible(stepped, act)),
-      ...(blocks.length > 0 ? [] : removal),
-    ],
+    acts: [...first.filter((act) => isFeasible(stepped, act)), ...(blocks.length > 0 ? [] : removal)],
     notes: [
       ...blocks.map((block) => `Its termination is blocked by ${describeBlock(block)}.`),
       ...(isKilled ? [] : [`Its host cannot run the kill. ${NO_FENCE}`]),

@@ -13,12 +13,7 @@ import type { NodeCondition } from '../core/model/stored/group.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeUnserved, IMPACT_WORDS, lossHeadline, UNROUTED_WORDS } from '../text/impact.ts';
-import {
-  describeOperation,
-  describeProblem,
-  FAILOVER_PHASES,
-  refreshCommands,
-} from '../text/operations.ts';
+import { describeOperation, describeProblem, FAILOVER_PHASES, refreshCommands } from '../text/operations.ts';
 import { describeCause, outsiderWords } from '../text/tick.ts';
 import { type Command, INVESTIGATE, RETIRE, replaceSlow } from './advisory.ts';
 import type { Section } from './runbook.ts';
@@ -134,9 +129,7 @@ export const WORDS: Readonly<
     return {
       title: IMPACT_WORDS.errors,
       section: 'load-balancer-errors',
-      why: [
-        'CloudWatch counts errors that the probers do not see; they may come from the application',
-      ],
+      why: ['CloudWatch counts errors that the probers do not see; they may come from the application'],
       users: `${errors} of ${requests} requests failed with a 5xx in the latest counted minute`,
       quorate: 'takes no action on these counts, and does not page for them',
     };
@@ -157,10 +150,7 @@ export const WORDS: Readonly<
         ids.length === 0
           ? ["no instance has joined within the startup grace: see the group's scaling activities"]
           : ids.map((id) => `${id} did not join the cluster within its startup grace`),
-      users:
-        told.cluster.core.length === 0
-          ? 'no member serves them'
-          : 'are served by the other members',
+      users: told.cluster.core.length === 0 ? 'no member serves them' : 'are served by the other members',
       quorate: responseWords(told, message),
     };
   },
@@ -172,9 +162,7 @@ export const WORDS: Readonly<
         ? 'all members are slow'
         : `slow responses from ${slow.map(({ instanceId }) => instanceId).join(', ')}`,
       section: 'slow-members',
-      why: slow.map(
-        ({ instanceId, slow: late }) => `${instanceId} took ${late?.tookMs} ms to answer a read`,
-      ),
+      why: slow.map(({ instanceId, slow: late }) => `${instanceId} took ${late?.tookMs} ms to answer a read`),
       users: 'are served, but slowly',
       quorate: 'does not evict a member for being slow',
       you: replaceSlow(state),
@@ -205,25 +193,18 @@ export const WORDS: Readonly<
     return {
       title: `AWS is taking ${leavers.length} of ${members} members away`,
       section: 'members-are-leaving-together',
-      why: [
-        `${leavers.join(', ')} will be ended together`,
-        handover ? describeProblem(handover) : '',
-      ],
+      why: [`${leavers.join(', ')} will be ended together`, handover ? describeProblem(handover) : ''],
       users: 'are served for now',
       besides: `expected loss: ${percent === 100 ? 'every session' : `about ${percent} % of the sessions`}, unless the members shut down gracefully`,
-      quorate:
-        handover?.problem === 'late' ? 'stops as many as it can' : 'cannot hand their data over',
+      quorate: handover?.problem === 'late' ? 'stops as many as it can' : 'cannot hand their data over',
     };
   },
   refresh: (told, { state: { refreshHold } }) => ({
     title: 'the instance refresh is halted: its new members do not join',
     section: 'instance-refresh-halted',
-    why: (refreshHold?.failed ?? []).map(
-      (id) => `${howIs(told, id)}, and has not joined the cluster`,
-    ),
+    why: (refreshHold?.failed ?? []).map((id) => `${howIs(told, id)}, and has not joined the cluster`),
     users: 'are served by the old members',
-    quorate:
-      'keeps the refresh suspended, because it would terminate the members that hold the data',
+    quorate: 'keeps the refresh suspended, because it would terminate the members that hold the data',
     ...(refreshHold && { aws: refreshCommands(refreshHold) }),
   }),
   rollback: ({ cluster }, { state: { failover } }) => ({
@@ -244,9 +225,7 @@ export const WORDS: Readonly<
   retained: ({ atMs }, { state: { retained } }) => ({
     title: `the old ${retained?.side} group is still running`,
     section: 'reminders',
-    why: [
-      `the failover ${seconds(atMs - (retained?.sinceMs ?? atMs))} ago could not verify a copy of its sessions`,
-    ],
+    why: [`the failover ${seconds(atMs - (retained?.sinceMs ?? atMs))} ago could not verify a copy of its sessions`],
     users: 'are served by the new group',
     quorate: `keeps the old group running${retained?.processes.length ? `, with ${retained.processes.join(', ')} suspended,` : ''} until you retire it`,
     you: RETIRE,
@@ -283,13 +262,9 @@ export const WORDS: Readonly<
   eviction: (told, { planned, state }) => {
     const evictions = evictionsOf(planned).filter(({ evictedAtMs }) => evictedAtMs === null);
     const ids = evictions.map(({ instanceId }) => instanceId);
-    const ordered = planned.orders.filter(({ id }) =>
-      evictions.some(({ orderId }) => orderId === id),
-    );
+    const ordered = planned.orders.filter(({ id }) => evictions.some(({ orderId }) => orderId === id));
     // A person may order it of one that works.
-    const areSick = told.nodes.some(
-      ({ instanceId, condition }) => condition !== 'Healthy' && ids.includes(instanceId),
-    );
+    const areSick = told.nodes.some(({ instanceId, condition }) => condition !== 'Healthy' && ids.includes(instanceId));
     const who = areSick ? named(ids) : ids.join(', ');
     return {
       title: `${verb(told, 'evicting', 'would evict')} ${who}`,
@@ -308,9 +283,7 @@ export const WORDS: Readonly<
     title: `${verb(told, 'restarting', 'would restart')} ${victims.join(', ')}`,
     section: 'progress-messages',
     why: unfinishedRestarts(planned).map(({ instanceId, cause }) =>
-      cause === 'commanded'
-        ? `an operator requested the restart of ${instanceId}`
-        : howIs(told, instanceId),
+      cause === 'commanded' ? `an operator requested the restart of ${instanceId}` : howIs(told, instanceId),
     ),
     users: harmBy(told, [], planned),
     quorate: 'starts the service again on the same host, and replaces the instance if that fails',
@@ -394,9 +367,7 @@ export const WORDS: Readonly<
     // What all of them keep on the heap may as well be what users have put into the cluster.
     const isHeap = told.nodes.some(({ shortage }) => shortage?.of === 'heap');
     return {
-      title: isHeap
-        ? 'members are running out of heap'
-        : 'members are running out of memory since the last release',
+      title: isHeap ? 'members are running out of heap' : 'members are running out of memory since the last release',
       section: 'running-out-of-memory',
       why: victims.map((id) => howIs(told, id)),
       users: 'are served',
@@ -434,16 +405,14 @@ export const WORDS: Readonly<
 };
 
 const unexplainedWords = (symptoms: readonly string[], state: State): string => {
-  if (symptoms.length > 0)
-    return `the application fails on ${symptoms.join(', ')}, although every member is healthy`;
+  if (symptoms.length > 0) return `the application fails on ${symptoms.join(', ')}, although every member is healthy`;
   return activeGroupState(state).usersFail == null
     ? 'members answer late or only some of the time, without exceeding a tolerance'
     : 'the load balancer reports no healthy target, although every member is healthy';
 };
 
 /** The load balancer sends no traffic to the members that fail. */
-const isRoutedAround = ({ summary }: State): boolean =>
-  impactOf(summary, 'requests')?.pageAtMs === null;
+const isRoutedAround = ({ summary }: State): boolean => impactOf(summary, 'requests')?.pageAtMs === null;
 
 const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
   impactOf(state.summary, kind)?.instanceIds ?? [];
@@ -452,8 +421,7 @@ const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
 const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message): string => {
   const { failover } = state;
   if (failover !== null) {
-    const what =
-      failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
+    const what = failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
     return `is ${what} (${FAILOVER_PHASES[failover.phase]}). Expected loss: ${expectedLossOf(failover)}`;
   }
   const restarts = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
@@ -479,15 +447,13 @@ const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message)
       ? `evicts ${suspect.instanceId} in ${left} unless it recovers or a safety rule blocks that`
       : `gives the failing members ${left} to recover`;
   }
-  if (nodes.some(({ condition }) => condition === 'Starting'))
-    return 'is waiting for new members to start';
+  if (nodes.some(({ condition }) => condition === 'Starting')) return 'is waiting for new members to start';
   return activeGroupState(state).seats.some(({ instanceId }) => instanceId === null)
     ? 'is waiting for a new instance'
     : 'has no safe automatic action';
 };
 
-const verb = ({ mode }: MessageInput, does: string, would: string): string =>
-  mode === 'act' ? does : would;
+const verb = ({ mode }: MessageInput, does: string, would: string): string => (mode === 'act' ? does : would);
 
 const named = (ids: readonly string[]): string =>
   ids.length === 1 ? `unhealthy member ${ids[0]}` : `${ids.length} unhealthy members`;
@@ -519,7 +485,6 @@ const harmBy = ({ nodes, symptoms }: MessageInput, ids: readonly string[], state
   const others = nodes.filter(({ condition }) => condition === 'Healthy');
   // A path that was never right in the fleets file says nothing of users.
   const areServed =
-    activeGroupState(state).usersFail === undefined ||
-    others.some(({ instanceId }) => !symptoms.includes(instanceId));
+    activeGroupState(state).usersFail === undefined || others.some(({ instanceId }) => !symptoms.includes(instanceId));
   return harm?.[1] ?? (areServed ? 'are served by the other members' : 'requests fail');
 };

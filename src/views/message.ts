@@ -14,8 +14,8 @@ import { seconds } from '../core/seconds.ts';
 import { isoSecond } from '../incidents/report/units.ts';
 import { describeData, describeLoss, describeOutage, lossHeadline } from '../text/impact.ts';
 import { printable } from '../text/printable.ts';
-import { adviceWords, INVESTIGATE, RETIRE, advisoryOf } from './advisory.ts';
-import { howIs, type MessageInput, WORDS, type MessageText } from './message-texts.ts';
+import { adviceWords, advisoryOf, INVESTIGATE, RETIRE } from './advisory.ts';
+import { howIs, type MessageInput, type MessageText, WORDS } from './message-texts.ts';
 import { firstStepOf } from './runbook.ts';
 
 export interface Written {
@@ -32,12 +32,7 @@ const SUBJECT_MAX = 99;
 const LINE_MAX = 220;
 
 /** @param flags what a command needs to mean this fleet */
-export const writeMessage = (
-  told: MessageInput,
-  message: Message,
-  flags: string,
-  runbookUrl?: string,
-): Written => {
+export const writeMessage = (told: MessageInput, message: Message, flags: string, runbookUrl?: string): Written => {
   const { fleet, mode, incident } = told;
   const { moment, topic, holds, state } = message;
   const label = incident !== undefined && isRehearsal(incident) ? ' (rehearsal)' : '';
@@ -46,9 +41,7 @@ export const writeMessage = (
   if (topic === 'over') {
     const report = [incident ?? []]
       .flat()
-      .map(
-        ({ sinceMs }) => `Report: npx --no-install quorate report ${isoSecond(sinceMs)} ${flags}`,
-      );
+      .map(({ sinceMs }) => `Report: npx --no-install quorate report ${isoSecond(sinceMs)} ${flags}`);
     const lines = [...overLines(told, message, flags), ...report];
     return writeAdvice({ subject: subjectOf(overTitle(message)), lines, command: 'status' }, flags);
   }
@@ -138,9 +131,7 @@ const nextWords = (mode: MessageInput['mode'], { moment, topic }: Message): stri
 const suspensionLines = ({ still }: State): readonly string[] =>
   still === null || still.processes.length === 0
     ? []
-    : [
-        `Auto Scaling: ${still.processes.join(' and ')} stay suspended, so it replaces no instance.`,
-      ];
+    : [`Auto Scaling: ${still.processes.join(' and ')} stay suspended, so it replaces no instance.`];
 
 /** @param isLeft to a person; else Quorate goes on by itself, and the command is for who wants something else */
 const toDo = (command: string | null, isLeft: boolean): string => {

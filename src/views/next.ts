@@ -11,11 +11,7 @@ import { describeOperation } from '../text/operations.ts';
 import { describeAside, describeFailover, heldWords } from '../text/tick.ts';
 import { asTyped } from './commands.ts';
 
-export const whatIsNext = (
-  look: FleetEvaluation,
-  node: Diagnosis,
-  holds: readonly SafetyBlock[],
-): string => {
+export const whatIsNext = (look: FleetEvaluation, node: Diagnosis, holds: readonly SafetyBlock[]): string => {
   const { before, observation, stepped } = look;
   const { instanceId } = node;
   // A kill that the host has decided on becomes an eviction without an action.
@@ -25,9 +21,7 @@ export const whatIsNext = (
   if (acts !== null) return acts;
   if (eviction !== undefined) {
     const then =
-      stepped.state.summary?.restarting?.includes(instanceId) === true
-        ? '; then it is restarted on its host'
-        : '';
+      stepped.state.summary?.restarting?.includes(instanceId) === true ? '; then it is restarted on its host' : '';
     return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${heldBack(holds, observation.nowMs)}`;
   }
   // A replacement that only this evaluation would begin is not in progress yet.
@@ -50,9 +44,7 @@ export const whatIsNext = (
     )}`;
   }
   const order = observation.orders.find(
-    (each) =>
-      asTyped(each).instanceId === instanceId &&
-      before.orders.every((record) => record.id !== each.id),
+    (each) => asTyped(each).instanceId === instanceId && before.orders.every((record) => record.id !== each.id),
   );
   return order === undefined
     ? ripening(look, node, holds)

@@ -149,14 +149,10 @@ const stepOf = ({
 };
 
 /** An eviction says of itself only that it is one. */
-const reasonOf = (
-  { acts, reason }: Extract<Plan, { kind: 'act' }>,
-  nodes: readonly Diagnosis[],
-): string => {
+const reasonOf = ({ acts, reason }: Extract<Plan, { kind: 'act' }>, nodes: readonly Diagnosis[]): string => {
   const victim = nodes.find(
     ({ instanceId, condition }) =>
-      EVICTABLE.includes(condition) &&
-      acts.some((act) => 'target' in act && act.target.instanceId === instanceId),
+      EVICTABLE.includes(condition) && acts.some((act) => 'target' in act && act.target.instanceId === instanceId),
   );
   return victim === undefined ? reason : `${reason}: it ${victim.because}`;
 };
@@ -185,5 +181,4 @@ const troubleOf = (look: FleetEvaluation, node: Diagnosis): v.InferOutput<typeof
 };
 
 /** Nothing is wrong, and nothing of the cluster changes. */
-const isUpkeep = (plan: Plan): boolean =>
-  plan.kind === 'act' && plan.acts.every(({ kind }) => kind === 'keep');
+const isUpkeep = (plan: Plan): boolean => plan.kind === 'act' && plan.acts.every(({ kind }) => kind === 'keep');

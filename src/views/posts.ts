@@ -22,10 +22,7 @@ interface Posts {
 }
 
 /** @param link the URL of the alert's section in the runbook */
-export const postsOf = (
-  { moment, severity, incident, subject, text }: Told,
-  link?: string,
-): Posts => {
+export const postsOf = ({ moment, severity, incident, subject, text }: Told, link?: string): Posts => {
   const payload = { summary: subject, source: 'quorate', severity, custom_details: { text } };
   const links = link === undefined ? {} : { links: [{ href: link, text: 'Runbook' }] };
   return {
@@ -38,5 +35,4 @@ export const postsOf = (
 };
 
 /** Slack would take what others wrote between angle brackets for a command of its own. */
-const plain = (text: string): string =>
-  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+const plain = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');

@@ -53,7 +53,6 @@ export const probeReport = (
   if (instanceId !== null && nodes.length === 0) return null;
   const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
   // Without nodes there is no verdict.
-  const verdicts =
-    nodes.length === 0 ? ['unknown' as const] : nodes.map(({ round }) => VERDICTS[round]);
+  const verdicts = nodes.length === 0 ? ['unknown' as const] : nodes.map(({ round }) => VERDICTS[round]);
   return { fleet, atMs: nowMs, verdict: worstOf(verdicts), nodes, blind };
 };

@@ -22,10 +22,7 @@ export const RestartReport = v.object({
 export type RestartReport = v.InferOutput<typeof RestartReport>;
 
 /** @returns `null` when the fleet has no such node */
-export const restartReport = (
-  look: FleetEvaluation,
-  instanceId: InstanceId,
-): RestartReport | null => {
+export const restartReport = (look: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
   const { fleet, policy, observation, stepped } = look;
   if (observation.inventory.ok && !stepped.nodes.some(isSame({ instanceId }))) return null;
   const about = { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId } as const;

@@ -1,37 +1,25 @@
 /** The sections of docs/runbook.md that messages lead to, by their anchor, each with its first step. */
 export const FIRST_STEPS = {
-  'split-brain':
-    'restore the network between the members. Do not restart members: that discards their data',
+  'split-brain': 'restore the network between the members. Do not restart members: that discards their data',
   'quorum-lost':
     'check the expected loss before you rebuild or fail over. Do not restart healthy members: they hold the remaining sessions',
-  'stalled-cluster':
-    'check what the members share, such as a database behind a MapStore. Do not restart members',
-  'unhealthy-member':
-    "check the member's host and its SSM agent, then preview its eviction with --dry-run",
-  'requests-are-failing':
-    "check any unhealthy member, then the application's dependencies and its last release",
+  'stalled-cluster': 'check what the members share, such as a database behind a MapStore. Do not restart members',
+  'unhealthy-member': "check the member's host and its SSM agent, then preview its eviction with --dry-run",
+  'requests-are-failing': "check any unhealthy member, then the application's dependencies and its last release",
   'load-balancer-errors': "check the application's log, its dependencies and its last release",
   'health-checks-resumed': 'suspend ReplaceUnhealthy if these members hold data that you need',
-  'network-cut':
-    'check the health of the availability zones, route tables, network ACLs and security groups',
-  'no-listener':
-    'point the listener at the active group, or name the group that serves in the fleets file',
-  'backups-not-in-sync':
-    "look for failed migrations in the members' logs. Do not deploy, restart or scale in",
-  'missing-members':
-    "check the group's scaling activities, the last release and the launch template",
-  'running-out-of-memory':
-    'roll the last release back, or add members if the cluster holds more data than before',
-  'slow-members':
-    'for one member, look for a hot key or a busy host; for all, for overload or a slow dependency',
+  'network-cut': 'check the health of the availability zones, route tables, network ACLs and security groups',
+  'no-listener': 'point the listener at the active group, or name the group that serves in the fleets file',
+  'backups-not-in-sync': "look for failed migrations in the members' logs. Do not deploy, restart or scale in",
+  'missing-members': "check the group's scaling activities, the last release and the launch template",
+  'running-out-of-memory': 'roll the last release back, or add members if the cluster holds more data than before',
+  'slow-members': 'for one member, look for a hot key or a busy host; for all, for overload or a slow dependency',
   'members-are-leaving-together':
     'stop the leaving members one at a time, each once backups are in sync, or raise the desired capacity',
-  'instance-refresh-halted':
-    "read the new instance's boot log, then cancel the refresh, or let it go on",
+  'instance-refresh-halted': "read the new instance's boot log, then cancel the refresh, or let it go on",
   'failover-failed': 'fix the cause, then preview another attempt',
   'sessions-lost': 'watch for a login storm. Stop any deployment or scale-in that is still running',
-  'unverified-copy':
-    'fix the cause named above, and keep the old group until you no longer need its sessions',
+  'unverified-copy': 'fix the cause named above, and keep the old group until you no longer need its sessions',
   'blocked-actions': 'read why the rule blocks before you override it',
   blind: 'check the probers: their subnets, security groups and logs',
 } as const;

@@ -21,19 +21,13 @@ export const NO_FORECAST: SessionForecast = {
   caveats: [],
 };
 
-export const forecastSessions = (
-  check: Fallible<ReplicationCheck>,
-  allowsEmptyMaps = false,
-): SessionForecast => {
+export const forecastSessions = (check: Fallible<ReplicationCheck>, allowsEmptyMaps = false): SessionForecast => {
   if (!check.ok) {
     const expected = `unknown: session replication was not checked: ${check.error}`;
     return { ...NO_FORECAST, expected };
   }
   const { row, member, bucket, maps } = check.value;
-  const caveats =
-    bucket?.ok === false
-      ? [`session replication cannot reach the snapshot bucket: ${bucket.error}`]
-      : [];
+  const caveats = bucket?.ok === false ? [`session replication cannot reach the snapshot bucket: ${bucket.error}`] : [];
   const known = { ...NO_FORECAST, maps: maps.ok ? maps.value : null, caveats };
   if (!row.ok) {
     const obstacle = `session replication cannot reach DynamoDB (${row.error}): its subnets need a gateway endpoint`;

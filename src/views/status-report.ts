@@ -15,16 +15,12 @@ export const statusVerdict = (told: Status): Verdict => {
   if (told.state === null || isStale(told)) return 'unknown';
   const { state, nowMs } = told;
   const { summary } = state;
-  const verdict = isOnlyDraining(state)
-    ? 'fine'
-    : verdictOfCluster(activeGroupState(state).cluster);
+  const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeGroupState(state).cluster);
   const impacts = confirmedImpacts(summary?.impacts ?? [], nowMs);
   const hasImpact =
     impacts.some(({ kind }) => kind !== 'blind') ||
     (impactOf(summary, 'quorum') !== undefined && impactOf(summary, 'blind') === undefined);
-  const isBusy = remediationsOf(state).some(
-    (each) => !(awaitsTermination(each) && isOnlyDraining(state)),
-  );
+  const isBusy = remediationsOf(state).some((each) => !(awaitsTermination(each) && isOnlyDraining(state)));
   return hasImpact || (verdict === 'fine' && isBusy) ? 'unhealthy' : verdict;
 };
 
@@ -38,9 +34,7 @@ const isOnlyDraining = (state: State): boolean => {
     evictions.length > 0 &&
     evictions.every(({ evictedAtMs }) => evictedAtMs !== null) &&
     seats.every(({ instanceId }) => isHealthy(instanceId)) &&
-    Object.keys(nodes).every(
-      (id) => isHealthy(id) || evictions.some(({ instanceId }) => instanceId === id),
-    )
+    Object.keys(nodes).every((id) => isHealthy(id) || evictions.some(({ instanceId }) => instanceId === id))
   );
 };
 
@@ -104,9 +98,7 @@ export const statusReport = (told: Status) => {
     evictions,
     retirement: state?.retirement ?? null,
     restarts: state?.restarts ?? [],
-    deregistered: (state?.aside ?? [])
-      .filter(({ isOut }) => isOut)
-      .map(({ instanceId }) => instanceId),
+    deregistered: (state?.aside ?? []).filter(({ isOut }) => isOut).map(({ instanceId }) => instanceId),
     active: state?.active ?? null,
     failover: failoverOf(state),
     retained: state?.retained ?? null,

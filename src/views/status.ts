@@ -36,10 +36,7 @@ export const statusOf = (fleet: string, row: Row, nowMs: number): Status => {
 };
 
 /** With what the note beside the row says of members' memory. */
-export const withUnwatched = async (
-  told: Status,
-  store: Pick<StateStore, 'notes'>,
-): Promise<Status> => {
+export const withUnwatched = async (told: Status, store: Pick<StateStore, 'notes'>): Promise<Status> => {
   if (told.state === null) return told;
   const state = await withMemoryTrends(store, told.fleet, told.state);
   if (state === null) return { ...told, unwatched: ["the note on members' memory cannot be read"] };

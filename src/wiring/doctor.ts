@@ -14,11 +14,6 @@ export const composeDoctors = (): readonly (Doctor & { readonly name: string })[
     own,
     deployment: bundledDeployment,
     exercise: async (request, signal) =>
-      await requestExercise(
-        each.clients,
-        withChecksAlias(`quorate-${own.stage}-command`),
-        request,
-        signal,
-      ),
+      await requestExercise(each.clients, withChecksAlias(`quorate-${own.stage}-command`), request, signal),
   }));
 };

@@ -55,10 +55,7 @@ export const withMiddleware = <Event, Answer>(
 };
 
 /** A refusal is passed on as the event, not as an early response, which would skip `logAnswer`. */
-const parseEvent = (
-  read: (event: unknown) => unknown,
-  isCheck: (event: unknown) => boolean,
-): Middleware => ({
+const parseEvent = (read: (event: unknown) => unknown, isCheck: (event: unknown) => boolean): Middleware => ({
   before: (request) => {
     request.internal.rawEvent = request.event;
     const isRefused = isChecksAlias(request.context.invokedFunctionArn) && !isCheck(request.event);
@@ -72,8 +69,7 @@ const logContext = (log: Log): Middleware => ({
   },
 });
 
-const eventText = (event: unknown): string =>
-  printable(JSON.stringify(event) ?? 'nothing', EVENT_MAX);
+const eventText = (event: unknown): string => printable(JSON.stringify(event) ?? 'nothing', EVENT_MAX);
 
 /** Answers can contain text from members and hosts, so control characters are removed from them. */
 const logAnswer = (log: Log, message: string | undefined): Middleware => ({

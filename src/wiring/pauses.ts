@@ -19,9 +19,7 @@ export const composePauses = (): ((event: unknown) => Promise<PauseReply>) => {
   const store = createDynamoStore({ table: readTable(), clients });
   /** One that is deployed and was never watched cannot be paused. */
   const watched = async (): Promise<readonly string[]> => {
-    const rows = await Promise.all(
-      bundledFleets.map(async ({ name }) => ({ name, row: await store.load(name) })),
-    );
+    const rows = await Promise.all(bundledFleets.map(async ({ name }) => ({ name, row: await store.load(name) })));
     return rows.filter(({ row }) => row.version > 0).map(({ name }) => name);
   };
   return async (event) => await answerPause(event, watched, { store, clock: systemClock });

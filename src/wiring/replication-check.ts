@@ -29,9 +29,7 @@ export const checkReplication = async (
 
 const checkCluster = async (fleet: Fleet, end: End): ReturnType<typeof checkSide> => {
   const side = end.nodes.length === 0 ? NO_MEMBERS : sideOf(fleet, end);
-  return side.ok
-    ? await checkSide(side.value, fleet.sessions?.maps ?? [])
-    : { member: side, maps: side };
+  return side.ok ? await checkSide(side.value, fleet.sessions?.maps ?? []) : { member: side, maps: side };
 };
 
 const NO_MEMBERS = { ok: false, error: 'there is no healthy member to connect to' } as const;

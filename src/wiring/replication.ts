@@ -21,11 +21,7 @@ type Slice = Pick<CourierJob, 'holder' | 'untilMs'>;
 export type Worked = Carried | SnapshotReport | ReplicationCheck;
 
 /** @returns one invocation: never rejects. @throws ConfigInvalid when its environment is wrong. */
-export const composeCourier = (): ((
-  fleet: Fleet,
-  asked: CourierRequest,
-  slice: Slice,
-) => Promise<Worked>) => {
+export const composeCourier = (): ((fleet: Fleet, asked: CourierRequest, slice: Slice) => Promise<Worked>) => {
   const clients = createClients();
   const table = readTable();
   const vault = composeVault();
@@ -63,7 +59,5 @@ export const composeCourier = (): ((
 
 const idsOf = ({ nodes }: End): readonly string[] => nodes.map(({ instanceId }) => instanceId);
 
-const limitsOf = (
-  sessions: Fleet['sessions'],
-): Pick<CourierJob, 'maps' | 'entriesPerS' | 'leastTtlMs'> =>
+const limitsOf = (sessions: Fleet['sessions']): Pick<CourierJob, 'maps' | 'entriesPerS' | 'leastTtlMs'> =>
   sessions ?? { maps: [], entriesPerS: Infinity, leastTtlMs: 0 };

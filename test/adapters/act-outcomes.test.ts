@@ -10,11 +10,9 @@ const { clients, inputsOf, answer, wire } = useWire(willingAnswers);
 
 let ticks = 0;
 const clock = { nowMs: () => ++ticks, sleep: async () => {} };
-const actuator = () =>
-  createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
+const actuator = () => createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Action) =>
-  await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
+const perform = async (act: Action) => await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('every mutating call', () => {
   const acts: Readonly<Record<string, Action>> = {
@@ -35,11 +33,7 @@ describe('every mutating call', () => {
   describe.each(Object.entries(acts))('%s', (action, act) => {
     it.each<[string, WireAnswer, string]>([
       ['throttled', errorOf(action)('ThrottlingException', 'Rate exceeded'), 'deferred'],
-      [
-        'throttled with status 503',
-        errorOf(action)('RequestLimitExceeded', 'slow down', 503),
-        'deferred',
-      ],
+      ['throttled with status 503', errorOf(action)('RequestLimitExceeded', 'slow down', 503), 'deferred'],
       ['denied', errorOf(action)('AccessDeniedException', 'not authorized', 403), 'failed'],
       ['a server error', errorOf(action)('InternalFailure', 'oops', 500), 'unknown'],
       ['an HTML page', htmlError, 'unknown'],

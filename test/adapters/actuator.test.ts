@@ -9,11 +9,9 @@ const { clients, inputsOf, answer } = useWire(willingAnswers);
 
 let ticks = 0;
 const clock = { nowMs: () => ++ticks, sleep: async () => {} };
-const actuator = () =>
-  createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
+const actuator = () => createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Action) =>
-  await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
+const perform = async (act: Action) => await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('kill', () => {
   it('sends the document to that one instance, with everything its host checks', async () => {
@@ -92,9 +90,7 @@ describe('fence', () => {
   };
   const others = () =>
     inputsOf('SendCommand').map(({ Parameters: given }) =>
-      typeof given === 'object' && given !== null && 'OtherAddresses' in given
-        ? given.OtherAddresses
-        : null,
+      typeof given === 'object' && given !== null && 'OtherAddresses' in given ? given.OtherAddresses : null,
     );
 
   it('names every address of the victim', async () => {
@@ -157,8 +153,7 @@ describe('replace', () => {
   });
 });
 
-const notIn = (state: string) =>
-  xmlError('ValidationError', `The instance ${A} is not in ${state}.`);
+const notIn = (state: string) => xmlError('ValidationError', `The instance ${A} is not in ${state}.`);
 
 describe('enterStandby', () => {
   const enterStandby: Action = { kind: 'enterStandby', target };
@@ -199,9 +194,7 @@ describe('exitStandby', () => {
       outcome: 'done',
       detail: `Moving EC2 instance out of Standby: ${A}`,
     });
-    expect(inputsOf('ExitStandby')).toMatchObject([
-      { AutoScalingGroupName: 'shop-asg', 'InstanceIds.member.1': A },
-    ]);
+    expect(inputsOf('ExitStandby')).toMatchObject([{ AutoScalingGroupName: 'shop-asg', 'InstanceIds.member.1': A }]);
   });
 
   it('is done when it was done before', async () => {
@@ -252,10 +245,7 @@ describe('terminate', () => {
 
 describe('commandResults', () => {
   const ask = async () =>
-    await actuator().commandResults(
-      { commandId: 'command-1', instanceIds: [A] },
-      AbortSignal.timeout(10_000),
-    );
+    await actuator().commandResults({ commandId: 'command-1', instanceIds: [A] }, AbortSignal.timeout(10_000));
   const told = (invocation: object): WireAnswer =>
     json({ CommandInvocations: [{ CommandId: 'command-1', InstanceId: A, ...invocation }] });
   const printed = (Output: string, code = {}) => ({ CommandPlugins: [{ Output, ...code }] });
@@ -274,10 +264,9 @@ describe('commandResults', () => {
       'Failed',
       told({
         Status: 'Failed',
-        ...printed(
-          'refused: late by 12 s\n\n----------ERROR-------\nfailed to run commands: exit status 11',
-          { ResponseCode: 11 },
-        ),
+        ...printed('refused: late by 12 s\n\n----------ERROR-------\nfailed to run commands: exit status 11', {
+          ResponseCode: 11,
+        }),
       }),
       { status: 'failed', detail: 'refused: late by 12 s', exitCode: 11 },
     ],
@@ -292,11 +281,7 @@ describe('commandResults', () => {
       { status: 'failed', detail: 'Delivery Timed Out' },
     ],
     ['Cancelled', told({ Status: 'Cancelled' }), { status: 'failed', detail: 'Cancelled' }],
-    [
-      'a new word',
-      told({ Status: 'Levitating' }),
-      { status: 'unknown', detail: 'SSM says Levitating' },
-    ],
+    ['a new word', told({ Status: 'Levitating' }), { status: 'unknown', detail: 'SSM says Levitating' }],
     [
       'denied',
       jsonError('AccessDeniedException', 'no'),
@@ -310,16 +295,8 @@ describe('commandResults', () => {
       jsonError('ThrottlingException', 'Rate exceeded'),
       { status: 'unknown', detail: expect.stringContaining('throttled') },
     ],
-    [
-      'a lost reply',
-      'loseReply',
-      { status: 'unknown', detail: expect.stringContaining('ssm:ListCommandInvocations') },
-    ],
-    [
-      'silence',
-      'silent',
-      { status: 'unknown', detail: expect.stringContaining('no answer in time') },
-    ],
+    ['a lost reply', 'loseReply', { status: 'unknown', detail: expect.stringContaining('ssm:ListCommandInvocations') }],
+    ['silence', 'silent', { status: 'unknown', detail: expect.stringContaining('no answer in time') }],
   ])('%s', async (_, reply, status) => {
     answer({ ListCommandInvocations: reply });
     expect(await ask()).toEqual([{ commandId: 'command-1', instanceId: A, ...status }]);

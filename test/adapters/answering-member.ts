@@ -18,9 +18,7 @@ export class Member implements Pick<Asker, 'ask'> {
     if (this.connects !== true) return { absent: 'notConnected' };
     const { partition, turn } = question;
     const chosen =
-      partition !== null && this.owned.includes(partition)
-        ? partition
-        : this.owned[turn % this.owned.length];
+      partition !== null && this.owned.includes(partition) ? partition : this.owned[turn % this.owned.length];
     if (chosen === undefined) return { absent: 'noPartition' };
     this.asked.push(question);
     const ended = Promise.withResolvers<Outcome>();

@@ -48,9 +48,7 @@ describe('the question to a host', () => {
     ['crashed', 'exit-code', 1, 'failed'],
     ['was killed', 'signal', 9, 'failed'],
   ])('tells why systemd calls a JVM failed that %s', async (_, result, status, word) => {
-    await systemctl(
-      `echo Result=${result}; echo ExecMainStatus=${status}; echo ActiveState=failed`,
-    );
+    await systemctl(`echo Result=${result}; echo ExecMainStatus=${status}; echo ActiveState=failed`);
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
   });
 
@@ -91,12 +89,7 @@ describe('the question to a host', () => {
       ],
     ])('%s tells what its counters say', async (_, what, word) => {
       await writeFile(join(host.root, 'Member.java'), SOURCE);
-      const flags = [
-        '-XX:+UseSerialGC',
-        '-XX:TieredStopAtLevel=1',
-        '-Xmx64m',
-        '-XX:MaxMetaspaceSize=36m',
-      ];
+      const flags = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx64m', '-XX:MaxMetaspaceSize=36m'];
       const jvm = spawn('java', [...flags, 'Member.java', what], { cwd: host.root });
       const ended = once(jvm, 'exit');
       try {
@@ -105,8 +98,7 @@ describe('the question to a host', () => {
         // The JVM has yet to start, or has some room left.
         const isEarly = (line: string): boolean =>
           /^running( age=\d+)?$|classes=0 /.test(line) || (word === 'exhausted' && line !== word);
-        for (let tries = 0; isEarly(said.lastLine) && tries < 20; tries += 1)
-          said = await host.run();
+        for (let tries = 0; isEarly(said.lastLine) && tries < 20; tries += 1) said = await host.run();
         expect(said).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
       } finally {
         jvm.kill('SIGKILL');
@@ -175,8 +167,7 @@ describe('the question to a host', () => {
       'sun.gc.collector.1.time': 0.9 * ms,
       'sun.os.hrt.frequency': 1_000,
       'sun.gc.cause': 'No GC',
-      'sun.gc.lastCause':
-        'java.rt.vmArgs' in classes ? 'Metadata GC Threshold' : 'Permanent Generation Full',
+      'sun.gc.lastCause': 'java.rt.vmArgs' in classes ? 'Metadata GC Threshold' : 'Permanent Generation Full',
       'sun.gc.generation.1.space.0.used': 100 * MB,
       'sun.gc.generation.1.space.0.maxCapacity': 1_000 * MB,
       ...classes,
@@ -192,29 +183,26 @@ describe('the question to a host', () => {
   it.each([
     [150, 'running classes=9687 heap=5000 collections=7 since=3'],
     [4_000, 'running heap=5000 collections=7 since=3'],
-  ])(
-    'tells nothing of the memory for classes where many come and go: %i of 15,000',
-    async (gone, words) => {
-      const end = countAs(() => ({
-        'sun.gc.collector.1.invocations': 7,
-        'sun.gc.collector.1.time': 900,
-        'sun.gc.collector.1.lastExitTime': 6_000,
-        'sun.os.hrt.frequency': 1_000,
-        'sun.os.hrt.ticks': 9_500,
-        'sun.gc.generation.1.space.0.used': 500 * MB,
-        'sun.gc.generation.1.space.0.maxCapacity': 1_000 * MB,
-        'java.cls.loadedClasses': 15_000,
-        'java.cls.unloadedClasses': gone,
-        ...metaspace(64, '-XX:MaxMetaspaceSize=64m'),
-      }));
-      try {
-        await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
-        expect((await host.run()).lastLine.replace(/ age=\d+$/, '')).toBe(words);
-      } finally {
-        end();
-      }
-    },
-  );
+  ])('tells nothing of the memory for classes where many come and go: %i of 15,000', async (gone, words) => {
+    const end = countAs(() => ({
+      'sun.gc.collector.1.invocations': 7,
+      'sun.gc.collector.1.time': 900,
+      'sun.gc.collector.1.lastExitTime': 6_000,
+      'sun.os.hrt.frequency': 1_000,
+      'sun.os.hrt.ticks': 9_500,
+      'sun.gc.generation.1.space.0.used': 500 * MB,
+      'sun.gc.generation.1.space.0.maxCapacity': 1_000 * MB,
+      'java.cls.loadedClasses': 15_000,
+      'java.cls.unloadedClasses': gone,
+      ...metaspace(64, '-XX:MaxMetaspaceSize=64m'),
+    }));
+    try {
+      await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
+      expect((await host.run()).lastLine.replace(/ age=\d+$/, '')).toBe(words);
+    } finally {
+      end();
+    }
+  });
 
   it.each([
     ['what is for another instance', { InstanceId: 'i-0aaaaaaaa' }, 12],

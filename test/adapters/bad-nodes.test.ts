@@ -7,17 +7,7 @@ import { instance, inventoryOf, POLICY, T0 } from '../core/world.ts';
 import type { Observation } from '../judged.ts';
 import { step } from '../judged.ts';
 import { NO_QUESTIONS } from '../questions.ts';
-import {
-  drips,
-  fleetAt,
-  floods,
-  healthy,
-  type Manners,
-  type Node,
-  Nodes,
-  recorded,
-  says,
-} from './nodes.ts';
+import { drips, fleetAt, floods, healthy, type Manners, type Node, Nodes, recorded, says } from './nodes.ts';
 
 /** The addresses that the recorded members list. */
 const addressOf = (n: number): string => `127.77.0.${n}`;
@@ -75,11 +65,7 @@ describe('a node that answers nonsense', () => {
   };
 
   /** One tick a second, by a clock of its own. Ends at the first act. */
-  const watch = async (
-    port: number,
-    [fromS, untilS]: readonly [number, number],
-    before?: StepResult,
-  ) => {
+  const watch = async (port: number, [fromS, untilS]: readonly [number, number], before?: StepResult) => {
     const steps: (StepResult & { atS: number })[] = [];
     let state = before?.state ?? INITIAL_STATE;
     for (let atS = fromS; atS <= untilS; atS += 1) {
@@ -99,31 +85,18 @@ describe('a node that answers nonsense', () => {
     expect(last.cluster.condition).toBe('Quorate');
     return last;
   };
-  const third = ({ nodes: judged }: StepResult) =>
-    judged.find(({ instanceId }) => instanceId === 'i-3');
+  const third = ({ nodes: judged }: StepResult) => judged.find(({ instanceId }) => instanceId === 'i-3');
 
   const HEAD = 'HTTP/1.1 200 OK\r\n';
   it.each<[string, Manners, { afterS: number; because: RegExp }]>([
-    [
-      'garbage',
-      says(`${HEAD}Content-Length: 5\r\n\r\nhello`),
-      { afterS: 5, because: /answers garbage/ },
-    ],
-    [
-      'another protocol',
-      says('SSH-2.0-OpenSSH_9.6\r\n\r\n'),
-      { afterS: 5, because: /answers garbage/ },
-    ],
+    ['garbage', says(`${HEAD}Content-Length: 5\r\n\r\nhello`), { afterS: 5, because: /answers garbage/ }],
+    ['another protocol', says('SSH-2.0-OpenSSH_9.6\r\n\r\n'), { afterS: 5, because: /answers garbage/ }],
     [
       'a redirect',
       says('HTTP/1.1 302 Found\r\nLocation: http://127.77.0.1/\r\nContent-Length: 0\r\n\r\n'),
       { afterS: 5, because: /wrong status/ },
     ],
-    [
-      'a head without end',
-      floods(HEAD, `X-Padding: ${'x'.repeat(1_000)}\r\n`),
-      { afterS: 5, because: /without end/ },
-    ],
+    ['a head without end', floods(HEAD, `X-Padding: ${'x'.repeat(1_000)}\r\n`), { afterS: 5, because: /without end/ }],
     [
       'byte by byte, for ever',
       drips(`${HEAD}X-Slow: ${'z'.repeat(1_000)}`),
@@ -218,11 +191,7 @@ describe('a node that answers nonsense', () => {
       'sends 1 GB of list',
       (socket, head) => {
         if (head.startsWith('HEAD')) socket.write(recorded('head-health-1'));
-        else
-          floods(`${HEAD}Content-Length: 1073741824\r\n\r\n`, '{"members":['.repeat(1_000))(
-            socket,
-            head,
-          );
+        else floods(`${HEAD}Content-Length: 1073741824\r\n\r\n`, '{"members":['.repeat(1_000))(socket, head);
       },
       { condition: 'Unknown', because: /^responds, but .* answers without end/, acts: false },
     ],
@@ -230,8 +199,7 @@ describe('a node that answers nonsense', () => {
       'has a state with a huge name',
       (socket, head) => {
         if (!head.startsWith('HEAD ')) healthy(socket, head);
-        else
-          socket.write(`${HEAD}Hazelcast-NodeState: ${huge}\r\nHazelcast-ClusterSize: 3\r\n\r\n`);
+        else socket.write(`${HEAD}Hazelcast-NodeState: ${huge}\r\nHazelcast-ClusterSize: 3\r\n\r\n`);
       },
       {
         condition: 'Zombie',

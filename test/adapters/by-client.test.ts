@@ -31,10 +31,7 @@ const WELL: Told = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
  * @param certificate it speaks TLS alone
  * @returns its fleet, and what it was asked by REST
  */
-const start = async (
-  told: Told,
-  certificate?: SecureContextOptions,
-): Promise<{ fleet: Fleet; asked: string[] }> => {
+const start = async (told: Told, certificate?: SecureContextOptions): Promise<{ fleet: Fleet; asked: string[] }> => {
   const sockets = new Set<Socket>();
   const asked: string[] = [];
   const speakAsMember = createMember(told);
@@ -74,9 +71,7 @@ const see = async (
     questions: { ...NO_QUESTIONS, ...questions },
     ...(known && { known }),
   };
-  const reply = readReply(
-    JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))),
-  );
+  const reply = readReply(JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))));
   if (!reply.ok) throw new Error(reply.error);
   const sight = 'sights' in reply.value ? reply.value.sights['i-1'] : undefined;
   if (sight === undefined) throw new Error(JSON.stringify(reply.value));

@@ -10,15 +10,7 @@ import type { State } from '../../src/core/model/state.ts';
 import { stateWith } from '../contract/states.ts';
 import { useWire } from './use-wire.ts';
 import { BLUE, GREEN, goodAnswers, SETTINGS } from './wire-fleet.ts';
-import {
-  groupsXml,
-  LISTENER,
-  listenersXml,
-  rulesXml,
-  sideAnswers,
-  TWO_SIDES,
-  targetGroupXml,
-} from './wire-sides.ts';
+import { groupsXml, LISTENER, listenersXml, rulesXml, sideAnswers, TWO_SIDES, targetGroupXml } from './wire-sides.ts';
 
 const { clients, wire, answer } = useWire(() => ({ ...goodAnswers(), ...sideAnswers() }));
 const BALANCING = /^Describe(Rules|Listeners|Tags|TargetGroups|TargetHealth)$/;
@@ -33,10 +25,8 @@ it('30 ticks of a move take half of that at most', async () => {
       const isAdmin = arn.includes('admin-');
       return targetGroupXml(arn, isAdmin ? 9090 : 8080, balancerOf(isAdmin ? INNER : LISTENER));
     },
-    DescribeListeners: ({ LoadBalancerArn }) =>
-      listenersXml(LoadBalancerArn === balancerOf(INNER) ? INNER : LISTENER),
-    DescribeRules: ({ ListenerArn }) =>
-      rulesXml({ weights: { [ListenerArn === INNER ? admin(BLUE) : BLUE]: 1 } }),
+    DescribeListeners: ({ LoadBalancerArn }) => listenersXml(LoadBalancerArn === balancerOf(INNER) ? INNER : LISTENER),
+    DescribeRules: ({ ListenerArn }) => rulesXml({ weights: { [ListenerArn === INNER ? admin(BLUE) : BLUE]: 1 } }),
   });
   let nowMs = 1_000_000;
   const clock = { nowMs: () => nowMs, sleep: async () => {} };

@@ -5,8 +5,7 @@ import { type Canary, ProbeResponses } from '../../src/prober/evaluate/responses
 import { findingsOf } from '../../src/prober/evaluate/results.ts';
 import { works } from '../core/world.ts';
 
-const findingOf = (more: Partial<ProbeResponses>) =>
-  findingsOf({ 'i-1': { ...works(1, 2, 3), ...more } }, {})['i-1']!;
+const findingOf = (more: Partial<ProbeResponses>) => findingsOf({ 'i-1': { ...works(1, 2, 3), ...more } }, {})['i-1']!;
 const replied = (tookMs: number, fastestMs?: number): Canary => ({
   answer: 'ok',
   partition: 17,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isLine, type MemberConnection, type ConnectFailure } from '../../src/prober/client/connection.ts';
+import { type ConnectFailure, isLine, type MemberConnection } from '../../src/prober/client/connection.ts';
 import { createPool, type Place } from '../../src/prober/client/pool.ts';
 import type { Failure } from '../../src/prober/failure.ts';
 
@@ -77,9 +77,7 @@ describe('the line that is kept', () => {
     const { lines, opened } = stage();
     for (let n = 0; n <= 400; n += 1) await lines.kept(`10.1.${n >> 8}.${n & 255}:5701`);
     await lines.kept('10.1.0.2:5701');
-    expect(opened.filter(({ isClosed }) => isClosed).map(({ address }) => address)).toEqual([
-      '10.1.0.0:5701',
-    ]);
+    expect(opened.filter(({ isClosed }) => isClosed).map(({ address }) => address)).toEqual(['10.1.0.0:5701']);
   });
 
   it.each([

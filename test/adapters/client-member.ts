@@ -47,8 +47,7 @@ const answer = (asked: Message, fields: Buffer, values: readonly Value[] = []): 
   return shorter;
 };
 
-const event = (type: number, values: readonly Value[]): Buffer =>
-  encode({ type, fields: intBytes(1), values }, 0);
+const event = (type: number, values: readonly Value[]): Buffer => encode({ type, fields: intBytes(1), values }, 0);
 
 /** After the frame's length and flags, and the message's type. */
 const CORRELATION_AT = 10;
@@ -75,11 +74,7 @@ const viewsOf = ({ members }: Told) => ({
   ]),
 });
 
-const answersTo = (
-  asked: Message,
-  told: Told,
-  views: ReturnType<typeof viewsOf>,
-): readonly Buffer[] => {
+const answersTo = (asked: Message, told: Told, views: ReturnType<typeof viewsOf>): readonly Buffer[] => {
   const { uuid, members, status = 0, state = 0 } = told;
   switch (typeOf(asked)) {
     case 0x00_01_00: {
@@ -88,11 +83,7 @@ const answersTo = (
       return [answer(asked, Buffer.concat([own, cluster]), [NOTHING, Buffer.from('5.7.0')])];
     }
     case 0x00_03_00:
-      return [
-        inReplyTo(asked, views.members),
-        answer(asked, NOTHING),
-        inReplyTo(asked, views.partitions),
-      ];
+      return [inReplyTo(asked, views.members), answer(asked, NOTHING), inReplyTo(asked, views.partitions)];
     case 0x20_0e_00:
       return [answer(asked, Buffer.concat([Buffer.from([state]), Buffer.alloc(8)]))];
     case 0x01_12_00:

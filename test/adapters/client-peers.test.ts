@@ -71,11 +71,7 @@ describe('a process that looks once', () => {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: 15_000,
     });
-    const [out, said, [exit]] = await Promise.all([
-      text(child.stdout),
-      text(child.stderr),
-      once(child, 'close'),
-    ]);
+    const [out, said, [exit]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
 
     expect([exit, said]).toEqual([0, '']);
     expect(JSON.parse(out)).toMatchObject({
@@ -97,11 +93,7 @@ describe('a peer that is no member', () => {
       },
     ],
     ['says nothing', () => undefined, { answer: 'silent', cause: 'answerTimeout' }],
-    [
-      'sends zeros',
-      (socket) => socket.write(Buffer.alloc(64)),
-      { answer: 'wrong', cause: 'garbage' },
-    ],
+    ['sends zeros', (socket) => socket.write(Buffer.alloc(64)), { answer: 'wrong', cause: 'garbage' }],
     [
       'sends a short frame',
       (socket) => socket.write(Buffer.from([8, 0, 0, 0, 0, 0xe0, 1, 2])),

@@ -17,9 +17,7 @@ const entry = (name: string, value: number | string): Buffer => {
 };
 
 /** @param counters by the ms that have passed. @returns ends it */
-export const countAs = (
-  counters: (ms: number) => Readonly<Record<string, number | string>>,
-): (() => void) => {
+export const countAs = (counters: (ms: number) => Readonly<Record<string, number | string>>): (() => void) => {
   const folder = `/tmp/hsperfdata_quorate-${process.pid}`;
   const sinceMs = performance.now();
   const write = (): void => {

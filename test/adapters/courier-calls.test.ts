@@ -94,9 +94,7 @@ describe('the vault', () => {
   ])('asks the courier: %j', async (act, request) => {
     endpoint = await lambdaEndpoint(({ response }) => response.writeHead(202).end());
     expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done' });
-    expect(endpoint.invocations).toEqual([
-      expect.objectContaining({ functionName: 'quorate-courier', request }),
-    ]);
+    expect(endpoint.invocations).toEqual([expect.objectContaining({ functionName: 'quorate-courier', request })]);
     expect(readCourierRequest(request)).toEqual({ ok: true, value: request });
   });
 

@@ -25,10 +25,8 @@ describe('the active instance refresh', () => {
       'DescribeInstanceRefreshes',
       `<InstanceRefreshes><member><InstanceRefreshId>r-7</InstanceRefreshId><Status>InProgress</Status>${more}</member></InstanceRefreshes>`,
     );
-  const own = (seconds: number): string =>
-    `<Preferences><InstanceWarmup>${seconds}</InstanceWarmup></Preferences>`;
-  const standard = (seconds: number): string =>
-    `<DefaultInstanceWarmup>${seconds}</DefaultInstanceWarmup>`;
+  const own = (seconds: number): string => `<Preferences><InstanceWarmup>${seconds}</InstanceWarmup></Preferences>`;
+  const standard = (seconds: number): string => `<DefaultInstanceWarmup>${seconds}</DefaultInstanceWarmup>`;
 
   it('has what a command to cancel it needs, and its start', async () => {
     const start = '<StartTime>2026-11-23T09:59:00Z</StartTime>';

@@ -31,18 +31,7 @@ describe.each(DOCUMENTS)('the document %s', (name) => {
   });
 
   it.each(Object.keys(document.parameters))('lets nothing hostile pass as %s', (each) => {
-    const hostile = [
-      '',
-      '"; reboot; "',
-      '$(reboot)',
-      '`reboot`',
-      'a b',
-      '-x',
-      'a\nb',
-      '{{x}}',
-      "'",
-      '\\',
-    ];
+    const hostile = ['', '"; reboot; "', '$(reboot)', '`reboot`', 'a b', '-x', 'a\nb', '{{x}}', "'", '\\'];
     expect(hostile.filter((value) => allows(name, each, value))).toEqual([]);
   });
 });

@@ -140,9 +140,7 @@ describe('a failover', () => {
       { detail: { phase: 'switch', act: null } },
       { name: 'UsersMoving' },
     ]);
-    expect(told('turned back')).toMatchObject([
-      { detail: { phase: 'undo', detail: 'it does not form' } },
-    ]);
+    expect(told('turned back')).toMatchObject([{ detail: { phase: 'undo', detail: 'it does not form' } }]);
     expect(eventsOf(during(FAILOVER, FAILOVER), [])).toEqual([]);
   });
 

@@ -86,8 +86,7 @@ const startProber = async (isOld: () => boolean) => {
     const read = isOld() ? (first?.readRequest ?? readRequest)(request) : readRequest(request);
     if (!read.ok) returns({ failed: `${REFUSED}: ${read.error}` });
     else if (isOld()) returns({ ...REST, sights: SIGHTS });
-    else if ('known' in request)
-      returns(packedReply({ ...REST, findings: findingsOf(SIGHTS, KNOWN) }));
+    else if ('known' in request) returns(packedReply({ ...REST, findings: findingsOf(SIGHTS, KNOWN) }));
     else returns({ ...REST, sights: SIGHTS, judges: true });
   });
   const observer = lambdaProber('probe-a', endpoint.client);
@@ -119,19 +118,16 @@ describe('a controller', () => {
     expect(asked).toHaveLength(2);
   });
 
-  it.runIf(hasFirstVersion)(
-    'loses no round when its prober is set back to the first version',
-    async () => {
-      let isOld = false;
-      const { look, asked } = await startProber(() => isOld);
-      await look();
-      await look();
-      isOld = true;
-      expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
-      expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
-      expect(asked).toHaveLength(5);
-    },
-  );
+  it.runIf(hasFirstVersion)('loses no round when its prober is set back to the first version', async () => {
+    let isOld = false;
+    const { look, asked } = await startProber(() => isOld);
+    await look();
+    await look();
+    isOld = true;
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(asked).toHaveLength(5);
+  });
 });
 
 describe('unserved data', () => {

@@ -36,9 +36,7 @@ const ACTS: Readonly<Record<string, readonly [GroupAction, Readonly<Record<strin
 describe.each(Object.entries(ACTS))('%s', (action, [act, input]) => {
   it('names the group of its side, and how that shall be', async () => {
     expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done' });
-    expect(inputsOf(action)).toEqual([
-      expect.objectContaining({ AutoScalingGroupName: 'shop-green', ...input }),
-    ]);
+    expect(inputsOf(action)).toEqual([expect.objectContaining({ AutoScalingGroupName: 'shop-green', ...input })]);
   });
 
   it.each<[string, WireAnswer, string]>([
@@ -77,9 +75,7 @@ describe('a mark that is taken back', () => {
   it('names the instance', async () => {
     answer({ SetInstanceHealth: xml('SetInstanceHealth', '') });
     expect(await perform(act)).toMatchObject({ kind: 'markHealthy', outcome: 'done' });
-    expect(inputsOf('SetInstanceHealth')).toMatchObject([
-      { InstanceId: 'i-0a', HealthStatus: 'Healthy' },
-    ]);
+    expect(inputsOf('SetInstanceHealth')).toMatchObject([{ InstanceId: 'i-0a', HealthStatus: 'Healthy' }]);
   });
 
   it('is asked for again when the right to do it is missing', async () => {

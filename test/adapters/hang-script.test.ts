@@ -54,12 +54,7 @@ describe.skipIf(!canRun)('the hang script (needs Linux, ss, flock and setsid)', 
   it.each([
     ['when it is late', { NotAfter: '1000000000000' }, 11, /^refused: late by \d+ s$/],
     ['what is for another instance', { InstanceId: 'i-0aaaaaaaa' }, 12, /, not i-0aaaaaaaa$/],
-    [
-      'more than ten minutes',
-      { Seconds: '601' },
-      10,
-      /^refused: Seconds is not between 1 and 600$/,
-    ],
+    ['more than ten minutes', { Seconds: '601' }, 10, /^refused: Seconds is not between 1 and 600$/],
     ['Seconds=1; touch owned', { Seconds: '1; touch owned' }, 10, /^refused: Seconds/],
     ['Service=--now', { Service: '--now' }, 10, /^refused: Service/],
   ])('refuses %s', async (_, overrides, exitCode, line) => {

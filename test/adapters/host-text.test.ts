@@ -20,14 +20,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import {
-  createHost,
-  createVictim,
-  type Host,
-  listeningClass,
-  type Victim,
-  victimOf,
-} from './victim.ts';
+import { createHost, createVictim, type Host, listeningClass, type Victim, victimOf } from './victim.ts';
 
 const pathOf = (tool: string): string => {
   try {
@@ -39,8 +32,7 @@ const pathOf = (tool: string): string => {
 
 const canRun = process.platform === 'linux' && pathOf('ss') !== '' && pathOf('flock') !== '';
 
-const isAlive = ({ process: { exitCode, signalCode } }: Victim): boolean =>
-  exitCode === null && signalCode === null;
+const isAlive = ({ process: { exitCode, signalCode } }: Victim): boolean => exitCode === null && signalCode === null;
 
 describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () => {
   const started: Victim[] = [];
@@ -88,9 +80,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       const host = await hostOf(member.port, 'stop-member');
       await host.setMainPid(member.pid);
       await writeFile(join(host.root, 'on-stop'), `kill -INT ${member.pid}`);
-      expect((await host.run({ StopMs: '3000' })).lastLine).toMatch(
-        new RegExp(`^stopped pid ${member.pid} in `),
-      );
+      expect((await host.run({ StopMs: '3000' })).lastLine).toMatch(new RegExp(`^stopped pid ${member.pid} in `));
     });
   });
 
@@ -136,9 +126,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       const host = await hostOf(member.port);
       await host.run({ CaptureMs: '9000' });
       const kept = await evidenceOf(join(host.root, 'var/log/quorate'));
-      expect(kept).toMatch(
-        /^-Djdbc\.password=\.\.\.\n-Dnote=\.\.\.\n-XX:MaxMetaspaceSize=64m\nName:/m,
-      );
+      expect(kept).toMatch(/^-Djdbc\.password=\.\.\.\n-Dnote=\.\.\.\n-XX:MaxMetaspaceSize=64m\nName:/m);
       expect(kept).not.toContain('hunter');
     });
 

@@ -2,18 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createInventory } from '../../src/aws/inventory/inventory.ts';
 import type { Impairment } from '../../src/core/model/observed/inventory.ts';
 import { useWire } from './use-wire.ts';
-import {
-  A,
-  B,
-  C,
-  checkXml,
-  FLEET,
-  goodAnswers,
-  groupXml,
-  instancesXml,
-  instanceXml,
-  statusXml,
-} from './wire-fleet.ts';
+import { A, B, C, checkXml, FLEET, goodAnswers, groupXml, instancesXml, instanceXml, statusXml } from './wire-fleet.ts';
 import { ec2Error, ec2Xml, type WireAnswer } from './wire-server.ts';
 
 const { clients, inputsOf, answer } = useWire(goodAnswers);
@@ -60,11 +49,7 @@ describe('what AWS has against an instance', () => {
     const notBefore = '<notBefore>2026-12-01T08:00:00.000Z</notBefore>';
     answer({
       DescribeInstanceStatus: statusXml({
-        [A]: eventXml(
-          'instance-retirement',
-          'The instance is running on degraded hardware',
-          notBefore,
-        ),
+        [A]: eventXml('instance-retirement', 'The instance is running on degraded hardware', notBefore),
         [B]: eventXml('instance-stop', '[Completed] The instance was stopped', notBefore),
         [C]: eventXml('system-reboot', '[Canceled] Not needed any more'),
       }),
@@ -134,9 +119,7 @@ describe('a spot notice', () => {
       'SpotInstanceRequestId.1': 'sir-a',
       'SpotInstanceRequestId.2': 'sir-b',
     });
-    expect(inputsOf('DescribeSpotInstanceRequests')[0]).not.toHaveProperty(
-      'SpotInstanceRequestId.3',
-    );
+    expect(inputsOf('DescribeSpotInstanceRequests')[0]).not.toHaveProperty('SpotInstanceRequestId.3');
   });
 
   it('costs no call in a fleet without spot instances', async () => {

@@ -25,8 +25,7 @@ const read = async (known?: readonly string[]) => {
   if (!reading.ok) throw new Error(reading.error);
   return reading.value;
 };
-const idsOf = ({ instances }: Awaited<ReturnType<typeof read>>) =>
-  instances.map(({ instanceId }) => instanceId);
+const idsOf = ({ instances }: Awaited<ReturnType<typeof read>>) => instances.map(({ instanceId }) => instanceId);
 
 const TERMINATED = '<instanceState><code>48</code><name>terminated</name></instanceState>';
 const untagged = instanceXml(C, TERMINATED).replace(/<tagSet>.*<\/tagSet>/, '');
@@ -92,18 +91,15 @@ describe('an instance that EC2 does not find by the tags of the group', () => {
     });
   });
 
-  it.each(['Terminating:Wait', 'Standby'])(
-    'is over when EC2 has forgotten it while it was %s',
-    async (lifecycle) => {
-      answer({
-        DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
-        DescribeInstances: twoOfThree,
-      });
-      const inventory = await read();
-      expect(idsOf(inventory)).toEqual([A, B]);
-      expect(inventory.unread).toBeUndefined();
-    },
-  );
+  it.each(['Terminating:Wait', 'Standby'])('is over when EC2 has forgotten it while it was %s', async (lifecycle) => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
+      DescribeInstances: twoOfThree,
+    });
+    const inventory = await read();
+    expect(idsOf(inventory)).toEqual([A, B]);
+    expect(inventory.unread).toBeUndefined();
+  });
 
   it.each(['InService', 'Pending'])('is named as not read while it is %s', async (lifecycle) => {
     answer({
@@ -152,20 +148,12 @@ describe('a target group', () => {
       DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
       DescribeTargetHealth: [idle, healthXml({ [A]: 'healthy', [B]: 'healthy', [C]: 'initial' })],
     });
-    expect((await read()).instances.map(({ target }) => target)).toEqual([
-      'healthy',
-      'healthy',
-      'initial',
-    ]);
+    expect((await read()).instances.map(({ target }) => target)).toEqual(['healthy', 'healthy', 'initial']);
   });
 
   it('that gives no usable answer leaves its targets unknown', async () => {
     answer({ DescribeTargetHealth: htmlError });
-    expect((await read()).instances.map(({ target }) => target)).toEqual([
-      'unknown',
-      'unknown',
-      'unknown',
-    ]);
+    expect((await read()).instances.map(({ target }) => target)).toEqual(['unknown', 'unknown', 'unknown']);
   });
 });
 

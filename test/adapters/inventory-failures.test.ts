@@ -2,16 +2,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { createInventory } from '../../src/aws/inventory/inventory.ts';
 import type { Clock } from '../../src/controller/ports.ts';
 import { useWire } from './use-wire.ts';
-import {
-  A,
-  FLEET,
-  goodAnswers,
-  groupXml,
-  IDS,
-  instancesXml,
-  instanceXml,
-  interfacesXml,
-} from './wire-fleet.ts';
+import { A, FLEET, goodAnswers, groupXml, IDS, instancesXml, instanceXml, interfacesXml } from './wire-fleet.ts';
 import { ec2Error, htmlError, type WireAnswer, xml, xmlError } from './wire-server.ts';
 
 const { clients, answer, wire } = useWire(goodAnswers);
@@ -122,11 +113,7 @@ describe('an inventory that cannot be read says why and what to do', () => {
       { DescribeAutoScalingGroups: htmlError },
       /^autoscaling:DescribeAutoScalingGroups gave no usable answer/,
     ],
-    [
-      'a lost reply',
-      { DescribeInstances: 'loseReply' },
-      /^ec2:DescribeInstances gave no usable answer/,
-    ],
+    ['a lost reply', { DescribeInstances: 'loseReply' }, /^ec2:DescribeInstances gave no usable answer/],
     [
       'an answer cut in half',
       {
@@ -155,9 +142,7 @@ describe('an inventory that cannot be read says why and what to do', () => {
       ),
       ec2Error('UnauthorizedOperation', 'no'),
     ];
-    expect(await errorOf({ DescribeInstances: pages })).toMatch(
-      /^AWS denied ec2:DescribeInstances/,
-    );
+    expect(await errorOf({ DescribeInstances: pages })).toMatch(/^AWS denied ec2:DescribeInstances/);
   });
 
   it('the end of the tick', async () => {

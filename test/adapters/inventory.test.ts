@@ -78,10 +78,7 @@ describe('the inventory', () => {
 
   it('reads every page of the instances', async () => {
     answer({
-      DescribeInstances: [
-        instancesXml([instanceXml(A)], 'page-2'),
-        instancesXml([instanceXml(B), instanceXml(C)]),
-      ],
+      DescribeInstances: [instancesXml([instanceXml(A)], 'page-2'), instancesXml([instanceXml(B), instanceXml(C)])],
     });
     expect(await read()).toMatchObject({
       ok: true,
@@ -97,10 +94,7 @@ describe('the inventory', () => {
     const open = '<association><publicIp>54.1.2.3</publicIp></association>';
     const ofInterface = (...items: string[]): string =>
       `<item><privateIpAddressesSet>${items.join('')}</privateIpAddressesSet></item>`;
-    const interfaces = [
-      ofInterface(at('10.0.1.4', open), at('10.0.1.9')),
-      ofInterface(at('10.9.0.4')),
-    ];
+    const interfaces = [ofInterface(at('10.0.1.4', open), at('10.0.1.9')), ofInterface(at('10.9.0.4'))];
     const more = `<ipAddress>54.1.2.3</ipAddress><networkInterfaceSet>${interfaces.join('')}</networkInterfaceSet>`;
     answer({
       DescribeInstances: instancesXml([instanceXml(A) + more, instanceXml(B), instanceXml(C)]),
@@ -122,9 +116,11 @@ describe('the inventory', () => {
     answer({ DescribeAutoScalingGroups: { ...plain, body } });
     const reading = await read();
     expect(reading).toMatchObject({ ok: true, value: { isCheckedByBalancer: true } });
-    expect(
-      reading.ok && reading.value.instances.map(({ isMarkedUnhealthy }) => isMarkedUnhealthy),
-    ).toEqual([true, undefined, undefined]);
+    expect(reading.ok && reading.value.instances.map(({ isMarkedUnhealthy }) => isMarkedUnhealthy)).toEqual([
+      true,
+      undefined,
+      undefined,
+    ]);
   });
 
   it('takes the worst state over several target groups', async () => {
@@ -196,11 +192,7 @@ describe('the inventory', () => {
   it('does without SSM: whether an agent is online is not vital', async () => {
     answer({ DescribeInstanceInformation: jsonError('AccessDeniedException', 'no') });
     const reading = await read();
-    expect(reading.ok && reading.value.instances.map(({ agentOnline }) => agentOnline)).toEqual([
-      null,
-      null,
-      null,
-    ]);
+    expect(reading.ok && reading.value.instances.map(({ agentOnline }) => agentOnline)).toEqual([null, null, null]);
   });
 
   it('is not held up by an SSM that says nothing', async () => {
@@ -229,9 +221,7 @@ describe('a group of 120 instances', () => {
       DescribeInstanceInformation: agentsJson(Object.fromEntries(ids.map((id) => [id, 'Online']))),
     });
     const reading = await read();
-    expect(reading.ok && reading.value.instances.filter((one) => one.agentOnline)).toHaveLength(
-      120,
-    );
+    expect(reading.ok && reading.value.instances.filter((one) => one.agentOnline)).toHaveLength(120);
     expect(inputsOf('DescribeInstanceInformation')).toHaveLength(3);
   });
 });

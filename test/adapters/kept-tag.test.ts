@@ -33,9 +33,7 @@ describe('an instance is kept', () => {
     ];
     expect(keptBy(tags, NOW_MS).kept).toEqual({
       untilMs: null,
-      reason: expect.stringMatching(
-        /is "(soon|2h)?", which is no time .* take it off the instance$/,
-      ),
+      reason: expect.stringMatching(/is "(soon|2h)?", which is no time .* take it off the instance$/),
     });
   });
 });

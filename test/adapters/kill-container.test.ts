@@ -44,12 +44,8 @@ const WORLD = `
 
 const canRun =
   process.platform === 'linux' &&
-  spawnSync(UNSHARE[0], [
-    ...UNSHARE.slice(1),
-    'sh',
-    '-c',
-    'ip link set lo up && command -v ss nsenter flock',
-  ]).status === 0;
+  spawnSync(UNSHARE[0], [...UNSHARE.slice(1), 'sh', '-c', 'ip link set lo up && command -v ss nsenter flock'])
+    .status === 0;
 
 describe.skipIf(!canRun)('the kill script, the member in a container (needs namespaces)', () => {
   let host: Host;

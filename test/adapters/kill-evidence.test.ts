@@ -1,13 +1,6 @@
 /** The evidence summary of the kill script, from a real JVM whose thread names and arguments hold secrets. */
 import { execFileSync, spawn } from 'node:child_process';
-import {
-  createWriteStream,
-  mkdtempSync,
-  openSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from 'node:fs';
+import { createWriteStream, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { findJdk } from '../../lab/tools.ts';

@@ -36,8 +36,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     await host.remove();
   });
 
-  const isAlive = (): boolean =>
-    victim.process.exitCode === null && victim.process.signalCode === null;
+  const isAlive = (): boolean => victim.process.exitCode === null && victim.process.signalCode === null;
 
   const expectRefusal = async (
     overrides: Readonly<Record<string, string>>,
@@ -56,9 +55,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   it('kills the process that listens on the port, and says so', async () => {
     const ran = await host.run();
     expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(ran.lastLine).toMatch(
-      new RegExp(`^killed pid ${victim.pid} \\(started 20\\d\\d-.*Z\\), fence 7$`),
-    );
+    expect(ran.lastLine).toMatch(new RegExp(`^killed pid ${victim.pid} \\(started 20\\d\\d-.*Z\\), fence 7$`));
     expect(await victim.ended).toBe('SIGKILL');
   });
 
@@ -94,8 +91,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   });
 
   it('says what it searched, and fails, if it finds neither the member nor an owner', async () => {
-    const line =
-      /^failed: member not found: nothing listens on port 1, .* member.service is not set$/;
+    const line = /^failed: member not found: nothing listens on port 1, .* member.service is not set$/;
     await expectRefusal({ Service: 'none', Port: '1' }, 24, line);
     await expectRefusal({ Service: 'docker.service', Port: '1' }, 24, /runs more than the member$/);
   });
@@ -124,9 +120,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       // Its last words on stderr are the shell's note that its child was killed.
       spawn('bash', ['-c', again, host.root], { stdio: ['ignore', 'pipe', 'ignore'] }),
     );
-    const [listener] = (
-      await readFile(`/proc/${supervisor.pid}/task/${supervisor.pid}/children`, 'utf8')
-    ).split(' ');
+    const [listener] = (await readFile(`/proc/${supervisor.pid}/task/${supervisor.pid}/children`, 'utf8')).split(' ');
     await host.setMainPid(Number(listener));
     expect(await host.run()).toMatchObject({ exitCode: 0 });
     expect(await supervisor.ended).toBe(null);
@@ -255,9 +249,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     const folder = join(host.root, 'var/log/quorate');
     const files = await readdir(folder);
     expect(files).toContain('fence-7-sockets.txt');
-    expect(await readFile(join(folder, `fence-7-${victim.pid}-process.txt`), 'utf8')).toContain(
-      'State:\tT (stopped)',
-    );
+    expect(await readFile(join(folder, `fence-7-${victim.pid}-process.txt`), 'utf8')).toContain('State:\tT (stopped)');
   });
 
   describe.skipIf(!hasJdk)('with a JVM (needs a JDK)', () => {
@@ -265,9 +257,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
 
     beforeEach(async () => {
       const program = ['-XX:TieredStopAtLevel=1', '-cp', listeningClass(), 'Member'];
-      member = await victimOf(
-        spawn(JVM, program, { cwd: host.root, stdio: ['ignore', 'pipe', 'inherit'] }),
-      );
+      member = await victimOf(spawn(JVM, program, { cwd: host.root, stdio: ['ignore', 'pipe', 'inherit'] }));
     });
 
     afterEach(async () => {

@@ -33,80 +33,77 @@ const compiled = (): string =>
 
 const canRun = process.platform === 'linux' && ['ss', 'flock', 'javac'].every(hasTool);
 
-describe.skipIf(!canRun)(
-  'a kill that the host decides on (needs Linux, ss, flock and a JDK)',
-  () => {
-    let member: Victim;
-    let host: Host;
+describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, flock and a JDK)', () => {
+  let member: Victim;
+  let host: Host;
 
-    const start = async (task: string, ...flags: readonly string[]): Promise<void> => {
-      host = await createHost(0);
-      const words = ['-XX:+UseSerialGC', ...flags, '-cp', compiled(), 'Member', task];
-      member = await victimOf(spawn('java', [...words, join(host.root, 'heap.hprof')]));
-      await host.setMainPid(member.pid);
-      await writeFile(join(host.root, 'properties'), 'ActiveState=active\n');
-    };
+  const start = async (task: string, ...flags: readonly string[]): Promise<void> => {
+    host = await createHost(0);
+    const words = ['-XX:+UseSerialGC', ...flags, '-cp', compiled(), 'Member', task];
+    member = await victimOf(spawn('java', [...words, join(host.root, 'heap.hprof')]));
+    await host.setMainPid(member.pid);
+    await writeFile(join(host.root, 'properties'), 'ActiveState=active\n');
+  };
 
-    const kill = async (more: Readonly<Record<string, string>> = {}): Promise<Ran> =>
-      await host.run({
-        Port: `${member.port}`,
-        IfSilentAt: `${Date.now()}`,
-        CaptureMs: '1000',
-        ...more,
-      });
-
-    /** Nothing was asked of systemd but the unit's state, and no file is left that a later command would read. */
-    const expectSpared = async (ran: Ran, why: RegExp): Promise<void> => {
-      expect(ran).toMatchObject({ exitCode: 27, lastLine: expect.stringMatching(why), stderr: '' });
-      expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
-      const files = await readdir(host.root, { recursive: true });
-      expect(files.filter((file) => /fence-|down/.test(file))).toEqual([]);
-    };
-
-    afterEach(async () => {
-      member.process.kill('SIGKILL');
-      await member.ended;
-      await host.remove();
+  const kill = async (more: Readonly<Record<string, string>> = {}): Promise<Ran> =>
+    await host.run({
+      Port: `${member.port}`,
+      IfSilentAt: `${Date.now()}`,
+      CaptureMs: '1000',
+      ...more,
     });
 
-    it('kills a frozen JVM, and not before the time', async () => {
-      await start('answer');
-      member.process.kill('SIGSTOP');
-      const atMs = Date.now() + 1_000;
-      const endedAtMs = member.ended.then(() => Date.now());
-      expect(await kill({ IfSilentAt: `${atMs}` })).toMatchObject({
-        exitCode: 0,
-        lastLine: expect.stringMatching(`^killed pid ${member.pid} `),
-        stdout: expect.stringContaining('process.state T'),
-        stderr: '',
-      });
-      expect(await endedAtMs).toBeGreaterThanOrEqual(atMs);
-    });
+  /** Nothing was asked of systemd but the unit's state, and no file is left that a later command would read. */
+  const expectSpared = async (ran: Ran, why: RegExp): Promise<void> => {
+    expect(ran).toMatchObject({ exitCode: 27, lastLine: expect.stringMatching(why), stderr: '' });
+    expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
+    const files = await readdir(host.root, { recursive: true });
+    expect(files.filter((file) => /fence-|down/.test(file))).toEqual([]);
+  };
 
-    it('spares a JVM that answers, and the usual kill still works', async () => {
-      await start('answer');
-      await expectSpared(await kill(), /it answers/);
-      expect((await kill({ IfSilentAt: '0', Fence: '6', CaptureMs: '0' })).exitCode).toBe(0);
-    });
+  afterEach(async () => {
+    member.process.kill('SIGKILL');
+    await member.ended;
+    await host.remove();
+  });
 
-    it.each(['SIGCONT', 'SIGKILL'] as const)('fails if a %s ends the silence', async (signal) => {
-      await start('answer');
-      member.process.kill('SIGSTOP');
-      const ran = kill({ IfSilentAt: `${Date.now() + 9_000}` });
-      await expect.poll(host.systemctlCalls, { timeout: 8_000 }).not.toEqual([]);
-      member.process.kill(signal);
-      await expectSpared(await ran, /has ended/);
+  it('kills a frozen JVM, and not before the time', async () => {
+    await start('answer');
+    member.process.kill('SIGSTOP');
+    const atMs = Date.now() + 1_000;
+    const endedAtMs = member.ended.then(() => Date.now());
+    expect(await kill({ IfSilentAt: `${atMs}` })).toMatchObject({
+      exitCode: 0,
+      lastLine: expect.stringMatching(`^killed pid ${member.pid} `),
+      stdout: expect.stringContaining('process.state T'),
+      stderr: '',
     });
+    expect(await endedAtMs).toBeGreaterThanOrEqual(atMs);
+  });
 
-    it.each(['collect', 'dump'])('spares a silent JVM that is busy: %s', async (task) => {
-      await start(task);
-      await expectSpared(await kill(), /garbage collection is running|is busy|using the processor/);
-    });
+  it('spares a JVM that answers, and the usual kill still works', async () => {
+    await start('answer');
+    await expectSpared(await kill(), /it answers/);
+    expect((await kill({ IfSilentAt: '0', Fence: '6', CaptureMs: '0' })).exitCode).toBe(0);
+  });
 
-    it('spares a frozen JVM that publishes no counters', async () => {
-      await start('answer', '-XX:-UsePerfData');
-      member.process.kill('SIGSTOP');
-      await expectSpared(await kill(), /no counters/);
-    });
-  },
-);
+  it.each(['SIGCONT', 'SIGKILL'] as const)('fails if a %s ends the silence', async (signal) => {
+    await start('answer');
+    member.process.kill('SIGSTOP');
+    const ran = kill({ IfSilentAt: `${Date.now() + 9_000}` });
+    await expect.poll(host.systemctlCalls, { timeout: 8_000 }).not.toEqual([]);
+    member.process.kill(signal);
+    await expectSpared(await ran, /has ended/);
+  });
+
+  it.each(['collect', 'dump'])('spares a silent JVM that is busy: %s', async (task) => {
+    await start(task);
+    await expectSpared(await kill(), /garbage collection is running|is busy|using the processor/);
+  });
+
+  it('spares a frozen JVM that publishes no counters', async () => {
+    await start('answer', '-XX:-UsePerfData');
+    member.process.kill('SIGSTOP');
+    await expectSpared(await kill(), /no counters/);
+  });
+});

@@ -18,9 +18,7 @@ export interface LambdaEndpoint {
   readonly stop: () => Promise<void>;
 }
 
-export const lambdaEndpoint = async (
-  onInvoke: (invocation: Invocation) => unknown,
-): Promise<LambdaEndpoint> => {
+export const lambdaEndpoint = async (onInvoke: (invocation: Invocation) => unknown): Promise<LambdaEndpoint> => {
   const invocations: Invocation[] = [];
   const server = createServer((request, response) => {
     const chunks: Buffer[] = [];

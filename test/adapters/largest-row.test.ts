@@ -80,10 +80,7 @@ const worstState = (): State => {
   return {
     ...withGroupState(state, state.active, {
       nodes: Object.fromEntries(
-        addresses.map((address, n) => [
-          `i-${n}`,
-          { ...node, address, view: addresses, lastView: addresses },
-        ]),
+        addresses.map((address, n) => [`i-${n}`, { ...node, address, view: addresses, lastView: addresses }]),
       ),
     }),
     evictions: [

@@ -19,11 +19,7 @@ const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).
 
 /** A member that works, and lists itself and the second one on these ports. */
 const listing =
-  (
-    own: number,
-    other: number,
-    [first, second]: readonly [string, string] = [FIRST, SECOND],
-  ): Manners =>
+  (own: number, other: number, [first, second]: readonly [string, string] = [FIRST, SECOND]): Manners =>
   (socket, head) => {
     if (!head.startsWith('GET /hazelcast/rest/cluster')) return healthy(socket, head);
     const members = [
@@ -128,10 +124,7 @@ describe.each<[string, Manners]>([
 describe('a member that was found on the next port', () => {
   const knownFrom = (sights: ResponsesByMember): Record<string, MemberProbeHistory> =>
     Object.fromEntries(
-      Object.entries(findingsOf(sights, {})).map(([id, { answered }]) => [
-        id,
-        { answered, processMs: null },
-      ]),
+      Object.entries(findingsOf(sights, {})).map(([id, { answered }]) => [id, { answered, processMs: null }]),
     );
 
   it('may answer slowly, is asked there from then on, and its silence is silence', async () => {

@@ -67,11 +67,7 @@ describe('switch', () => {
     ['cannot be looked at', { DescribeListeners: xmlError('AccessDenied', 'no', 403) }, 'failed'],
     ['is throttled', { DescribeListeners: xmlError('Throttling', 'slow') }, 'deferred'],
     ['has no target group', { DescribeAutoScalingGroups: groupsXml([BLUE], []) }, 'failed'],
-    [
-      'has two target groups',
-      { DescribeAutoScalingGroups: groupsXml([BLUE], [GREEN, `${GREEN}0`]) },
-      'failed',
-    ],
+    ['has two target groups', { DescribeAutoScalingGroups: groupsXml([BLUE], [GREEN, `${GREEN}0`]) }, 'failed'],
   ])('changes nothing where a side %s', async (_, answers, outcome) => {
     answer({ DescribeListeners: listener(BLUE), ...answers });
     expect(await perform(act)).toMatchObject({ outcome });

@@ -57,8 +57,7 @@ export class Nodes {
       for (const socket of sockets) socket.destroy();
       await new Promise((resolve) => server.close(resolve));
     });
-    const bytesSent = (): number =>
-      [...sockets].reduce((sum, socket) => sum + socket.bytesWritten, 0);
+    const bytesSent = (): number => [...sockets].reduce((sum, socket) => sum + socket.bytesWritten, 0);
     const connections = (): number => sockets.size;
     return { address, port: portOf(server), requests, connections, bytesSent };
   }
@@ -120,8 +119,7 @@ const portOf = (server: Server): number => {
 /** A healthy node: member and application on one port. */
 export const healthy: Manners = (socket, head) => {
   if (head.startsWith('HEAD /hazelcast/health ')) socket.write(recorded('head-health-1'));
-  else if (head.startsWith('GET /hazelcast/rest/cluster '))
-    socket.write(recorded('rest-cluster-1'));
+  else if (head.startsWith('GET /hazelcast/rest/cluster ')) socket.write(recorded('rest-cluster-1'));
   else socket.end('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok');
 };
 

@@ -45,10 +45,7 @@ describe('a request', () => {
     ['a path', { ...REQUEST, path: '/admin' }],
     ['networks', { ...REQUEST, networks: ['0.0.0.0/0'] }],
     ['a foreign kind of id', { ...REQUEST, nodes: [{ instanceId: '__proto__', address: '' }] }],
-    [
-      'too many nodes',
-      { ...REQUEST, nodes: Array.from({ length: SLICE_NODES_MAX + 1 }, () => REQUEST.nodes[0]) },
-    ],
+    ['too many nodes', { ...REQUEST, nodes: Array.from({ length: SLICE_NODES_MAX + 1 }, () => REQUEST.nodes[0]) }],
     ['a host name', { ...REQUEST, balancerAddresses: ['example.com'] }],
     ['no deadline', { ...REQUEST, probeDeadlineMs: null }],
     ['an endless deadline', { ...REQUEST, probeDeadlineMs: Number.POSITIVE_INFINITY }],
@@ -82,19 +79,10 @@ describe('a reply', () => {
     ],
     ['an unknown answer', { ...SIGHT, tcp: { answer: 'maybe', tookMs: 1 } }],
     ['a missing probe', { ...SIGHT, view: undefined }],
-    [
-      'a detail for the terminal',
-      { ...SIGHT, tcp: { ...OK, answer: 'wrong', cause: 'status', detail: '\x1b' } },
-    ],
+    ['a detail for the terminal', { ...SIGHT, tcp: { ...OK, answer: 'wrong', cause: 'status', detail: '\x1b' } }],
     ['a negative time', { ...SIGHT, tcp: { ...OK, tookMs: -1 } }],
-    [
-      'a state in prose',
-      { ...SIGHT, health: { ...SIGHT.health, value: { ...HEALTH, nodeState: 'a b' } } },
-    ],
-    [
-      'a host name in a view',
-      { ...SIGHT, view: { ...SIGHT.view, value: { members: [{ address: 'x', uuid: 'y' }] } } },
-    ],
+    ['a state in prose', { ...SIGHT, health: { ...SIGHT.health, value: { ...HEALTH, nodeState: 'a b' } } }],
+    ['a host name in a view', { ...SIGHT, view: { ...SIGHT.view, value: { members: [{ address: 'x', uuid: 'y' }] } } }],
   ])('with %s is refused as a whole', (_, sight) => {
     expect(readReply(replyWith(sight)).ok).toBe(false);
   });

@@ -43,9 +43,7 @@ describe('rows of the first version', () => {
   it('are read when they know neither planned moves nor remembered aborts', () => {
     const recorded = JSON.parse(RECORDED[1]!);
     const { abortedFor: _, isPlanned: __, ...failover } = recorded.failover;
-    expect(JSON.parse(textOfState(read(JSON.stringify({ ...recorded, failover }))))).toMatchObject(
-      recorded,
-    );
+    expect(JSON.parse(textOfState(read(JSON.stringify({ ...recorded, failover }))))).toMatchObject(recorded);
   });
 });
 

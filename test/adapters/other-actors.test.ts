@@ -21,9 +21,7 @@ describe('an instance refresh', () => {
     'that is %s is at work',
     async (status) => {
       answer({ DescribeInstanceRefreshes: refreshesXml([status, 33], ['Successful', 100]) });
-      expect(await others()).toEqual([
-        { kind: 'instanceRefresh', detail: `instance refresh r-0 is ${status} (33 %)` },
-      ]);
+      expect(await others()).toEqual([{ kind: 'instanceRefresh', detail: `instance refresh r-0 is ${status} (33 %)` }]);
       expect(inputsOf('DescribeInstanceRefreshes')[0]).toMatchObject({
         AutoScalingGroupName: FLEET.group,
       });
@@ -44,9 +42,7 @@ describe('an instance refresh', () => {
     ['silent', 'silent', /not known: .* gave no answer in time/],
   ])('may be at work when the call is %s, and the rest is good', async (_, wire, detail) => {
     answer({ DescribeInstanceRefreshes: wire });
-    expect(await others()).toEqual([
-      { kind: 'instanceRefresh', detail: expect.stringMatching(detail) },
-    ]);
+    expect(await others()).toEqual([{ kind: 'instanceRefresh', detail: expect.stringMatching(detail) }]);
   });
 });
 
@@ -93,31 +89,21 @@ describe('a deployment that says so by a tag', () => {
     `${Date.parse('2026-11-23T10:30:00Z')}`,
   ])('is at work until %s', async (value) => {
     tagged(value);
-    expect(await others()).toEqual([
-      { kind: 'deployment', detail: `tag quorate:deploying-until says ${value}` },
-    ]);
+    expect(await others()).toEqual([{ kind: 'deployment', detail: `tag quorate:deploying-until says ${value}` }]);
   });
 
-  it.each([NOW, '2026-11-23T10:30:00+01:00', '2025-01-01T00:00:00Z', '1763892000'])(
-    'is over at %s',
+  it.each([NOW, '2026-11-23T10:30:00+01:00', '2025-01-01T00:00:00Z', '1763892000'])('is over at %s', async (value) => {
+    tagged(value);
+    expect(await others()).toEqual([]);
+  });
+
+  it.each(['', 'soon', 'true', '20261123', '2026-11-23', '2026-11-23T12:00:00', '2026-13-45T99:00:00Z'])(
+    'counts, and is told, when its time is "%s"',
     async (value) => {
       tagged(value);
-      expect(await others()).toEqual([]);
+      expect(await others()).toEqual([
+        { kind: 'deployment', detail: expect.stringContaining(`is "${value}", which is no time`) },
+      ]);
     },
   );
-
-  it.each([
-    '',
-    'soon',
-    'true',
-    '20261123',
-    '2026-11-23',
-    '2026-11-23T12:00:00',
-    '2026-13-45T99:00:00Z',
-  ])('counts, and is told, when its time is "%s"', async (value) => {
-    tagged(value);
-    expect(await others()).toEqual([
-      { kind: 'deployment', detail: expect.stringContaining(`is "${value}", which is no time`) },
-    ]);
-  });
 });

@@ -25,10 +25,7 @@ const fleetWith = (port: number, more: Partial<Fleet> = {}): Fleet =>
     ...more,
   });
 
-const verifying = (
-  port: number,
-  verify: { path?: string; host?: string; status?: number },
-): Fleet =>
+const verifying = (port: number, verify: { path?: string; host?: string; status?: number }): Fleet =>
   fleetWith(port, { routing: { kind: 'application', arn: 'arn', port, isSecure: false, verify } });
 
 const call = async (fleet: Fleet, balancerAddresses: readonly string[] = ['127.0.0.1']) => {

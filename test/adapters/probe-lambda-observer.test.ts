@@ -196,8 +196,7 @@ describe('a fleet of 120 nodes', () => {
 
   it('is not seen when no slice can see', async () => {
     const round = await looks(
-      ({ returns, request }) =>
-        returns({ sighted: false, sights: sightsOf(request), crossings: [], refused: [] }),
+      ({ returns, request }) => returns({ sighted: false, sights: sightsOf(request), crossings: [], refused: [] }),
       requestOf(120),
     );
     expect(round).toMatchObject({ observer: 'probe-a', sighted: false });

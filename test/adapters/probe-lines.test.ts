@@ -117,10 +117,7 @@ describe('a member of 3.x', () => {
     const node = await nodes.start(answers(OLD_LIST));
     const seen = await see(node, '3.x');
 
-    expect([...node.requests].sort()).toEqual([
-      'GET /hazelcast/rest/cluster',
-      'HEAD /hazelcast/health',
-    ]);
+    expect([...node.requests].sort()).toEqual(['GET /hazelcast/rest/cluster', 'HEAD /hazelcast/health']);
     expect(seen).toMatchObject({ health: { answer: 'ok' }, view: OLD_VIEW });
   });
 
@@ -142,9 +139,7 @@ describe('cluster-safe', () => {
   const says =
     (answer: string): Manners =>
     (socket, head) =>
-      head.startsWith('GET /hazelcast/health/cluster-safe ')
-        ? socket.end(answer)
-        : healthy(socket, head);
+      head.startsWith('GET /hazelcast/health/cluster-safe ') ? socket.end(answer) : healthy(socket, head);
 
   it.each<[HazelcastLine, string, unknown]>([
     ['5.x', http(''), { answer: 'ok', value: true }],
@@ -255,10 +250,7 @@ describe('the canary of a sight', () => {
 
     expect((await see(well, '5.x', {}, { canary })).canary).toMatchObject({ partition: 3 });
     await see(hanging, '5.x', { deadlineMs: SHORT_MS }, { canary });
-    expect(asked).toMatchObject([
-      { isAnswering: true },
-      { isAnswering: false, deadlineMs: expect.closeTo(1, -1) },
-    ]);
+    expect(asked).toMatchObject([{ isAnswering: true }, { isAnswering: false, deadlineMs: expect.closeTo(1, -1) }]);
     expect(asked[0]?.deadlineMs).toBeGreaterThan(0);
     expect(asked[0]?.deadlineMs).toBeLessThan(PATIENT_MS);
   });
@@ -271,9 +263,7 @@ describe('the memory of a sight', () => {
 
   it('is asked beside the other probes, wherever it is told', async () => {
     const member = await nodes.start(healthy);
-    const metrics = await nodes.start((socket) =>
-      socket.end(http('jvm_memory_used_bytes{id="Metaspace"} 5')),
-    );
+    const metrics = await nodes.start((socket) => socket.end(http('jvm_memory_used_bytes{id="Metaspace"} 5')));
     const seen = await see(member, '5.x', source(metrics.port));
     expect(seen.memory).toMatchObject({ answer: 'ok', value: { metaspace: { usedBytes: 5 } } });
     expect((await see(member, '5.x')).memory).toBeNull();

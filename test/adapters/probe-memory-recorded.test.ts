@@ -45,9 +45,7 @@ describe('the recorded memory', () => {
 
   it('of OpenTelemetry tells when classes come and go', () => {
     const page = recorded('opentelemetry-g1-java25.txt');
-    expect(
-      readPrometheus(page.replace(/(jvm_class_unloaded_total\{.*) 0\.0/, '$1 4000')),
-    ).toMatchObject({
+    expect(readPrometheus(page.replace(/(jvm_class_unloaded_total\{.*) 0\.0/, '$1 4000'))).toMatchObject({
       value: { metaspace: { hasGarbage: true } },
     });
   });

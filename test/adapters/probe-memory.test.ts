@@ -137,10 +137,7 @@ jvm_memory_used_bytes{area="non\"heap}",id="Metaspace"} 5
     ['nothing', ''],
     ['another page', '<html><body>login</body></html>'],
     ['metrics of something else', 'node_memory_MemFree_bytes 5\n# TYPE x gauge\n'],
-    [
-      'totals alone',
-      'jvm_memory_bytes_used{area="nonheap",} 5\njvm_memory_used_bytes{area="heap"} 5',
-    ],
+    ['totals alone', 'jvm_memory_bytes_used{area="nonheap",} 5\njvm_memory_used_bytes{area="heap"} 5'],
     ['half a line', 'jvm_memory_used_bytes{area="nonheap",id="Metaspace'],
     ['a way into the prototype', '__proto__{id="Metaspace"} 5\nconstructor{id="Metaspace"} 5'],
   ])('that is %s is garbage', (_, page) => {
@@ -221,9 +218,7 @@ describe('a node that is asked for its memory', () => {
     (socket, head) => {
       const name = Object.keys(values).find((each) => head.includes(`/m/${each}`));
       const measurements = [{ statistic: 'VALUE', value: values[name ?? ''] }];
-      socket.end(
-        name === undefined ? http('', '404 Not Found') : http(JSON.stringify({ measurements })),
-      );
+      socket.end(name === undefined ? http('', '404 Not Found') : http(JSON.stringify({ measurements })));
     };
 
   it('gets one GET for Prometheus text, and one for Jolokia', async () => {

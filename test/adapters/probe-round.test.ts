@@ -72,8 +72,7 @@ describe('a round', () => {
   it('in which every node is outside the networks says so instead of showing a dead cluster', async () => {
     const fleet = fleetAt(5701, { networks: ['10.0.0.0/8'] });
     expect(await round(fleet, requestOf(['127.0.0.1', '']))).toEqual({
-      failed:
-        'every node is outside the networks of fleet shop (10.0.0.0/8), for example 127.0.0.1',
+      failed: 'every node is outside the networks of fleet shop (10.0.0.0/8), for example 127.0.0.1',
     });
   });
 

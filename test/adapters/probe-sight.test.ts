@@ -6,17 +6,7 @@ import { failureOf } from '../../src/prober/failure.ts';
 import { sightOf } from '../../src/prober/probe-instance.ts';
 import { makeCertificate } from './certificate.ts';
 import { listen } from './listen.ts';
-import {
-  drips,
-  fleetAt,
-  floods,
-  healthy,
-  type Manners,
-  type Node,
-  Nodes,
-  recorded,
-  says,
-} from './nodes.ts';
+import { drips, fleetAt, floods, healthy, type Manners, type Node, Nodes, recorded, says } from './nodes.ts';
 
 const nodes = new Nodes();
 afterEach(async () => {
@@ -34,8 +24,7 @@ const sight = async (node: Node, deadlineMs = PATIENT_MS): Promise<ProbeResponse
     signal: new AbortController().signal,
   });
 
-const brief = (probe: Probe<unknown>): string =>
-  probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`;
+const brief = (probe: Probe<unknown>): string => (probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`);
 
 /** The probes of which every node has an answer. */
 const briefly = (seen: ProbeResponses) => ({
@@ -80,11 +69,7 @@ describe('the probes of a healthy 5.7 member', () => {
   it('ask one question a connection, and never the ones that hang while another member is sick', async () => {
     const node = await nodes.start(healthy);
     await sight(node);
-    expect([...node.requests].sort()).toEqual([
-      'GET /check',
-      'GET /hazelcast/rest/cluster',
-      'HEAD /hazelcast/health',
-    ]);
+    expect([...node.requests].sort()).toEqual(['GET /check', 'GET /hazelcast/rest/cluster', 'HEAD /hazelcast/health']);
   });
 
   it('take any 2xx of the application, and call nothing when the fleet has none', async () => {
@@ -181,9 +166,7 @@ describe('a sick node', () => {
     },
     'claims to be two things at once': {
       manners: says(
-        recorded('head-health-1')
-          .toString()
-          .replace('\r\n\r\n', '\r\nHazelcast-NodeState: STARTING\r\n\r\n'),
+        recorded('head-health-1').toString().replace('\r\n\r\n', '\r\nHazelcast-NodeState: STARTING\r\n\r\n'),
       ),
       expected: { health: 'wrong/garbage' },
     },
@@ -204,9 +187,7 @@ describe('a sick node', () => {
   it('that redirects is asked no second time and sends us nowhere', async () => {
     const elsewhere = await nodes.start(healthy);
     const node = await nodes.start(
-      says(
-        `HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:${elsewhere.port}/\r\nContent-Length: 0\r\n\r\n`,
-      ),
+      says(`HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:${elsewhere.port}/\r\nContent-Length: 0\r\n\r\n`),
     );
     expect(briefly(await sight(node))).toEqual(all('wrong/status'));
     expect(elsewhere.requests).toEqual([]);
@@ -269,9 +250,7 @@ describe('a sick node', () => {
 
   it('whose kernel ignores us is silent before the handshake', async () => {
     const node = await nodes.swallowing();
-    expect(briefly(await sight(node, SHORT_MS))).toEqual(
-      all('silent/connectTimeout', 'silent/connectTimeout'),
-    );
+    expect(briefly(await sight(node, SHORT_MS))).toEqual(all('silent/connectTimeout', 'silent/connectTimeout'));
   });
 
   it('is left at once when the round is broken off', async () => {

@@ -64,11 +64,7 @@ describe('a member list', () => {
 
   it('of 1,000 is read, of 10,000 is too large', () => {
     const of = (count: number): string =>
-      body(
-        ...Array.from({ length: count }, (_, i) =>
-          entry(`[10.${i >> 16}.${(i >> 8) & 255}.${i & 255}]:5701`),
-        ),
-      );
+      body(...Array.from({ length: count }, (_, i) => entry(`[10.${i >> 16}.${(i >> 8) & 255}.${i & 255}]:5701`)));
     expect(addresses(of(1_000))).toHaveLength(1_000);
     expect(addresses(of(10_000))).toBe('wrong/tooLarge');
   });
@@ -147,9 +143,7 @@ describe('health headers', () => {
 
   it('are read with and without their prefix', () => {
     const value = { nodeState: 'ACTIVE', clusterState: 'FROZEN', clusterSize: 3 };
-    const prefixed = Object.fromEntries(
-      Object.entries(good).map(([name, text]) => [`hazelcast-${name}`, text]),
-    );
+    const prefixed = Object.fromEntries(Object.entries(good).map(([name, text]) => [`hazelcast-${name}`, text]));
     expect(readHealth(good)).toEqual({ answer: 'ok', value });
     expect(readHealth(prefixed)).toEqual({ answer: 'ok', value });
   });

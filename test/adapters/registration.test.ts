@@ -2,18 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../src/aws/actions/actuator.ts';
 import type { Action } from '../../src/core/model/actions.ts';
 import { useWire } from './use-wire.ts';
-import {
-  A,
-  B,
-  BLUE,
-  FLEET,
-  GREEN,
-  groupXml,
-  healthXml,
-  KILL,
-  SETTINGS,
-  willingAnswers,
-} from './wire-fleet.ts';
+import { A, B, BLUE, FLEET, GREEN, groupXml, healthXml, KILL, SETTINGS, willingAnswers } from './wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from './wire-server.ts';
 import { groupsXml, TWO_SIDES } from './wire-sides.ts';
 
@@ -21,11 +10,9 @@ const { clients, inputsOf, answer } = useWire(willingAnswers);
 
 let ticks = 0;
 const clock = { nowMs: () => ++ticks, sleep: async () => {} };
-const actuator = () =>
-  createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
+const actuator = () => createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Action) =>
-  await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
+const perform = async (act: Action) => await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('deregister', () => {
   const act: Action = { kind: 'deregister', target };
@@ -40,10 +27,7 @@ describe('deregister', () => {
   it('takes it out of every target group that holds it', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ targetGroups: [BLUE, GREEN] }) });
     await perform(act);
-    expect(inputsOf('DeregisterTargets').map((input) => input['TargetGroupArn'])).toEqual([
-      BLUE,
-      GREEN,
-    ]);
+    expect(inputsOf('DeregisterTargets').map((input) => input['TargetGroupArn'])).toEqual([BLUE, GREEN]);
   });
 
   it.each<[string, Record<string, string>, 'done' | 'skipped']>([
@@ -63,14 +47,11 @@ describe('deregister', () => {
     expect(inputsOf('DeregisterTargets')).toHaveLength(outcome === 'done' ? 1 : 0);
   });
 
-  it.each([{ [B]: 'healthy' }, { [A]: 'draining', [B]: 'healthy' }])(
-    'has nothing to do for %j',
-    async (health) => {
-      answer({ DescribeTargetHealth: healthXml(health) });
-      expect(await perform(act)).toMatchObject({ outcome: 'done' });
-      expect(inputsOf('DeregisterTargets')).toEqual([]);
-    },
-  );
+  it.each([{ [B]: 'healthy' }, { [A]: 'draining', [B]: 'healthy' }])('has nothing to do for %j', async (health) => {
+    answer({ DescribeTargetHealth: healthXml(health) });
+    expect(await perform(act)).toMatchObject({ outcome: 'done' });
+    expect(inputsOf('DeregisterTargets')).toEqual([]);
+  });
 
   it('is skipped when the group has no target group', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ targetGroups: [] }) });
@@ -99,10 +80,7 @@ describe('deregister', () => {
 it('register puts the target back into every target group', async () => {
   answer({ DescribeAutoScalingGroups: groupXml({ targetGroups: [BLUE, GREEN] }) });
   expect(await perform({ kind: 'register', target })).toMatchObject({ outcome: 'done' });
-  expect(inputsOf('RegisterTargets').map((input) => input['TargetGroupArn'])).toEqual([
-    BLUE,
-    GREEN,
-  ]);
+  expect(inputsOf('RegisterTargets').map((input) => input['TargetGroupArn'])).toEqual([BLUE, GREEN]);
 });
 
 it('register has failed when the instance does not run any more, and says so', async () => {
@@ -117,7 +95,5 @@ it("registers a member for a failback in its own group's target group, not in th
   const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
   const act: Action = { kind: 'register', target, side: 'blue' };
   await createActuator(parts).perform(act, 'green', AbortSignal.timeout(10_000));
-  expect(inputsOf('RegisterTargets')).toMatchObject([
-    { TargetGroupArn: BLUE, 'Targets.member.1.Id': A },
-  ]);
+  expect(inputsOf('RegisterTargets')).toMatchObject([{ TargetGroupArn: BLUE, 'Targets.member.1.Id': A }]);
 });

@@ -6,16 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { EVENT_SCHEMAS } from '../../src/aws/telemetry/event-schemas.ts';
 import { eventsOf, holdKeysOf } from '../../src/aws/telemetry/report-events.ts';
 import type { TickReport } from '../../src/controller/ports.ts';
-import {
-  ENDED,
-  EVICTION,
-  FAILING,
-  FILLING,
-  HELD,
-  provenAfter,
-  QUIET,
-  STARTING,
-} from './reports.ts';
+import { ENDED, EVICTION, FAILING, FILLING, HELD, provenAfter, QUIET, STARTING } from './reports.ts';
 
 const namesOf = (report: TickReport, toldHolds: readonly string[] = []) =>
   eventsOf(report, toldHolds).map(({ name }) => name);
@@ -83,15 +74,12 @@ describe('events of a tick', () => {
     expect(namesOf({ ...FILLING, changes: [] })).toEqual([]);
   });
 
-  it.each([STARTING, HELD, provenAfter(1_000), ENDED, FAILING, FILLING])(
-    'fit their schemas: %#',
-    (report) => {
-      const events = eventsOf(report, []);
-      const misfits = events.filter(({ name, detail }) => !v.is(EVENT_SCHEMAS[name], detail));
-      expect(events.length).toBeGreaterThan(0);
-      expect(misfits).toEqual([]);
-    },
-  );
+  it.each([STARTING, HELD, provenAfter(1_000), ENDED, FAILING, FILLING])('fit their schemas: %#', (report) => {
+    const events = eventsOf(report, []);
+    const misfits = events.filter(({ name, detail }) => !v.is(EVENT_SCHEMAS[name], detail));
+    expect(events.length).toBeGreaterThan(0);
+    expect(misfits).toEqual([]);
+  });
 });
 
 describe('docs/events', () => {

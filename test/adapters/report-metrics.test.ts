@@ -1,10 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  EMPTY_TALLY,
-  emptied,
-  metricsOf,
-  tallied,
-} from '../../src/aws/telemetry/report-metrics.ts';
+import { EMPTY_TALLY, emptied, metricsOf, tallied } from '../../src/aws/telemetry/report-metrics.ts';
 import type { TickReport } from '../../src/controller/ports.ts';
 import { HELD, QUIET } from './reports.ts';
 
@@ -12,18 +7,15 @@ const valuesOf = (reports: readonly TickReport[], isFrugal = false): Record<stri
   const tally = reports.reduce(tallied, EMPTY_TALLY);
   const last = reports.at(-1) ?? QUIET;
   return Object.fromEntries(
-    metricsOf(last, tally, isFrugal).map(({ MetricName, Value, Values }) => [
-      MetricName,
-      Value ?? Values,
-    ]),
+    metricsOf(last, tally, isFrugal).map(({ MetricName, Value, Values }) => [MetricName, Value ?? Values]),
   );
 };
 
-const judged = (
-  condition: TickReport['cluster']['condition'],
-  core: readonly string[],
-  seats: number,
-): TickReport => ({ ...QUIET, seats, cluster: { condition, because: '', core } });
+const judged = (condition: TickReport['cluster']['condition'], core: readonly string[], seats: number): TickReport => ({
+  ...QUIET,
+  seats,
+  cluster: { condition, because: '', core },
+});
 
 describe('the metrics of a fleet', () => {
   it.each<[string, TickReport, number | undefined]>([

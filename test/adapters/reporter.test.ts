@@ -37,8 +37,7 @@ beforeEach(() => {
   lines = [];
 });
 
-const makeReporter = (fleet = FLEET) =>
-  createReporter({ fleet, settings: SETTINGS, clients: clients(), clock, log });
+const makeReporter = (fleet = FLEET) => createReporter({ fleet, settings: SETTINGS, clients: clients(), clock, log });
 
 const warnings = () => lines.filter((line) => line.level === 'warn').map((line) => line.message);
 
@@ -47,8 +46,7 @@ interface Entry {
   readonly Detail: string;
 }
 
-const entriesSent = () =>
-  inputsOf('PutEvents').map((input) => input['Entries'] as readonly Entry[]);
+const entriesSent = () => inputsOf('PutEvents').map((input) => input['Entries'] as readonly Entry[]);
 
 /** Detail types of each PutEvents call. */
 const sentEvents = () => entriesSent().map((entries) => entries.map((entry) => entry.DetailType));
@@ -121,9 +119,7 @@ describe('the reporter', () => {
     const details = entriesSent()
       .flat()
       .map(({ Detail }) => JSON.parse(Detail) as unknown);
-    expect(details).toContainEqual(
-      expect.objectContaining({ reason: 'paused by ops: Überlast?[2J done' }),
-    );
+    expect(details).toContainEqual(expect.objectContaining({ reason: 'paused by ops: Überlast?[2J done' }));
   });
 
   it('writes one line a tick: the sentence, conditions and the kind of plan', async () => {
@@ -175,9 +171,7 @@ describe('the reporter', () => {
     expect(metricsSent(1)['TickMs']).toHaveLength(60);
     expect(inputsOf('PutMetricData')[0]).toMatchObject({
       Namespace: 'Quorate',
-      MetricData: expect.arrayContaining([
-        expect.objectContaining({ Dimensions: [{ Name: 'Fleet', Value: 'shop' }] }),
-      ]),
+      MetricData: expect.arrayContaining([expect.objectContaining({ Dimensions: [{ Name: 'Fleet', Value: 'shop' }] })]),
     });
   });
 

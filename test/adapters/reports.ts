@@ -169,9 +169,7 @@ export const HELD: TickReport = {
   plan: {
     kind: 'hold',
     nextCheckAtMs: QUIET.atMs + 1_000,
-    holds: [
-      { rail: 'I9', instanceId: 'i-c', reason: 'cooldown for another 20 s', untilMs: QUIET.atMs },
-    ],
+    holds: [{ rail: 'I9', instanceId: 'i-c', reason: 'cooldown for another 20 s', untilMs: QUIET.atMs }],
   },
 };
 

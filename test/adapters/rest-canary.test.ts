@@ -2,11 +2,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceRef } from '../../src/core/model/observed/identity.ts';
 import type { Canary } from '../../src/prober/evaluate/responses.ts';
-import {
-  type AskRestCanary,
-  createRestCanary,
-  type RestCanary,
-} from '../../src/prober/rest-canary.ts';
+import { type AskRestCanary, createRestCanary, type RestCanary } from '../../src/prober/rest-canary.ts';
 import { type Node, Nodes } from './nodes.ts';
 
 const nodes = new Nodes();

@@ -70,9 +70,7 @@ describe('processes that are suspended for a time', () => {
     const denied = await perform(suspend);
     expect(denied).toMatchObject({ outcome: 'done' });
     expect(denied.needsSchedule).toBeUndefined();
-    expect(denied.detail).toContain(
-      'only Quorate will resume them: AWS denied scheduler:CreateSchedule',
-    );
+    expect(denied.detail).toContain('only Quorate will resume them: AWS denied scheduler:CreateSchedule');
     const old = await perform(suspend, { ...SETTINGS, resumer: '' });
     expect(old).toMatchObject({
       outcome: 'done',

@@ -47,21 +47,9 @@ describe('where users are sent', () => {
   it.each<[string, WireAnswer, Routing]>([
     ['all to blue', rulesXml({}), { side: 'blue', preview: null }],
     ['all to green', rulesXml({ weights: { [GREEN]: 1 } }), { side: 'green', preview: null }],
-    [
-      'weight 0 is nothing',
-      rulesXml({ weights: { [BLUE]: 0, [GREEN]: 7 } }),
-      { side: 'green', preview: null },
-    ],
-    [
-      'some to each',
-      rulesXml({ weights: { [BLUE]: 9, [GREEN]: 1 } }),
-      { side: null, preview: null },
-    ],
-    [
-      'some to another target group',
-      rulesXml({ weights: { [BLUE]: 1, [OTHER]: 1 } }),
-      { side: null, preview: null },
-    ],
+    ['weight 0 is nothing', rulesXml({ weights: { [BLUE]: 0, [GREEN]: 7 } }), { side: 'green', preview: null }],
+    ['some to each', rulesXml({ weights: { [BLUE]: 9, [GREEN]: 1 } }), { side: null, preview: null }],
+    ['some to another target group', rulesXml({ weights: { [BLUE]: 1, [OTHER]: 1 } }), { side: null, preview: null }],
     ['nowhere', rulesXml({ weights: {} }), { side: null, preview: null }],
     [
       'beside a rule for verifying',
@@ -111,10 +99,7 @@ describe('where users are sent', () => {
   ])('names mutual TLS in mode %s as an obstacle, or not', async (mode, obstacle) => {
     const listener = `<ListenerArn>${LISTENER}</ListenerArn><MutualAuthentication><Mode>${mode}</Mode></MutualAuthentication>`;
     answer({
-      DescribeListeners: xml(
-        'DescribeListeners',
-        `<Listeners><member>${listener}</member></Listeners>`,
-      ),
+      DescribeListeners: xml('DescribeListeners', `<Listeners><member>${listener}</member></Listeners>`),
     });
     const routing = { kind: 'application', arn: LISTENER, port: 443, isSecure: true } as const;
     expect(await read({ ...TWO_SIDES, routing })).toEqual({
@@ -125,10 +110,7 @@ describe('where users are sent', () => {
 
   it.each([
     ['/check', undefined],
-    [
-      '/earlier',
-      { cause: 'request', reason: expect.stringContaining('path to verify was changed') },
-    ],
+    ['/earlier', { cause: 'request', reason: expect.stringContaining('path to verify was changed') }],
   ])('tells whether the request matches a verification rule for %s', async (path, obstacle) => {
     const rule = { arn: PREVIEW, priority: '1', header: 'shop', weights: { [GREEN]: 1 }, path };
     answer({ DescribeRules: rulesXml({}, rule) });
@@ -207,11 +189,7 @@ describe('switch', () => {
     ['a throttled change', { ModifyListener: xmlError('Throttling', 'slow down') }, 'deferred'],
     ['a denied change', { ModifyListener: xmlError('AccessDenied', 'no', 403) }, 'failed'],
     ['a throttled look before', { DescribeRules: xmlError('Throttling', 'slow') }, 'deferred'],
-    [
-      'a group without a target group',
-      { DescribeAutoScalingGroups: groupsXml([BLUE], []) },
-      'failed',
-    ],
+    ['a group without a target group', { DescribeAutoScalingGroups: groupsXml([BLUE], []) }, 'failed'],
   ])('%s', async (_, answers, outcome) => {
     answer(answers);
     expect(await perform(act)).toMatchObject({ outcome });
@@ -231,18 +209,13 @@ describe('with a target group for an admin port beside that of the users', () =>
   it.each([
     ['switch', 'ModifyListener', 'DefaultActions'],
     ['preview', 'CreateRule', 'Actions'],
-  ] as const)(
-    '%s leads to the counterpart of the one that users use now',
-    async (kind, call, of) => {
-      answer(answers);
-      expect(await perform({ kind, side: 'green' })).toMatchObject({ outcome: 'done' });
-      const [input = {}] = inputsOf(call);
-      expect(input[`${of}.member.1.ForwardConfig.TargetGroups.member.1.TargetGroupArn`]).toBe(
-        GREEN,
-      );
-      expect(JSON.stringify(input)).not.toContain('admin-');
-    },
-  );
+  ] as const)('%s leads to the counterpart of the one that users use now', async (kind, call, of) => {
+    answer(answers);
+    expect(await perform({ kind, side: 'green' })).toMatchObject({ outcome: 'done' });
+    const [input = {}] = inputsOf(call);
+    expect(input[`${of}.member.1.ForwardConfig.TargetGroups.member.1.TargetGroupArn`]).toBe(GREEN);
+    expect(JSON.stringify(input)).not.toContain('admin-');
+  });
 
   const ledTo = async (DescribeTargetGroups: (arn: string) => WireAnswer): Promise<unknown> => {
     const of = ({ 'TargetGroupArns.member.1': arn }: Readonly<Record<string, unknown>>) =>
@@ -315,19 +288,14 @@ describe('preview', () => {
   ])('limits the rule for %s to the path %s', async (path, pattern) => {
     await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
     expect(
-      inputsOf('CreateRule').map(
-        (input) => input['Conditions.member.2.PathPatternConfig.Values.member.1'],
-      ),
+      inputsOf('CreateRule').map((input) => input['Conditions.member.2.PathPatternConfig.Values.member.1']),
     ).toEqual([pattern]);
   });
 
-  it.each(['/a/../health', '/my%20shop'])(
-    'creates no rule for %s, which it cannot limit',
-    async (path) => {
-      const { outcome } = await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
-      expect([outcome, inputsOf('CreateRule')]).toEqual(['failed', []]);
-    },
-  );
+  it.each(['/a/../health', '/my%20shop'])('creates no rule for %s, which it cannot limit', async (path) => {
+    const { outcome } = await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
+    expect([outcome, inputsOf('CreateRule')]).toEqual(['failed', []]);
+  });
 
   it.each([
     ['looks for another place when a deploy tool took that one', 'PriorityInUse', 'deferred'],
@@ -345,9 +313,7 @@ describe('preview', () => {
     });
     answer({
       DescribeAutoScalingGroups: groupsXml(six(BLUE), six(GREEN)),
-      DescribeTargetGroups: [...six(BLUE), ...six(GREEN)].map((arn) =>
-        targetGroupXml(arn, 8080 + Number(arn.at(-1))),
-      ),
+      DescribeTargetGroups: [...six(BLUE), ...six(GREEN)].map((arn) => targetGroupXml(arn, 8080 + Number(arn.at(-1)))),
       DescribeRules: rulesXml({ weights: { [users]: 1 } }, ...paths),
       DescribeTags: tagsXml(Object.fromEntries(paths.map(({ arn }) => [arn, 'shop']))),
     });

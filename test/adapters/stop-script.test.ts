@@ -37,16 +37,13 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     await writeFile(join(host.root, 'on-stop'), script);
   };
 
-  const isAlive = (): boolean =>
-    member.process.exitCode === null && member.process.signalCode === null;
+  const isAlive = (): boolean => member.process.exitCode === null && member.process.signalCode === null;
 
   it('waits until the member has ended, and says how long that took', async () => {
     await onStop(`(sleep 1; kill -INT ${member.pid}) >/dev/null 2>&1 &`);
     const ran = await host.run();
     expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
-    expect(ran.lastLine).toMatch(
-      new RegExp(`^stopped pid ${member.pid} in [1-9][0-9]*\\.[0-9] s, fence 7$`),
-    );
+    expect(ran.lastLine).toMatch(new RegExp(`^stopped pid ${member.pid} in [1-9][0-9]*\\.[0-9] s, fence 7$`));
     expect(await member.ended).toBe('SIGINT');
   });
 
@@ -83,9 +80,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
   it('lets a kill of the same eviction through while it waits', async () => {
     const killer = await createHost(member.port);
     const stopping = host.run({ StopMs: '20000' });
-    await expect
-      .poll(() => host.systemctlCalls(), { timeout: 15_000 })
-      .toContain('stop --no-block member.service');
+    await expect.poll(() => host.systemctlCalls(), { timeout: 15_000 }).toContain('stop --no-block member.service');
     const killed = await killer.run({}, { QUORATE_ROOT: host.root });
     const stopped = await stopping;
     await killer.remove();

@@ -1,5 +1,5 @@
 /** A member with partition threads, assigned as Hazelcast does: partition number modulo thread count. It runs on the test's timers. */
-import type { MemberConnection, ConnectFailure, Outcome, StateReply } from '../../src/prober/client/connection.ts';
+import type { ConnectFailure, MemberConnection, Outcome, StateReply } from '../../src/prober/client/connection.ts';
 import { onceAtATime } from '../../src/prober/client/once-at-a-time.ts';
 
 const HEALTHY_MS = 2;
@@ -70,9 +70,7 @@ export class ThreadedMember {
     this.reads.push(partition);
     const begunMs = performance.now();
     const delayMs = this.delayOf(partition % this.threads);
-    await (delayMs === Infinity
-      ? new Promise<void>((resolve) => this.queued.push(resolve))
-      : sleep(delayMs));
+    await (delayMs === Infinity ? new Promise<void>((resolve) => this.queued.push(resolve)) : sleep(delayMs));
     return this.isOutOfMemory
       ? { outcome: 'outOfMemory', detail: 'Metaspace' }
       : { outcome: 'replied', tookMs: performance.now() - begunMs };

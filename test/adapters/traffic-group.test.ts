@@ -27,18 +27,11 @@ const groupOf = (name: 'old' | 'new', state: string): string => {
   ].join('');
 };
 
-const read = async (
-  scene: Scene,
-  followed: Followed | undefined,
-  untagged?: string,
-): Promise<string> => {
+const read = async (scene: Scene, followed: Followed | undefined, untagged?: string): Promise<string> => {
   const names = (['old', 'new'] as const).filter((name) => name in scene && name !== untagged);
   const groups = names.map((name) => groupOf(name, scene[name] ?? '')).join('');
   Object.assign(wire().answers, {
-    DescribeAutoScalingGroups: xml(
-      'DescribeAutoScalingGroups',
-      `<AutoScalingGroups>${groups}</AutoScalingGroups>`,
-    ),
+    DescribeAutoScalingGroups: xml('DescribeAutoScalingGroups', `<AutoScalingGroups>${groups}</AutoScalingGroups>`),
     DescribeTargetHealth: healthXml({ [A]: scene.old ?? 'unused', [B]: scene.new ?? 'unused' }),
   });
   const clock = { nowMs: () => 0, sleep: async () => {} };
@@ -68,18 +61,12 @@ describe('the followed group', () => {
     [{ old: 'deleting', new: 'healthy' }, BUSY, 'new, traffic: new'],
     [{ new: 'healthy' }, BUSY, 'new, traffic: new'],
     [{}, IDLE, 'no Auto Scaling group has the tag quorate:fleet=shop'],
-    [
-      { old: 'healthy', new: 'healthy' },
-      undefined,
-      'new and old have the tag quorate:fleet=shop and receive traffic',
-    ],
+    [{ old: 'healthy', new: 'healthy' }, undefined, 'new and old have the tag quorate:fleet=shop and receive traffic'],
   ])('of %j, following %j, is %s', async (scene, followed, expected) => {
     expect(await read(scene, followed)).toBe(expected);
   });
 
   it('is in doubt when a deployment forgot to tag the group that serves', async () => {
-    expect(await read({ old: 'unused', new: 'healthy' }, IDLE, 'new')).toBe(
-      'old, traffic: unclear',
-    );
+    expect(await read({ old: 'unused', new: 'healthy' }, IDLE, 'new')).toBe('old, traffic: unclear');
   });
 });

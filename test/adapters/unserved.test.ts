@@ -32,9 +32,7 @@ interface Read {
 
 /** Members whose uuids are their hosts, and who own the partitions in turn. `a` and `b` are the group. */
 const clusterOf = (hosts: readonly string[]) => {
-  const owners = new Map(
-    Array.from({ length: PARTITIONS }, (_, n) => [n, hosts[n % hosts.length] ?? '']),
-  );
+  const owners = new Map(Array.from({ length: PARTITIONS }, (_, n) => [n, hosts[n % hosts.length] ?? '']));
   const cluster = {
     listed: hosts,
     sights: { 'i-a': healthy(hosts.length), 'i-b': healthy(hosts.length) },

@@ -1,12 +1,7 @@
 import { afterAll, beforeAll, beforeEach, vi } from 'vitest';
 import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
 import { awsEnvironment } from './listen.ts';
-import {
-  startWireServer,
-  type WireAnswer,
-  type WireAnswers,
-  type WireServer,
-} from './wire-server.ts';
+import { startWireServer, type WireAnswer, type WireAnswers, type WireServer } from './wire-server.ts';
 
 interface Wired {
   readonly wire: () => WireServer;

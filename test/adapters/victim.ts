@@ -11,10 +11,7 @@ import { type DocumentName, scriptOf } from './documents.ts';
 export interface Host {
   readonly root: string;
   /** Runs the document's script; overrides are parameters without their `SSM_`, more are other variables. */
-  readonly run: (
-    overrides?: Readonly<Record<string, string>>,
-    more?: Readonly<Record<string, string>>,
-  ) => Promise<Ran>;
+  readonly run: (overrides?: Readonly<Record<string, string>>, more?: Readonly<Record<string, string>>) => Promise<Ran>;
   /** The same host, for another document. */
   readonly load: (document: DocumentName) => Promise<void>;
   /** What was asked of systemctl, in order. */
@@ -159,9 +156,7 @@ export const createWrapper = async (): Promise<Victim & { readonly listener: num
 
 /** @param child prints the port it listens on as its first line. */
 export const victimOf = async (child: ChildProcess): Promise<Victim> => {
-  const ended = once(child, 'exit').then(([, signal]) =>
-    typeof signal === 'string' ? signal : null,
-  );
+  const ended = once(child, 'exit').then(([, signal]) => (typeof signal === 'string' ? signal : null));
   if (child.stdout === null || child.pid === undefined) throw new Error('the victim did not start');
   const [line] = await once(child.stdout, 'data');
   return { process: child, pid: child.pid, port: Number(String(line)), ended };

@@ -31,10 +31,8 @@ export const SETTINGS: Settings = {
 export const IDS = ['i-0000000000000000a', 'i-0000000000000000b', 'i-0000000000000000c'];
 export const [A = '', B = '', C = ''] = IDS;
 export const LAUNCHED_AT = '2026-11-23T10:00:00.000Z';
-export const BLUE =
-  'arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/blue/0123456789abcdef';
-export const GREEN =
-  'arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/green/fedcba9876543210';
+export const BLUE = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/blue/0123456789abcdef';
+export const GREEN = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/green/fedcba9876543210';
 
 const member = (content: string): string => `<member>${content}</member>`;
 const item = (content: string): string => `<item>${content}</item>`;
@@ -70,48 +68,31 @@ export const groupXml = ({
     `<Tags>${member(`<Key>quorate:fleet</Key><Value>${tag}</Value>`)}${tags}</Tags>`,
     `<TargetGroupARNs>${targetGroups.map(member).join('')}</TargetGroupARNs>${more}`,
   ].join('');
-  return xml(
-    'DescribeAutoScalingGroups',
-    `<AutoScalingGroups>${member(group)}</AutoScalingGroups>`,
-  );
+  return xml('DescribeAutoScalingGroups', `<AutoScalingGroups>${member(group)}</AutoScalingGroups>`);
 };
 
 export const instanceXml = (id: string, more = ''): string => {
   const index = IDS.indexOf(id) + 1;
-  const address = more.includes('terminated')
-    ? ''
-    : `<privateIpAddress>10.0.${index}.4</privateIpAddress>`;
-  const state =
-    more === '' ? '<instanceState><code>16</code><name>running</name></instanceState>' : more;
+  const address = more.includes('terminated') ? '' : `<privateIpAddress>10.0.${index}.4</privateIpAddress>`;
+  const state = more === '' ? '<instanceState><code>16</code><name>running</name></instanceState>' : more;
   const tag = item('<key>quorate:fleet</key><value>shop</value>');
   return `<instanceId>${id}</instanceId>${state}${address}<launchTime>${LAUNCHED_AT}</launchTime><placement><availabilityZone>eu-central-1${'abc'[index - 1] ?? 'a'}</availabilityZone></placement><tagSet>${tag}</tagSet>`;
 };
 
 export const instancesXml = (instances: readonly string[], nextToken = ''): WireAnswer => {
-  const reservations = instances.map((instance) =>
-    item(`<instancesSet>${item(instance)}</instancesSet>`),
-  );
+  const reservations = instances.map((instance) => item(`<instancesSet>${item(instance)}</instancesSet>`));
   const token = nextToken === '' ? '' : `<nextToken>${nextToken}</nextToken>`;
-  return ec2Xml(
-    'DescribeInstances',
-    `<reservationSet>${reservations.join('')}</reservationSet>${token}`,
-  );
+  return ec2Xml('DescribeInstances', `<reservationSet>${reservations.join('')}</reservationSet>${token}`);
 };
 
-export const healthXml = (
-  states: Readonly<Record<string, string>>,
-  reason?: string,
-): WireAnswer => {
+export const healthXml = (states: Readonly<Record<string, string>>, reason?: string): WireAnswer => {
   const why = reason === undefined ? '' : `<Reason>${reason}</Reason>`;
   const descriptions = Object.entries(states).map(([id, state]) =>
     member(
       `<Target><Id>${id}</Id><Port>8080</Port></Target><TargetHealth><State>${state}</State>${why}</TargetHealth>`,
     ),
   );
-  return xml(
-    'DescribeTargetHealth',
-    `<TargetHealthDescriptions>${descriptions.join('')}</TargetHealthDescriptions>`,
-  );
+  return xml('DescribeTargetHealth', `<TargetHealthDescriptions>${descriptions.join('')}</TargetHealthDescriptions>`);
 };
 
 /** @param states by instance. */
@@ -123,8 +104,7 @@ export const agentsJson = (states: Readonly<Record<string, string>>): WireAnswer
     })),
   });
 
-const balancerArn =
-  'arn:aws:elasticloadbalancing:eu-central-1:123456789012:loadbalancer/app/web/50dc6c495c0c9188';
+const balancerArn = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:loadbalancer/app/web/50dc6c495c0c9188';
 const targetGroupsXml = xml(
   'DescribeTargetGroups',
   `<TargetGroups>${member(`<TargetGroupArn>${BLUE}</TargetGroupArn><VpcId>vpc-1</VpcId><LoadBalancerArns>${member(balancerArn)}</LoadBalancerArns>`)}</TargetGroups>`,
@@ -138,14 +118,9 @@ export const interfacesXml = (addresses: readonly string[]): WireAnswer =>
 /** @param content by instance, of its `item`: nothing said is nothing wrong. */
 export const statusXml = (content: Readonly<Record<string, string>> = {}): WireAnswer => {
   const items = IDS.map((id) =>
-    item(
-      `<instanceId>${id}</instanceId>${content[id] ?? `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`}`,
-    ),
+    item(`<instanceId>${id}</instanceId>${content[id] ?? `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`}`),
   );
-  return ec2Xml(
-    'DescribeInstanceStatus',
-    `<instanceStatusSet>${items.join('')}</instanceStatusSet>`,
-  );
+  return ec2Xml('DescribeInstanceStatus', `<instanceStatusSet>${items.join('')}</instanceStatusSet>`);
 };
 
 export const checkXml = (of: 'system' | 'instance', status: string): string =>
@@ -158,10 +133,7 @@ export const refreshesXml = (...refreshes: readonly (readonly [string, number])[
       `<InstanceRefreshId>r-${index}</InstanceRefreshId><AutoScalingGroupName>${FLEET.group}</AutoScalingGroupName><Status>${status}</Status><PercentageComplete>${percentage}</PercentageComplete>`,
     ),
   );
-  return xml(
-    'DescribeInstanceRefreshes',
-    `<InstanceRefreshes>${members.join('')}</InstanceRefreshes>`,
-  );
+  return xml('DescribeInstanceRefreshes', `<InstanceRefreshes>${members.join('')}</InstanceRefreshes>`);
 };
 
 /** Everything is well. */

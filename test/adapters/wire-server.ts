@@ -17,10 +17,7 @@ export type WireAnswer =
   | 'silent';
 
 /** A list answers one call after the other. */
-export type WireAnswers =
-  | WireAnswer
-  | readonly WireAnswer[]
-  | ((input: WireCall['input']) => WireAnswer);
+export type WireAnswers = WireAnswer | readonly WireAnswer[] | ((input: WireCall['input']) => WireAnswer);
 
 export interface WireServer {
   readonly endpoint: string;

@@ -31,12 +31,7 @@ export const groupsXml = (blue: readonly string[] = [BLUE], green: readonly stri
   );
 
 /** One target group, as it is described. @param balancer that leads to it */
-export const targetGroupXml = (
-  arn: string,
-  port: number,
-  balancer = '',
-  path = '/health',
-): WireAnswer =>
+export const targetGroupXml = (arn: string, port: number, balancer = '', path = '/health'): WireAnswer =>
   xml(
     'DescribeTargetGroups',
     `<TargetGroups>${member(`<TargetGroupArn>${arn}</TargetGroupArn><Protocol>HTTP</Protocol><Port>${port}</Port><HealthCheckPath>${path}</HealthCheckPath>${balancer === '' ? '' : `<LoadBalancerArns>${member(balancer)}</LoadBalancerArns>`}`)}</TargetGroups>`,
@@ -83,9 +78,7 @@ const ruleXml = ({
   const pattern =
     path === undefined
       ? ''
-      : member(
-          `<Field>path-pattern</Field><PathPatternConfig><Values>${member(path)}</Values></PathPatternConfig>`,
-        );
+      : member(`<Field>path-pattern</Field><PathPatternConfig><Values>${member(path)}</Values></PathPatternConfig>`);
   return member(
     `<RuleArn>${arn}</RuleArn><Priority>${priority}</Priority><IsDefault>${priority === 'default'}</IsDefault><Conditions>${condition}${pattern}</Conditions><Actions>${actions}${groups.length === 0 ? '' : forward}</Actions>`,
   );

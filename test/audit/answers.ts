@@ -7,9 +7,7 @@ const member = (content: string): string => `<member>${content}</member>`;
 
 export const groupWith = (checkType: string): WireAnswer => {
   const group = groupXml({ more: '<HealthCheckGracePeriod>300</HealthCheckGracePeriod>' });
-  return typeof group === 'string'
-    ? group
-    : { ...group, body: group.body.replace('Type>EC2<', `Type>${checkType}<`) };
+  return typeof group === 'string' ? group : { ...group, body: group.body.replace('Type>EC2<', `Type>${checkType}<`) };
 };
 
 export const targetGroup = (path: string): WireAnswer =>

@@ -54,9 +54,7 @@ describe('quorate audit', () => {
       `--target-group-arn ${BLUE} \\\n             --attributes Key=deregistration_delay.timeout_seconds,Value=60 \\\n             --region eu-central-1\n`,
     );
     expect(out).toContain('high       shadow mode\nread       mode is shadow\n');
-    expect(out).toContain(
-      "remedy     set hazelcast.max.no.heartbeat.seconds to 60 in Hazelcast's\n",
-    );
+    expect(out).toContain("remedy     set hazelcast.max.no.heartbeat.seconds to 60 in Hazelcast's\n");
   });
 
   it('names a right that is missing, and judges the rest', async () => {
@@ -123,8 +121,6 @@ describe('quorate audit', () => {
     const { exit, out } = await audit('act');
     expect(exit).toBe(3);
     expect(out).toContain('autoscaling:DescribeAutoScalingGroups');
-    expect(wire().calls.every(({ action }) => !/^(Terminate|Set|Put|Modify)/.test(action))).toBe(
-      true,
-    );
+    expect(wire().calls.every(({ action }) => !/^(Terminate|Set|Put|Modify)/.test(action))).toBe(true);
   });
 });

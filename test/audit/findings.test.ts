@@ -6,8 +6,7 @@ import { RULES } from '../../src/doctor/audit/findings.ts';
 import { IDS } from '../adapters/wire-fleet.ts';
 import { hostsWith, WELL, wellBut } from './fleet.ts';
 
-const namesIn = (facts: Facts): readonly string[] =>
-  auditOf(facts).findings.map(({ name }) => name);
+const namesIn = (facts: Facts): readonly string[] => auditOf(facts).findings.map(({ name }) => name);
 
 const { known } = wellBut;
 const shared = 'eu-central-1a';
@@ -77,9 +76,7 @@ describe('an audit', () => {
 
   it('accepts a deregistration delay of 60 s, and a shorter one where members stop gracefully', () => {
     const abrupt = wellBut.hosts('GRACEFUL', 'TERMINATE');
-    expect(namesIn({ ...WELL, ...abrupt, ...wellBut.targets({ deregistrationS: 60 }) })).toEqual(
-      [],
-    );
+    expect(namesIn({ ...WELL, ...abrupt, ...wellBut.targets({ deregistrationS: 60 }) })).toEqual([]);
     expect(namesIn({ ...WELL, ...wellBut.targets({ deregistrationS: 10 }) })).toEqual([]);
     const [short] = auditOf({ ...WELL, ...PLANTED['short deregistration delay'] }).findings;
     expect(short?.commands).toEqual([expect.stringContaining('timeout_seconds,Value=60 ')]);
@@ -104,10 +101,7 @@ describe('an audit', () => {
     const bare = known(
       hostsWith((text) =>
         text
-          .replace(
-            'MaxMetaspaceSize=256m',
-            'metaspace=300000k\nhazelcast.max.no.heartbeat.seconds=300',
-          )
+          .replace('MaxMetaspaceSize=256m', 'metaspace=300000k\nhazelcast.max.no.heartbeat.seconds=300')
           .replace('hazelcast.max.no.heartbeat.seconds=60', ''),
       ),
     );
@@ -134,8 +128,7 @@ describe('an audit', () => {
     ['1.8.0_452', true],
     ['11.0.2', true],
   ])('gives a flag with which Java %s starts', (java, isKnown) => {
-    const text = (host: string): string =>
-      host.replace('17.0.15', java).replace('ExitOnOutOfMemoryError=yes\n', '');
+    const text = (host: string): string => host.replace('17.0.15', java).replace('ExitOnOutOfMemoryError=yes\n', '');
     const { findings } = auditOf({ ...WELL, hosts: known(hostsWith(text)) });
     expect(findings.map(({ flags }) => flags)).toEqual([
       [isKnown ? '-XX:+ExitOnOutOfMemoryError' : "'-XX:OnOutOfMemoryError=kill -9 %p'"],
@@ -164,10 +157,7 @@ describe('an audit', () => {
     [['sessions* 0', 'sessions 1'], false],
     [['carts* 0', 'default 1'], false],
   ])('takes the entry of %j that Hazelcast takes for the sessions', (entries, isBare) => {
-    const hosts = wellBut.hosts(
-      /map=.*/,
-      entries.map((each) => `map=${each} 0 PutIfAbsentMergePolicy`).join('\n'),
-    );
+    const hosts = wellBut.hosts(/map=.*/, entries.map((each) => `map=${each} 0 PutIfAbsentMergePolicy`).join('\n'));
     const fleet = { ...WELL.fleet, sessions: { maps: ['sessions'] } as never };
     expect(namesIn({ ...WELL, ...hosts, fleet })).toEqual(isBare ? ['no backups'] : []);
   });
@@ -196,9 +186,7 @@ describe('an audit', () => {
     ['the flags of the JVM', wellBut.hosts(/MaxMeta.*/, 'options=elsewhere')],
     ['the heart-beat time-out', wellBut.hosts(/hazelcast.max.*/, '')],
   ])('names %s as unread where it cannot know', (what, hosts) => {
-    expect(auditOf({ ...of('3.x'), ...hosts }).unread).toMatchObject([
-      { what: expect.stringContaining(what) },
-    ]);
+    expect(auditOf({ ...of('3.x'), ...hosts }).unread).toMatchObject([{ what: expect.stringContaining(what) }]);
   });
 
   it('wants no shutdown policy of members of 2.x, which know none', () => {
@@ -220,16 +208,12 @@ describe('an audit', () => {
   });
 
   it('finds a process that hosts do not see where no peer can refuse it either', () => {
-    const hosts = known(
-      hostsWith((text) => `${text.replace('refuses=yes', 'refuses=no')}\nfailed: no JVM runs here`),
-    );
+    const hosts = known(hostsWith((text) => `${text.replace('refuses=yes', 'refuses=no')}\nfailed: no JVM runs here`));
     expect(namesIn({ ...WELL, hosts })).toContain('process not found');
   });
 
   it('has a planted mistake for every finding that it knows', () => {
-    expect([...Object.keys(PLANTED), 'process not found'].toSorted()).toEqual(
-      RULES.map(({ name }) => name).toSorted(),
-    );
+    expect([...Object.keys(PLANTED), 'process not found'].toSorted()).toEqual(RULES.map(({ name }) => name).toSorted());
   });
 
   it('finds fifteen at a time: none hides another one', () => {

@@ -42,12 +42,7 @@ describe.skipIf(!hasTool('javac') || !hasTool('ss'))('the read-member script (ne
     ['whose list of options is cut', [`-Dlong=${'x'.repeat(1_100)}`]],
   ])('reads only the flags that a JVM took, %s', async (_, more) => {
     const { settings } = await read({
-      flags: [
-        ...more,
-        '-Xmx64m',
-        '-XX:+ExitOnOutOfMemoryError',
-        '-XX:OnOutOfMemoryError=kill -9 %p',
-      ],
+      flags: [...more, '-Xmx64m', '-XX:+ExitOnOutOfMemoryError', '-XX:OnOutOfMemoryError=kill -9 %p'],
       programArguments: ['-XX:MaxMetaspaceSize=256m'],
       env: { _JAVA_OPTIONS: '-XX:-ExitOnOutOfMemoryError' },
     });

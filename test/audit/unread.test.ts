@@ -18,10 +18,7 @@ it.each([
   ['OutOfMemoryError', wellBut.hosts('ExitOnOutOfMemoryError=yes', 'OnOutOfMemoryError=other')],
   ['the unit', wellBut.hosts('memory=', 'LoadState=unknown\nmemory=')],
   ['fenced', wellBut.hosts('refuses=yes', 'refuses=')],
-  [
-    'graceful shutdown',
-    { ...wellBut.hosts('policy=GRACEFUL', 'enabled=false'), ...wellBut.group({ min: 1 }) },
-  ],
+  ['graceful shutdown', { ...wellBut.hosts('policy=GRACEFUL', 'enabled=false'), ...wellBut.group({ min: 1 }) }],
 ])('cannot tell, and finds nothing, when %s cannot be read (%#)', (what, changes) => {
   expect(auditOf({ ...WELL, ...changes })).toMatchObject({
     verdict: 'unknown',
@@ -67,8 +64,6 @@ it('gives a command for every target group that has the problem', () => {
       })),
     ),
   });
-  const named = findings
-    .flatMap(({ commands }) => commands)
-    .map((command) => /-arn (\w+)/.exec(command)?.[1] ?? '');
+  const named = findings.flatMap(({ commands }) => commands).map((command) => /-arn (\w+)/.exec(command)?.[1] ?? '');
   expect(named.toSorted()).toEqual(['a', 'b']);
 });

@@ -24,9 +24,7 @@ describe('a session that has expired', () => {
 
 describe('a region without a deployment', () => {
   /** These ask AWS or the members, whatever is deployed; an audit judges the settings all the same. */
-  const others = COMMANDS.filter(
-    ([, ...args]) => !/^(keep|audit|probe --local)/.test(args.join(' ')),
-  );
+  const others = COMMANDS.filter(([, ...args]) => !/^(keep|audit|probe --local)/.test(args.join(' ')));
 
   it.each(others)('%s is what %s %s answers, and where else it may be', async (lead, ...args) => {
     await startFunctions(() => ({ status: 404, code: 'ResourceNotFoundException' }));
@@ -35,9 +33,7 @@ describe('a region without a deployment', () => {
 
     expect([ran.exit, ran.out]).toEqual([3, '']);
     expect(linesOf(ran, lead)).toEqual([
-      expect.stringMatching(
-        /: there is no (table|function) quorate-prod-.* in this region; --region/,
-      ),
+      expect.stringMatching(/: there is no (table|function) quorate-prod-.* in this region; --region/),
     ]);
     expect(ran.error).not.toContain('NotFound');
   });
@@ -48,9 +44,7 @@ describe('three fleets and no name', () => {
     `  ${name}: { group: ${name}, networks: [10.77.0.0/16], member: { service: ${name}.service } }`;
   const fleets = newFile(['fleets:', ...['api', 'pay', 'web'].map(entry)].join('\n'));
   /** Of these the first two tell of all fleets, and the last one takes the fleet of the instance. */
-  const others = COMMANDS.filter(
-    ([, ...args]) => !/^(status|history|keep)|--all/.test(args.join(' ')),
-  );
+  const others = COMMANDS.filter(([, ...args]) => !/^(status|history|keep)|--all/.test(args.join(' ')));
 
   it.each(others)('%s%s %s names them', async (_, ...args) => {
     const { exit, out, error } = await quorate(...args, '--fleets', fleets);

@@ -38,9 +38,7 @@ describe('quorate check', () => {
     ['{ service: x.service, version: 3.x }', 'none: no probe names a stuck member of 3.x'],
     ['{ service: x.service, canary: off }', 'off: stuck members cannot be named'],
   ])('says of member %s how its canary is asked', async (member, words) => {
-    const file = newFile(
-      `fleets:\n  api: { group: api, networks: [10.77.0.0/16], member: ${member} }\n`,
-    );
+    const file = newFile(`fleets:\n  api: { group: api, networks: [10.77.0.0/16], member: ${member} }\n`);
 
     const { out } = await quorate('check', file);
 

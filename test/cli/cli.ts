@@ -4,11 +4,7 @@ import { inject } from 'vitest';
 import { run } from '../../src/cli/program.ts';
 import type { Terminal } from '../../src/cli/shared/terminal.ts';
 import { INITIAL_STATE, type State } from '../../src/core/model/state.ts';
-import {
-  EMPTY_GROUP_STATE,
-  type GroupState,
-  type MemberState,
-} from '../../src/core/model/stored/group.ts';
+import { EMPTY_GROUP_STATE, type GroupState, type MemberState } from '../../src/core/model/stored/group.ts';
 import { createFileStore } from '../../src/system/file-store.ts';
 
 export const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
@@ -34,10 +30,7 @@ fleets:
 `);
 
 /** A store in which fleet `api` has been watched, as `changes` say. */
-export const watched = async (
-  changes: Partial<State> = {},
-  side: Partial<GroupState> = {},
-): Promise<string> => {
+export const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> = {}): Promise<string> => {
   const where = `file:${newFile()}`;
   await save(where, 'api', changes, side);
   return where;
@@ -104,18 +97,11 @@ export interface Ran {
 }
 
 /** Runs a command in this process; `--fleets` is a file with the one fleet `api` unless given. */
-export const quorate = async (...args: readonly string[]): Promise<Ran> =>
-  await quorateAsked(null, ...args);
+export const quorate = async (...args: readonly string[]): Promise<Ran> => await quorateAsked(null, ...args);
 
 /** The same with a person at the terminal, who types `answer`. */
-export const quorateAsked = async (
-  answer: string | null,
-  ...args: readonly string[]
-): Promise<Ran> =>
-  await quorateAt(
-    { ask: answer === null ? null : async () => await Promise.resolve(answer) },
-    withFleets(args),
-  );
+export const quorateAsked = async (answer: string | null, ...args: readonly string[]): Promise<Ran> =>
+  await quorateAt({ ask: answer === null ? null : async () => await Promise.resolve(answer) }, withFleets(args));
 
 export const quorateInCi = async (...args: readonly string[]): Promise<Ran> =>
   await quorateAt({ isCi: true }, withFleets(args));

@@ -141,22 +141,15 @@ describe('quorate check --cost', () => {
     const garbage = await quorate('check', FLEETS, '--cost', '--template', newFile('{'));
 
     expect([other.exit, none.exit, garbage.exit]).toEqual([1, 1, 1]);
-    expect(other.error).toContain(
-      'was packaged without slow; run npx --no-install quorate package',
-    );
-    expect(none.error).toContain(
-      'none.json: no such package yet: run npx --no-install quorate package',
-    );
+    expect(other.error).toContain('was packaged without slow; run npx --no-install quorate package');
+    expect(none.error).toContain('none.json: no such package yet: run npx --no-install quorate package');
     expect(garbage.error).toContain('is not a packaged template');
   });
 
   it('tells in JSON which file is wrong', async () => {
     const { exit, out } = await ask('--template', 'none.json', '--json');
 
-    expect([exit, JSON.parse(out)]).toMatchObject([
-      1,
-      { ok: false, problems: [{ file: 'none.json', path: null }] },
-    ]);
+    expect([exit, JSON.parse(out)]).toMatchObject([1, { ok: false, problems: [{ file: 'none.json', path: null }] }]);
   });
 
   it.each([

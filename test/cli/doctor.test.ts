@@ -2,14 +2,7 @@
 import { expect, it } from 'vitest';
 import { readFleetsFile } from '../../src/config/read-fleets.ts';
 import { configurationOf } from '../../src/doctor/drift.ts';
-import {
-  type Check,
-  capabilityOf,
-  failed,
-  notChecked,
-  passed,
-  verdictOf,
-} from '../../src/doctor/report.ts';
+import { type Check, capabilityOf, failed, notChecked, passed, verdictOf } from '../../src/doctor/report.ts';
 import { FLEETS, NOW_MS, newFile, quorate, TWO_FLEETS } from './cli.ts';
 import { type Answer, startFunctions } from './functions.ts';
 
@@ -33,9 +26,7 @@ it('prints a line for each capability, and each command in one piece', async () 
   const asked = await startFunctions(() => replyWith([HOSTS, UNTAGGED]));
   const { exit, out } = await quorate('doctor');
 
-  expect(asked).toEqual([
-    { functionName: 'quorate-prod-doctor', event: { fleet: 'api', trigger: 'person' } },
-  ]);
+  expect(asked).toEqual([{ functionName: 'quorate-prod-doctor', event: { fleet: 'api', trigger: 'person' } }]);
   expect(exit).toBe(1);
   expect(out.split('\n')).toEqual([
     'api  doctor, mode act',
@@ -60,9 +51,7 @@ it.each([
 
 it('checks every fleet of the file, also when one is not deployed', async () => {
   await startFunctions(({ event }) =>
-    event['fleet'] === 'api'
-      ? { status: 404, code: 'ResourceNotFoundException' }
-      : replyWith([UNTAGGED]),
+    event['fleet'] === 'api' ? { status: 404, code: 'ResourceNotFoundException' } : replyWith([UNTAGGED]),
   );
   const { exit, out } = await quorate('doctor', '--json', '--fleets', TWO_FLEETS);
 

@@ -27,9 +27,7 @@ const ordersWith = (status: string, failover: object | null, detail = 'done'): A
     kind: 'orders',
     report: {
       fleet: 'api',
-      orders: [
-        { id: 'r-1', kind: 'move', instanceId: null, by: 'ops', status, detail, atMs: NOW_MS },
-      ],
+      orders: [{ id: 'r-1', kind: 'move', instanceId: null, by: 'ops', status, detail, atMs: NOW_MS }],
       inFlight: null,
       retirement: null,
       failover,
@@ -56,10 +54,7 @@ const REPORT = {
   because: 'asked for',
   expected: 'no sessions',
   vault: null,
-  steps: [
-    'launch: 3 instances on the green side',
-    'switch: all traffic is routed to the green group',
-  ],
+  steps: ['launch: 3 instances on the green side', 'switch: all traffic is routed to the green group'],
   notCarried: ['every map but sessions'],
   against: [],
   answer: { status: 'accepted', detail: 'move begun' },
@@ -192,9 +187,7 @@ describe('quorate failover', () => {
     expect((await quorateAsked('web', 'failover', ...ORDER)).exit).toBe(1);
     expect((await quorate('failover', ...ORDER)).exit).toBe(2);
     expect((await quorate('failover', '--yes')).exit).toBe(2);
-    expect(asked.map(({ event }) => event)).toEqual([
-      { kind: 'failover', fleet: 'api', order: 'failover' },
-    ]);
+    expect(asked.map(({ event }) => event)).toEqual([{ kind: 'failover', fleet: 'api', order: 'failover' }]);
     expect((await quorateAsked('api', 'failover', ...ORDER)).exit).toBe(0);
   });
 });

@@ -29,9 +29,7 @@ const xmlOf = (code: string, message: string): string => {
 };
 
 /** Answers until the test is over. @returns what was asked, in order */
-export const startFunctions = async (
-  answer: (asked: Asked) => Answer,
-): Promise<readonly Asked[]> => {
+export const startFunctions = async (answer: (asked: Asked) => Answer): Promise<readonly Asked[]> => {
   const asked: Asked[] = [];
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const [, functionName = ''] = /functions\/([^/]+)\/invocations/.exec(request.url ?? '') ?? [];
@@ -49,9 +47,7 @@ export const startFunctions = async (
     } else {
       response.writeHead(given.status, { 'x-amzn-errortype': given.code });
       const message = `Function not found: ${functionName}`;
-      response.end(
-        isJson || body === '' ? JSON.stringify({ message }) : xmlOf(given.code, message),
-      );
+      response.end(isJson || body === '' ? JSON.stringify({ message }) : xmlOf(given.code, message));
     }
   };
   const server = createServer((request, response) => void reply(request, response));

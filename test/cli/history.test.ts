@@ -89,10 +89,7 @@ describe('quorate history', () => {
     const quiet = await quorate('history', '--since', '7d', '--store', store);
     const unwatched = await quorate('history', '--store', left);
 
-    expect([quiet.exit, quiet.out]).toEqual([
-      0,
-      'api  nothing happened since 2026-11-16 12:00:00 UTC',
-    ]);
+    expect([quiet.exit, quiet.out]).toEqual([0, 'api  nothing happened since 2026-11-16 12:00:00 UTC']);
     expect(unwatched.out).toContain('not watched for 1h 00m: incidents in that time are unknown');
   });
 
@@ -144,20 +141,9 @@ describe('quorate history', () => {
   it('does not take a fleet that was never watched for a quiet one', async () => {
     const store = await watched();
 
-    const { exit, error } = await quorate(
-      'history',
-      '--fleet',
-      'web',
-      '--fleets',
-      TWO_FLEETS,
-      '--store',
-      store,
-    );
+    const { exit, error } = await quorate('history', '--fleet', 'web', '--fleets', TWO_FLEETS, '--store', store);
 
-    expect([exit, error]).toEqual([
-      3,
-      'cannot tell: nothing is known: fleet web was never watched',
-    ]);
+    expect([exit, error]).toEqual([3, 'cannot tell: nothing is known: fleet web was never watched']);
   });
 });
 

@@ -53,9 +53,7 @@ describe('quorate init', () => {
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       { name: 'api', policy: { mode: 'shadow', failover: 'tell', restart: true } },
     ]);
-    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
-      'node_modules/\n.quorate/\n.quorate-recordings/\n',
-    );
+    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe('node_modules/\n.quorate/\n.quorate-recordings/\n');
     const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
       devDependencies: { quorate: string };
     };
@@ -98,9 +96,7 @@ describe('quorate init', () => {
 
     await init(folder, { ...STANDBY, 'automatically?': 'no' });
 
-    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
-      { policy: { failover: 'tell' } },
-    ]);
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([{ policy: { failover: 'tell' } }]);
   });
 
   it('explains each line of the fleet, whose tag has its name', async () => {
@@ -109,9 +105,7 @@ describe('quorate init', () => {
 
     const lines = readFileSync(join(folder, 'fleets.yml'), 'utf8').split('\n');
 
-    const unexplained = lines.filter(
-      (line, at) => /^ {4}\w/.test(line) && !/^ +#/.test(lines[at - 1] ?? ''),
-    );
+    const unexplained = lines.filter((line, at) => /^ {4}\w/.test(line) && !/^ +#/.test(lines[at - 1] ?? ''));
     expect(unexplained).toEqual([]);
     expect(lines.join('\n')).toContain('the tag quorate:fleet=shop on');
   });
@@ -162,10 +156,7 @@ it('copies a tarball from outside into the repository, so that a clone installs'
   const spec = 'file:../quorate-0.2.0.tgz';
   mkdirSync(folder);
   writeFileSync(join(base, 'quorate-0.2.0.tgz'), 'tarball');
-  writeFileSync(
-    join(folder, 'package.json'),
-    JSON.stringify({ devDependencies: { quorate: spec } }),
-  );
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ devDependencies: { quorate: spec } }));
   writeFileSync(join(folder, 'package-lock.json'), JSON.stringify({ resolved: spec }));
 
   await init(folder);
@@ -199,11 +190,7 @@ describe('the command on a host', () => {
   it('gets no value that could be code', () => {
     const script = discoveryScript(['10.0.0.1'], { endpoints: ['http:80'], path: "/it's" });
 
-    expect(script.split('\n').slice(1, 4)).toEqual([
-      "peers='10.0.0.1'",
-      "endpoints='http:80'",
-      "path=''",
-    ]);
+    expect(script.split('\n').slice(1, 4)).toEqual(["peers='10.0.0.1'", "endpoints='http:80'", "path=''"]);
     expect(script).not.toContain('{{');
   });
 

@@ -8,9 +8,7 @@ import { NOW_MS, quorate } from './cli.ts';
 const ID = 'i-0a1b2c3d4e5f60002';
 
 const instance = (tags: Readonly<Record<string, string>>, state = 'running'): WireAnswer => {
-  const set = Object.entries(tags).map(
-    ([key, value]) => `<item><key>${key}</key><value>${value}</value></item>`,
-  );
+  const set = Object.entries(tags).map(([key, value]) => `<item><key>${key}</key><value>${value}</value></item>`);
   return ec2Xml(
     'DescribeInstances',
     `<reservationSet><item><instancesSet><item><instanceId>${ID}</instanceId><instanceState><name>${state}</name></instanceState><tagSet>${set.join('')}</tagSet></item></instancesSet></item></reservationSet>`,
@@ -29,10 +27,7 @@ describe('quorate keep', () => {
   it('tags the instance with until when, who and why', async () => {
     const { exit, out } = await quorate('keep', ID, '--for', '30m', '--reason', 'heap dump');
 
-    expect([exit, out]).toEqual([
-      0,
-      `${ID} is kept for 30m: Quorate does not kill, fence or replace it`,
-    ]);
+    expect([exit, out]).toEqual([0, `${ID} is kept for 30m: Quorate does not kill, fence or replace it`]);
     expect(inputsOf('CreateTags')).toEqual([
       expect.objectContaining({
         'ResourceId.1': ID,

@@ -3,24 +3,14 @@ import { describe, expect, it } from 'vitest';
 import { explain } from '../../src/views/explain.ts';
 import { planOf } from '../../src/views/plan.ts';
 import { probeReport } from '../../src/views/probe.ts';
-import {
-  HEALTHY_THREE,
-  quorate as healthy,
-  hung,
-  instance,
-  inventoryOf,
-  play,
-  T0,
-  withVictim,
-} from '../core/world.ts';
+import { HEALTHY_THREE, quorate as healthy, hung, instance, inventoryOf, play, T0, withVictim } from '../core/world.ts';
 import { lookAt } from '../report/look.ts';
 import { newFile, quorate, watched } from './cli.ts';
 import { startFunctions } from './functions.ts';
 
 const hanging = withVictim(hung);
 const SICK = lookAt(hanging, {
-  state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 4_000, { state: healthy() }).at(-1)!
-    .state,
+  state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 4_000, { state: healthy() }).at(-1)!.state,
   nowMs: T0 + 5_000,
 });
 const replyOf = (kind: string, report: unknown) => ({ returns: { ok: true, kind, report } });
@@ -32,9 +22,7 @@ describe('quorate plan', () => {
 
     const { exit, out } = await quorate('plan');
 
-    expect(asked).toEqual([
-      { functionName: 'quorate-prod-query', event: { kind: 'plan', fleet: 'api' } },
-    ]);
+    expect(asked).toEqual([{ functionName: 'quorate-prod-query', event: { kind: 'plan', fleet: 'api' } }]);
     expect(exit).toBe(0);
     expect(out).toBe(
       [
@@ -59,9 +47,7 @@ describe('quorate plan', () => {
 
   it('says what it would do, what holds it, and what one look cannot know', async () => {
     const look = lookAt(hanging, {
-      state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 10_000, { state: healthy() }).at(
-        -1,
-      )!.state,
+      state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 10_000, { state: healthy() }).at(-1)!.state,
       nowMs: T0 + 11_000,
       lease: null,
     });
@@ -84,9 +70,7 @@ describe('quorate plan', () => {
         'before     a final check: if the member is healthy again, no action is taken',
       ].join('\n'),
     );
-    expect(act.out).toContain(
-      'note       the controller is not running now: due actions wait for the next',
-    );
+    expect(act.out).toContain('note       the controller is not running now: due actions wait for the next');
     expect(held.out).toContain(
       [
         'would do   nothing',
@@ -220,10 +204,7 @@ describe('a look that fails', () => {
 
     expect([ran.exit, ran.out]).toEqual([exit, '']);
     expect(ran.error).toMatch(words);
-    expect([machine.exit, JSON.parse(machine.out)]).toEqual([
-      exit,
-      expect.objectContaining({ ok: false }),
-    ]);
+    expect([machine.exit, JSON.parse(machine.out)]).toEqual([exit, expect.objectContaining({ ok: false })]);
   });
 
   it('from this machine: the store that is not there is out of reach', async () => {

@@ -28,11 +28,7 @@ afterEach(() => {
 });
 
 /** Before it packages anything. */
-const ALL: typeof COMMANDS = [
-  ...COMMANDS,
-  ['nothing was deployed: ', 'deploy'],
-  ['not removed: ', 'remove'],
-];
+const ALL: typeof COMMANDS = [...COMMANDS, ['nothing was deployed: ', 'deploy'], ['not removed: ', 'remove']];
 
 /** Progress and ways out stand beside it. */
 const answerIn = (error: string, lead: string): string | undefined =>

@@ -17,9 +17,7 @@ it('a test message is asked of the deployed function, which sends the real ones'
   expect(exit).toBe(0);
   expect(out.split('\n')[0]).toBe('done: a test message is on its way.');
   expect(out).toContain('Nothing came? docs/troubleshooting.md');
-  expect(asked).toMatchObject([
-    { functionName: 'quorate-prod-command', event: { kind: 'notify', fleet: 'api' } },
-  ]);
+  expect(asked).toMatchObject([{ functionName: 'quorate-prod-command', event: { kind: 'notify', fleet: 'api' } }]);
 });
 
 it('says when nobody was told, in JSON, too', async () => {

@@ -258,10 +258,7 @@ describe('an order that is written wrong', () => {
       ['evict', 'i-1;reboot', '--yes', '--reason', 'x'],
       /needs an instance id such as i-0a1b2c3d4e5f60002, not "i-1;reboot"/,
     ],
-    'with control characters in the reason': [
-      ['evict', VICTIM, '--yes', '--reason', 'a\u001b[2Jb'],
-      /needs a reason/,
-    ],
+    'with control characters in the reason': [['evict', VICTIM, '--yes', '--reason', 'a\u001b[2Jb'], /needs a reason/],
     'with a request id of spaces': [
       ['evict', VICTIM, '--yes', '--reason', 'x', '--request-id', 'a b'],
       /needs a request id/,
@@ -269,15 +266,12 @@ describe('an order that is written wrong', () => {
     'without a node': [['evict', '--yes', '--reason', 'x'], /missing required argument 'node'/],
   };
 
-  it.each(Object.entries(cases))(
-    '%s exits with 2 and sends no request',
-    async (_, [args, words]) => {
-      const asked = await startWith();
+  it.each(Object.entries(cases))('%s exits with 2 and sends no request', async (_, [args, words]) => {
+    const asked = await startWith();
 
-      const { exit, out, error } = await quorate(...args);
+    const { exit, out, error } = await quorate(...args);
 
-      expect([exit, out, error]).toEqual([2, '', expect.stringMatching(words)]);
-      expect(asked).toEqual([]);
-    },
-  );
+    expect([exit, out, error]).toEqual([2, '', expect.stringMatching(words)]);
+    expect(asked).toEqual([]);
+  });
 });

@@ -9,18 +9,8 @@ const FLEETS = newFile(
 );
 
 const pauseWith = async (inventory: Partial<Inventory>) => {
-  const { state } = play([{ fromMs: T0, scene: { ...HEALTHY_THREE, inventory } }], T0 + 20_000).at(
-    -1,
-  )!;
-  return await quorate(
-    'pause',
-    '--reason',
-    'patching',
-    '--fleets',
-    FLEETS,
-    '--store',
-    await watched(state),
-  );
+  const { state } = play([{ fromMs: T0, scene: { ...HEALTHY_THREE, inventory } }], T0 + 20_000).at(-1)!;
+  return await quorate('pause', '--reason', 'patching', '--fleets', FLEETS, '--store', await watched(state));
 };
 
 it('prints the command that suspends ELB health checks', async () => {
@@ -34,10 +24,7 @@ it('prints the command that suspends ELB health checks', async () => {
 
 it.each([
   ['EC2 health checks', {}],
-  [
-    'health checks that the operator has suspended',
-    { isCheckedByBalancer: true, suspended: ['ReplaceUnhealthy'] },
-  ],
+  ['health checks that the operator has suspended', { isCheckedByBalancer: true, suspended: ['ReplaceUnhealthy'] }],
 ] as const)('says nothing with %s', async (_, inventory) => {
   expect(await pauseWith(inventory)).toMatchObject({ exit: 0, error: '' });
 });

@@ -3,16 +3,7 @@ import { DatabaseSync } from 'node:sqlite';
 import { describe, expect, it } from 'vitest';
 import type { Pause } from '../../src/core/model/observed/commands.ts';
 import { createFileStore } from '../../src/system/file-store.ts';
-import {
-  NOW_MS,
-  newFile,
-  quorate,
-  quorateAsked,
-  quorateInCi,
-  save,
-  TWO_FLEETS,
-  watched,
-} from './cli.ts';
+import { NOW_MS, newFile, quorate, quorateAsked, quorateInCi, save, TWO_FLEETS, watched } from './cli.ts';
 import { startFunctions } from './functions.ts';
 
 const pauseIn = async (store: string): Promise<Pause | null> => {
@@ -46,15 +37,7 @@ describe('quorate pause', () => {
   it('writes who, why and until when', async () => {
     const store = await watched();
 
-    const { exit, out } = await quorate(
-      'pause',
-      '--reason',
-      'deploy',
-      '--for',
-      '2h',
-      '--store',
-      store,
-    );
+    const { exit, out } = await quorate('pause', '--reason', 'deploy', '--for', '2h', '--store', store);
 
     expect(exit).toBe(0);
     expect(out).toBe('fleet api is paused for 2h: Quorate only monitors and notifies');
@@ -81,15 +64,7 @@ describe('quorate pause', () => {
   it('refuses a fleet that is not watched: a misspelt name would pause nothing', async () => {
     const store = await watched();
 
-    const { exit, error } = await quorate(
-      'pause',
-      '--store',
-      store,
-      '--fleets',
-      TWO_FLEETS,
-      '--fleet',
-      'web',
-    );
+    const { exit, error } = await quorate('pause', '--store', store, '--fleets', TWO_FLEETS, '--fleet', 'web');
 
     expect(exit).toBe(1);
     expect(error).toBe('NOT PAUSED: name another fleet (api): web was never watched');
@@ -150,9 +125,7 @@ describe('two pauses at once', () => {
     const shorter = await again('--for', '10m');
     const longer = await again();
 
-    expect(shorter.out).toBe(
-      'fleet api stays paused for 2h 00m more, as you asked before: no pause is\nshortened',
-    );
+    expect(shorter.out).toBe('fleet api stays paused for 2h 00m more, as you asked before: no pause is\nshortened');
     expect(longer.out).toContain('is paused until resumed');
     expect(await pauseIn(store)).toMatchObject({ untilMs: null });
     expect(await pauseIn(store)).not.toHaveProperty('others');
@@ -174,8 +147,7 @@ describe('two pauses at once', () => {
     const store = await watched();
     const reasons = Array.from({ length: 9 }, (_, n) => `reason ${n}`);
     const ran = [];
-    for (const reason of reasons)
-      ran.push(await quorate('pause', '--store', store, '--reason', reason));
+    for (const reason of reasons) ran.push(await quorate('pause', '--store', store, '--reason', reason));
 
     expect(ran.map(({ exit }) => exit)).toEqual([0, 0, 0, 0, 0, 0, 0, 0, 1]);
     expect(ran.at(-1)?.error).toMatch(/^NOT PAUSED: resume one first/);
@@ -225,9 +197,7 @@ describe('a resume while another person has paused', () => {
 
     expect([any.exit, one.exit]).toEqual([1, 0]);
     expect(any.error.split('\n')).toEqual([
-      ...reasons
-        .toReversed()
-        .map((reason) => expect.stringMatching(`^fleet api is paused by .*${reason}$`)),
+      ...reasons.toReversed().map((reason) => expect.stringMatching(`^fleet api is paused by .*${reason}$`)),
       expect.stringMatching(/^refused: fleet api stays paused: --yes lifts every pause/),
     ]);
     expect(one.out).toMatch(/^fleet api stays paused by .*: replacing the database$/);
@@ -247,19 +217,16 @@ describe('a resume while another person has paused', () => {
 });
 
 describe('a fleets file with a mistake', () => {
-  it.each([['--fleet', 'api'], ['--all']])(
-    'does not keep %s from being paused',
-    async (...which) => {
-      const store = await watched();
+  it.each([['--fleet', 'api'], ['--all']])('does not keep %s from being paused', async (...which) => {
+    const store = await watched();
 
-      const paused = await quorate('pause', ...which, '--store', store, '--fleets', BROKEN);
-      const pause = await pauseIn(store);
-      const resumed = await quorate('resume', ...which, '--store', store, '--fleets', BROKEN);
+    const paused = await quorate('pause', ...which, '--store', store, '--fleets', BROKEN);
+    const pause = await pauseIn(store);
+    const resumed = await quorate('resume', ...which, '--store', store, '--fleets', BROKEN);
 
-      expect([paused.exit, resumed.exit]).toEqual([0, 0]);
-      expect(pause).not.toBeNull();
-    },
-  );
+    expect([paused.exit, resumed.exit]).toEqual([0, 0]);
+    expect(pause).not.toBeNull();
+  });
 
   it('leaves open which fleet is meant, and the answer begins with the way out', async () => {
     const store = await watched();

@@ -30,11 +30,7 @@ const inColour = async (...args: readonly string[]): Promise<readonly string[]> 
     nowMs: () => NOW_MS,
     ask: null,
   };
-  await run(
-    args.includes('--fleets') ? args : [...args, '--fleets', FLEETS],
-    terminal,
-    new AbortController().signal,
-  );
+  await run(args.includes('--fleets') ? args : [...args, '--fleets', FLEETS], terminal, new AbortController().signal);
   return lines;
 };
 
@@ -67,9 +63,7 @@ describe('text that is wider than the terminal', () => {
 });
 
 it('what a fleets file quotes is printable wherever the problem is told', () => {
-  const file = newFile(
-    'fleets:\n  api: { group: api, networks: [10.77.0.0/16], mode: "a\\u202Ect" }\n',
-  );
+  const file = newFile('fleets:\n  api: { group: api, networks: [10.77.0.0/16], mode: "a\\u202Ect" }\n');
 
   expect(() => readFleetsFile(file)).toThrow(/mode: found "act" with U\+202E; allowed: /);
 });

@@ -35,8 +35,7 @@ describe('the quorate command', () => {
   it('runs from the checkout, and its exit code is the answer', () => {
     // npx would run `prepare`, which builds lib/ again. A checkout runs its source and does not need that.
     const env = { ...process.env, npm_config_ignore_scripts: 'true' };
-    const check = (file: string) =>
-      spawnSync('npx', ['quorate', 'check', file], { encoding: 'utf8', env });
+    const check = (file: string) => spawnSync('npx', ['quorate', 'check', file], { encoding: 'utf8', env });
 
     const sound = check('fleets.example.yml');
     const wrong = check('package.json');

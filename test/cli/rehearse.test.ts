@@ -91,9 +91,7 @@ describe('a rehearsal', () => {
     const [result = '', times] = out.split('\n\n');
     expect(times).toMatch(/^new instance.* 71 s +105 s$/m);
     expect(times).toMatch(/^restart on the same instance +not measured +15 s$/m);
-    expect(inputsOf('CreateTags')).toMatchObject([
-      { 'ResourceId.1': VICTIM, 'Tag.1.Key': 'quorate:rehearsing-until' },
-    ]);
+    expect(inputsOf('CreateTags')).toMatchObject([{ 'ResourceId.1': VICTIM, 'Tag.1.Key': 'quorate:rehearsing-until' }]);
     expect([exit, result.replaceAll('\n', ' ')]).toEqual([
       0,
       `cured: users felt it for 14s. ${VICTIM} was evicted after 12s, and replaced after 1m 30s`,
@@ -139,10 +137,7 @@ describe('a rehearsal', () => {
   it('is no success when the member went on by itself', async () => {
     const store = await watched();
 
-    const [{ exit, error }] = await Promise.all([
-      quorate(...ARGS, store, '--yes'),
-      endsAs(store, 'recovered'),
-    ]);
+    const [{ exit, error }] = await Promise.all([quorate(...ARGS, store, '--yes'), endsAs(store, 'recovered')]);
 
     expect(exit).toBe(1);
     expect(error).toContain('NOT CURED: the member resumed');

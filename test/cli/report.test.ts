@@ -67,9 +67,7 @@ describe('quorate report', () => {
     const { counts, summary, moments } = await reported('--store', own, ...period);
 
     expect(counts).toEqual(value);
-    expect(summary.impact.join(' ')).toMatch(
-      /412 of 6,000 requests in 1 minute; unknown for 1 more.*2,300 ms/,
-    );
+    expect(summary.impact.join(' ')).toMatch(/412 of 6,000 requests in 1 minute; unknown for 1 more.*2,300 ms/);
     expect(summary.figures).toContainEqual({
       label: '5xx responses',
       value: '≥ 412',
@@ -176,9 +174,7 @@ describe('quorate replay', () => {
   it('shows the first difference under another profile, and does not take it for an AWS profile', async () => {
     const { exit, out } = await quorate('replay', file, '--profile', 'eager');
     expect(exit).toBe(1);
-    expect(out).toMatch(
-      /replayed .*kill i-3[\s\S]*earlier +by [\s\S]*Nothing after this tick can be known/,
-    );
+    expect(out).toMatch(/replayed .*kill i-3[\s\S]*earlier +by [\s\S]*Nothing after this tick can be known/);
     expect(process.env['AWS_PROFILE']).not.toBe('eager');
   });
 });

@@ -24,9 +24,7 @@ it('boots no live launch template when the standby has its own', async () => {
   const { text, omissions } = await generate('standby');
 
   expect(text).not.toContain(ARM);
-  expect(omissions.join()).toContain(
-    'm7g.large: create the stack with --parameter-overrides Override2',
-  );
+  expect(omissions.join()).toContain('m7g.large: create the stack with --parameter-overrides Override2');
 });
 
 it('copies no discovery tag, and lists what it left out', async () => {
@@ -38,9 +36,10 @@ it('copies no discovery tag, and lists what it left out', async () => {
 });
 
 it('knows a discovery tag by its value too', () => {
-  const Tags = Object.entries({ type: 'hz-nodes', role: 'hazelcast', team: 'shop' }).map(
-    ([Key, Value]) => ({ Key, Value }),
-  );
+  const Tags = Object.entries({ type: 'hz-nodes', role: 'hazelcast', team: 'shop' }).map(([Key, Value]) => ({
+    Key,
+    Value,
+  }));
 
   expect(copiedTags({ Tags } as AutoScalingGroup, 'dev')).toEqual([{ Key: 'team', Value: 'shop' }]);
 });

@@ -36,12 +36,7 @@ const KEPT: Scene = {
 const BLIND = [{ observer: 'probe-a', failed: 'throttled' }];
 
 /** A second after the last tick, `ms` after the scene began. */
-const linesOf = (
-  scene: Scene,
-  ms: number,
-  policy = POLICY,
-  before = quorate(),
-): readonly string[] => {
+const linesOf = (scene: Scene, ms: number, policy = POLICY, before = quorate()): readonly string[] => {
   const { state } = play([{ fromMs: T0 + 1_000, scene }], T0 + ms, {
     state: before,
     policy,
@@ -53,20 +48,12 @@ const linesOf = (
 
 it('asks for patience when it has only begun', () => {
   const [, now, you] = linesOf(HEALTHY_THREE, 5_000, POLICY, INITIAL_STATE);
-  expect([now, you]).toEqual([
-    'now        just started monitoring: try again in a minute',
-    'you        nothing to do',
-  ]);
+  expect([now, you]).toEqual(['now        just started monitoring: try again in a minute', 'you        nothing to do']);
 });
 
 describe('the first three lines say how it is, what Quorate does, and what to do', () => {
   const cases: Readonly<Record<string, readonly [Scene, number, Policy, readonly string[]]>> = {
-    'all is well': [
-      HEALTHY_THREE,
-      5_000,
-      POLICY,
-      ['api  Quorate for 15s, mode act', 'monitoring', 'nothing to do'],
-    ],
+    'all is well': [HEALTHY_THREE, 5_000, POLICY, ['api  Quorate for 15s, mode act', 'monitoring', 'nothing to do']],
     'a member has been silent for 4 s': [
       withVictim(hung),
       5_000,

@@ -8,9 +8,7 @@ it('quorate status shows how old the last generation of a vault is, and why ther
     const { out } = await quorate('status', '--store', await watched({ vault }));
     return out.split('\n').filter((line) => line.startsWith('snapshot'));
   };
-  expect(await linesOf({ askedAtMs: 1, word })).toEqual([
-    'snapshot   latest snapshot 240 s old, 12 entries',
-  ]);
+  expect(await linesOf({ askedAtMs: 1, word })).toEqual(['snapshot   latest snapshot 240 s old, 12 entries']);
   const failed = { ...word, takenAtMs: null, error: 'its time is over' };
   expect(await linesOf({ askedAtMs: 1, word: failed })).toEqual([
     'snapshot   no snapshot yet; the last attempt: its time is over',

@@ -198,10 +198,7 @@ describe('quorate status of several fleets', () => {
 
     expect([exit, out.split('\n')]).toEqual([
       1,
-      [
-        'web  QuorumLost for 2h 00m, mode act: waiting for your decision',
-        'api  Quorate for 2h 00m: monitoring',
-      ],
+      ['web  QuorumLost for 2h 00m, mode act: waiting for your decision', 'api  Quorate for 2h 00m: monitoring'],
     ]);
     expect([json.exit, JSON.parse(json.out)]).toMatchObject([
       1,
@@ -234,11 +231,7 @@ describe('quorate status of several fleets', () => {
 
 describe('quorate status cannot tell', () => {
   it('when the last tick is old', async () => {
-    const { exit, out } = await quorate(
-      'status',
-      '--store',
-      await watched({}, { lastTickMs: NOW_MS - 300_000 }),
-    );
+    const { exit, out } = await quorate('status', '--store', await watched({}, { lastTickMs: NOW_MS - 300_000 }));
 
     expect(exit).toBe(3);
     expect(out).toContain('Not watched for 5m 00s: this status is out of date.');
@@ -251,15 +244,7 @@ describe('quorate status cannot tell', () => {
   });
 
   it('when the fleet has not been watched yet', async () => {
-    const { exit, out } = await quorate(
-      'status',
-      '--store',
-      await watched(),
-      '--fleets',
-      TWO_FLEETS,
-      '--fleet',
-      'web',
-    );
+    const { exit, out } = await quorate('status', '--store', await watched(), '--fleets', TWO_FLEETS, '--fleet', 'web');
 
     expect([exit, out.split('\n')[0]]).toEqual([3, 'fleet web has not been watched yet']);
   });
@@ -336,10 +321,7 @@ describe('a fleets file that is wrong', () => {
   it('that is not there is a problem of the file as a whole', async () => {
     const { exit, out } = await quorate('status', '--fleets', 'none.yml', '--json');
 
-    expect([exit, JSON.parse(out)]).toMatchObject([
-      2,
-      { problems: [{ file: 'none.yml', line: null, path: null }] },
-    ]);
+    expect([exit, JSON.parse(out)]).toMatchObject([2, { problems: [{ file: 'none.yml', line: null, path: null }] }]);
   });
 
   it.each([

@@ -11,8 +11,7 @@ import { ACCOUNT, startFunctions } from './functions.ts';
 
 const fleet = (name: string): string =>
   `  ${name}: { group: ${name}, networks: [10.77.0.0/16], member: { service: a.service } }\n`;
-const fileWith = (deploy: string): string =>
-  newFile(`deploy: { ${deploy} }\nfleets:\n${fleet('api')}`);
+const fileWith = (deploy: string): string => newFile(`deploy: { ${deploy} }\nfleets:\n${fleet('api')}`);
 
 const STAGING = 'region: us-east-1, stage: staging';
 const PINNED = ['--stage', 'staging', '--region', 'us-east-1'] as const;
@@ -86,9 +85,7 @@ describe('the deployment of a command', () => {
   });
 
   it('survives the wrapping of a printed command', () => {
-    expect(
-      wrapped('run npx --no-install quorate pause --fleet api --fleets staging.yml (why)', 45),
-    ).toEqual([
+    expect(wrapped('run npx --no-install quorate pause --fleet api --fleets staging.yml (why)', 45)).toEqual([
       'run',
       'npx --no-install quorate pause --fleet api \\',
       '--fleets staging.yml',
@@ -195,10 +192,7 @@ describe('the limits of a fleets file', () => {
   it.each([
     ['larger than 1 MB', `# ${'x'.repeat(1024 * 1024)}`],
     ['more than 100000 YAML tokens', '#\n'.repeat(500_000)],
-    [
-      'stopped after 100 unknown fields',
-      Array.from({ length: 1_000 }, (_, at) => `f${at}: 1\n`).join(''),
-    ],
+    ['stopped after 100 unknown fields', Array.from({ length: 1_000 }, (_, at) => `f${at}: 1\n`).join('')],
     ['more than 32 levels of nesting', `fleets: ${'['.repeat(500_000)}`],
     ['more than 32 levels of nesting', `fleets:\n${'- '.repeat(200_000)}x`],
   ])('refuse one that is %s', async (words, text) => {

@@ -21,10 +21,7 @@ describe('wrong usage with --json', () => {
       ['package', '--param', 'subnet=subnet-1'],
       /There are subnetA, subnetB/,
     ],
-    'a parameter of another kind': [
-      ['deploy', '--param', 'subnetA=sg-1'],
-      /Write it as subnetA=subnet-0123/,
-    ],
+    'a parameter of another kind': [['deploy', '--param', 'subnetA=sg-1'], /Write it as subnetA=subnet-0123/],
   } as const;
 
   it.each(Object.entries(cases))('%s is told in JSON alone', async (_, [args, words]) => {
@@ -71,10 +68,7 @@ describe('what takes long', () => {
   };
 
   it('is told after two seconds, and again while it lasts', async () => {
-    expect(await waitFor(false)).toEqual([
-      'waiting for an answer, 2s so far',
-      'waiting for an answer, 12s so far',
-    ]);
+    expect(await waitFor(false)).toEqual(['waiting for an answer, 2s so far', 'waiting for an answer, 12s so far']);
   });
 
   it('is no concern of a program', async () => {
@@ -85,18 +79,10 @@ describe('what takes long', () => {
 describe('the environment is read as the AWS CLI reads it', () => {
   const KEYS = { AWS_ACCESS_KEY_ID: 'AKIA', AWS_SECRET_ACCESS_KEY: 'x' };
   const BOTH = { ...KEYS, AWS_PROFILE: 'ops', AWS_REGION: 'eu-west-1' };
-  type Row = readonly [
-    given: NodeJS.ProcessEnv,
-    region: string | undefined,
-    profile?: string,
-    flag?: string,
-  ];
+  type Row = readonly [given: NodeJS.ProcessEnv, region: string | undefined, profile?: string, flag?: string];
   const cases: Readonly<Record<string, Row>> = {
     'the default region': [{ AWS_DEFAULT_REGION: 'eu-west-1' }, 'eu-west-1'],
-    'a region before the default one': [
-      { AWS_REGION: 'eu-west-2', AWS_DEFAULT_REGION: 'eu-west-1' },
-      'eu-west-2',
-    ],
+    'a region before the default one': [{ AWS_REGION: 'eu-west-2', AWS_DEFAULT_REGION: 'eu-west-1' }, 'eu-west-2'],
     'the default profile': [{ AWS_DEFAULT_PROFILE: 'ops' }, undefined, 'ops'],
     'keys before a profile': [BOTH, 'eu-west-1'],
     'a profile asked for before keys': [BOTH, 'eu-west-1', 'night', 'night'],
@@ -124,9 +110,6 @@ it('watch without credentials ends with 3, and makes no store', async () => {
   const { exit, error } = await quorate('watch', '--store', store);
   const status = await quorate('status', '--store', store);
 
-  expect([exit, error]).toEqual([
-    3,
-    expect.stringMatching(/^not watching: .*; set AWS_PROFILE, or /),
-  ]);
+  expect([exit, error]).toEqual([3, expect.stringMatching(/^not watching: .*; set AWS_PROFILE, or /)]);
   expect(status.error).toContain('there is no file');
 });

@@ -6,8 +6,7 @@ import { readDeployment, readFleetsFile } from '../../src/config/read-fleets.ts'
 import { readPlace } from '../../src/config/read-place.ts';
 import { ConfigInvalid } from '../../src/controller/errors.ts';
 
-const FLEET =
-  'fleets: { api: { group: a, networks: [10.77.0.0/16], member: { service: a.service } } }';
+const FLEET = 'fleets: { api: { group: a, networks: [10.77.0.0/16], member: { service: a.service } } }';
 const DEPLOY = `deploy:
   region: us-east-1
   account: "123456789012"
@@ -96,10 +95,7 @@ describe('region and stage for other commands', () => {
     ['a misspelt deploy', `deplyo: { stage: test }\n${FLEET}`],
     ['a stage outside of deploy', `deploy: { region: us-east-1 }\nstage: test\n${FLEET}`],
     ['deploy twice', `deploy: { stage: a }\ndeploy: { stage: b }\n${FLEET}`],
-    [
-      'a merge conflict',
-      `deploy:\n<<<<<<< a\n  stage: a\n=======\n  stage: b\n>>>>>>> b\n${FLEET}`,
-    ],
+    ['a merge conflict', `deploy:\n<<<<<<< a\n  stage: a\n=======\n  stage: b\n>>>>>>> b\n${FLEET}`],
     ['deploy among the fleets', 'fleets:\n  deploy: { stage: test }'],
   ])('are refused with %s', (_, text) => {
     expect(() => readPlace(file(text))).toThrow(ConfigInvalid);

@@ -94,8 +94,7 @@ describe('a sound fleets file', () => {
 });
 
 describe('the lighter remedies', () => {
-  const FRUGAL =
-    'tickEvery: 60s, suspectTickEvery: 60s, blindGap: 3m, silenceTolerance: 3m, faultTolerance: 2m';
+  const FRUGAL = 'tickEvery: 60s, suspectTickEvery: 60s, blindGap: 3m, silenceTolerance: 3m, faultTolerance: 2m';
   const NETWORK = `application: { port: 80, path: / }
     standby: { group: green, cluster: green }
     routing: { listener: 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/net/api/0a/0b' }`;
@@ -123,25 +122,19 @@ describe('the lighter remedies', () => {
   });
 
   it.each([
-    [
-      'policy: { restart: false }\n    profile: fast',
-      /:3: .*restart: found false beside .* remove/,
-    ],
+    ['policy: { restart: false }\n    profile: fast', /:3: .*restart: found false beside .* remove/],
     [`policy: { ${FRUGAL} }\n    profile: fast`, /:3: .*tickEvery: found 1m beside profile fast/],
     [`policy: { deregisterAfter: 3s }\n    ${NETWORK}`, /Network Load Balancer.*allowed: off/],
     ['policy: { deregisterAfter: 3h }', /less than the silence tolerance \(10s\), or off/],
     ['policy: { deregisterAfter: 3 }', /found 3; allowed: a duration .*, or off/],
     ['policy: { deregisterAfter: false }', /found false; allowed: a duration .*, or off/],
     ['policy: { restart: always }', /found "always"; allowed: true or false/],
-  ])('refuse %j', (lines, problem) =>
-    expect(problemsOf(withLine(lines))).toEqual([expect.stringMatching(problem)]),
-  );
+  ])('refuse %j', (lines, problem) => expect(problemsOf(withLine(lines))).toEqual([expect.stringMatching(problem)]));
 });
 
 describe('one wrong line is told with file, line and field', () => {
   const table: Readonly<Record<string, string>> = {
-    'mode: acts':
-      'fleets.yml:3: fleets.api.mode: found "acts"; allowed: shadow, act (did you mean act?)',
+    'mode: acts': 'fleets.yml:3: fleets.api.mode: found "acts"; allowed: shadow, act (did you mean act?)',
     'mode: destroy': 'fleets.yml:3: fleets.api.mode: found "destroy"; allowed: shadow, act',
     'aplication: { port: 80, path: / }':
       'fleets.yml:3: fleets.api.aplication: unknown field; allowed here: mode, kind, group, networks, ingress, member, application, memory, balancerMetrics, standby, routing, sessions, announce, profile, prefer, failover, policy (did you mean application?)',
@@ -159,10 +152,8 @@ describe('one wrong line is told with file, line and field', () => {
       'fleets.yml:3: fleets.api.policy.startupGrace: found 5; allowed: a duration such as 500ms, 10s, 5m or 2h, from 1ms to 24h',
     'policy: { cooldown: 10 seconds }':
       'fleets.yml:3: fleets.api.policy.cooldown: found "10 seconds"; allowed: a duration such as 500ms, 10s, 5m or 2h, from 0ms to 24h',
-    'policy: { tickEvery: 1ms }':
-      'fleets.yml:3: fleets.api.policy.tickEvery: found 1ms; allowed: 250ms to 1m',
-    'policy: { capture: 1m }':
-      'fleets.yml:3: fleets.api.policy.capture: found 1m; allowed: 0ms to 5s',
+    'policy: { tickEvery: 1ms }': 'fleets.yml:3: fleets.api.policy.tickEvery: found 1ms; allowed: 250ms to 1m',
+    'policy: { capture: 1m }': 'fleets.yml:3: fleets.api.policy.capture: found 1m; allowed: 0ms to 5s',
     'policy: { fleetKillsMax: 1.5 }':
       'fleets.yml:3: fleets.api.policy.fleetKillsMax: found 1.5; allowed: a whole number from 0 to 1000',
     'policy: { probeDeadline: 5s }':
@@ -198,11 +189,7 @@ describe('networks', () => {
   it('accepts blocks that begin anywhere but inside themselves', () => {
     const text = SOUND.replace('10.77.0.0/16', '10.77.4.0/22, 10.0.0.0/8, 10.1.2.3/32');
 
-    expect(readFleets(text, 'fleets.yml')[0]?.networks).toEqual([
-      '10.77.4.0/22',
-      '10.0.0.0/8',
-      '10.1.2.3/32',
-    ]);
+    expect(readFleets(text, 'fleets.yml')[0]?.networks).toEqual(['10.77.4.0/22', '10.0.0.0/8', '10.1.2.3/32']);
   });
 
   it('wants at least one', () => {
@@ -215,8 +202,7 @@ describe('networks', () => {
 describe('a fleets file', () => {
   const fleetsOf = (count: number): string => {
     const fleet = SOUND.trim().replace('fleets:\n', '');
-    const named = (n: number): string =>
-      fleet.replace('api:', `api-${n}:`).replace('api-servers', `group-${n}`);
+    const named = (n: number): string => fleet.replace('api:', `api-${n}:`).replace('api-servers', `group-${n}`);
     return `fleets:\n${Array.from({ length: count }, (_, n) => named(n)).join('\n')}\n`;
   };
 
@@ -287,15 +273,9 @@ describe('what is no fleets file at all', () => {
     '': ['fleets.yml:1: found nothing; allowed: a block with the fields fleets, deploy'],
     'fleets: {}': ['fleets.yml:1: fleets: found no fleet; allowed: at least one'],
     '- 1': ['fleets.yml:1: found a list; allowed: a block of named fields'],
-    'fleets:\n  - api: {}\n  - web: {}': [
-      'fleets.yml:1: fleets: found a list; allowed: a block of named fields',
-    ],
-    'fleets: {}\nfleets: {}': [
-      'fleets.yml:2: fleets: stands here for the second time; allowed: once',
-    ],
-    'fleets: [1': [
-      'fleets.yml:1: Flow sequence in block collection must be sufficiently indented and end with a ]',
-    ],
+    'fleets:\n  - api: {}\n  - web: {}': ['fleets.yml:1: fleets: found a list; allowed: a block of named fields'],
+    'fleets: {}\nfleets: {}': ['fleets.yml:2: fleets: stands here for the second time; allowed: once'],
+    'fleets: [1': ['fleets.yml:1: Flow sequence in block collection must be sufficiently indented and end with a ]'],
     'fleets: !Ref x': [
       'fleets.yml:1: found "fleets: !Ref x"; allowed: the value itself, because no variable is replaced here',
     ],
@@ -306,10 +286,7 @@ describe('what is no fleets file at all', () => {
   });
 
   it('a multiplying alias is refused, not expanded', () => {
-    const levels = Array.from(
-      { length: 9 },
-      (_, i) => `x${i + 1}: &x${i + 1} [*x${i}, *x${i}, *x${i}, *x${i}]`,
-    );
+    const levels = Array.from({ length: 9 }, (_, i) => `x${i + 1}: &x${i + 1} [*x${i}, *x${i}, *x${i}, *x${i}]`);
 
     expect(problemsOf(['x0: &x0 [1]', ...levels].join('\n'))).toEqual([
       'fleets.yml:1: Excessive alias count indicates a resource exhaustion attack',
@@ -324,9 +301,7 @@ describe('what is no fleets file at all', () => {
   });
 
   it('a folder', () => {
-    expect(() => readFleetsFile('test/config')).toThrow(
-      'test/config: is a folder; name the fleets file in it',
-    );
+    expect(() => readFleetsFile('test/config')).toThrow('test/config: is a folder; name the fleets file in it');
   });
 
   it('a file that is not there', () => {

@@ -106,10 +106,7 @@ describe('a vault that is wrong is told at its field', () => {
     ['{ bucket: b-1, key: "alias/vault" }', 'vault.key: found "alias/vault"; allowed: the ARN'],
     [`{ bucket: b-1, key: "${KEY}", every: 1s }`, 'vault.every: found 1s; allowed: 1m to 1h'],
     [`{ bucket: b-1, key: "${KEY}", often: 1m }`, 'vault.often: unknown field; allowed here'],
-    [
-      `{ bucket: b-1, key: "${KEY}", every: 5m, maxAge: 9m }`,
-      'vault.maxAge: found less than 2 x every',
-    ],
+    [`{ bucket: b-1, key: "${KEY}", every: 5m, maxAge: 9m }`, 'vault.maxAge: found less than 2 x every'],
   ])('%s', (vault, problem) => {
     const [found, ...others] = problemsOf(textWith({ sessions: `{ maps: [a], vault: ${vault} }` }));
     expect(found).toContain(`api.sessions.${problem}`);
@@ -120,21 +117,9 @@ describe('a vault that is wrong is told at its field', () => {
 describe('what does not fit together is told at its field', () => {
   it.each<[string, Parameters<typeof textWith>[0], string]>([
     ['a standby without routing', { routing: null }, 'api.standby: found no routing beside it'],
-    [
-      'a standby that cannot be verified',
-      { application: null },
-      'api.standby: found no application beside it',
-    ],
-    [
-      'routing to one group only',
-      { standby: null, sessions: null },
-      'api.routing: found no standby beside it',
-    ],
-    [
-      'sessions that go nowhere',
-      { standby: null, routing: null },
-      'api.sessions: found no standby beside it',
-    ],
+    ['a standby that cannot be verified', { application: null }, 'api.standby: found no application beside it'],
+    ['routing to one group only', { standby: null, sessions: null }, 'api.routing: found no standby beside it'],
+    ['sessions that go nowhere', { standby: null, routing: null }, 'api.sessions: found no standby beside it'],
     [
       'one group twice',
       { standby: '{ group: api-blue, cluster: api-green }' },
@@ -250,7 +235,5 @@ describe('what does not fit together is told at its field', () => {
 it('refuses a standby for a group that is selected by tag, in one sentence', () => {
   const text = textWith().replace('group: api-blue', 'group: tag:quorate:fleet');
 
-  expect(problemsOf(text)).toEqual([
-    expect.stringContaining('api.standby: found beside group tag:quorate:fleet'),
-  ]);
+  expect(problemsOf(text)).toEqual([expect.stringContaining('api.standby: found beside group tag:quorate:fleet')]);
 });

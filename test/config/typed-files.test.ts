@@ -11,11 +11,9 @@ const FOLDER = 'test/fixtures/fleets';
 /** A sound fleet but for one line; a field that stands there twice counts once. */
 const withLines = (...lines: readonly string[]): string => {
   const names = lines.map((line) => /^\w+/.exec(line)?.[0]);
-  const others = [
-    'group: api-servers',
-    'networks: [10.77.0.0/16]',
-    'member: { service: api-server.service }',
-  ].filter((line) => !names.includes(/^\w+/.exec(line)?.[0]));
+  const others = ['group: api-servers', 'networks: [10.77.0.0/16]', 'member: { service: api-server.service }'].filter(
+    (line) => !names.includes(/^\w+/.exec(line)?.[0]),
+  );
   return `fleets:\n  api:\n${[...lines, ...others].map((line) => `    ${line}\n`).join('')}`;
 };
 
@@ -39,8 +37,7 @@ describe('is read as if it had been typed plainly', () => {
 
 describe('a canary', () => {
   const canaryOf = (said: string): string | null | undefined =>
-    readFleets(withLines(`member: { service: a.service, canary: ${said} }`), 'f.yml')[0]?.member
-      .canary;
+    readFleets(withLines(`member: { service: a.service, canary: ${said} }`), 'f.yml')[0]?.member.canary;
 
   it.each(['off', 'Off', 'no', 'No', 'NO', '"no"', 'none', 'false', 'False', 'disabled', '0'])(
     'is off when it says %s',
@@ -58,27 +55,11 @@ describe('a canary', () => {
 
 describe('what YAML takes for something else', () => {
   it.each<[string, string, object]>([
-    [
-      'a number in quotes',
-      'member: { service: a.service, port: "5702" }',
-      { member: { port: 5702 } },
-    ],
+    ['a number in quotes', 'member: { service: a.service, port: "5702" }', { member: { port: 5702 } }],
     ['typographic quotes', 'group: “api-servers”', { group: 'api-servers' }],
-    [
-      'a list with the dashes of a word processor',
-      'networks:\n      – 10.77.0.0/16',
-      { networks: ['10.77.0.0/16'] },
-    ],
-    [
-      'a yes',
-      'application: { port: 8443, path: /health, https: yes }',
-      { application: { https: true } },
-    ],
-    [
-      'a no',
-      'application: { port: 8443, path: /health, https: "No" }',
-      { application: { https: false } },
-    ],
+    ['a list with the dashes of a word processor', 'networks:\n      – 10.77.0.0/16', { networks: ['10.77.0.0/16'] }],
+    ['a yes', 'application: { port: 8443, path: /health, https: yes }', { application: { https: true } }],
+    ['a no', 'application: { port: 8443, path: /health, https: "No" }', { application: { https: false } }],
     ['a block that is all comments', 'application:\n      # port: 8080', { application: null }],
   ])('%s', (_, line, fleet) => {
     expect(readFleets(withLines(line), 'f.yml')).toMatchObject([fleet]);
@@ -93,9 +74,7 @@ describe('what YAML takes for something else', () => {
 
   it('a fleet of which nothing is said is not left out', () => {
     expect(problemsOf(`${withLines()}  web:\n`)).toEqual([
-      expect.stringMatching(
-        /^f.yml:6: fleets.web: found nothing; allowed: a block with the fields /,
-      ),
+      expect.stringMatching(/^f.yml:6: fleets.web: found nothing; allowed: a block with the fields /),
     ]);
   });
 });
@@ -112,10 +91,7 @@ describe('names that look like numbers', () => {
 
   it('are read as they are written where another fleet takes them over', () => {
     const two = '  web:\n    <<: *api\n    group: 1e3\n';
-    const text = withLines('member: { service: a.service, cluster: 1.10 }').replace(
-      'api:',
-      'api: &api',
-    );
+    const text = withLines('member: { service: a.service, cluster: 1.10 }').replace('api:', 'api: &api');
 
     const fleets = readFleets(`${text}${two}`, 'f.yml');
 
@@ -128,8 +104,7 @@ describe('names that look like numbers', () => {
 
 describe('is refused in one line', () => {
   const NO_VARIABLE = 'allowed: the value itself, because no variable is replaced here';
-  const ONE_A_LINE =
-    'allowed: one field a line, as in name: value, as far in as the fields beside it';
+  const ONE_A_LINE = 'allowed: one field a line, as in name: value, as far in as the fields beside it';
 
   it.each<[string, string]>([
     // biome-ignore lint/suspicious/noTemplateCurlyInString: as people write it
@@ -158,16 +133,8 @@ describe('is refused in one line', () => {
       withLines('mode: act', 'profile: eager').replace('    mode', '\tmode'),
       'f.yml:3: found "mode: act"; allowed: blanks before a field, not tabs',
     ],
-    [
-      'a field without a blank after its colon',
-      withLines('mode:act'),
-      `f.yml:3: found "mode:act"; ${ONE_A_LINE}`,
-    ],
-    [
-      'a field with an equals sign',
-      withLines('profile = eager'),
-      `f.yml:3: found "profile = eager"; ${ONE_A_LINE}`,
-    ],
+    ['a field without a blank after its colon', withLines('mode:act'), `f.yml:3: found "mode:act"; ${ONE_A_LINE}`],
+    ['a field with an equals sign', withLines('profile = eager'), `f.yml:3: found "profile = eager"; ${ONE_A_LINE}`],
     [
       'fields that are not below each other',
       withLines('mode: act\n      profile: eager'),
@@ -220,10 +187,7 @@ describe('is refused in one line', () => {
     ],
     [
       'two versions that git could not merge',
-      withLines('mode: act').replace(
-        '    mode: act',
-        '<<<<<<< HEAD\n    mode: act\n=======\n>>>>>>> b',
-      ),
+      withLines('mode: act').replace('    mode: act', '<<<<<<< HEAD\n    mode: act\n=======\n>>>>>>> b'),
       'f.yml:3: found "<<<<<<< HEAD"; allowed: one of the two versions between which git could not choose',
     ],
     [
@@ -299,9 +263,7 @@ describe('is refused in one line', () => {
       problemOf('region eu-central-1 of account 210987654321'),
     ]);
     const sound = textOf('eu-central-1:123456789012');
-    expect(
-      problemsOf(`${sound}\ndeploy: { region: us-east-1, account: "123456789012" }\n`),
-    ).toEqual([
+    expect(problemsOf(`${sound}\ndeploy: { region: us-east-1, account: "123456789012" }\n`)).toEqual([
       'f.yml:6: fleets.api.routing.listener: found region eu-central-1; allowed: us-east-1, as in deploy.region',
       'f.yml:7: fleets.api.sessions.vault.key: found region eu-central-1; allowed: us-east-1, as in deploy.region',
     ]);

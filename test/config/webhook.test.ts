@@ -34,14 +34,8 @@ it('is an address, and the name of a secret', () => {
 it.each([
   ['{ webhook: https://hooks.example.com/quorate }', 'api.announce.secret: is missing'],
   ['{ secret: quorate }', 'api.announce.webhook: is missing'],
-  [
-    '{ webhook: http://hooks.example.com, secret: a }',
-    'would show the events and the key to every network on the way',
-  ],
-  [
-    '{ webhook: https://hooks.example.com/a, secret: "not a name" }',
-    'the name of a secret of Secrets Manager',
-  ],
+  ['{ webhook: http://hooks.example.com, secret: a }', 'would show the events and the key to every network on the way'],
+  ['{ webhook: https://hooks.example.com/a, secret: "not a name" }', 'the name of a secret of Secrets Manager'],
 ])('%s is told at its field', (announce, message) => {
   expect(problemsOf(announce)).toEqual([expect.stringContaining(message)]);
 });

@@ -9,14 +9,7 @@ import { awsEnvironment } from '../adapters/listen.ts';
 import { GOOD_HOST, WELL } from '../audit/fleet.ts';
 import { quorate, T0, withHere } from '../core/world.ts';
 import { MemoryStore } from '../fakes/memory-store.ts';
-import {
-  type Bench,
-  clientsOf,
-  createFakeHypervisor,
-  skipWithoutMoto,
-  startBench,
-  until,
-} from './cloud-bench.ts';
+import { type Bench, clientsOf, createFakeHypervisor, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 /** The defaults of the JVM and of Hazelcast, with the incident's heart-beat. */
 const UNTUNED = GOOD_HOST.replace('seconds=60', 'seconds=300')
@@ -40,12 +33,8 @@ const TEMPLATE = {
         DocumentType: 'Command',
         Content: {
           schemaVersion: '2.2',
-          parameters: Object.fromEntries(
-            ['Service', 'Port', 'Cluster'].map((name) => [name, { type: 'String' }]),
-          ),
-          mainSteps: [
-            { action: 'aws:runShellScript', name: 'read', inputs: { runCommand: ['true'] } },
-          ],
+          parameters: Object.fromEntries(['Service', 'Port', 'Cluster'].map((name) => [name, { type: 'String' }])),
+          mainSteps: [{ action: 'aws:runShellScript', name: 'read', inputs: { runCommand: ['true'] } }],
         },
       },
     },
@@ -85,8 +74,7 @@ it.skipIf(skipWithoutMoto)(
       process.env[name] = value;
     }
     const clients = createClients();
-    const audit = async () =>
-      auditOf(await readFacts({ fleet, clients, store, stage: 'prod', nowMs: T0 }));
+    const audit = async () => auditOf(await readFacts({ fleet, clients, store, stage: 'prod', nowMs: T0 }));
 
     const { findings: first, unread: hidden } = await audit();
     expect(hidden).toEqual([]);

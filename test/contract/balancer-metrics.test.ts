@@ -52,8 +52,7 @@ describe.skipIf(skipWithoutMoto)("the load balancer's metrics", () => {
   beforeAll(async () => {
     bench = await startBench();
     await createWorld(bench.clients, { standby: {}, size: 0 });
-    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint)))
-      vi.stubEnv(name, value);
+    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) vi.stubEnv(name, value);
     clients = createClients();
     served = await serve();
   });

@@ -23,9 +23,7 @@ describe.skipIf(skipWithoutMoto)('a baseline', () => {
   const inService = async (count: number): Promise<readonly string[]> =>
     await until(async () => {
       const members = [...(bench.scaling.groups.get(GROUP)?.members.values() ?? [])];
-      const ids = members
-        .filter(({ lifecycle }) => lifecycle === 'InService')
-        .map(({ instanceId }) => instanceId);
+      const ids = members.filter(({ lifecycle }) => lifecycle === 'InService').map(({ instanceId }) => instanceId);
       return ids.length === count && ids;
     });
   const deployDetach = async (): Promise<void> => {
@@ -37,9 +35,7 @@ describe.skipIf(skipWithoutMoto)('a baseline', () => {
     bench.schedules.setPaused(false);
   };
   const detached = (): readonly string[] =>
-    bench.journal
-      .find({ who: FUNCTION, action: 'DetachInstances' })
-      .map(({ parameters }) => parameters);
+    bench.journal.find({ who: FUNCTION, action: 'DetachInstances' }).map(({ parameters }) => parameters);
 
   it('detaches one of several unhealthy instances, which runs on, and gets another in its place', async () => {
     await createWorld(bench.clients, WATCHES.detach.world);
@@ -75,9 +71,7 @@ describe.skipIf(skipWithoutMoto)('a baseline', () => {
     const [targets] = bench.balancer.spec.targetGroups;
     expect(targets?.healthCheck).toMatchObject({ port: 5701, path: '/hazelcast/health' });
     expect(targets?.targets.map(({ port }) => port)).toEqual([8080, 8080, 8080]);
-    const described = await bench.clients.autoScaling.send(
-      new DescribeAutoScalingGroupsCommand({}),
-    );
+    const described = await bench.clients.autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
     expect(described.AutoScalingGroups?.[0]).toMatchObject({
       HealthCheckType: 'ELB',
       HealthCheckGracePeriod: 60,

@@ -48,9 +48,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
   const steady = async (size: number): Promise<Instance[]> =>
     await until(async () => {
       const all = await members();
-      const isSteady = all.every(
-        (each) => each.LifecycleState === 'InService' && each.HealthStatus === 'Healthy',
-      );
+      const isSteady = all.every((each) => each.LifecycleState === 'InService' && each.HealthStatus === 'Healthy');
       return isSteady && all.length === size && all;
     });
   const replacementOf = async (gone: string): Promise<Instance[]> =>
@@ -60,13 +58,9 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     });
 
   const suspend = async (ScalingProcesses: string[]) =>
-    await aws.autoScaling.send(
-      new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }),
-    );
+    await aws.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }));
   const resume = async (ScalingProcesses: string[]) =>
-    await aws.autoScaling.send(
-      new ResumeProcessesCommand({ AutoScalingGroupName, ScalingProcesses }),
-    );
+    await aws.autoScaling.send(new ResumeProcessesCommand({ AutoScalingGroupName, ScalingProcesses }));
   const history = async () => {
     const request = new DescribeScalingActivitiesCommand({ AutoScalingGroupName });
     return (await aws.autoScaling.send(request)).Activities!;
@@ -76,11 +70,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     const first = await members();
     expect(first.every((each) => each.LifecycleState === 'Pending')).toBe(true);
     const all = await steady(3);
-    expect(all.map((each) => each.AvailabilityZone)).toEqual([
-      'eu-central-1a',
-      'eu-central-1b',
-      'eu-central-1c',
-    ]);
+    expect(all.map((each) => each.AvailabilityZone)).toEqual(['eu-central-1a', 'eu-central-1b', 'eu-central-1c']);
     expect([...bench.hypervisor.on.values()].map((host) => host.address)).toEqual([
       '10.77.1.4',
       '10.77.2.4',
@@ -164,9 +154,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
   it('replaces what is marked Unhealthy, but not while ReplaceUnhealthy is suspended', async () => {
     const victim = (await steady(3))[0]!.InstanceId!;
     await suspend(['ReplaceUnhealthy']);
-    await aws.autoScaling.send(
-      new SetInstanceHealthCommand({ InstanceId: victim, HealthStatus: 'Unhealthy' }),
-    );
+    await aws.autoScaling.send(new SetInstanceHealthCommand({ InstanceId: victim, HealthStatus: 'Unhealthy' }));
     await sleep(200);
     const { AutoScalingInstances } = await aws.autoScaling.send(
       new DescribeAutoScalingInstancesCommand({ InstanceIds: [victim] }),
@@ -183,9 +171,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
   it('terminates but does not launch while Launch is suspended', async () => {
     const victim = (await steady(3))[0]!.InstanceId!;
     await suspend(['Launch']);
-    await aws.ec2.send(
-      new TerminateInstancesCommand({ InstanceIds: [victim], SkipOsShutdown: true }),
-    );
+    await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [victim], SkipOsShutdown: true }));
     await until(async () => (await members()).length === 2);
     await sleep(200);
     expect(await members()).toHaveLength(2);
@@ -238,9 +224,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     await replacementOf(victim);
     await steady(3);
     for (const LifecycleHookName of ['in', 'out']) {
-      await aws.autoScaling.send(
-        new DeleteLifecycleHookCommand({ AutoScalingGroupName, LifecycleHookName }),
-      );
+      await aws.autoScaling.send(new DeleteLifecycleHookCommand({ AutoScalingGroupName, LifecycleHookName }));
     }
   });
 
@@ -249,13 +233,9 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     bench.balancer.states.set(victim, { state: 'unhealthy', reason: 'Target.Timeout' });
     await sleep(200);
     expect((await inService()).map((each) => each.InstanceId)).toContain(victim);
-    await aws.autoScaling.send(
-      new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType: 'ELB' }),
-    );
+    await aws.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType: 'ELB' }));
     await replacementOf(victim);
-    await aws.autoScaling.send(
-      new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType: 'EC2' }),
-    );
+    await aws.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType: 'EC2' }));
     await steady(3);
   });
 
@@ -263,9 +243,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     const [victim, restored] = (await steady(3)).map((each) => each.InstanceId!);
     const target = (Id: string) => ({ TargetGroupArn: world.targetGroupArn, Targets: [{ Id }] });
     const checkBy = async (HealthCheckType: string) =>
-      await aws.autoScaling.send(
-        new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType }),
-      );
+      await aws.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, HealthCheckType }));
     // Each of these calls makes the group check its instances before it answers.
     const ids = async () => (await steady(3)).map((each) => each.InstanceId);
     await aws.elb.send(new DeregisterTargetsCommand(target(victim!)));
@@ -290,9 +268,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
   it('tries again, after a while, when an instance does not start', async () => {
     const victim = (await steady(3))[0]!.InstanceId!;
     bench.hypervisor.failingBoots = 1;
-    await aws.ec2.send(
-      new TerminateInstancesCommand({ InstanceIds: [victim], SkipOsShutdown: true }),
-    );
+    await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [victim], SkipOsShutdown: true }));
     await replacementOf(victim);
     await steady(3);
     const activities = await history();
@@ -312,9 +288,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     await expect(terminate('i-00000000000000000', false)).rejects.toMatchObject(refusal);
     await expect(terminate(first!.InstanceId!, true)).rejects.toMatchObject(refusal);
     await expect(
-      aws.autoScaling.send(
-        new SuspendProcessesCommand({ AutoScalingGroupName: 'nobody', ScalingProcesses: [] }),
-      ),
+      aws.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName: 'nobody', ScalingProcesses: [] })),
     ).rejects.toMatchObject(refusal);
     await terminate(first!.InstanceId!, false);
     await steady(3);

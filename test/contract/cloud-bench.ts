@@ -16,13 +16,7 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { inject } from 'vitest';
 import { type Region, type RegionOptions, startRegion } from '../../lab/cloud/region.ts';
-import type {
-  Balancer,
-  BalancerSpec,
-  HostSpec,
-  Hypervisor,
-  TargetHealth,
-} from '../../lab/parts.ts';
+import type { Balancer, BalancerSpec, HostSpec, Hypervisor, TargetHealth } from '../../lab/parts.ts';
 import { forkMoto, isMissing, python } from './warm-moto.ts';
 
 if (isMissing && process.env['CI'] === 'true') throw new Error(`${python} is missing`);
@@ -74,15 +68,10 @@ export const createFakeHypervisor = (): FakeHypervisor => {
       await new Promise((resolve, reject) => {
         const cwd = folders.get(instanceId);
         const env = { PATH: process.env['PATH'], ...environment };
-        execFile(
-          'bash',
-          ['--norc', '-c', script],
-          { cwd, env, signal },
-          (error, stdout, stderr) => {
-            if (error && typeof error.code !== 'number') reject(error);
-            else resolve({ exitCode: Number(error?.code ?? 0), stdout, stderr });
-          },
-        );
+        execFile('bash', ['--norc', '-c', script], { cwd, env, signal }, (error, stdout, stderr) => {
+          if (error && typeof error.code !== 'number') reject(error);
+          else resolve({ exitCode: Number(error?.code ?? 0), stdout, stderr });
+        });
       }),
   };
   return fake;
@@ -146,11 +135,7 @@ export const startBench = async (options: Partial<RegionOptions> = {}): Promise<
 };
 
 /** Ordinary SDK clients over the wire; by default of a caller that is no function, and with one attempt. */
-export const clientsOf = (
-  bench: Pick<Bench, 'endpoint'>,
-  accessKeyId = 'tester',
-  maxAttempts = 1,
-) => {
+export const clientsOf = (bench: Pick<Bench, 'endpoint'>, accessKeyId = 'tester', maxAttempts = 1) => {
   const credentials = { accessKeyId, secretAccessKey: 'x' };
   const endpoint = { region: 'eu-central-1', endpoint: bench.endpoint };
   const options = { ...endpoint, credentials, maxAttempts };

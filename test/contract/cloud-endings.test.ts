@@ -14,10 +14,7 @@ import {
   ModifyInstanceAttributeCommand,
   TerminateInstancesCommand,
 } from '@aws-sdk/client-ec2';
-import {
-  CreateTargetGroupCommand,
-  DeleteTargetGroupCommand,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { CreateTargetGroupCommand, DeleteTargetGroupCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createWorld } from '../../lab/cloud/world/world.ts';
 import { createInventory } from '../../src/aws/inventory/inventory.ts';
@@ -45,12 +42,9 @@ describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
     const request = new DescribeAutoScalingGroupsCommand({ AutoScalingGroupNames });
     return (await aws.autoScaling.send(request)).AutoScalingGroups![0]!.Instances!;
   };
-  const areIn = async (state: string) =>
-    (await members()).every(({ LifecycleState }) => LifecycleState === state);
+  const areIn = async (state: string) => (await members()).every(({ LifecycleState }) => LifecycleState === state);
   const found = async (filter: Filter) => {
-    const { Reservations } = await aws.ec2.send(
-      new DescribeInstancesCommand({ Filters: [filter] }),
-    );
+    const { Reservations } = await aws.ec2.send(new DescribeInstancesCommand({ Filters: [filter] }));
     return Reservations!.flatMap(({ Instances }) => Instances!);
   };
 
@@ -59,10 +53,7 @@ describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
     const clock = { nowMs: Date.now, sleep: async () => {} };
     const { autoScaling, ec2, elb: balancing, ssm } = aws;
     const clients = { retried: { autoScaling, ec2, balancing, ssm } as never };
-    const reading = await createInventory({ fleet, clock, clients }).read(
-      'blue',
-      AbortSignal.timeout(10_000),
-    );
+    const reading = await createInventory({ fleet, clock, clients }).read('blue', AbortSignal.timeout(10_000));
     if (!reading.ok) throw new Error(reading.error);
     return reading.value;
   };
@@ -83,13 +74,11 @@ describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
     const [first] = await members();
     const InstanceId = first!.InstanceId!;
     const protect = async (Value: boolean) =>
-      await aws.ec2.send(
-        new ModifyInstanceAttributeCommand({ InstanceId, DisableApiTermination: { Value } }),
-      );
+      await aws.ec2.send(new ModifyInstanceAttributeCommand({ InstanceId, DisableApiTermination: { Value } }));
     await protect(true);
-    await expect(
-      aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId] })),
-    ).rejects.toMatchObject({ name: 'OperationNotPermitted' });
+    await expect(aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId] }))).rejects.toMatchObject({
+      name: 'OperationNotPermitted',
+    });
     await protect(false);
     expect(bench.hypervisor.on.has(InstanceId)).toBe(true);
   });
@@ -100,9 +89,7 @@ describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
     const [first] = await members();
     const InstanceId = first!.InstanceId!;
     await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [InstanceId] }));
-    const untagged = await until(async () =>
-      (await read()).instances.find(({ tagged }) => !tagged),
-    );
+    const untagged = await until(async () => (await read()).instances.find(({ tagged }) => !tagged));
     expect(untagged).toMatchObject({
       instanceId: InstanceId,
       lifecycle: 'InService',
@@ -141,8 +128,7 @@ describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
     expect(bare).toMatchObject({ State: { Name: 'terminated' } });
     expect(bare!.Tags ?? []).toEqual([]);
 
-    const seen = async () =>
-      (await read()).instances.find(({ instanceId }) => instanceId === id)?.ec2State;
+    const seen = async () => (await read()).instances.find(({ instanceId }) => instanceId === id)?.ec2State;
     expect(await seen()).toBe('terminated');
     await until(async () => (await found(byId)).length === 0);
     expect(await seen()).toBeUndefined();

@@ -1,12 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SuspendProcessesCommand } from '@aws-sdk/client-auto-scaling';
-import {
-  CreateTableCommand,
-  GetItemCommand,
-  PutItemCommand,
-  UpdateItemCommand,
-} from '@aws-sdk/client-dynamodb';
+import { CreateTableCommand, GetItemCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import {
   CreateVpcCommand,
   DescribeInstancesCommand,
@@ -83,24 +78,14 @@ describe.skipIf(skipWithoutMoto)('the lab endpoint', () => {
       aws.ec2.send(new DescribeInstancesCommand({ InstanceIds: ['i-00000000000000000'] })),
     ).rejects.toMatchObject({ name: 'InvalidInstanceID.NotFound' });
     await expect(
-      aws.autoScaling.send(
-        new SuspendProcessesCommand({ AutoScalingGroupName: 'nobody', ScalingProcesses: [] }),
-      ),
+      aws.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName: 'nobody', ScalingProcesses: [] })),
     ).rejects.toMatchObject({ name: 'ValidationError' });
   });
 
   it.each([
     ['ec2', async () => await aws.ec2.send(new DescribeVpcsCommand({})), 'RequestLimitExceeded'],
-    [
-      'elasticloadbalancing',
-      async () => await aws.elb.send(new DescribeTargetGroupsCommand({})),
-      'Throttling',
-    ],
-    [
-      'ssm',
-      async () => await aws.ssm.send(new DescribeInstanceInformationCommand({})),
-      'ThrottlingException',
-    ],
+    ['elasticloadbalancing', async () => await aws.elb.send(new DescribeTargetGroupsCommand({})), 'Throttling'],
+    ['ssm', async () => await aws.ssm.send(new DescribeInstanceInformationCommand({})), 'ThrottlingException'],
   ])('throttles %s in its own words, as often as told', async (service, call, name) => {
     bench.faults.add({ kind: 'throttle', service, count: 1 });
     await expect(call()).rejects.toMatchObject({ name });
@@ -123,8 +108,7 @@ describe.skipIf(skipWithoutMoto)('the lab endpoint', () => {
   it('does not perform a call that fails with 5xx, and never hits the lab itself', async () => {
     bench.faults.add({ kind: 'error', action: 'CreateVpc' });
     const create = new CreateVpcCommand({ CidrBlock: '10.1.0.0/16' });
-    const count = async (): Promise<number> =>
-      (await aws.ec2.send(new DescribeVpcsCommand({}))).Vpcs!.length;
+    const count = async (): Promise<number> => (await aws.ec2.send(new DescribeVpcsCommand({}))).Vpcs!.length;
     const before = await count();
     await expect(aws.ec2.send(create)).rejects.toMatchObject({
       $metadata: { httpStatusCode: 500 },
@@ -136,8 +120,7 @@ describe.skipIf(skipWithoutMoto)('the lab endpoint', () => {
   });
 
   it('gives stale answers to reads only while told so', async () => {
-    const count = async (): Promise<number> =>
-      (await aws.ec2.send(new DescribeVpcsCommand({}))).Vpcs!.length;
+    const count = async (): Promise<number> => (await aws.ec2.send(new DescribeVpcsCommand({}))).Vpcs!.length;
     const before = await count();
     const stop = bench.faults.add({ kind: 'stale', action: 'DescribeVpcs', staleForMs: 60_000 });
     await aws.ec2.send(new CreateVpcCommand({ CidrBlock: '10.2.0.0/16' }));
@@ -147,9 +130,7 @@ describe.skipIf(skipWithoutMoto)('the lab endpoint', () => {
   });
 
   it('writes every call to its journal', async () => {
-    await aws.events.send(
-      new PutEventsCommand({ Entries: [{ Source: 'test', DetailType: 'T', Detail: '{}' }] }),
-    );
+    await aws.events.send(new PutEventsCommand({ Entries: [{ Source: 'test', DetailType: 'T', Detail: '{}' }] }));
     const [entry] = bench.journal.find({ service: 'events', who: 'tester' });
     expect(entry).toMatchObject({ action: 'PutEvents', status: 200, code: null });
     expect(entry!.parameters).toContain('"Source":"test"');

@@ -4,11 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { DeleteTableCommand, ListTablesCommand } from '@aws-sdk/client-dynamodb';
-import {
-  CreateSecurityGroupCommand,
-  CreateSubnetCommand,
-  CreateVpcCommand,
-} from '@aws-sdk/client-ec2';
+import { CreateSecurityGroupCommand, CreateSubnetCommand, CreateVpcCommand } from '@aws-sdk/client-ec2';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
@@ -79,11 +75,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
   });
 
   const osls = async (...args: readonly string[]) => await oslsAt(bench, 'test', ...args);
-  const oslsAt = async (
-    { endpoint }: Pick<Bench, 'endpoint'>,
-    stage: string,
-    ...args: readonly string[]
-  ) => {
+  const oslsAt = async ({ endpoint }: Pick<Bench, 'endpoint'>, stage: string, ...args: readonly string[]) => {
     const environment = {
       PATH: process.env['PATH'] ?? '',
       HOME: folder,
@@ -104,10 +96,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
   const settled = async (name = StackName): Promise<string> =>
     await until(async () => {
       const told = await raw.query('cloudformation', 'DescribeStacks', { StackName: name });
-      const [stack = {}] = records(
-        record(asRecord(told['DescribeStacksResult']), 'Stacks'),
-        'member',
-      );
+      const [stack = {}] = records(record(asRecord(told['DescribeStacksResult']), 'Stacks'), 'member');
       const status = String(stack['StackStatus']);
       return !status.endsWith('IN_PROGRESS') && status;
     });
@@ -148,9 +137,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
       expect([exit, output]).toEqual([0, expect.stringContaining('Service deployed')]);
       expect(JSON.stringify(told)).toMatch(/"app".*"team".*"shop".*"cost-center".*42/);
       const { variables } = small.lambda.find('quorate-trial-doctor').spec;
-      expect(readDoctorSettings({ ...variables, AWS_REGION: 'eu-central-1' }).isUnreserved).toBe(
-        true,
-      );
+      expect(readDoctorSettings({ ...variables, AWS_REGION: 'eu-central-1' }).isUnreserved).toBe(true);
     } finally {
       await small.stop();
     }
@@ -214,8 +201,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
   });
 
   it('keeps its recordings too, and the command line finds, reads and deletes them', async () => {
-    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint)))
-      vi.stubEnv(name, value);
+    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) vi.stubEnv(name, value);
     vi.stubEnv('AWS_ACCESS_KEY_ID', 'person');
     const buckets = openBuckets();
     try {
@@ -290,9 +276,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
   it('is asked for what is written down above', () => {
     const calls = bench.journal.find({ who: 'deployer' });
 
-    expect([...new Set(calls.map((call) => `${call.service}:${call.action}`))].toSorted()).toEqual(
-      CALLS,
-    );
+    expect([...new Set(calls.map((call) => `${call.service}:${call.action}`))].toSorted()).toEqual(CALLS);
   });
 });
 

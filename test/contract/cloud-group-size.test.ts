@@ -43,9 +43,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
 
   it('grows and shrinks within its bounds', async () => {
     const resize = async (DesiredCapacity: number) =>
-      await aws.autoScaling.send(
-        new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity }),
-      );
+      await aws.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity }));
     await expect(resize(7)).rejects.toMatchObject({
       name: 'ValidationError',
       message: 'New SetDesiredCapacity value 7 is above max value 6 for the AutoScalingGroup.',
@@ -71,9 +69,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
   });
 
   it('takes a place away with its instance, once, and not below its minimum', async () => {
-    await aws.autoScaling.send(
-      new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 4 }),
-    );
+    await aws.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 4 }));
     // The instance is one of the two that share a zone, so that later tests start with three zones.
     const four = await steady(4);
     const first = four.find((one) =>
@@ -109,9 +105,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
         }),
       );
     const exit = async (InstanceId: string) =>
-      await aws.autoScaling.send(
-        new ExitStandbyCommand({ AutoScalingGroupName, InstanceIds: [InstanceId] }),
-      );
+      await aws.autoScaling.send(new ExitStandbyCommand({ AutoScalingGroupName, InstanceIds: [InstanceId] }));
     const terminate = async (InstanceId: string) =>
       await aws.autoScaling.send(
         new TerminateInstanceInAutoScalingGroupCommand({
@@ -138,9 +132,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
       );
       const { Activities } = await enter(id);
       expect(Activities![0]!.Description).toBe(`Moving EC2 instance to Standby: ${id}`);
-      await expect(enter(id)).rejects.toMatchObject(
-        refusal(`The instance ${id} is not in InService.`),
-      );
+      await expect(enter(id)).rejects.toMatchObject(refusal(`The instance ${id} is not in InService.`));
       const serving = await inService(3, id);
       const zones = serving.map((each) => each.AvailabilityZone);
       expect(new Set(zones).size).toBe(3);
@@ -153,9 +145,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
     it('is one larger when it comes back, once, and has to have room for it', async () => {
       const [first] = await steady(3);
       const id = first!.InstanceId!;
-      await expect(exit(id)).rejects.toMatchObject(
-        refusal(`The instance ${id} is not in Standby.`),
-      );
+      await expect(exit(id)).rejects.toMatchObject(refusal(`The instance ${id} is not in Standby.`));
       await enter(id);
       await expect(terminate(id)).rejects.toMatchObject({ name: 'ScalingActivityInProgressFault' });
       await inService(3, id);
@@ -164,9 +154,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
       await expect(exit(id)).rejects.toMatchObject({ name: 'ValidationError' });
       await aws.autoScaling.send(new ResumeProcessesCommand(launching));
       const bound = async (MaxSize: number) =>
-        await aws.autoScaling.send(
-          new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, MaxSize }),
-        );
+        await aws.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName, MaxSize }));
       await bound(3);
       await expect(exit(id)).rejects.toMatchObject({
         name: 'ValidationError',

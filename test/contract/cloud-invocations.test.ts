@@ -31,9 +31,7 @@ const alarmOf = (AlarmName: string, more: object = {}) => ({
 
 const TEMPLATE = {
   Resources: {
-    Role: roleOf('echo-role', [
-      { Sid: 'Boot', Effect: 'Allow', Action: 'ec2:RebootInstances', Resource: '*' },
-    ]),
+    Role: roleOf('echo-role', [{ Sid: 'Boot', Effect: 'Allow', Action: 'ec2:RebootInstances', Resource: '*' }]),
     Scheduler: roleOf(
       'scheduler-role',
       [
@@ -87,8 +85,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
 
   const eventsOf = (name: string): readonly Record<string, unknown>[] =>
     bench.lambda.find(name).invocations.map(({ payload }) => JSON.parse(payload).event);
-  const refused = (who: string) =>
-    bench.journal.find({ who }).filter(({ code }) => code === 'AccessDeniedException');
+  const refused = (who: string) => bench.journal.find({ who }).filter(({ code }) => code === 'AccessDeniedException');
 
   it('may call what the lab cannot judge, and get an error instead of a yes', async () => {
     const { ec2 } = clientsOf(bench, bench.lambda.find('echo').accessKeyId);
@@ -99,10 +96,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
     });
     const untag = new DeleteTagsCommand({ Resources: ['i-1'] });
     await expect(ec2.send(untag)).rejects.toMatchObject({ name: 'UnauthorizedOperation' });
-    expect(bench.journal.find({ who: 'echo' }).map(({ code }) => isDenial(code))).toEqual([
-      true,
-      true,
-    ]);
+    expect(bench.journal.find({ who: 'echo' }).map(({ code }) => isDenial(code))).toEqual([true, true]);
   });
 
   it('a schedule invokes in the name of its role', async () => {
@@ -225,9 +219,7 @@ describe.skipIf(skipWithoutMoto)('a template is not deployed', () => {
   afterAll(async () => await bench?.stop());
 
   const withStatement = (statement: object) => ({
-    Role: roleOf('r', [
-      { Effect: 'Allow', Action: 'ec2:DescribeInstances', Resource: '*', ...statement },
-    ]),
+    Role: roleOf('r', [{ Effect: 'Allow', Action: 'ec2:DescribeInstances', Resource: '*', ...statement }]),
   });
 
   it.each<[string, Record<string, object>, string]>([
@@ -236,16 +228,8 @@ describe.skipIf(skipWithoutMoto)('a template is not deployed', () => {
       withStatement({ Condition: { IpAddress: { 'aws:SourceIp': '10.0.0.0/8' } } }),
       'the lab knows no condition operator IpAddress',
     ],
-    [
-      'with an action that AWS does not know',
-      withStatement({ Action: 'ec2:DescribeInstance' }),
-      'DescribeInstance',
-    ],
-    [
-      'with policies outside of roles',
-      { Policy: { Type: 'AWS::IAM::ManagedPolicy' } },
-      'no AWS::IAM::ManagedPolicy',
-    ],
+    ['with an action that AWS does not know', withStatement({ Action: 'ec2:DescribeInstance' }), 'DescribeInstance'],
+    ['with policies outside of roles', { Policy: { Type: 'AWS::IAM::ManagedPolicy' } }, 'no AWS::IAM::ManagedPolicy'],
     [
       'with a role that Lambda may not take on',
       { Role: roleOf('r', [], ['ec2.amazonaws.com']), Echo: functionOf('echo') },

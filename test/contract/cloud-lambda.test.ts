@@ -185,10 +185,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
 
   it('runs as many environments as there are events at once', async () => {
     await bench.lambda.chill('echo');
-    const both = await Promise.all([
-      invoke('echo', { sleepMs: 300 }),
-      invoke('echo', { sleepMs: 300 }),
-    ]);
+    const both = await Promise.all([invoke('echo', { sleepMs: 300 }), invoke('echo', { sleepMs: 300 })]);
     expect(both.map((each) => each.payload.count)).toEqual([1, 1]);
   });
 
@@ -239,17 +236,13 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     const accepted = await aws.lambda.send(request('Event', { queued: true }));
     expect(accepted.StatusCode).toBe(202);
     await running;
-    await until(async () =>
-      bench.lambda.find('single').invocations.some((each) => each.payload.includes('queued')),
-    );
+    await until(async () => bench.lambda.find('single').invocations.some((each) => each.payload.includes('queued')));
   });
 
   it('carries bus events to functions, and failed events to the queue', async () => {
     await aws.events.send(
       new PutEventsCommand({
-        Entries: [
-          { EventBusName: 'quorate', Source: 'quorate', DetailType: 'Evicted', Detail: '{}' },
-        ],
+        Entries: [{ EventBusName: 'quorate', Source: 'quorate', DetailType: 'Evicted', Detail: '{}' }],
       }),
     );
     const echo = bench.lambda.find('echo');
@@ -266,9 +259,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
         .find({ service: 'sqs', action: 'SendMessage' })
         .some((each) => each.parameters.includes('RetriesExhausted')),
     );
-    expect(
-      bench.lambda.find('single').invocations.filter((each) => each.functionError),
-    ).toHaveLength(1);
+    expect(bench.lambda.find('single').invocations.filter((each) => each.functionError)).toHaveLength(1);
   });
 
   it('tells its configuration', async () => {

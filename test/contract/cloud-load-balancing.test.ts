@@ -81,9 +81,7 @@ describe.skipIf(skipWithoutMoto)('the load balancer in the lab', () => {
     expect(await stateOf(id)).toMatchObject({ State: 'draining' });
     expect(bench.balancer.spec.targetGroups[0]!.draining).toEqual([id]);
     await until(async () => (await stateOf(id))!.Reason === 'Target.NotRegistered');
-    expect(
-      bench.balancer.spec.targetGroups[0]!.targets.map((each) => each.instanceId),
-    ).not.toContain(id);
+    expect(bench.balancer.spec.targetGroups[0]!.targets.map((each) => each.instanceId)).not.toContain(id);
     await aws.elb.send(new RegisterTargetsCommand({ TargetGroupArn, Targets }));
     expect(await stateOf(id)).toEqual({ State: 'healthy' });
   });

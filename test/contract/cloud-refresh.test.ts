@@ -101,13 +101,9 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
     await steady();
     expect(await newest()).toMatchObject({ Status: 'InProgress', InstancesToUpdate: 2 });
     await expect(start()).rejects.toMatchObject({ name: 'InstanceRefreshInProgressFault' });
-    const TargetGroupARNs = [
-      'arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/x/1',
-    ];
+    const TargetGroupARNs = ['arn:aws:elasticloadbalancing:eu-central-1:123456789012:targetgroup/x/1'];
     await expect(
-      aws.autoScaling.send(
-        new AttachLoadBalancerTargetGroupsCommand({ AutoScalingGroupName, TargetGroupARNs }),
-      ),
+      aws.autoScaling.send(new AttachLoadBalancerTargetGroupsCommand({ AutoScalingGroupName, TargetGroupARNs })),
     ).rejects.toMatchObject({ name: 'InstanceRefreshInProgressFault' });
   });
 
@@ -126,15 +122,11 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
   it('rests while its process is suspended', async () => {
     const before = await steady();
     const ScalingProcesses = ['InstanceRefresh'];
-    await aws.autoScaling.send(
-      new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }),
-    );
+    await aws.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }));
     await start();
     await until(async () => (await newest()).Status === 'InProgress');
     expect(await steady()).toEqual(before);
-    await aws.autoScaling.send(
-      new ResumeProcessesCommand({ AutoScalingGroupName, ScalingProcesses }),
-    );
+    await aws.autoScaling.send(new ResumeProcessesCommand({ AutoScalingGroupName, ScalingProcesses }));
     expect((await watched()).refresh.Status).toBe('Successful');
     await steady();
   });

@@ -112,8 +112,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
   });
   const sendCommand = (DocumentName: string, ...InstanceIds: string[]) =>
     new SendCommandCommand({ DocumentName, InstanceIds, Parameters: KILL_PARAMETERS });
-  const terminate = (...InstanceIds: string[]) =>
-    new TerminateInstancesCommand({ InstanceIds, DryRun: true });
+  const terminate = (...InstanceIds: string[]) => new TerminateInstancesCommand({ InstanceIds, DryRun: true });
 
   it('let the watcher read what it needs to see', async () => {
     const AutoScalingGroupName = world.group;
@@ -141,11 +140,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
   it('do not let it read what it does not need', async () => {
     const sentence = `${USER} is not authorized to perform: ec2:DescribeVpcs because no identity-based policy allows the ec2:DescribeVpcs action`;
     await expect(watcher.ec2.send(new DescribeVpcsCommand({}))).rejects.toMatchObject(
-      denied(
-        'UnauthorizedOperation',
-        403,
-        `You are not authorized to perform this operation. ${sentence}`,
-      ),
+      denied('UnauthorizedOperation', 403, `You are not authorized to perform this operation. ${sentence}`),
     );
     await expect(lab.ec2.send(new DescribeVpcsCommand({}))).resolves.toBeDefined();
   });
@@ -183,9 +178,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
 
   it('let it resize and replace in groups with the tag', async () => {
     const resize = (AutoScalingGroupName: string, DesiredCapacity: number) =>
-      watcher.autoScaling.send(
-        new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity }),
-      );
+      watcher.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity }));
     await bench.clients.autoScaling.send(
       new CreateAutoScalingGroupCommand({
         AutoScalingGroupName: 'others',
@@ -200,14 +193,14 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
       denied('AccessDenied', 403, ':autoScalingGroupName/others because no identity-based policy'),
     );
     const update = { AutoScalingGroupName: world.group, MinSize: 0 };
-    await expect(
-      watcher.autoScaling.send(new UpdateAutoScalingGroupCommand(update)),
-    ).rejects.toMatchObject(denied('AccessDenied', 403, 'autoscaling:UpdateAutoScalingGroup'));
+    await expect(watcher.autoScaling.send(new UpdateAutoScalingGroupCommand(update))).rejects.toMatchObject(
+      denied('AccessDenied', 403, 'autoscaling:UpdateAutoScalingGroup'),
+    );
     // In no group: there is nothing to be denied.
     const gone = { InstanceId: foreign, ShouldDecrementDesiredCapacity: false };
-    await expect(
-      watcher.autoScaling.send(new TerminateInstanceInAutoScalingGroupCommand(gone)),
-    ).rejects.toMatchObject({ name: 'ValidationError' });
+    await expect(watcher.autoScaling.send(new TerminateInstanceInAutoScalingGroupCommand(gone))).rejects.toMatchObject({
+      name: 'ValidationError',
+    });
   });
 
   it('let it suspend processes for a time: a schedule resumes them in a role of its own', async () => {
@@ -219,12 +212,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     const { options, destroy } = createConnections();
     const credentials = { accessKeyId, secretAccessKey: 'x' };
     const scheduler = new SchedulerClient({ ...options(1), region: 'eu-central-1', credentials });
-    const ask = async (
-      method: 'POST' | 'PUT' | 'DELETE',
-      name: string,
-      ms = 600_000,
-      more = {},
-    ) => {
+    const ask = async (method: 'POST' | 'PUT' | 'DELETE', name: string, ms = 600_000, more = {}) => {
       const input: CreateScheduleInput = {
         Name: name,
         ScheduleExpression: `at(${new Date(Date.now() + ms).toISOString().slice(0, 19)})`,
@@ -247,9 +235,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
       );
       return AutoScalingGroups[0]?.SuspendedProcesses?.map(({ ProcessName }) => ProcessName) ?? [];
     };
-    await watcher.autoScaling.send(
-      new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }),
-    );
+    await watcher.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }));
     await ask('POST', schedule);
     await expect(ask('POST', schedule)).rejects.toMatchObject({ name: 'ConflictException' });
     expect(await suspended()).toEqual(ScalingProcesses);
@@ -301,9 +287,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     );
     const others = created.TargetGroups?.[0]?.TargetGroupArn ?? '';
     const deregister = (TargetGroupArn: string) =>
-      watcher.elb.send(
-        new DeregisterTargetsCommand({ TargetGroupArn, Targets: [{ Id: foreign }] }),
-      );
+      watcher.elb.send(new DeregisterTargetsCommand({ TargetGroupArn, Targets: [{ Id: foreign }] }));
     await expect(deregister(world.targetGroupArn)).resolves.toBeDefined();
     await expect(deregister(others)).rejects.toMatchObject(denied('AccessDenied', 403, others));
     const register = (TargetGroupArn: string) =>
@@ -314,15 +298,13 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
 
   it('let it remember in its own table only', async () => {
     const Key = { pk: { S: 'api' } };
-    await expect(
-      watcher.dynamodb.send(new GetItemCommand({ TableName: TABLE, Key })),
-    ).resolves.toBeDefined();
-    await expect(
-      watcher.dynamodb.send(new GetItemCommand({ TableName: 'other', Key })),
-    ).rejects.toMatchObject(denied('AccessDeniedException', 400, ':table/other'));
-    await expect(
-      watcher.dynamodb.send(new DeleteItemCommand({ TableName: TABLE, Key })),
-    ).rejects.toMatchObject(denied('AccessDeniedException', 400, 'dynamodb:DeleteItem'));
+    await expect(watcher.dynamodb.send(new GetItemCommand({ TableName: TABLE, Key }))).resolves.toBeDefined();
+    await expect(watcher.dynamodb.send(new GetItemCommand({ TableName: 'other', Key }))).rejects.toMatchObject(
+      denied('AccessDeniedException', 400, ':table/other'),
+    );
+    await expect(watcher.dynamodb.send(new DeleteItemCommand({ TableName: TABLE, Key }))).rejects.toMatchObject(
+      denied('AccessDeniedException', 400, 'dynamodb:DeleteItem'),
+    );
   });
 
   it('let it speak in its own name only', async () => {
@@ -337,9 +319,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     await expect(put(BUS, 'aws.ec2')).rejects.toMatchObject(refusal);
     await expect(put('default', 'quorate')).rejects.toMatchObject(refusal);
     const measure = (Namespace: string) =>
-      watcher.cloudWatch.send(
-        new PutMetricDataCommand({ Namespace, MetricData: [{ MetricName: 'Ticks', Value: 1 }] }),
-      );
+      watcher.cloudWatch.send(new PutMetricDataCommand({ Namespace, MetricData: [{ MetricName: 'Ticks', Value: 1 }] }));
     await expect(measure('Quorate')).resolves.toBeDefined();
     await expect(measure('Billing')).rejects.toMatchObject({ name: 'AccessDeniedException' });
   });
@@ -353,9 +333,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     const stranger = clientsOf(bench, bench.lambda.find('stranger').accessKeyId);
     const Entries = [{ Source: 'quorate', DetailType: 'FailoverStarted', Detail: '{}' }];
     const forge = (EventBusName: string) =>
-      stranger.events.send(
-        new PutEventsCommand({ Entries: Entries.map((entry) => ({ ...entry, EventBusName })) }),
-      );
+      stranger.events.send(new PutEventsCommand({ Entries: Entries.map((entry) => ({ ...entry, EventBusName })) }));
     await expect(forge('default')).resolves.toMatchObject({ FailedEntryCount: 0 });
     await expect(forge(BUS)).rejects.toMatchObject(
       denied('AccessDeniedException', 400, 'with an explicit deny in a resource-based policy'),
@@ -382,8 +360,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
   });
 
   it('let it invoke the probers, and no other function', async () => {
-    const invoke = (FunctionName: string) =>
-      watcher.lambda.send(new InvokeCommand({ FunctionName, Payload: '{}' }));
+    const invoke = (FunctionName: string) => watcher.lambda.send(new InvokeCommand({ FunctionName, Payload: '{}' }));
     await expect(invoke('quorate-prod-probe-a')).resolves.toMatchObject({ StatusCode: 200 });
     await expect(invoke(WATCHER)).rejects.toMatchObject(
       denied('AccessDeniedException', 403, `:function:${WATCHER} because no identity-based policy`),

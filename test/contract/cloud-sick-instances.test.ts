@@ -1,8 +1,5 @@
 /** Instances that EC2 calls sick, hosts that lose their power, zones without room. */
-import {
-  DescribeScalingActivitiesCommand,
-  SetDesiredCapacityCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { DescribeScalingActivitiesCommand, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import {
   DescribeInstanceStatusCommand,
   DescribeInstancesCommand,
@@ -94,9 +91,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
   it('may be spot instances, with a notice', async () => {
     const [first = ''] = await steady();
     bench.ec2Status.set(first, { spot: 'marked-for-termination' });
-    const { Reservations } = await aws.ec2.send(
-      new DescribeInstancesCommand({ InstanceIds: [first] }),
-    );
+    const { Reservations } = await aws.ec2.send(new DescribeInstancesCommand({ InstanceIds: [first] }));
     const [instance] = Reservations![0]!.Instances!;
     expect(instance!.InstanceLifecycle).toBe('spot');
     const request = new DescribeSpotInstanceRequestsCommand({
@@ -106,9 +101,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
       { InstanceId: first, Status: { Code: 'marked-for-termination' } },
     ]);
     bench.ec2Status.clear(first);
-    expect(
-      (await aws.ec2.send(new DescribeSpotInstanceRequestsCommand({}))).SpotInstanceRequests,
-    ).toEqual([]);
+    expect((await aws.ec2.send(new DescribeSpotInstanceRequestsCommand({}))).SpotInstanceRequests).toEqual([]);
   });
 
   it('are left alone by Auto Scaling for a while, and then replaced', async () => {
@@ -153,17 +146,14 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
   });
 
   describe('where EC2 has no room', () => {
-    const failures = async () =>
-      (await history()).filter(({ StatusCode }) => StatusCode === 'Failed');
+    const failures = async () => (await history()).filter(({ StatusCode }) => StatusCode === 'Failed');
 
     it('in one zone, the newcomer goes to another', async () => {
       const [victim = ''] = await steady();
       const { zone } = bench.instances.require(victim);
       const giveBack = bench.capacity.exhaust([zone]);
       const before = (await failures()).length;
-      await aws.ec2.send(
-        new TerminateInstancesCommand({ InstanceIds: [victim], SkipOsShutdown: true }),
-      );
+      await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [victim], SkipOsShutdown: true }));
       await replaced(victim);
       giveBack();
       const [failure] = await failures();
@@ -178,9 +168,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
       const giveBack = bench.capacity.exhaust();
       const before = (await failures()).length;
       const resize = async (DesiredCapacity: number) =>
-        await aws.autoScaling.send(
-          new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity }),
-        );
+        await aws.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity }));
       await resize(4);
       await until(async () => (await failures()).length >= before + 3);
       expect(group().failedLaunches).toBeGreaterThan(0);

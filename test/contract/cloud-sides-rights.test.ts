@@ -26,10 +26,7 @@ const allow = (Action: readonly string[], Resource: string, Condition?: object):
   Resource,
   ...(Condition === undefined ? {} : { Condition }),
 });
-const SEE = allow(
-  ['elasticloadbalancing:DescribeListeners', 'elasticloadbalancing:DescribeRules'],
-  '*',
-);
+const SEE = allow(['elasticloadbalancing:DescribeListeners', 'elasticloadbalancing:DescribeRules'], '*');
 const SCALE = allow(
   [
     'autoscaling:UpdateAutoScalingGroup',
@@ -71,10 +68,7 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
       Mover: functionOf('mover'),
       Untagging: functionOf('untagging', untaggingRole),
     };
-    await bench.deployTemplate(
-      { Resources },
-      { codeDirectory: writeEcho(), usesNamespaces: false },
-    );
+    await bench.deployTemplate({ Resources }, { codeDirectory: writeEcho(), usesNamespaces: false });
     mover = clientsOf(bench, bench.lambda.find('mover').accessKeyId);
     untagging = clientsOf(bench, bench.lambda.find('untagging').accessKeyId);
   });
@@ -84,9 +78,7 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
     new CreateRuleCommand({
       ListenerArn: world.listenerArn,
       Priority,
-      Conditions: [
-        { Field: 'http-header', HttpHeaderConfig: { HttpHeaderName: 'x-a', Values: ['b'] } },
-      ],
+      Conditions: [{ Field: 'http-header', HttpHeaderConfig: { HttpHeaderName: 'x-a', Values: ['b'] } }],
       Actions: [{ Type: 'forward', TargetGroupArn: world.standby!.targetGroupArn }],
       ...(fleet === null ? {} : { Tags: [{ Key: 'quorate:fleet', Value: fleet }] }),
     });
@@ -107,9 +99,9 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
       await autoScaling.send(new ResumeProcessesCommand(processes)),
     ];
     expect(answers.map(({ $metadata }) => $metadata.httpStatusCode)).toEqual([200, 200, 200]);
-    await expect(
-      untagging.autoScaling.send(new UpdateAutoScalingGroupCommand(size)),
-    ).rejects.toMatchObject(denied('autoscaling:UpdateAutoScalingGroup'));
+    await expect(untagging.autoScaling.send(new UpdateAutoScalingGroupCommand(size))).rejects.toMatchObject(
+      denied('autoscaling:UpdateAutoScalingGroup'),
+    );
   });
 
   it('lets it take back the mark of an instance whose group has the tag', async () => {
@@ -120,18 +112,12 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
     const healthy = new SetInstanceHealthCommand({ InstanceId, HealthStatus: 'Healthy' });
     const { $metadata } = await mover.autoScaling.send(healthy);
     expect($metadata.httpStatusCode).toBe(200);
-    await expect(untagging.autoScaling.send(healthy)).rejects.toMatchObject(
-      denied('autoscaling:SetInstanceHealth'),
-    );
+    await expect(untagging.autoScaling.send(healthy)).rejects.toMatchObject(denied('autoscaling:SetInstanceHealth'));
   });
 
   it('lets it create a rule only with the tag of the fleet, and with the right to give that tag', async () => {
-    await expect(mover.elb.send(rule('foreign', 1))).rejects.toMatchObject(
-      denied('elasticloadbalancing:AddTags'),
-    );
-    await expect(untagging.elb.send(rule('api', 1))).rejects.toMatchObject(
-      denied('elasticloadbalancing:AddTags'),
-    );
+    await expect(mover.elb.send(rule('foreign', 1))).rejects.toMatchObject(denied('elasticloadbalancing:AddTags'));
+    await expect(untagging.elb.send(rule('api', 1))).rejects.toMatchObject(denied('elasticloadbalancing:AddTags'));
     const { Rules: untagged } = await untagging.elb.send(rule(null, 2));
     const RuleArn = untagged![0]!.RuleArn!;
     await expect(mover.elb.send(new DeleteRuleCommand({ RuleArn }))).rejects.toMatchObject(
@@ -150,13 +136,11 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
         DefaultActions: [{ Type: 'forward', TargetGroupArn }],
       }),
     );
-    const { Listeners } = await mover.elb.send(
-      new DescribeListenersCommand({ ListenerArns: [ListenerArn] }),
-    );
+    const { Listeners } = await mover.elb.send(new DescribeListenersCommand({ ListenerArns: [ListenerArn] }));
     expect(Listeners![0]!.DefaultActions).toMatchObject([{ TargetGroupArn }]);
     await mover.elb.send(new DescribeRulesCommand({ ListenerArn }));
-    await expect(
-      untagging.elb.send(new DescribeRulesCommand({ ListenerArn })),
-    ).rejects.toMatchObject(denied('elasticloadbalancing:DescribeRules'));
+    await expect(untagging.elb.send(new DescribeRulesCommand({ ListenerArn }))).rejects.toMatchObject(
+      denied('elasticloadbalancing:DescribeRules'),
+    );
   });
 });

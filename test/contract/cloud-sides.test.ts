@@ -17,13 +17,7 @@ import {
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  changeUserData,
-  createWorld,
-  GROUP,
-  STANDBY,
-  type World,
-} from '../../lab/cloud/world/world.ts';
+import { changeUserData, createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
 import { PLAN } from '../../lab/parts.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
@@ -91,12 +85,8 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
 
   it('is behind a listener whose ARN is known before it exists', async () => {
     expect(world.listenerArn).toBe(PLAN.listener);
-    const { Listeners } = await aws.elb.send(
-      new DescribeListenersCommand({ ListenerArns: [PLAN.listener] }),
-    );
-    expect(Listeners).toMatchObject([
-      { Port: 80, DefaultActions: [{ Type: 'forward', TargetGroupArn: blue }] },
-    ]);
+    const { Listeners } = await aws.elb.send(new DescribeListenersCommand({ ListenerArns: [PLAN.listener] }));
+    expect(Listeners).toMatchObject([{ Port: 80, DefaultActions: [{ Type: 'forward', TargetGroupArn: blue }] }]);
   });
 
   it('has another load balancer for the admin port, to which that target group belongs', async () => {
@@ -133,10 +123,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     );
     const told = [...bench.hypervisor.on.values()].filter((each) => each.group === STANDBY);
     expect(told.map(({ userData }) => userData)).toEqual(
-      Array.from(
-        { length: 3 },
-        () => 'CLUSTER_NAME=api-green\nDISCOVER_GROUP=api-green\nBOOT_DELAY_MS=5\n',
-      ),
+      Array.from({ length: 3 }, () => 'CLUSTER_NAME=api-green\nDISCOVER_GROUP=api-green\nBOOT_DELAY_MS=5\n'),
     );
     expect(await balancersOf(green)).toEqual([]);
   });
@@ -156,9 +143,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     expect(await states(green)).toEqual(['healthy', 'healthy', 'healthy']);
     expect(await balancersOf(green)).toEqual([world.loadBalancerArn]);
     expect(bench.usersGo()).toEqual([blue]);
-    const { TagDescriptions } = await aws.elb.send(
-      new DescribeTagsCommand({ ResourceArns: [ruleArn] }),
-    );
+    const { TagDescriptions } = await aws.elb.send(new DescribeTagsCommand({ ResourceArns: [ruleArn] }));
     expect(TagDescriptions![0]!.Tags).toEqual([{ Key: 'quorate:fleet', Value: 'api' }]);
   });
 
@@ -194,9 +179,9 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     const { Rules } = await aws.elb.send(request);
     const last = Rules!.find(({ IsDefault }) => IsDefault)!;
     expect(last.Actions).toMatchObject([{ Type: 'forward', TargetGroupArn: green }]);
-    await expect(
-      aws.elb.send(new DeleteRuleCommand({ RuleArn: last.RuleArn })),
-    ).rejects.toMatchObject({ name: 'OperationNotPermittedException' });
+    await expect(aws.elb.send(new DeleteRuleCommand({ RuleArn: last.RuleArn }))).rejects.toMatchObject({
+      name: 'OperationNotPermittedException',
+    });
   });
 
   it('ends the rule once, and says so when there is none', async () => {
@@ -214,13 +199,9 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     };
     await aws.autoScaling.send(new SuspendProcessesCommand(processes));
     const before = await group(STANDBY);
-    expect(before.SuspendedProcesses!.map(({ ProcessName }) => ProcessName)).toEqual(
-      processes.ScalingProcesses,
-    );
+    expect(before.SuspendedProcesses!.map(({ ProcessName }) => ProcessName)).toEqual(processes.ScalingProcesses);
     const InstanceId = before.Instances![0]!.InstanceId!;
-    await aws.autoScaling.send(
-      new SetInstanceHealthCommand({ InstanceId, HealthStatus: 'Unhealthy' }),
-    );
+    await aws.autoScaling.send(new SetInstanceHealthCommand({ InstanceId, HealthStatus: 'Unhealthy' }));
     bench.scaling.tick();
     const kept = (await group(STANDBY)).Instances!;
     expect(kept.find((each) => each.InstanceId === InstanceId)).toMatchObject({

@@ -158,9 +158,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
     const release = bench.ssm.hold(ids[0]!);
     const late = await send({ word: ['late'] });
     const never = await send({ word: ['never'] });
-    const { InstanceInformationList } = await aws.ssm.send(
-      new DescribeInstanceInformationCommand({}),
-    );
+    const { InstanceInformationList } = await aws.ssm.send(new DescribeInstanceInformationCommand({}));
     const held = InstanceInformationList!.find((each) => each.InstanceId === ids[0]);
     expect(held).toMatchObject({ PingStatus: 'ConnectionLost' });
     await until(async () => (await get(late).catch(() => null))?.Status === 'Pending');
@@ -200,16 +198,10 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
     });
     // Held for this document only: the agent is there, and takes others.
     const agents = await aws.ssm.send(new DescribeInstanceInformationCommand({}));
-    expect(agents.InstanceInformationList!.map((each) => each.PingStatus)).toEqual([
-      'Online',
-      'Online',
-      'Online',
-    ]);
+    expect(agents.InstanceInformationList!.map((each) => each.PingStatus)).toEqual(['Online', 'Online', 'Online']);
     mend();
     release();
-    await until(async () =>
-      (await listed(id)).every(({ Status }) => Status !== 'Pending' && Status !== 'InProgress'),
-    );
+    await until(async () => (await listed(id)).every(({ Status }) => Status !== 'Pending' && Status !== 'InProgress'));
     const late = (await listed(id)).find((each) => each.InstanceId === ids[1])!;
     expect(late.Status).toBe('Success');
   });
@@ -228,9 +220,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
   it('never hears again from a host that lost its power', async () => {
     const id = await send({ word: ['x'], seconds: ['1.5'] }, [ids[2]!]);
     await until(async () => (await get(id, ids[2]).catch(() => null))?.Status === 'InProgress');
-    await aws.ec2.send(
-      new TerminateInstancesCommand({ InstanceIds: [ids[2]!], SkipOsShutdown: true }),
-    );
+    await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [ids[2]!], SkipOsShutdown: true }));
     await until(async () => !bench.hypervisor.isOn(ids[2]!));
     expect((await get(id, ids[2])).StandardOutputContent).toBe('');
     await expect(send({ word: ['x'] }, [ids[2]!])).rejects.toMatchObject({

@@ -1,10 +1,5 @@
 /** A function in the VPC, as the courier is one: how it is started, how long it may run, and which of AWS it reaches. */
-import {
-  CreateTableCommand,
-  ListTablesCommand,
-  PutItemCommand,
-  UpdateItemCommand,
-} from '@aws-sdk/client-dynamodb';
+import { CreateTableCommand, ListTablesCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Template } from '../../lab/cloud/formation/intrinsics.ts';
@@ -74,18 +69,16 @@ describe.skipIf(skipWithoutMoto)('a function in the VPC of the lab', () => {
     await expect(inside.dynamodb.send(new ListTablesCommand({}))).resolves.toMatchObject({
       TableNames: ['state'],
     });
-    await expect(
-      inside.lambda.send(new InvokeCommand({ FunctionName: NAME })),
-    ).rejects.toMatchObject({ name: 'UnknownEndpoint' });
+    await expect(inside.lambda.send(new InvokeCommand({ FunctionName: NAME }))).rejects.toMatchObject({
+      name: 'UnknownEndpoint',
+    });
   });
 
   it('writes the items that its role names, and no other, however it writes', async () => {
     const { dynamodb } = clientsOf(bench, bench.lambda.find(NAME).accessKeyId);
     const TableName = 'state';
     const put = async (id: string) =>
-      await dynamodb.send(
-        new PutItemCommand({ TableName, Item: { id: { S: id }, beat: { N: '1' } } }),
-      );
+      await dynamodb.send(new PutItemCommand({ TableName, Item: { id: { S: id }, beat: { N: '1' } } }));
     const update = async (id: string) =>
       await dynamodb.send(
         new UpdateItemCommand({

@@ -1,11 +1,6 @@
 import { once } from 'node:events';
 import type { Server } from 'node:http';
-import {
-  CreateTableCommand,
-  DynamoDBClient,
-  GetItemCommand,
-  UpdateItemCommand,
-} from '@aws-sdk/client-dynamodb';
+import { CreateTableCommand, DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
@@ -111,9 +106,7 @@ describe("a courier's row", () => {
     );
     expect(claims.filter((claim) => claim.ok && claim.value)).toHaveLength(1);
     const read = await row.read();
-    expect(read).toMatchObject(
-      ok({ standing: { word: { moved: 12 }, cursor: { carried: ['0110'] } } }),
-    );
+    expect(read).toMatchObject(ok({ standing: { word: { moved: 12 }, cursor: { carried: ['0110'] } } }));
   });
 
   it('is taken from a holder that was silent, not from one that has told since', async () => {

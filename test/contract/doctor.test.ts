@@ -1,9 +1,6 @@
 /** The packaged doctor at the lab's AWS, with its deployed roles. The scenario `doctor-finds-mistakes` adds real members and load. */
 import { createServer, type Server } from 'node:http';
-import {
-  CreateRuleCommand,
-  ModifyListenerCommand,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { CreateRuleCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { ListSubscriptionsCommand, UnsubscribeCommand } from '@aws-sdk/client-sns';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { PLAN, ZONES } from '../../lab/parts.ts';
@@ -41,8 +38,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
       };
       const checks = report?.capabilities.flatMap((each) => each.checks) ?? [];
       const isOpen = checks.some(
-        ({ status, isNotApplicable, fix }) =>
-          status === 'not-checked' && !isNotApplicable && fix === undefined,
+        ({ status, isNotApplicable, fix }) => status === 'not-checked' && !isNotApplicable && fix === undefined,
       );
       return !isOpen && report;
     });
@@ -110,9 +106,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const mails = () => fleet.bench.mails.filter(({ subject }) => subject.includes('could not'));
     const from = fleet.bench.journal.find().length;
     const daily = async () =>
-      await until(async () =>
-        String(await fleet.invoke('doctor', { awake: 'daily' })).startsWith('api: unhealthy,'),
-      );
+      await until(async () => String(await fleet.invoke('doctor', { awake: 'daily' })).startsWith('api: unhealthy,'));
     fleet.hosts.withoutAgent.add(host);
     await daily();
     await daily();
@@ -159,12 +153,8 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
 
   it('names a listener that was set back to the empty group', async () => {
     const { aws, world } = fleet;
-    const DefaultActions = [
-      { Type: 'forward' as const, TargetGroupArn: world.standby?.targetGroupArn },
-    ];
-    await aws.elb.send(
-      new ModifyListenerCommand({ ListenerArn: world.listenerArn, DefaultActions }),
-    );
+    const DefaultActions = [{ Type: 'forward' as const, TargetGroupArn: world.standby?.targetGroupArn }];
+    await aws.elb.send(new ModifyListenerCommand({ ListenerArn: world.listenerArn, DefaultActions }));
 
     expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
   });
@@ -184,8 +174,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
 
   it('has needed every permission of its role', () => {
     const { rights } = fleet.bench;
-    const own = (names: readonly string[]) =>
-      names.filter((name) => /^(doctor|stack)\//.test(name));
+    const own = (names: readonly string[]) => names.filter((name) => /^(doctor|stack)\//.test(name));
     const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
 
     const surplus = surplusRights([played], NOT_HERE);

@@ -46,17 +46,10 @@ describe.skipIf(skipWithoutMoto)('deploy --dry-run', { timeout: 400_000 }, () =>
     expect([exitCode, stderr]).toEqual([0, expect.anything()]);
     return stdout;
   };
-  const dryRun = async (
-    mode: string,
-    more: string,
-    ...flags: readonly string[]
-  ): Promise<string> => {
+  const dryRun = async (mode: string, more: string, ...flags: readonly string[]): Promise<string> => {
     const { subnets, securityGroups } = world;
     const deploy = `deploy: { subnets: [${subnets.a}, ${subnets.b}], securityGroup: ${securityGroups.observers}${more} }`;
-    writeFileSync(
-      join(cwd, 'fleets.yml'),
-      deploy + FLEETS.one.text.replace('mode: act', `mode: ${mode}`),
-    );
+    writeFileSync(join(cwd, 'fleets.yml'), deploy + FLEETS.one.text.replace('mode: act', `mode: ${mode}`));
     const from = bench.journal.find().length;
     const out = await node(cwd, PATHS.cli, 'deploy', '--dry-run', ...flags);
     const calls = bench.journal

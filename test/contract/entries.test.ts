@@ -19,10 +19,8 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
   });
   afterAll(async () => await packaged?.stop());
 
-  const invoke = async (name: string, event: unknown): Promise<unknown> =>
-    await packaged.invoke(name, event);
-  const alarm = (more: Partial<AlarmParts> = {}) =>
-    direct({ atMs: Date.now(), dimensions: { Fleet: 'api' }, ...more });
+  const invoke = async (name: string, event: unknown): Promise<unknown> => await packaged.invoke(name, event);
+  const alarm = (more: Partial<AlarmParts> = {}) => direct({ atMs: Date.now(), dimensions: { Fleet: 'api' }, ...more });
   const watched = async (): Promise<void> => {
     await until(async () => {
       const status = await packaged.ask({ kind: 'status' });
@@ -61,9 +59,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
         atMs: Date.now(),
       });
       const entry = { Source: source, DetailType: type, Resources: resources };
-      await packaged.aws.events.send(
-        new PutEventsCommand({ Entries: [{ ...entry, Detail: JSON.stringify(detail) }] }),
-      );
+      await packaged.aws.events.send(new PutEventsCommand({ Entries: [{ ...entry, Detail: JSON.stringify(detail) }] }));
     };
     await put('others-cpu');
     await put('quorate-test-api-calm', 'OK');
@@ -122,10 +118,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
 
     expect(explain.stdout).toMatch(/^api {2}\w+: /);
     expect(explain.stdout.split('\n').every((line) => line.length <= 80)).toBe(true);
-    expect([evict.status, evict.stderr]).toEqual([
-      1,
-      expect.stringContaining('is not in the group of fleet api'),
-    ]);
+    expect([evict.status, evict.stderr]).toEqual([1, expect.stringContaining('is not in the group of fleet api')]);
     expect([elsewhere.status, elsewhere.stderr]).toEqual([
       3,
       expect.stringContaining('there is no function quorate-other-query in this region'),

@@ -183,11 +183,7 @@ export const createFenceBench = async (): Promise<FenceBench> => {
         AWS_SSM_INSTANCE_ID: INSTANCE.core,
         ...Object.fromEntries(parameters.map(([name, value]) => [`SSM_${name}`, value])),
       };
-      return await execute(
-        [...world.wayTo('core', agentIn), 'bash', '--norc', script],
-        environment,
-        signal,
-      );
+      return await execute([...world.wayTo('core', agentIn), 'bash', '--norc', script], environment, signal);
     },
     member: async (host, connectTo) => {
       const started = await startMember(world, host, connectTo);
@@ -218,11 +214,7 @@ export const createFenceBench = async (): Promise<FenceBench> => {
   };
 };
 
-const execute = async (
-  command: readonly string[],
-  environment: Parameters,
-  signal?: AbortSignal,
-): Promise<Ran> => {
+const execute = async (command: readonly string[], environment: Parameters, signal?: AbortSignal): Promise<Ran> => {
   const deadline = AbortSignal.timeout(COMMAND_DEADLINE_MS);
   const ends = signal === undefined ? deadline : AbortSignal.any([deadline, signal]);
   const ran = await run('nsenter', command, { environment, signal: ends });
@@ -236,11 +228,7 @@ interface StartedMember extends Member {
   readonly way: ChildProcess;
 }
 
-const startMember = async (
-  world: World,
-  host: HostName,
-  connectTo: string | undefined,
-): Promise<StartedMember> => {
+const startMember = async (world: World, host: HostName, connectTo: string | undefined): Promise<StartedMember> => {
   const args = [MEMBER, `${PORT}`, ...(connectTo === undefined ? [] : [connectTo])];
   const way = spawn('nsenter', [...world.wayTo(host), process.execPath, ...args], {
     stdio: ['ignore', 'pipe', 'inherit'],

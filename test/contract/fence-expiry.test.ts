@@ -3,15 +3,7 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import {
-  ADDRESS,
-  createFenceBench,
-  type FenceBench,
-  INSTANCE,
-  inMs,
-  missingForBench,
-  SOON,
-} from './fence-bench.ts';
+import { ADDRESS, createFenceBench, type FenceBench, INSTANCE, inMs, missingForBench, SOON } from './fence-bench.ts';
 
 describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
   let bench: FenceBench;
@@ -75,9 +67,7 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     expect(seconds).toMatch(/^[1-4]s$/);
     expect(rest.slice(0, 3)).toEqual(['--timer-property', 'AccuracySec=1s', '/bin/bash']);
     // No other process waits for the time: only what the timer starts takes the fence away.
-    expect(readdirSync(join(bench.root, 'run/quorate/fences'))).not.toContain(
-      `${INSTANCE.peer}.waits`,
-    );
+    expect(readdirSync(join(bench.root, 'run/quorate/fences'))).not.toContain(`${INSTANCE.peer}.waits`);
     const ended = await bench.on('core', `env -i /bin/bash ${rest[3]}`);
     expect(ended).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
     expect(await bench.traces()).toBe('');

@@ -63,9 +63,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
         exitCode: 0,
         stderr: '',
         lastLine: expect.stringMatching(
-          new RegExp(
-            `^fenced ${ADDRESS.peer} \\(${INSTANCE.peer}\\) until 20.*Z, fence 7, by ${way}$`,
-          ),
+          new RegExp(`^fenced ${ADDRESS.peer} \\(${INSTANCE.peer}\\) until 20.*Z, fence 7, by ${way}$`),
         ),
       });
       await expect

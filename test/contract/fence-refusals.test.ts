@@ -28,12 +28,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     ['multicast', { PeerAddress: '224.2.2.3', Networks: '0.0.0.0/0' }, 14, /where no peer is$/],
     ['a gateway', { PeerAddress: ADDRESS.router }, 14, / is a gateway$/],
     ['an address outside', { PeerAddress: '10.89.0.4' }, 14, / is not in the fleet's networks$/],
-    [
-      'an address outside',
-      { Networks: '10.88.0.8/30,10.99.0.0/16' },
-      14,
-      / not in the fleet's networks$/,
-    ],
+    ['an address outside', { Networks: '10.88.0.8/30,10.99.0.0/16' }, 14, / not in the fleet's networks$/],
     ['other hosts', { Hosts: INSTANCE.third }, 12, /^refused: this host is i-0{16}c, not one of/],
     ['itself', { PeerId: INSTANCE.core }, 12, /the peer itself$/],
     ['what is late', { NotAfter: '1000000000000' }, 11, /^refused: late by \d+ s$/],

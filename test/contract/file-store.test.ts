@@ -50,10 +50,7 @@ describe('the file store among processes', () => {
   it('loses no save of four processes, and prints no warning to users', async () => {
     const path = freshPath();
     const racer = join(import.meta.dirname, 'file-store-racer.ts');
-    const racers = Array.from(
-      { length: 4 },
-      async () => await run(process.execPath, [racer, path, '50']),
-    );
+    const racers = Array.from({ length: 4 }, async () => await run(process.execPath, [racer, path, '50']));
     const results = await Promise.all(racers);
     const won = results.reduce((sum, { stdout }) => sum + Number(stdout), 0);
     expect(won).toBeGreaterThan(0);

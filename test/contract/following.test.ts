@@ -1,8 +1,5 @@
 /** A fleet that selects its group by tag, through a blue/green deployment: the packaged functions with their roles, on the AWS wire protocol. */
-import {
-  CreateAutoScalingGroupCommand,
-  DeleteAutoScalingGroupCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { CreateAutoScalingGroupCommand, DeleteAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GROUP } from '../../lab/cloud/world/world.ts';
 import { BY_TAG } from '../../src/config/fleet.ts';
@@ -18,9 +15,7 @@ describe.skipIf(skipWithoutMoto)('a fleet that follows its tag', { timeout: 300_
 
   beforeAll(async () => {
     fleet = await startPackagedFleet((text) =>
-      text
-        .replace(`group: ${GROUP}\n`, `group: ${BY_TAG}\n`)
-        .replaceAll(/^ +(standby|routing):.*\n/gm, ''),
+      text.replace(`group: ${GROUP}\n`, `group: ${BY_TAG}\n`).replaceAll(/^ +(standby|routing):.*\n/gm, ''),
     );
     await fleet.whole();
   });
@@ -30,8 +25,7 @@ describe.skipIf(skipWithoutMoto)('a fleet that follows its tag', { timeout: 300_
     [...(fleet.bench.scaling.groups.get(group)?.members.values() ?? [])]
       .filter(({ lifecycle }) => lifecycle === 'InService')
       .map(({ instanceId }) => instanceId);
-  const statusText = async (): Promise<string> =>
-    (await fleet.quorate('status')).stdout.replaceAll(/\s+/g, ' ');
+  const statusText = async (): Promise<string> => (await fleet.quorate('status')).stdout.replaceAll(/\s+/g, ' ');
   /** On a busy machine an AWS call may miss its deadline, which leaves a check open. */
   const untilChecked = async (wanted: string) =>
     await until(async () => {
@@ -67,8 +61,7 @@ describe.skipIf(skipWithoutMoto)('a fleet that follows its tag', { timeout: 300_
       detail: expect.stringContaining(AMBIGUOUS),
     });
 
-    for (const arn of arns)
-      await Promise.all(idsIn(GROUP).map(async (id) => await bench.targets.deregister(arn, id)));
+    for (const arn of arns) await Promise.all(idsIn(GROUP).map(async (id) => await bench.targets.deregister(arn, id)));
     await until(async () => (await fleet.status()).following?.group === NEXT_GROUP);
     const { nodes } = await fleet.status();
     expect(new Set(nodes.map(({ instanceId }) => instanceId))).toEqual(new Set(idsIn(NEXT_GROUP)));

@@ -1,10 +1,7 @@
 /** `quorate init` over the AWS wire protocol, against a fleet that nobody has prepared. test/lab runs its script on real hosts. */
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import {
-  CreateAutoScalingGroupCommand,
-  DescribeAutoScalingGroupsCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { CreateAutoScalingGroupCommand, DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { DescribeInstancesCommand } from '@aws-sdk/client-ec2';
 import {
   CreateListenerCommand,
@@ -54,12 +51,9 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
 
   const init = async (...args: readonly string[]) => await quorateAt({}, ['init', ...args]);
   const changes = () =>
-    bench.journal
-      .find({ who: 'person' })
-      .filter(({ action }) => !/^(Describe|Get|List)/.test(action));
+    bench.journal.find({ who: 'person' }).filter(({ action }) => !/^(Describe|Get|List)/.test(action));
   const tagsOf = async (arn: string) =>
-    (await bench.clients.elb.send(new DescribeTagsCommand({ ResourceArns: [arn] })))
-      .TagDescriptions?.[0]?.Tags;
+    (await bench.clients.elb.send(new DescribeTagsCommand({ ResourceArns: [arn] }))).TagDescriptions?.[0]?.Tags;
 
   it('changes nothing in AWS without a terminal or a flag, and names its guesses', async () => {
     const folder = newFolder();
@@ -121,9 +115,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
 
     expect([refused.exit, existsSync(join(unasked, 'fleets.yml'))]).toEqual([2, false]);
     expect(refused.error).toContain('5701 (process), 5801 (docker): choose one with --member-port');
-    expect(readFleetsFile(join(asked, 'fleets.yml'))).toMatchObject([
-      { member: { port: 5801, service: null } },
-    ]);
+    expect(readFleetsFile(join(asked, 'fleets.yml'))).toMatchObject([{ member: { port: 5801, service: null } }]);
   });
 
   it('writes what it discovered about a staging fleet, and tags it', async () => {
@@ -151,9 +143,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     const Filters = [{ Name: 'tag:quorate:rehearsal', Values: ['yes'] }];
     const found = await bench.clients.ec2.send(new DescribeInstancesCommand({ Filters }));
     expect(found.Reservations?.flatMap(({ Instances = [] }) => Instances)).toHaveLength(3);
-    expect(await tagsOf(world.targetGroupArn)).toEqual([
-      { Key: 'quorate:fleet', Value: 'api-staging' },
-    ]);
+    expect(await tagsOf(world.targetGroupArn)).toEqual([{ Key: 'quorate:fleet', Value: 'api-staging' }]);
   });
 
   it('generates a standby that CloudFormation creates as a copy of the live group', async () => {
@@ -179,23 +169,17 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
         ingress: { balancer: world.securityGroups.balancer },
       },
     ]);
-    expect(await tagsOf(world.listenerArn)).toEqual([
-      { Key: 'quorate:fleet', Value: 'api-staging' },
-    ]);
+    expect(await tagsOf(world.listenerArn)).toEqual([{ Key: 'quorate:fleet', Value: 'api-staging' }]);
     const file = join(staging, 'standby-api-staging.yml');
     const status = await createStack(bench.endpoint, 'standby', readFileSync(file, 'utf8'));
     expect(status).toBe('CREATE_COMPLETE');
-    const { AutoScalingGroups: [, standby] = [] } = await autoScaling.send(
-      new DescribeAutoScalingGroupsCommand({}),
-    );
+    const { AutoScalingGroups: [, standby] = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
     expect(standby).toMatchObject({ MinSize: 0, DesiredCapacity: 0, MaxSize: 6 });
     const { TargetGroups: [copy] = [] } = await elb.send(
       new DescribeTargetGroupsCommand({ TargetGroupArns: standby?.TargetGroupARNs }),
     );
     expect(copy).toMatchObject({ Port: 8080, HealthCheckPort: '8081' });
-    const balanced = bench.balancer.spec.targetGroups.find(
-      ({ arn }) => arn === copy?.TargetGroupArn,
-    );
+    const balanced = bench.balancer.spec.targetGroups.find(({ arn }) => arn === copy?.TargetGroupArn);
     expect(balanced?.stickinessMs).toBe(60_000);
     expect((await init(staging, '--standby', '--yes')).error).toContain('has a standby already');
   });

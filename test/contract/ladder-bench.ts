@@ -162,8 +162,7 @@ const startWatch = (bench: Bench, fleet: Fleet, settings: Settings): Watch => {
         .filter((call) => call.action === action),
     commands: () => bench.ssm.all().slice(commandsBefore),
     newcomers: () => bench.instances.all().length - instancesBefore,
-    untilSaid: async (words) =>
-      await until(async () => sentences.find((sentence) => words.test(sentence))),
+    untilSaid: async (words) => await until(async () => sentences.find((sentence) => words.test(sentence))),
     end: async () => {
       bench.faults.clear();
       await Promise.all(controllers.map(endOf));

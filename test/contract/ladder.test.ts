@@ -41,10 +41,8 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     await until(async () => ladder.instances.find(id)?.state === 'terminated');
     await ladder.whole();
   };
-  const succeeded = (action: string): number =>
-    watch.calls(action).filter(({ status }) => status === 200).length;
-  const kills = (): readonly string[] =>
-    watch.commands().map(({ stdout }) => stdout.trim().split('\n').at(-1) ?? '');
+  const succeeded = (action: string): number => watch.calls(action).filter(({ status }) => status === 200).length;
+  const kills = (): readonly string[] => watch.commands().map(({ stdout }) => stdout.trim().split('\n').at(-1) ?? '');
   const hitBy =
     (fault: string) =>
     (call: JournalEntry): boolean =>
@@ -72,8 +70,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
       'PutEvents',
       'PutMetricData',
     ];
-    for (const action of all)
-      ladder.faults.add({ kind: 'lost-reply', ...callOf(action), count: 1 });
+    for (const action of all) ladder.faults.add({ kind: 'lost-reply', ...callOf(action), count: 1 });
     await replaced(hang());
     for (const step of STEPS) {
       expect([step, watch.calls(step).filter(hitBy('lost-reply')).length]).toEqual([step, 1]);
@@ -85,8 +82,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
   it('asks again, and acts once, when every call is throttled at first', async () => {
     // A kill is asked for again for as long as it was given at first: on a busy machine a tick with refusals takes 2 s.
     await begin({ policy: { ...POLICY, killDeadlineMs: 10_000 } });
-    for (const action of STEPS)
-      ladder.faults.add({ kind: 'throttle', ...callOf(action), count: 2 });
+    for (const action of STEPS) ladder.faults.add({ kind: 'throttle', ...callOf(action), count: 2 });
     for (const action of [
       'DescribeAutoScalingGroups',
       'DescribeInstances',
@@ -120,9 +116,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     const release = ladder.ssm.hold(id);
     await until(async () => watch.commands().length > 0);
     ladder.hosts.signal(id, 'SIGCONT');
-    await until(async () =>
-      watch.sentences.some((each) => each.includes('register done (registered')),
-    );
+    await until(async () => watch.sentences.some((each) => each.includes('register done (registered')));
     release();
     await until(async () => kills().every((said) => said !== ''));
     await ladder.whole();

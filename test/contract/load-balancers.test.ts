@@ -48,8 +48,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
   beforeAll(async () => {
     bench = await startBench();
     world = await createWorld(bench.clients, { standby: {}, size: 0 });
-    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint)))
-      vi.stubEnv(name, value);
+    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) vi.stubEnv(name, value);
     clients = createClients();
     for (const side of ['blue', 'green'] as const) {
       const server = createServer(({ url, headers }, response) => {
@@ -78,8 +77,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
   });
 
   const rules = async () =>
-    (await bench.clients.elb.send(new DescribeRulesCommand({ ListenerArn: world.listenerArn })))
-      .Rules ?? [];
+    (await bench.clients.elb.send(new DescribeRulesCommand({ ListenerArn: world.listenerArn }))).Rules ?? [];
 
   /** Starts a load balancer with the region's configuration, and with the two servers as its targets. */
   const serve = async (): Promise<void> => {
@@ -117,19 +115,17 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     await serve();
     const fleet = fleetWith(settings, more);
     const request = { fleet: 'api', balancerAddresses: [ADDRESS], deadlineMs: PATIENCE_MS };
-    const reply = await withToken(localObserver('a', fleet), { fleet, clients }).preview(
-      request,
-      within(),
-    );
+    const reply = await withToken(localObserver('a', fleet), { fleet, clients }).preview(request, within());
     const check = judgeRequests(await router.read(within()), [reply]);
     return { rule: outcome, ...check, reached };
   };
 
   const statusWith = async (headers: Record<string, string>): Promise<number | undefined> =>
     await new Promise((resolve, reject) => {
-      get({ host: ADDRESS, port, headers, agent: false }, (response) =>
-        resolve(response.resume().statusCode),
-      ).on('error', reject);
+      get({ host: ADDRESS, port, headers, agent: false }, (response) => resolve(response.resume().statusCode)).on(
+        'error',
+        reject,
+      );
     });
 
   const PASSED = { rule: 'done', result: 'passed', reached: ['green'] };

@@ -88,18 +88,11 @@ export const startPackagedFleet = async (
     outsider,
     status,
     members: () =>
-      hosts
-        .members()
-        .map(
-          (address) =>
-            bench.instances.all().findLast((each) => each.address === address)?.id ?? '?',
-        ),
+      hosts.members().map((address) => bench.instances.all().findLast((each) => each.address === address)?.id ?? '?'),
     whole: async () => {
       await until(async () => {
         const { cluster, seats, inFlight } = await status();
-        const running = bench.instances
-          .all()
-          .filter(({ group, state }) => group === GROUP && state === 'running');
+        const running = bench.instances.all().filter(({ group, state }) => group === GROUP && state === 'running');
         const isQuorate = cluster?.condition === 'Quorate' && inFlight === null;
         return isQuorate && [running, hosts.members(), seats].every(({ length }) => length === 3);
       });
@@ -117,9 +110,7 @@ const HARMLESS =
   /^(Describe\w+|List\w+|Get\w+|Simulate\w+|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
 
 const isChange = ({ who, action, parameters }: JournalEntry): boolean =>
-  who.startsWith(PREFIX) &&
-  !HARMLESS.test(action) &&
-  !/"DocumentName":"[^"]*ask-host"/.test(parameters);
+  who.startsWith(PREFIX) && !HARMLESS.test(action) && !/"DocumentName":"[^"]*ask-host"/.test(parameters);
 
 /** Hosts of other groups have no member. */
 const withOtherGroups = (hosts: Hosts): Hypervisor => {

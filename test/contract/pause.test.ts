@@ -72,10 +72,7 @@ const quorate = async (...args: readonly string[]) => {
 describe('quorate pause', () => {
   it.each([
     ['is down', { status: 503, code: 'ServiceException' }],
-    [
-      'is not deployed yet, as under an older version',
-      { status: 404, code: 'ResourceNotFoundException' },
-    ],
+    ['is not deployed yet, as under an older version', { status: 404, code: 'ResourceNotFoundException' }],
     ['may not be invoked', { status: 403, code: 'AccessDeniedException' }],
     ['breaks', { fails: 'out of memory' }],
   ])('writes the rows itself when the function %s', async (_, answer) => {

@@ -47,9 +47,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
       'api: recovered (shadow mode)',
     ]);
     expect(bench.mails[0]?.text.split('\n')[0]).toMatch(/^Users: /);
-    expect(bench.mails[0]?.text).toMatch(
-      /\nDeployment: account 123456789012, region eu-central-1, stage test$/,
-    );
+    expect(bench.mails[0]?.text).toMatch(/\nDeployment: account 123456789012, region eu-central-1, stage test$/);
     // Slack shows all three. PagerDuty gets the page and its resolution.
     const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
     expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
@@ -82,25 +80,20 @@ describe.skipIf(skipWithoutMoto)('people', () => {
     bench.alarms.set(`quorate-test-${name}`, state, 'a "quoted" reason');
     await until(async () => await Promise.resolve(bench.posted.length >= before + count));
     const posts = bench.posted.slice(before);
-    return Object.fromEntries(
-      posts.map(({ url, body }) => [new URL(url).hostname, JSON.parse(body)]),
-    );
+    return Object.fromEntries(posts.map(({ url, body }) => [new URL(url).hostname, JSON.parse(body)]));
   };
 
-  it.each(['api-silent', 'api-blind'])(
-    'are paged by the alarm %s, and it resolves',
-    async (name) => {
-      const key = `eu-central-1/quorate-test-${name}`;
+  it.each(['api-silent', 'api-blind'])('are paged by the alarm %s, and it resolves', async (name) => {
+    const key = `eu-central-1/quorate-test-${name}`;
 
-      expect(await postedFor(name, 'ALARM', 2)).toMatchObject({
-        'hooks.slack.com': { text: expect.stringContaining(`quorate-test-${name}`) },
-        'events.pagerduty.com': { event_action: 'trigger', dedup_key: key },
-      });
-      expect(await postedFor(name, 'OK', 2)).toMatchObject({
-        'events.pagerduty.com': { event_action: 'resolve', dedup_key: key },
-      });
-    },
-  );
+    expect(await postedFor(name, 'ALARM', 2)).toMatchObject({
+      'hooks.slack.com': { text: expect.stringContaining(`quorate-test-${name}`) },
+      'events.pagerduty.com': { event_action: 'trigger', dedup_key: key },
+    });
+    expect(await postedFor(name, 'OK', 2)).toMatchObject({
+      'events.pagerduty.com': { event_action: 'resolve', dedup_key: key },
+    });
+  });
 
   it('see other alarms in Slack alone', async () => {
     expect(Object.keys(await postedFor('prober-a', 'ALARM', 1))).toEqual(['hooks.slack.com']);

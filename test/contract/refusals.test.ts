@@ -14,12 +14,7 @@ import { PREFIX } from './packaged-bench.ts';
 import { type PackagedFleet, startPackagedFleet } from './packaged-fleet.ts';
 
 /** Out of the target groups of both load balancers, killed, and replaced. */
-const STEPS = [
-  'DeregisterTargets',
-  'DeregisterTargets',
-  'SendCommand',
-  'TerminateInstanceInAutoScalingGroup',
-];
+const STEPS = ['DeregisterTargets', 'DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
 const KILL = `${PREFIX}-kill-member`;
 const QUESTIONS = [
   { kind: 'status' },
@@ -34,8 +29,7 @@ const QUESTIONS = [
 const NOT_HERE = {
   'query/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
-  'people/Forward sns:Publish':
-    "the lab delivers events to a topic without checking the rule's role",
+  'people/Forward sns:Publish': "the lab delivers events to a topic without checking the rule's role",
   pause: 'it is for programs; test/contract/pause.test.ts plays it',
   audit: 'once a day; test/contract/cloud-rights.test.ts plays it',
   resume: 'for a controller that is gone; test/contract/cloud-rights.test.ts plays that',
@@ -98,9 +92,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       const release = fleet.bench.ssm.hold(victim, KILL);
       const first = await evict(victim, '--no-wait');
       await until(async () =>
-        fleet.bench.ssm
-          .all()
-          .some(({ instanceId, document }) => instanceId === victim && document === KILL),
+        fleet.bench.ssm.all().some(({ instanceId, document }) => instanceId === victim && document === KILL),
       );
       const after = now();
 
@@ -109,9 +101,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       release();
 
       expect(first).toMatchObject({ status: 0 });
-      expect(said).toMatchObject(
-        refused(`one action at a time \\(I1\\): ${victim} is being removed`),
-      );
+      expect(said).toMatchObject(refused(`one action at a time \\(I1\\): ${victim} is being removed`));
       expect(changes).toEqual([]);
       await terminated(victim);
     },
@@ -130,9 +120,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
       for (const id of hung) fleet.hosts.signal(id, 'SIGCONT');
       expect(said).toMatchObject(
-        refused(
-          'quorum protection \\(I3\\): eviction would break quorum: 0 of 3 healthy, 2 required',
-        ),
+        refused('quorum protection \\(I3\\): eviction would break quorum: 0 of 3 healthy, 2 required'),
       );
       expect(fleet.changes(after)).toEqual([]);
     },
@@ -156,10 +144,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
       await Promise.all([fleet.aws.events.send(put), fleet.aws.events.send(put)]);
       await until(async () => (await fleet.status()).lease !== null && alarms.busy() === 1);
-      const late = [
-        await fleet.invoke('alarm', throughTopic(parts)),
-        await fleet.invoke('alarm', throughTopic(parts)),
-      ];
+      const late = [await fleet.invoke('alarm', throughTopic(parts)), await fleet.invoke('alarm', throughTopic(parts))];
       await terminated(victim);
       await watchAgain();
       await until(async () => alarms.busy() === 0);
@@ -192,10 +177,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       // What became of a command is asked only while that is open, and SSM delivers none after 30 s.
       await until(async () => {
         await fleet.ask({ kind: 'plan' });
-        return (
-          fleet.bench.journal.find({ who: `${PREFIX}-query`, action: 'ListCommandInvocations' })
-            .length > 0
-        );
+        return fleet.bench.journal.find({ who: `${PREFIX}-query`, action: 'ListCommandInvocations' }).length > 0;
       });
       release();
       const answers: unknown[] = [];
@@ -206,12 +188,8 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       expect(said.map(({ status }) => status)).toEqual([0, 0]);
       const changes = fleet.changes(after);
       expect(stepsOf(changes).toSorted()).toEqual(STEPS);
-      expect(changes.slice(0, 3).map(({ who }) => who)).toEqual(
-        STEPS.slice(0, 3).map(() => `${PREFIX}-command`),
-      );
-      expect(answers).toEqual(
-        QUESTIONS.map(({ kind }) => expect.objectContaining({ ok: true, kind })),
-      );
+      expect(changes.slice(0, 3).map(({ who }) => who)).toEqual(STEPS.slice(0, 3).map(() => `${PREFIX}-command`));
+      expect(answers).toEqual(QUESTIONS.map(({ kind }) => expect.objectContaining({ ok: true, kind })));
     },
     TIMEOUT_MS,
   );
@@ -226,8 +204,6 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     const granted = judged(rights.granted());
 
     expect(journal.find().filter(({ code }) => isDenial(code))).toEqual([]);
-    expect(surplusRights([{ rights: { granted, used: judged(rights.used()) } }], NOT_HERE)).toEqual(
-      [],
-    );
+    expect(surplusRights([{ rights: { granted, used: judged(rights.used()) } }], NOT_HERE)).toEqual([]);
   });
 });

@@ -1,8 +1,5 @@
 /** What leads users where no Application Load Balancer does: read and changed by our adapters at the lab's AWS endpoint. */
-import {
-  CreateAutoScalingGroupCommand,
-  UpdateAutoScalingGroupCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { CreateAutoScalingGroupCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import {
   CreateListenerCommand,
   CreateLoadBalancerCommand,
@@ -169,9 +166,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       return JSON.stringify(answer).match(/"InstanceId"/g)?.length ?? 0;
     };
     const scale = async (name: string, DesiredCapacity: number) =>
-      await aws.autoScaling.send(
-        new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: name, DesiredCapacity }),
-      );
+      await aws.autoScaling.send(new UpdateAutoScalingGroupCommand({ AutoScalingGroupName: name, DesiredCapacity }));
 
     beforeAll(async () => {
       await raw.query('elasticloadbalancing', 'CreateLoadBalancer', {

@@ -12,11 +12,7 @@ export const rawCallsTo = (endpoint: string): RawCalls =>
   });
 
 /** @returns the stack's final status, followed by the reason of each failure */
-export const createStack = async (
-  endpoint: string,
-  StackName: string,
-  TemplateBody: string,
-): Promise<string> => {
+export const createStack = async (endpoint: string, StackName: string, TemplateBody: string): Promise<string> => {
   const raw = rawCallsTo(endpoint);
   const call = async (action: string, more: Record<string, string> = {}) =>
     record(await raw.query('cloudformation', action, { StackName, ...more }), `${action}Result`);

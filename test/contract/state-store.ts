@@ -75,9 +75,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
         at(from + 1, 5),
         at(from + 3 * day),
       ]);
-      expect(await under.other.history?.recall('f', from + 1, from + day)).toEqual([
-        at(from + 1, 5),
-      ]);
+      expect(await under.other.history?.recall('f', from + 1, from + day)).toEqual([at(from + 1, 5)]);
       expect((await store.load('f')).version).toBe(0);
     });
 

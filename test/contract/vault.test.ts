@@ -17,9 +17,7 @@ interface Sides {
   readonly sideResources: (of: object) => {
     readonly CourierRole: {
       readonly Properties: {
-        readonly Policies: readonly [
-          { readonly PolicyDocument: { readonly Statement: Statement[] } },
-        ];
+        readonly Policies: readonly [{ readonly PolicyDocument: { readonly Statement: Statement[] } }];
       };
     };
   };
@@ -51,17 +49,13 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
       credentials: { accessKeyId, secretAccessKey: 'x' },
       maxAttempts: 1,
     });
-  const vaultOf = (client: S3Client, fleet = 'api', place = PLACE) =>
-    createVault(client, fleet, place);
+  const vaultOf = (client: S3Client, fleet = 'api', place = PLACE) => createVault(client, fleet, place);
 
   beforeAll(async () => {
     bench = await startBench();
     deadEnd = `http://127.0.0.1:${await listen(dropping)}`;
     const Resources = { Role: roleOf('courier', statements()), Courier: functionOf('courier') };
-    await bench.deployTemplate(
-      { Resources },
-      { codeDirectory: writeEcho(), usesNamespaces: false },
-    );
+    await bench.deployTemplate({ Resources }, { codeDirectory: writeEcho(), usesNamespaces: false });
     courier = clientOf(bench.lambda.find('courier').accessKeyId);
     admin = clientOf('admin');
     await admin.send(new CreateBucketCommand({ Bucket: BUCKET }));

@@ -39,8 +39,7 @@ describe.skipIf(skipWithoutMoto)('the webhook of a fleet', () => {
     }));
     await aws.events.send(new PutEventsCommand({ Entries }));
   };
-  const heard = () =>
-    bench.posted.map(({ body }) => JSON.parse(body) as { 'detail-type': string; detail: object });
+  const heard = () => bench.posted.map(({ body }) => JSON.parse(body) as { 'detail-type': string; detail: object });
 
   it('is told before and after which users are logged out, and nothing else', async () => {
     const switching = { ...FAILOVER, phase: 'switch' } as const;

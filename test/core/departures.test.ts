@@ -7,9 +7,7 @@ import * as w from './world.ts';
 describe('the standing of an instance', () => {
   it("is known for every state in the SDK's enums", () => {
     const unknown = Object.values(LifecycleState).flatMap((lifecycle) =>
-      Object.values(InstanceStateName).filter(
-        (ec2State) => standingOf({ lifecycle, ec2State }) === 'unknown',
-      ),
+      Object.values(InstanceStateName).filter((ec2State) => standingOf({ lifecycle, ec2State }) === 'unknown'),
     );
     expect(unknown).toEqual([]);
   });
@@ -38,10 +36,7 @@ describe('a held instance refresh', () => {
   };
   const waiting = (suspended: readonly string[], isAdvancing = true): w.Scene => ({
     sights: { ...w.HEALTHY_THREE.sights, 4: w.killed },
-    instances: [
-      ...[1, 2, 3].map((n) => w.instance(n)),
-      w.instance(4, { launchedAtMs: w.T0, target: 'initial' }),
-    ],
+    instances: [...[1, 2, 3].map((n) => w.instance(n)), w.instance(4, { launchedAtMs: w.T0, target: 'initial' })],
     inventory: { desired: 3, suspended, refresh: { ...refresh, isAdvancing } },
   });
   const HELD = waiting(['InstanceRefresh']);
@@ -55,10 +50,7 @@ describe('a held instance refresh', () => {
       .flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts.map(({ kind }) => kind) : []));
 
   it('is not suspended again after an operator has resumed it', () => {
-    expect(actsIn([1, waiting([])], [2, HELD], [20, waiting([])])).toEqual([
-      'suspend',
-      'unsuspend',
-    ]);
+    expect(actsIn([1, waiting([])], [2, HELD], [20, waiting([])])).toEqual(['suspend', 'unsuspend']);
   });
 
   it('is resumed when it is cancelled', () => {

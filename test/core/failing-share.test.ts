@@ -6,11 +6,7 @@ it('counts the failing applications of the others once they have dropped an unre
   const failing = (...lists: number[]) => ({ ...works(...lists), application });
   const all = { 1: failing(1, 2, 3), 2: failing(1, 2, 3), 3: failing(1, 2, 3) };
   const dropped = { 1: failing(1, 2), 2: failing(1, 2), 3: vanished };
-  const instances = [
-    instance(1),
-    instance(2),
-    instance(3, { ec2State: 'terminated', target: 'unknown' }),
-  ];
+  const instances = [instance(1), instance(2), instance(3, { ec2State: 'terminated', target: 'unknown' })];
   const endMs = T0 + 3_000;
   const steps = play(
     [

@@ -33,11 +33,7 @@ const following = (scene: Scene, traffic: Fallible<string>, group = 'old'): Scen
   ...scene,
   inventory: { following: { group, traffic } },
 });
-const NEW_GROUP = following(
-  { sights: { 4: inSync(4, 5, 6), 5: inSync(4, 5, 6), 6: inSync(4, 5, 6) } },
-  NEW,
-  'new',
-);
+const NEW_GROUP = following({ sights: { 4: inSync(4, 5, 6), 5: inSync(4, 5, 6), 6: inSync(4, 5, 6) } }, NEW, 'new');
 const IN_OLD: State = { ...quorate(), following: { group: 'old', doubt: null } };
 const AUTOMATIC = { ...POLICY, failover: 'act' } as const;
 
@@ -45,11 +41,9 @@ const run = (scene: Scene, state = IN_OLD, seconds = 90) => {
   const fromMs = activeGroupState(state).lastTickMs + 1_000;
   return play([{ fromMs, scene }], fromMs + seconds * 1_000, { state, policy: AUTOMATIC });
 };
-const actsIn = (steps: ReturnType<typeof run>): readonly string[] =>
-  steps.flatMap(({ plan }) => actsOf(plan));
+const actsIn = (steps: ReturnType<typeof run>): readonly string[] => steps.flatMap(({ plan }) => actsOf(plan));
 
-const firstKill = () =>
-  run(following(withVictim(hung), OLD)).find(({ plan }) => actsOf(plan).includes('kill'))!;
+const firstKill = () => run(following(withVictim(hung), OLD)).find(({ plan }) => actsOf(plan).includes('kill'))!;
 /** The eviction of a hung member, confirmed by its final check. */
 const evicting = (): State => {
   const { state, nowMs } = firstKill();

@@ -13,8 +13,7 @@ export const ANSWER_S = 3;
 export const hostsThat = (says: (s: number, n: number) => string | undefined) => {
   const answers: (CommandResult & { readonly atS: number })[] = [];
   return {
-    answersAt: (s: number): readonly CommandResult[] =>
-      answers.filter(({ atS }) => s >= atS + ANSWER_S),
+    answersAt: (s: number): readonly CommandResult[] => answers.filter(({ atS }) => s >= atS + ANSWER_S),
     asked: ({ state, questions }: StepResult, s: number): State => {
       const commands = questions.map(({ target: { instanceId } }) => {
         const n = Number(instanceId.slice(2));

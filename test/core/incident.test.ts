@@ -95,9 +95,7 @@ describe('a member', () => {
   });
 
   it('whose instance others take is taken', () => {
-    const instances = [1, 2, 3].map((n) =>
-      w.instance(n, n === 3 ? { lifecycle: 'Terminating:Wait' } : {}),
-    );
+    const instances = [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle: 'Terminating:Wait' } : {}));
     const { members = [] } =
       incidentIn(40, [
         [1, HUNG],

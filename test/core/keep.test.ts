@@ -58,9 +58,7 @@ describe('a member that is kept', () => {
         },
       ],
     });
-    expect(steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-5')?.condition).toBe(
-      'Zombie',
-    );
+    expect(steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-5')?.condition).toBe('Zombie');
   });
 
   it('is evicted when that is over', () => {
@@ -126,9 +124,7 @@ describe('an order', () => {
 });
 
 it('an instance that AWS will take is replaced although another such one is kept', () => {
-  const impairments = [
-    { kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 86_400_000 },
-  ] as const;
+  const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 86_400_000 }] as const;
   const base = scene([], 5);
   const instances = base.instances?.map((each) =>
     ['i-4', 'i-5'].includes(each.instanceId) ? { ...each, impairments } : each,

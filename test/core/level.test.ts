@@ -1,10 +1,6 @@
 /** Whether the new side is level: a courier that is dead, and its follower that has said nothing yet, say nothing of it. */
 import { describe, expect, it } from 'vitest';
-import {
-  hasReplicationCaughtUp,
-  withReplicationRequested,
-  withReport,
-} from '../../src/core/failover/sessions.ts';
+import { hasReplicationCaughtUp, withReplicationRequested, withReport } from '../../src/core/failover/sessions.ts';
 import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
 import { stateWith } from '../contract/states.ts';
 import { judged } from '../judged.ts';
@@ -38,12 +34,8 @@ const seen = (nowMs: number, word: ReplicationReport) => ({
 describe('the new side is level', () => {
   it('when its courier says so now, and not when a dead one did', () => {
     const heard = withReport(failover!, seen(T0, WORD));
-    expect(
-      hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 1_000, WORD) }, heard),
-    ).toBe(true);
-    expect(
-      hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 20_000, WORD) }, heard),
-    ).toBe(false);
+    expect(hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 1_000, WORD) }, heard)).toBe(true);
+    expect(hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 20_000, WORD) }, heard)).toBe(false);
   });
 
   it('only once the follower of a dead one has said so itself', () => {
@@ -52,15 +44,8 @@ describe('the new side is level', () => {
       withReport(failover!, seen(T0, WORD)),
     );
     const later = seen(T0 + 21_000, WORD);
-    expect(
-      hasReplicationCaughtUp({ policy: POLICY, observation: later }, withReport(asked, later)),
-    ).toBe(false);
+    expect(hasReplicationCaughtUp({ policy: POLICY, observation: later }, withReport(asked, later))).toBe(false);
     const followed = seen(T0 + 22_000, { ...WORD, beat: 10 });
-    expect(
-      hasReplicationCaughtUp(
-        { policy: POLICY, observation: followed },
-        withReport(asked, followed),
-      ),
-    ).toBe(true);
+    expect(hasReplicationCaughtUp({ policy: POLICY, observation: followed }, withReport(asked, followed))).toBe(true);
   });
 });

@@ -63,11 +63,7 @@ export const play = (
         instanceId: w.instanceOf(act),
         startedAtMs: observation.nowMs,
         finishedAtMs: observation.nowMs,
-        outcome: refused.includes(act.kind)
-          ? 'failed'
-          : lost.includes(act.kind)
-            ? 'unknown'
-            : 'done',
+        outcome: refused.includes(act.kind) ? 'failed' : lost.includes(act.kind) ? 'unknown' : 'done',
         detail: '',
         commandId,
         fence: 'fence' in act ? act.fence : null,

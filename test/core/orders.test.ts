@@ -57,9 +57,7 @@ describe("a person's order", () => {
     const old = order({ atMs: T0 - 60_000 });
     const { words, state } = play(() => withOrders(old), [1, 4]);
     expect(words).toEqual([]);
-    expect(state.orders).toMatchObject([
-      { status: 'refused', detail: expect.stringContaining('too old to run') },
-    ]);
+    expect(state.orders).toMatchObject([{ status: 'refused', detail: expect.stringContaining('too old to run') }]);
   });
 
   it('is decided once for each request id', () => {

@@ -30,9 +30,7 @@ describe('rails', () => {
           policy: acts,
         });
         expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
-        expect(JSON.stringify(steps.at(-1)?.plan)).toMatch(
-          `${clusterState}, so nothing is evicted`,
-        );
+        expect(JSON.stringify(steps.at(-1)?.plan)).toMatch(`${clusterState}, so nothing is evicted`);
       }
     },
   );
@@ -181,30 +179,21 @@ describe('rails', () => {
   });
 
   it('I12: an address that two instances claim selects neither', () => {
-    const instances = [
-      w.instance(1),
-      w.instance(2),
-      w.instance(3),
-      w.instance(4, { address: w.addressOf(3) }),
-    ];
+    const instances = [w.instance(1), w.instance(2), w.instance(3), w.instance(4, { address: w.addressOf(3) })];
     const scene = { ...withVictim(w.hung), instances };
     expect(holdsOf(scene)).toContain('I12');
   });
 
   it('I1: a second sick node waits for the first eviction', () => {
     const scene: w.Scene = {
-      sights: Object.fromEntries(
-        [1, 2, 3, 4, 5].map((n) => [n, n > 3 ? w.hung : w.works(1, 2, 3, 4, 5)]),
-      ),
+      sights: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, n > 3 ? w.hung : w.works(1, 2, 3, 4, 5)])),
     };
     const healthy: w.Scene = {
       sights: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, w.works(1, 2, 3, 4, 5)])),
     };
     const state = w.play([{ fromMs: T0 - 20_000, scene: healthy }], T0).at(-1)!.state;
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 12_000, { state });
-    const targets = new Set(
-      steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts.map(w.instanceOf) : [])),
-    );
+    const targets = new Set(steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts.map(w.instanceOf) : [])));
     expect(targets.size).toBe(1);
   });
 

@@ -12,9 +12,6 @@ const played = (rehearsed: number) => {
 it('labels the incident only if the failing member is the rehearsed one, and decides the same', () => {
   const [rehearsed, real] = [played(3), played(1)];
 
-  expect([rehearsed, real].map((each) => isRehearsal(each.at(-1)!.state.incident!))).toEqual([
-    true,
-    false,
-  ]);
+  expect([rehearsed, real].map((each) => isRehearsal(each.at(-1)!.state.incident!))).toEqual([true, false]);
   expect(rehearsed.map(({ plan }) => actsOf(plan))).toEqual(real.map(({ plan }) => actsOf(plan)));
 });

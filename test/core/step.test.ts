@@ -38,9 +38,7 @@ describe('a healthy cluster', () => {
   it('counts a newcomer in the place of an instance that drains, not on top of it', () => {
     const draining: w.Scene = {
       sights: { 1: w.works(1, 2, 4), 2: w.works(1, 2, 4), 3: w.killed, 4: w.works(1, 2, 4) },
-      instances: [1, 2, 4]
-        .map((n) => w.instance(n))
-        .concat(w.instance(3, { lifecycle: 'Terminating' })),
+      instances: [1, 2, 4].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Terminating' })),
       inventory: { desired: 3 },
     };
     const steps = w.play([{ fromMs: T0 + 1_000, scene: draining }], T0 + 20_000, {
@@ -122,15 +120,10 @@ describe('conditions', () => {
 
   it('is Unreachable when only one of two observers reaches it for long', () => {
     const scene = withVictim(w.works(1, 2, 3));
-    const rounds = [
-      w.round('probe-a', scene.sights),
-      w.round('probe-b', withVictim(w.vanished).sights),
-    ];
-    const steps = w.play(
-      [{ fromMs: T0 + 1_000, scene: { ...scene, more: { rounds } } }],
-      T0 + 20_000,
-      { state: w.quorate() },
-    );
+    const rounds = [w.round('probe-a', scene.sights), w.round('probe-b', withVictim(w.vanished).sights)];
+    const steps = w.play([{ fromMs: T0 + 1_000, scene: { ...scene, more: { rounds } } }], T0 + 20_000, {
+      state: w.quorate(),
+    });
     expect(nodeAt(steps, 3)?.condition).toBe('Unreachable');
     expect(steps.every(({ plan }) => plan.kind === 'watch')).toBe(true);
   });
@@ -154,8 +147,7 @@ describe('conditions', () => {
 });
 
 describe('lastLook', () => {
-  const round = (observer: string, sight: Parameters<typeof w.withVictim>[0]) =>
-    w.round(observer, { 3: sight });
+  const round = (observer: string, sight: Parameters<typeof w.withVictim>[0]) => w.round(observer, { 3: sight });
   const state = w
     .play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + 9_000, {
       state: w.quorate(),
@@ -181,10 +173,7 @@ describe('lastLook', () => {
 describe('a member that answers now and then', () => {
   const scene = (a: 'hung' | 'works', b: 'hung' | 'works'): w.Scene => {
     const sight = { hung: w.hung, works: w.works(1, 2, 3) };
-    const rounds = [
-      w.round('probe-a', withVictim(sight[a]).sights),
-      w.round('probe-b', withVictim(sight[b]).sights),
-    ];
+    const rounds = [w.round('probe-a', withVictim(sight[a]).sights), w.round('probe-b', withVictim(sight[b]).sights)];
     return { ...withVictim(w.hung), more: { rounds } };
   };
   const alternating = (until: number) =>

@@ -10,8 +10,7 @@ import * as w from './world.ts';
 const { T0 } = w;
 const told = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'] = {}) => {
   const observation = judged(w.quorate(), { ...w.observationAt(T0 + 1_000, scene), ...more });
-  return chooseRecoveryPath(withFacts(diagnose(w.POLICY, w.quorate(), observation)), 'loss')
-    .expected;
+  return chooseRecoveryPath(withFacts(diagnose(w.POLICY, w.quorate(), observation)), 'loss').expected;
 };
 
 describe('what a way out is expected to cost', () => {

@@ -5,12 +5,7 @@ import type { CommandResult, CommandStatus } from '../../src/core/model/observed
 import type { InstanceId } from '../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory } from '../../src/core/model/observed/inventory.ts';
 import type { PeerCheck, Probe } from '../../src/core/model/observed/probes.ts';
-import {
-  activeGroupState,
-  INITIAL_STATE,
-  type State,
-  withGroupState,
-} from '../../src/core/model/state.ts';
+import { activeGroupState, INITIAL_STATE, type State, withGroupState } from '../../src/core/model/state.ts';
 import type { GroupState } from '../../src/core/model/stored/group.ts';
 import { DEFAULT_POLICY, type Policy } from '../../src/core/policy.ts';
 import type { StepResult } from '../../src/core/step.ts';
@@ -103,10 +98,7 @@ export const instance = (n: number, more: Partial<Instance> = {}): Instance => (
   ...more,
 });
 
-export const inventoryOf = (
-  instances: readonly Instance[],
-  more: Partial<Inventory> = {},
-): Inventory => ({
+export const inventoryOf = (instances: readonly Instance[], more: Partial<Inventory> = {}): Inventory => ({
   readAtMs: T0,
   groupTagged: true,
   desired: instances.length,
@@ -136,10 +128,7 @@ export interface Scene {
 }
 
 /** A tick that took no time, seen alike by two observers. */
-export const observationAt = (
-  nowMs: number,
-  { sights, instances, inventory, more }: Scene,
-): Observation => ({
+export const observationAt = (nowMs: number, { sights, instances, inventory, more }: Scene): Observation => ({
   dueAtMs: nowMs,
   startedAtMs: nowMs,
   nowMs,
@@ -182,13 +171,11 @@ export const ways = (...cut: readonly (readonly [number, number])[]): Scene => {
 };
 
 /** The instance that an act is about; `null`: a side. */
-export const instanceOf = (act: Action): InstanceId | null =>
-  'target' in act ? act.target.instanceId : null;
+export const instanceOf = (act: Action): InstanceId | null => ('target' in act ? act.target.instanceId : null);
 
 /** The side that carries the traffic, after a step. */
-export const sideAfter = (
-  stepped: { readonly state: State } | undefined,
-): GroupState | undefined => (stepped === undefined ? undefined : activeGroupState(stepped.state));
+export const sideAfter = (stepped: { readonly state: State } | undefined): GroupState | undefined =>
+  stepped === undefined ? undefined : activeGroupState(stepped.state);
 
 /** With another memory of that side. */
 export const withHere = (state: State, change: Partial<GroupState>): State =>
@@ -241,6 +228,4 @@ export const withVictim = (victim: ProbeResponses, lists: readonly number[] = [1
 
 /** Plays a fault of node 3 that begins at T0 + 1 s, and gives the first act. */
 export const firstAct = (scene: Scene, untilMs = T0 + 40_000, policy = POLICY) =>
-  play([{ fromMs: T0 + 1_000, scene }], untilMs, { state: quorate(), policy }).find(
-    ({ plan }) => plan.kind === 'act',
-  );
+  play([{ fromMs: T0 + 1_000, scene }], untilMs, { state: quorate(), policy }).find(({ plan }) => plan.kind === 'act');

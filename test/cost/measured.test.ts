@@ -18,8 +18,7 @@ const { clients } = useWire(() => ({ PutMetricData: json({}) }));
 const hexOf = (text: string, length: number): string =>
   createHash('sha256').update(text).digest('hex').slice(0, length);
 const instanceId = (n: number): string => `i-${hexOf(`instance ${n}`, 17)}`;
-const uuid = (n: number): string =>
-  hexOf(`member ${n}`, 32).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
+const uuid = (n: number): string => hexOf(`member ${n}`, 32).replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 
 const COUNTS = [
   { fromMs: T0 - 300_000, requests: 48_213, errors: 17, responseMs: 142 },
@@ -89,9 +88,7 @@ describe('the measured sizes', () => {
     const clock = { nowMs: () => T0, sleep: async () => {} };
     const all = QUIET.nodes
       .slice(0, 1)
-      .flatMap((node) =>
-        Array.from({ length: nodes }, (_, n) => ({ ...node, instanceId: instanceId(n) })),
-      );
+      .flatMap((node) => Array.from({ length: nodes }, (_, n) => ({ ...node, instanceId: instanceId(n) })));
     const reporter = createReporter({
       fleet: FLEET,
       settings: SETTINGS,

@@ -66,5 +66,4 @@ export const benchOf = (): Bench => {
   };
 };
 
-export const thereOf = ({ fresh }: World, key: string): string | null =>
-  fresh.get(key)?.value.toString() ?? null;
+export const thereOf = ({ fresh }: World, key: string): string | null => fresh.get(key)?.value.toString() ?? null;

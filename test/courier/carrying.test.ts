@@ -30,10 +30,10 @@ interface Truth {
   wasRemoved: boolean;
 }
 
-const steps = fc.array(
-  fc.record({ what: fc.constantFrom(...WHATS), key: fc.constantFrom(...KEYS) }),
-  { minLength: 1, maxLength: 40 },
-);
+const steps = fc.array(fc.record({ what: fc.constantFrom(...WHATS), key: fc.constantFrom(...KEYS) }), {
+  minLength: 1,
+  maxLength: 40,
+});
 
 const engineOf = (world: World) => {
   const changes = createChanges();
@@ -137,11 +137,7 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
   for (const [key, truth] of truths) judge(world, key, truth);
 };
 
-const judge = (
-  { old, fresh }: World,
-  key: string,
-  { theirs, there, lost, free, wasRemoved }: Truth,
-): void => {
+const judge = ({ old, fresh }: World, key: string, { theirs, there, lost, free, wasRemoved }: Truth): void => {
   if (free) return;
   // Ended on both sides: who is put after that has logged in anew.
   if (theirs && there === null && wasRemoved) return;

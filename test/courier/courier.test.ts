@@ -45,9 +45,7 @@ describe('one courier', () => {
     const end = (): void => {
       memory.instruction = { endJob: 7 };
     };
-    await clock.run(
-      Promise.all([invoke(), later(3_000, () => world.recover(1)), later(9_000, end)]),
-    );
+    await clock.run(Promise.all([invoke(), later(3_000, () => world.recover(1)), later(9_000, end)]));
     expect(world.fresh.has('e')).toBe(false);
     expect(word()).toMatchObject({ moved: 4, expired: 1, passes: 2 });
   });

@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { digestOf, isSame } from '../../src/sessions/replication/digest.ts';
 
-const bytes = (length: number): Buffer =>
-  Buffer.from(Array.from({ length }, (_, n) => (n * 37 + length) % 256));
+const bytes = (length: number): Buffer => Buffer.from(Array.from({ length }, (_, n) => (n * 37 + length) % 256));
 
 describe('a digest', () => {
   it.each([0, 1, 40, 300, 5_000])('of %i bytes is the beginning of their SHA-256', (length) => {

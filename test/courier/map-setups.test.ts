@@ -10,9 +10,7 @@ const copy = async (bench: Bench, meanwhile: () => void = () => {}): Promise<voi
   const end = (): void => {
     bench.memory.instruction = { endJob: 7 };
   };
-  await bench.clock.run(
-    Promise.all([bench.invoke(), bench.later(10_000, meanwhile), bench.later(20_000, end)]),
-  );
+  await bench.clock.run(Promise.all([bench.invoke(), bench.later(10_000, meanwhile), bench.later(20_000, end)]));
 };
 
 describe('a map in OBJECT format, which returns other bytes than it was given', () => {

@@ -3,13 +3,7 @@ import { createChanges } from '../../src/sessions/replication/changes.ts';
 import { type Digest, digestOf } from '../../src/sessions/replication/digest.ts';
 import { readCourierRequest } from '../../src/sessions/replication/event.ts';
 import { endsThereInMs, lifeLeft } from '../../src/sessions/replication/expiry.ts';
-import {
-  createLedger,
-  LINE_BYTES,
-  replay,
-  type Written,
-  writeLine,
-} from '../../src/sessions/replication/ledger.ts';
+import { createLedger, LINE_BYTES, replay, type Written, writeLine } from '../../src/sessions/replication/ledger.ts';
 import { createRate } from '../../src/sessions/replication/rate.ts';
 import { createRecorder, readJournal } from '../../src/sessions/replication/recorder.ts';
 import { createMemoryRow } from '../fakes/memory-row.ts';
@@ -134,8 +128,7 @@ describe('the journal', () => {
 });
 
 describe('changes that are not carried yet', () => {
-  const change = (what: 'put' | 'gone' | 'ended') =>
-    ({ map: 0, partition: 0, key: key(1), what }) as const;
+  const change = (what: 'put' | 'gone' | 'ended') => ({ map: 0, partition: 0, key: key(1), what }) as const;
   const taken = (...whats: readonly ('put' | 'gone' | 'ended')[]) => {
     const changes = createChanges();
     for (const [n, what] of whats.entries()) changes.hear(change(what), n);
@@ -158,9 +151,7 @@ describe('changes that are not carried yet', () => {
     changes.hear(change('gone'), 9);
     changes.putBack(first!, first!);
     expect(changes.waiting(() => false)).toEqual({ ready: 0, stuck: 1, oldestMs: null });
-    expect(changes.take(1, () => true)).toMatchObject([
-      { wasRemoved: true, wasPut: false, sinceMs: 5 },
-    ]);
+    expect(changes.take(1, () => true)).toMatchObject([{ wasRemoved: true, wasPut: false, sinceMs: 5 }]);
   });
 });
 

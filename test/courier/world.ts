@@ -59,9 +59,7 @@ export const partitionOf = (key: string): number => (key.codePointAt(0) ?? 0) % 
 const NO_ANSWER = { ok: false, error: 'no answer within 3000 ms' } as const;
 
 const pageOf = (side: ReadonlyMap<string, Entry>, partition: number): Page => ({
-  keys: [...side.keys()]
-    .filter((key) => partitionOf(key) === partition)
-    .map((key) => Buffer.from(key)),
+  keys: [...side.keys()].filter((key) => partitionOf(key) === partition).map((key) => Buffer.from(key)),
   next: null,
 });
 
@@ -155,8 +153,7 @@ export const createWorld = (turn: () => Promise<void> = async () => {}): World =
           if (there === null) write(String(key), entry);
           return there?.value ?? null;
         }),
-      putIf: async (_map, key, entry, condition) =>
-        await asked(() => change(key, entry, condition)),
+      putIf: async (_map, key, entry, condition) => await asked(() => change(key, entry, condition)),
       removeIf: async (_map, key, condition) => await asked(() => change(key, null, condition)),
       evictIf: async (_map, key, condition) => await asked(() => change(key, null, condition)),
       get: async (_map, key) => await asked(() => stored(key)),

@@ -7,8 +7,7 @@ import { NAMED } from './named.ts';
 
 const scriptOf = (name: string): Script => NAMED.find((each) => each.name === name)!.script;
 const play = async (name: string): Promise<Played> => await drive(scriptOf(name));
-const kinds = ({ acts }: Played): readonly string[] =>
-  acts.map(({ act }) => act.kind).filter((kind) => kind !== 'ask');
+const kinds = ({ acts }: Played): readonly string[] => acts.map(({ act }) => act.kind).filter((kind) => kind !== 'ask');
 const firstS = ({ acts }: Played, kind: string): number =>
   ((acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity) - T0) / 1_000;
 
@@ -56,8 +55,7 @@ describe('members that leave together', () => {
 
   it('are not killed when the stop fails', async () => {
     const script = scriptOf('a scale-in by two with a long drain');
-    const refusal = NAMED.find(({ name }) => name === 'replace, and the stop fails')!.script
-      .troubles[1]!;
+    const refusal = NAMED.find(({ name }) => name === 'replace, and the stop fails')!.script.troubles[1]!;
     const played = await drive({ ...script, troubles: [...script.troubles, refusal] });
     expect(new Set(kinds(played))).toEqual(new Set(['stop']));
     expect(played.messages[0]?.text).toContain('a host did not stop its member');
@@ -92,18 +90,11 @@ describe('an instance refresh', () => {
     const troubles = [{ at: at(), what: 'refresh', everyMs: 60_000 } as const];
     const played = await drive({ ...scriptOf('a healthy refresh'), troubles });
     expect(kinds(played)).toEqual(['suspend', 'unsuspend', 'suspend', 'unsuspend']);
-    expect([played.messages, played.users.lostShare, played.state?.refreshHold]).toEqual([
-      [],
-      0,
-      undefined,
-    ]);
+    expect([played.messages, played.users.lostShare, played.state?.refreshHold]).toEqual([[], 0, undefined]);
   });
 
-  it.each(['a healthy refresh', 'a scale-in by one'])(
-    '%s loses nothing, and is left alone',
-    async (name) => {
-      const played = await play(name);
-      expect([kinds(played), played.messages, played.users.lostShare]).toEqual([[], [], 0]);
-    },
-  );
+  it.each(['a healthy refresh', 'a scale-in by one'])('%s loses nothing, and is left alone', async (name) => {
+    const played = await play(name);
+    expect([kinds(played), played.messages, played.users.lostShare]).toEqual([[], [], 0]);
+  });
 });

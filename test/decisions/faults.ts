@@ -1,12 +1,6 @@
 /** The faults of the grid, by name. Members are numbered from 1 in the order of their launch, so 1 is the master. */
 import { T0 } from '../core/world.ts';
-import {
-  type Fault,
-  type Restart,
-  STALL,
-  type Strain,
-  type Trouble,
-} from '../properties/troubles.ts';
+import { type Fault, type Restart, STALL, type Strain, type Trouble } from '../properties/troubles.ts';
 
 /** @param atS seconds after the start of the story */
 export type Strike = (member: number, atS?: number) => Trouble;

@@ -16,9 +16,7 @@ const nameOf = (act: Action): string => {
 /** An event is shown twice at most. Its further repeats are counted, with the time of the last. */
 const timeline = (events: readonly (readonly [atMs: number, words: string])[]): string => {
   const shown = [...Map.groupBy(events, ([, words]) => words).values()].flatMap((same) =>
-    same.length <= 2
-      ? same
-      : [same[0]!, [same.at(-1)![0], `${same[0]![1]} (#${same.length})`] as const],
+    same.length <= 2 ? same : [same[0]!, [same.at(-1)![0], `${same[0]![1]} (#${same.length})`] as const],
   );
   return shown
     .toSorted(([a], [b]) => a - b)

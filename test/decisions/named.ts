@@ -33,41 +33,22 @@ const COMMANDS: readonly Story[] = [
   story('replace, and the member hangs', 4, { bootMs: 30_000 }, [replace(0, 2), hang(2, 10)]),
   story('replace, and a peer stalls', 4, { bootMs: 30_000 }, [replace(0, 2), stall(3, 45)]),
   story('replace, and no spare starts', 13, {}, [{ at: at(), what: 'badRelease' }, replace(1, 2)]),
-  story('replace, then quorum is lost (dismiss)', 6, { bootMs: 60_000 }, [
-    replace(0, 2),
-    hang(1, 10),
-    hang(3, 10),
-  ]),
+  story('replace, then quorum is lost (dismiss)', 6, { bootMs: 60_000 }, [replace(0, 2), hang(1, 10), hang(3, 10)]),
   story('move', 9, PRODUCTION, [move(0)]),
   story('move, abort before the switch', 4, { bootMs: 30_000 }, [move(0), abort(20)]),
   story('move, abort after the switch', 5, {}, [move(0), abort(32)]),
   story('move, and an old member hangs', 4, { bootMs: 30_000 }, [move(0), hang(2, 10)]),
   story('failover of a healthy cluster', 4, {}, [failover(0)]),
-  story('failover: tell waits for the command', 4, { policy: { failover: 'tell' } }, [
-    hang(1),
-    hang(2),
-    failover(60),
-  ]),
-  story('failover rebuilds a stalled cluster', 4, { failover: 'rebuild' }, [
-    stall(1),
-    stall(2),
-    failover(60),
-  ]),
+  story('failover: tell waits for the command', 4, { policy: { failover: 'tell' } }, [hang(1), hang(2), failover(60)]),
+  story('failover rebuilds a stalled cluster', 4, { failover: 'rebuild' }, [stall(1), stall(2), failover(60)]),
   story('retire a retained group', 6, SOON_STALLED, [stall(1), stall(2), retire(240)]),
   story('retire without a retained group', 1, {}, [retire(0)]),
 ];
 
 const ACTIONS: readonly Story[] = [
   story('the kill fails (fence)', 3, {}, [hang(2), never('kill', 'failed')]),
-  story('kill and fence fail (terminate)', 7, PRODUCTION, [
-    hang(2),
-    never('kill', 'failed'),
-    never('fence', 'failed'),
-  ]),
-  story('the fence removes nobody (terminate)', 7, PRODUCTION, [
-    hostGone(2),
-    never('fence', 'useless'),
-  ]),
+  story('kill and fence fail (terminate)', 7, PRODUCTION, [hang(2), never('kill', 'failed'), never('fence', 'failed')]),
+  story('the fence removes nobody (terminate)', 7, PRODUCTION, [hostGone(2), never('fence', 'useless')]),
   story('a second hang within the rate limit', 4, {}, [hang(2), hang(4, 90)]),
   story('shadow mode, hang', 2, { policy: { mode: 'shadow' } }, [hang(2)]),
   story('shadow mode, quorum lost', 2, { policy: { mode: 'shadow' } }, [hang(1), hang(2)]),
@@ -115,10 +96,7 @@ const ORDINARY: readonly Story[] = [
   story('warm-pool', 3, { ...PRODUCTION, outsider: 'peer', heartbeatMs: 60_000 }, [
     { at: at(), what: 'outsider', fault: { kind: 'hang' } },
   ]),
-  story('the controller dies before it evicts', 4, {}, [
-    hang(2),
-    { at: at(10), what: 'die', when: 'act' },
-  ]),
+  story('the controller dies before it evicts', 4, {}, [hang(2), { at: at(10), what: 'die', when: 'act' }]),
   story('package-restart', 3, { ...PRODUCTION, nodes: 5 }, [
     ofService('restart', 0, 3_000)(4),
     ofService('restart', 0, 3_000)(5),
@@ -130,9 +108,7 @@ const ORDINARY: readonly Story[] = [
     { at: at(), what: 'badRelease' },
     { at: at(), what: 'refresh', everyMs: 360_000 },
   ]),
-  story('a healthy refresh', 8, { ...PRODUCTION, drainMs: 20_000 }, [
-    { at: at(), what: 'refresh', everyMs: 150_000 },
-  ]),
+  story('a healthy refresh', 8, { ...PRODUCTION, drainMs: 20_000 }, [{ at: at(), what: 'refresh', everyMs: 150_000 }]),
   story('a rolling deploy', 4, PRODUCTION, [
     ofService('restart', 0)(1),
     ofService('restart', 0)(2, 45),
@@ -171,9 +147,7 @@ const ORDINARY: readonly Story[] = [
     [0, 45, 90].map((s, n) => ofService('restart', 0)(n + 1, s)),
   ),
   story('spot-three', 6, PRODUCTION, [{ at: at(), what: 'spot', nodes: allOf(3) }]),
-  story('a link stays cut', 11, PRODUCTION, [
-    { at: at(), what: 'link', nodes: [1, 2], lastsMs: Infinity },
-  ]),
+  story('a link stays cut', 11, PRODUCTION, [{ at: at(), what: 'link', nodes: [1, 2], lastsMs: Infinity }]),
   story('EC2 ends all three', 6, PRODUCTION, [{ at: at(), what: 'ended', nodes: allOf(3) }]),
   story('EC2 ends one during a database outage, ELB checks', 8, { hasElbChecks: true }, [
     ofThreads({ on: 'all', delayMs: 3_000 })(1),
@@ -185,9 +159,9 @@ const ORDINARY: readonly Story[] = [
     { failover: 'rebuild' },
     [1, 2, 3].map((n) => dutyCycle(n)),
   ),
-  ...(
-    ['Terminating', 'Terminating:Wait', 'Terminating:Proceed', 'Terminating:Retained'] as const
-  ).map((state) => story(`hang in ${state}`, 3, PRODUCTION, [terminating(state)(2), hang(2, 20)])),
+  ...(['Terminating', 'Terminating:Wait', 'Terminating:Proceed', 'Terminating:Retained'] as const).map((state) =>
+    story(`hang in ${state}`, 3, PRODUCTION, [terminating(state)(2), hang(2, 20)]),
+  ),
 ];
 
 const outOfMetaspace = ofProcess({ kind: 'zombie', goodIn10: 0 });
@@ -200,14 +174,8 @@ const PERMIT: readonly Story[] = [
     { at: at(200), what: 'listener', side: 'blue' },
     retire(240),
   ]),
-  story('stopped while the master hangs', 4, { nodes: 5 }, [
-    hang(1),
-    ofService('stop', 120_000)(2, 1),
-  ]),
-  story('starting while the master hangs', 4, { nodes: 5 }, [
-    hang(1),
-    ofService('restart', 0, 30_000)(2, 1),
-  ]),
+  story('stopped while the master hangs', 4, { nodes: 5 }, [hang(1), ofService('stop', 120_000)(2, 1)]),
+  story('starting while the master hangs', 4, { nodes: 5 }, [hang(1), ofService('restart', 0, 30_000)(2, 1)]),
   story('starting while the master of three hangs, rebuild', 4, { failover: 'rebuild' }, [
     hang(1),
     ofService('restart', 0, 30_000)(2, 1),
@@ -227,9 +195,7 @@ const PERMIT: readonly Story[] = [
     ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(2),
     ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(3),
   ]),
-  story('one starved among healthy peers', 3, {}, [
-    ofThreads({ delayMs: 5_000, replyMs: 1_000 })(2),
-  ]),
+  story('one starved among healthy peers', 3, {}, [ofThreads({ delayMs: 5_000, replyMs: 1_000 })(2)]),
 ];
 
 const RESTARTING = { ...PRODUCTION, failover: 'rebuild', policy: { restart: true } } as const;
@@ -241,19 +207,7 @@ const restart = command('restart');
 /** test/decisions/restart.test.ts asserts what must hold in these. */
 const RESTART: readonly Story[] = [
   ...(
-    [
-      'hang',
-      'crash',
-      'host-gone',
-      'gc',
-      'waves',
-      'stall',
-      'poison',
-      'flap',
-      'stop',
-      'reboot',
-      'zone-cut',
-    ] as const
+    ['hang', 'crash', 'host-gone', 'gc', 'waves', 'stall', 'poison', 'flap', 'stop', 'reboot', 'zone-cut'] as const
   ).flatMap((fault) => [
     story(`restart: ${fault}`, 4, RESTARTING, [FAULTS[fault](2)]),
     story(`fast: ${fault}`, 4, QUICK, [FAULTS[fault](2)]),
@@ -279,36 +233,28 @@ const RESTART: readonly Story[] = [
   ),
   story('two dropped, failover', 4, SOON_DROPPED, [hang(1), hang(2), failover(30)]),
   ...(['mitigation', 'data'] as const).map((prefer) =>
-    story(
-      `two dropped, the survivor pauses, prefer ${prefer}`,
-      6,
-      { ...SOON_DROPPED, policy: { prefer } },
-      [hang(1), hang(2), failover(30), ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40)],
-    ),
-  ),
-  story(
-    'two cut off while SSM works, the survivor pauses',
-    5,
-    { ...SOON_DROPPED, bootMs: 90_000 },
-    [
-      ...[0, 1].flatMap((node): Trouble[] => [
-        // A cut link drops no member in this world, but a pause does.
-        ofProcess({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
-        { ...CUT, what: 'lossy', observer: 'probe-a', node, as: 'vanished' },
-        { ...CUT, what: 'lossy', observer: 'probe-b', node, as: 'vanished' },
-      ]),
+    story(`two dropped, the survivor pauses, prefer ${prefer}`, 6, { ...SOON_DROPPED, policy: { prefer } }, [
+      hang(1),
+      hang(2),
       failover(30),
       ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40),
-    ],
+    ]),
   ),
+  story('two cut off while SSM works, the survivor pauses', 5, { ...SOON_DROPPED, bootMs: 90_000 }, [
+    ...[0, 1].flatMap((node): Trouble[] => [
+      // A cut link drops no member in this world, but a pause does.
+      ofProcess({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
+      { ...CUT, what: 'lossy', observer: 'probe-a', node, as: 'vanished' },
+      { ...CUT, what: 'lossy', observer: 'probe-b', node, as: 'vanished' },
+    ]),
+    failover(30),
+    ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40),
+  ]),
   story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [
     ofProcess({ kind: 'pause', lastsMs: 11_500 })(2),
   ]),
   story('restart: hangs again', 6, RESTARTING, [hang(2), hang(2, 90)]),
-  story('restart: the service fails again', 5, RESTARTING, [
-    { at: at(), what: 'badRelease' },
-    hang(2),
-  ]),
+  story('restart: the service fails again', 5, RESTARTING, [{ at: at(), what: 'badRelease' }, hang(2)]),
   story('restart: the start is refused', 6, RESTARTING, [hang(2), never('start', 'failed')]),
   story(
     'restart: two crash',
@@ -326,26 +272,16 @@ const RESTART: readonly Story[] = [
     { at: at(), what: 'badRelease' },
     ...[1, 2, 3].map((n) => FAULTS.crash(n)),
   ]),
-  story('restart: two crash while the third hangs', 4, RESTARTING, [
-    hang(1),
-    FAULTS.crash(2),
-    FAULTS.crash(3),
-  ]),
+  story('restart: two crash while the third hangs', 4, RESTARTING, [hang(1), FAULTS.crash(2), FAULTS.crash(3)]),
   story('restart: two crash, and the survivor pauses', 4, RESTARTING, [
     FAULTS.crash(2),
     FAULTS.crash(3),
     ofProcess({ kind: 'pause', lastsMs: 25_000 })(1, 14),
   ]),
-  story('restart: on command, and the start is refused', 6, PRODUCTION, [
-    restart(0, 2),
-    never('start', 'failed'),
+  story('restart: on command, and the start is refused', 6, PRODUCTION, [restart(0, 2), never('start', 'failed')]),
+  story('a hang that the rate limit leaves to ELB checks', 4, { hasElbChecks: true, policy: { fleetKillsMax: 0 } }, [
+    hang(2),
   ]),
-  story(
-    'a hang that the rate limit leaves to ELB checks',
-    4,
-    { hasElbChecks: true, policy: { fleetKillsMax: 0 } },
-    [hang(2)],
-  ),
   story('restart: on command', 3, PRODUCTION, [restart(0, 2)]),
   story('restart: a hung member on command', 3, PRODUCTION, [hang(2), restart(5, 2)]),
   story('restart: evict still replaces', 4, RESTARTING, [hang(2), evict(5, 2)]),
@@ -354,11 +290,4 @@ const RESTART: readonly Story[] = [
   story('fast: hang, no backup reports', 4, { ...QUICK, reportsBackups: false }, [hang(2)]),
 ];
 
-export const NAMED: readonly Story[] = [
-  ...COMMANDS,
-  ...ACTIONS,
-  ...POLICIES,
-  ...ORDINARY,
-  ...PERMIT,
-  ...RESTART,
-];
+export const NAMED: readonly Story[] = [...COMMANDS, ...ACTIONS, ...POLICIES, ...ORDINARY, ...PERMIT, ...RESTART];

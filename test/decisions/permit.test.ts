@@ -38,15 +38,14 @@ it('a retained record of the active group is dropped, and retire is refused', as
 });
 
 describe('late is not silent', () => {
-  it.each([
-    'all starved, rebuild',
-    'all starved, rebuild, ELB checks',
-    'all run 0.6 s of each 6 s',
-  ])('%s: nothing is destroyed, and a page says that the cluster is stalled', async (name) => {
-    const played = await play(name);
-    expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
-    expect(pages(played)).toContain('stalled');
-  });
+  it.each(['all starved, rebuild', 'all starved, rebuild, ELB checks', 'all run 0.6 s of each 6 s'])(
+    '%s: nothing is destroyed, and a page says that the cluster is stalled',
+    async (name) => {
+      const played = await play(name);
+      expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
+      expect(pages(played)).toContain('stalled');
+    },
+  );
 
   it('a cluster that stays late fails over like a stalled one, and its group is kept', async () => {
     const played = await play('all starved for good, standby');

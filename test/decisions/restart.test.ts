@@ -101,11 +101,11 @@ describe('a member is restarted on its host', () => {
             quietFromMs: T0 + 120_000,
           });
           expect(failuresOf(played).filter(({ rule }) => rule === 'harm')).toEqual([]);
-          expect([
-            played.reports.at(-1)?.cluster.core.length,
-            played.state?.aside,
-            played.users.lostShare,
-          ]).toEqual([3, [], 0]);
+          expect([played.reports.at(-1)?.cluster.core.length, played.state?.aside, played.users.lostShare]).toEqual([
+            3,
+            [],
+            0,
+          ]);
         }
       }
     },
@@ -126,24 +126,14 @@ it('restarted members do not supply the quorum that kills the only survivor', as
 
 describe('the profile fast', () => {
   it.each(['fast: hang', 'fast: host-gone'])('%s: halves the outage', async (name) => {
-    const failed = ({ users }: Played): number =>
-      users.requests.reduce((sum, each) => sum + each.failed, 0);
-    expect(failed(await play(name))).toBeLessThan(
-      0.65 * failed(await play(name.replace('fast', 'restart'))),
-    );
+    const failed = ({ users }: Played): number => users.requests.reduce((sum, each) => sum + each.failed, 0);
+    expect(failed(await play(name))).toBeLessThan(0.65 * failed(await play(name.replace('fast', 'restart'))));
   });
 
-  it.each(['fast: gc', 'fast: a pause of 2 s'])(
-    '%s: the host refuses, and nothing counts as a kill',
-    async (name) => {
-      const played = await play(name);
-      expect([
-        played.state?.kills,
-        played.messages,
-        played.state?.silences?.longest.length,
-      ]).toEqual([[], [], 1]);
-    },
-  );
+  it.each(['fast: gc', 'fast: a pause of 2 s'])('%s: the host refuses, and nothing counts as a kill', async (name) => {
+    const played = await play(name);
+    expect([played.state?.kills, played.messages, played.state?.silences?.longest.length]).toEqual([[], [], 1]);
+  });
 
   it('keeps the usual tolerance while backups are not known to be in sync', async () => {
     expect(firstS(await play('fast: hang, no backup reports'), 'kill')).toBeGreaterThan(10);
@@ -164,10 +154,7 @@ describe('without target health, being dropped', () => {
 describe('members that hang outside the cluster during a failover', () => {
   it('are killed before the switch, if the survivor misses probes', async () => {
     const played = await play('two dropped, the survivor pauses, prefer mitigation');
-    expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual([
-      'kill',
-      'switch',
-    ]);
+    expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual(['kill', 'switch']);
   });
 
   it('are told apart from members that are only cut off, whose return cancels the failover', async () => {

@@ -25,18 +25,14 @@ const outcomeOf = (line: string): string => {
 };
 
 /** The time of the story's last action or message. */
-const secondsOf = (line: string): number =>
-  Math.max(0, ...(line.match(/\d+\.\d(?= )/g) ?? []).map(Number));
+const secondsOf = (line: string): number => Math.max(0, ...(line.match(/\d+\.\d(?= )/g) ?? []).map(Number));
 
 /** Of several entries with one key, a map keeps the last. */
 const shortestOfOutcome = new Map(
-  [...PINNED.values()]
-    .toSorted((a, b) => secondsOf(b) - secondsOf(a))
-    .map((line) => [outcomeOf(line), line]),
+  [...PINNED.values()].toSorted((a, b) => secondsOf(b) - secondsOf(a)).map((line) => [outcomeOf(line), line]),
 );
 
-export const pinnedLineOf = (file: string, name: string): string | undefined =>
-  PINNED.get(`${file} ${name}`);
+export const pinnedLineOf = (file: string, name: string): string | undefined => PINNED.get(`${file} ${name}`);
 
 /** A new story has no line yet, and is always played. */
 export const isPlayed = (file: string, name: string): boolean => {

@@ -15,12 +15,7 @@ const WATCHED_FOR_MS = 30_000;
  * By default three members with quick boots, a standby, and `failover: act`. Nobody comes to help. A story ends after `minutes`, or when
  * no request has failed and nothing has been under way for 20 s after its last trouble.
  */
-export const story = (
-  name: string,
-  minutes: number,
-  fleet: Partial<Fleet>,
-  troubles: readonly Trouble[],
-): Story => {
+export const story = (name: string, minutes: number, fleet: Partial<Fleet>, troubles: readonly Trouble[]): Story => {
   const untilMs = T0 + minutes * 60_000;
   const ends = troubles.map((each) =>
     'lastsMs' in each && each.lastsMs !== Infinity ? each.at + each.lastsMs : each.at,
@@ -34,9 +29,7 @@ export const story = (
     troubles,
     namesInstances: true,
     untilMs,
-    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh')
-      ? untilMs
-      : Math.max(...ends),
+    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh') ? untilMs : Math.max(...ends),
     calmMs: 20_000,
   };
   return { name, script };

@@ -2,15 +2,9 @@ import { expect, it } from 'vitest';
 import { remedyFor } from '../../src/deploy/remedies.ts';
 
 it.each([
-  [
-    'AWS provider credentials not found. Learn how to set up: <https://a.b>',
-    'found; set AWS_PROFILE',
-  ],
+  ['AWS provider credentials not found. Learn how to set up: <https://a.b>', 'found; set AWS_PROFILE'],
   ['The security token included in the request is expired', 'sign in again'],
-  [
-    'Stack is in ROLLBACK_COMPLETE state and can not be updated.',
-    'npx --no-install quorate remove',
-  ],
+  ['Stack is in ROLLBACK_COMPLETE state and can not be updated.', 'npx --no-install quorate remove'],
   [
     "1 validation error detected: Value at 'templateBody' failed to satisfy constraint: Member must have length less than or equal to 51200",
     'made by other means',

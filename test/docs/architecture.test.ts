@@ -23,15 +23,9 @@ describe('docs/ARCHITECTURE.md', () => {
   });
 
   it('names no path that is not there', () => {
-    const paths = quotedIn(text).filter((quoted) =>
-      /^[\w.-]+\/[\w./-]*$|^[\w-]+\.ts$/.test(quoted),
-    );
+    const paths = quotedIn(text).filter((quoted) => /^[\w.-]+\/[\w./-]*$|^[\w-]+\.ts$/.test(quoted));
     const isThere = (path: string): boolean =>
-      TREE.some(
-        (name) =>
-          `/${name}/`.includes(`/${path.replace(/\/$/, '')}/`) ||
-          `/${name}`.endsWith(`/${path}.ts`),
-      );
+      TREE.some((name) => `/${name}/`.includes(`/${path.replace(/\/$/, '')}/`) || `/${name}`.endsWith(`/${path}.ts`));
     expect(paths.length).toBeGreaterThan(30);
     expect(paths.filter((path) => !isThere(path))).toEqual([]);
   });
@@ -41,12 +35,8 @@ describe('docs/ARCHITECTURE.md', () => {
     const code = ['package.json', 'docs/fleets.schema.json', ...files]
       .map((name) => readFileSync(name, 'utf8'))
       .join('\n');
-    const words = new Set(
-      [...`${code}\n${TREE.join('\n')}`.matchAll(/\w+/g)].map(([word]) => word),
-    );
-    const lost = quotedIn(text).filter((quoted) =>
-      quoted.match(/\w+/g)?.some((word) => !words.has(word)),
-    );
+    const words = new Set([...`${code}\n${TREE.join('\n')}`.matchAll(/\w+/g)].map(([word]) => word));
+    const lost = quotedIn(text).filter((quoted) => quoted.match(/\w+/g)?.some((word) => !words.has(word)));
     expect(lost).toEqual([]);
   });
 });

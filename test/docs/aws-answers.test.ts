@@ -16,9 +16,7 @@ const called = globSync('src/**/*.ts')
   .flatMap((file) => {
     const text = readFileSync(file, 'utf8');
     const imported = [...text.matchAll(/import \{([^}]+)\} from '@aws-sdk\/client-/g)];
-    return imported.flatMap(([, names = '']) => [
-      ...names.matchAll(/\b(?:paginate(\w+)|(\w+)Command)\b/g),
-    ]);
+    return imported.flatMap(([, names = '']) => [...names.matchAll(/\b(?:paginate(\w+)|(\w+)Command)\b/g)]);
   })
   .map(([, listing, command]) => listing ?? command ?? '');
 
@@ -44,11 +42,7 @@ it('names a test in each row, and it is there', () => {
 it.each([
   ['a rotated secret reaches its webhook', 'notifications', /aws events update-connection /],
   ['a row comes back from another table', 'runbook', /DynamoDB restores to a new table/],
-  [
-    'the courier gets to its table',
-    'failover',
-    /port 443 of the prefix list `com\.amazonaws\.REGION\.dynamodb`/,
-  ],
+  ['the courier gets to its table', 'failover', /port 443 of the prefix list `com\.amazonaws\.REGION\.dynamodb`/],
   ['the courier gets to its vault', 'failover', /`com\.amazonaws\.REGION\.s3`/],
 ])('the documentation says how %s', (_, page, words) => {
   expect(readFileSync(`docs/${page}.md`, 'utf8')).toMatch(words);

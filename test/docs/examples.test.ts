@@ -14,8 +14,7 @@ describe('fleets examples', () => {
   const base = parse(codeBlocksOf('docs/failover.md', 'yaml')[0] ?? '');
 
   /** An indented block holds fields of one fleet. Blocks with other top-level keys configure something else. */
-  const isFleetsExample = (code: string): boolean =>
-    /^( {4}\S|fleets:|deploy:)/.test(code.replace(/^(#.*\n)+/, ''));
+  const isFleetsExample = (code: string): boolean => /^( {4}\S|fleets:|deploy:)/.test(code.replace(/^(#.*\n)+/, ''));
 
   const wholeFile = (code: string): unknown =>
     code.startsWith(' ')
@@ -57,15 +56,11 @@ describe('commands', () => {
     const command = program.commands.find((each) => each.name() === name);
     const known = [...program.options, ...(command?.options ?? [])].map(({ long }) => long);
     const flags = rest.match(/--[a-z-]+/g) ?? [];
-    return (
-      command !== undefined && flags.every((flag) => flag === '--help' || known.includes(flag))
-    );
+    return command !== undefined && flags.every((flag) => flag === '--help' || known.includes(flag));
   };
 
   it.each(MANUAL)('in %s exist, with their options', (page) => {
-    const shown = [
-      ...read(page).matchAll(/(?:npx |--no-install |`)quorate ([a-z][a-z-]*)([^`\n#&|(]*)/g),
-    ];
+    const shown = [...read(page).matchAll(/(?:npx |--no-install |`)quorate ([a-z][a-z-]*)([^`\n#&|(]*)/g)];
     const invalid = shown.filter(([, name = '', rest = '']) => !isValid(name, rest));
 
     expect(invalid.map(([command]) => command)).toEqual([]);

@@ -15,9 +15,7 @@ const fileOf = (link: string): string => link.split('#')[0] ?? '';
 
 const resolves = (link: string): boolean => {
   const [file = '', anchor] = link.split('#');
-  return (
-    existsSync(file) && (anchor === undefined || headingsOf(file).map(anchorOf).includes(anchor))
-  );
+  return existsSync(file) && (anchor === undefined || headingsOf(file).map(anchorOf).includes(anchor));
 };
 
 /** A reader finds a name that is a heading or begins a table row, as under *Moved sections*. */

@@ -17,9 +17,7 @@ export const read = (page: string): string => readFileSync(page, 'utf8');
 export const proseOf = (page: string): string => read(page).replaceAll(CODE_BLOCK, '');
 
 export const codeBlocksOf = (page: string, language: string): readonly string[] =>
-  [...read(page).matchAll(CODE_BLOCK)].flatMap(([, found, code = '']) =>
-    found === language ? [code] : [],
-  );
+  [...read(page).matchAll(CODE_BLOCK)].flatMap(([, found, code = '']) => (found === language ? [code] : []));
 
 export const headingsOf = (page: string): readonly string[] =>
   [...proseOf(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = '']) => heading);

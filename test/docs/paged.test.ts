@@ -63,8 +63,7 @@ describe('the status in the runbook', () => {
     }).at(-1)!;
     return { version: 7, state, lease: null, watcher: null, pause: null, orders: [] };
   };
-  const told = (fleet: string, scene: Scene) =>
-    statusOf(fleet, asOnAws(rowOf(scene)), T0 + MINUTE_MS + 1_000);
+  const told = (fleet: string, scene: Scene) => statusOf(fleet, asOnAws(rowOf(scene)), T0 + MINUTE_MS + 1_000);
 
   it('is what the command prints', () => {
     const lines = statusLines(told('api', LOST), '--fleet api', TERMINAL);

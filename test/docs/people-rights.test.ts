@@ -13,9 +13,7 @@ import type { StateStore } from '../../src/controller/ports.ts';
 const PAGE = readFileSync('docs/security.md', 'utf8');
 
 const policyFor = (who: string): readonly Statement[] => {
-  const text = new RegExp(`<!-- policy: ${who} -->\n\`\`\`json\n([\\s\\S]*?)\`\`\``).exec(
-    PAGE,
-  )?.[1];
+  const text = new RegExp(`<!-- policy: ${who} -->\n\`\`\`json\n([\\s\\S]*?)\`\`\``).exec(PAGE)?.[1];
   return parsePolicy(who, 'people', JSON.parse(text ?? 'null'));
 };
 const WATCH = policyFor('watch');
@@ -67,9 +65,7 @@ const sentBy = async (
       return await Promise.resolve({});
     },
   } as never;
-  await write(
-    createDynamoStore({ table: TableName, clients: { once: { dynamo }, retried: { dynamo } } }),
-  );
+  await write(createDynamoStore({ table: TableName, clients: { once: { dynamo }, retried: { dynamo } } }));
   return { ...sent.at(-1) };
 };
 
@@ -97,9 +93,7 @@ describe('the policies', () => {
   it('let who pauses write a pause into the row, and no order, no state and no lease', async () => {
     const update = async (who: readonly Statement[], parameters: Parameters) =>
       await may(who, 'dynamodb', 'UpdateItem', parameters);
-    const pause = await sentBy(
-      async (store) => await store.setPause('api', { ...ana, untilMs: null }, undefined, 7),
-    );
+    const pause = await sentBy(async (store) => await store.setPause('api', { ...ana, untilMs: null }, undefined, 7));
     const others = [
       await sentBy(async (store) => await store.addOrder('api', order)),
       await sentBy(async (store) => await store.register('api', { id: 'x', sinceMs: 1 })),

@@ -52,18 +52,14 @@ describe('the manual', () => {
   });
 
   it('lists no alert after a shorter text that also matches it', () => {
-    const texts = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)].map(
-      ([, text = '']) => text,
-    );
+    const texts = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)].map(([, text = '']) => text);
     const hidden = texts.filter((text, n) => texts.slice(0, n).some((each) => text.includes(each)));
 
     expect(hidden).toEqual([]);
   });
 
   it('says of every alert and alarm what it means and what to do', () => {
-    const entries = ['Alerts', 'Alarms'].flatMap((section) =>
-      sectionOf(RUNBOOK, section).split('\n### ').slice(1),
-    );
+    const entries = ['Alerts', 'Alarms'].flatMap((section) => sectionOf(RUNBOOK, section).split('\n### ').slice(1));
     const incomplete = entries.filter((entry) => !/\*\*Meaning\.\*\*.*\*\*Do\.\*\*/s.test(entry));
 
     expect(incomplete.map((entry) => entry.split('\n')[0])).toEqual(['Reminders']);

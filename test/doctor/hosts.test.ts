@@ -97,25 +97,18 @@ it.each([
     'owner=process\nrestart=no',
     [{ status: 'failed', fix: expect.stringContaining('restart: false') }],
   ],
-  [
-    FAST,
-    'owner=docker\nrestart=no',
-    [{ status: 'failed', fix: expect.stringContaining('profile balanced') }],
-  ],
+  [FAST, 'owner=docker\nrestart=no', [{ status: 'failed', fix: expect.stringContaining('profile balanced') }]],
   [{ restart: true }, 'owner=unit', [{ status: 'not-checked' }]],
   [{ restart: true }, 'unit=failed: wrong\nowner=process\nrestart=no', [{ status: 'not-checked' }]],
-] as const)(
-  'the restart needs an owner that can start the member (%#)',
-  (policy, said, expected) => {
-    const reply = { instanceId: INSTANCE, status: '', sentAtMs: SENT_MS, repliedAtMs: SENT_MS };
-    const { problems } = evaluateHost(
-      { ...fleet, policy: { ...DEFAULT_POLICY, ...policy } },
-      { ...reply, output: `now=${SENT_MS}\n${said}` },
-    );
+] as const)('the restart needs an owner that can start the member (%#)', (policy, said, expected) => {
+  const reply = { instanceId: INSTANCE, status: '', sentAtMs: SENT_MS, repliedAtMs: SENT_MS };
+  const { problems } = evaluateHost(
+    { ...fleet, policy: { ...DEFAULT_POLICY, ...policy } },
+    { ...reply, output: `now=${SENT_MS}\n${said}` },
+  );
 
-    expect(problems.filter(({ id }) => id === 'restart')).toMatchObject(expected);
-  },
-);
+  expect(problems.filter(({ id }) => id === 'restart')).toMatchObject(expected);
+});
 
 describe('the timing', () => {
   const at = (afterMs: number): string =>
@@ -133,8 +126,6 @@ describe('the timing', () => {
 
   it('fails a host that has not answered, and never passes what a host left out', () => {
     expect(problemsOf('')).toEqual([expect.stringMatching(/^agent failed/)]);
-    expect(problemsOf(at(0).replace('\nfence=ok', ''))).toEqual([
-      expect.stringMatching(/^fence not-checked/),
-    ]);
+    expect(problemsOf(at(0).replace('\nfence=ok', ''))).toEqual([expect.stringMatching(/^fence not-checked/)]);
   });
 });

@@ -19,10 +19,8 @@ const GROUP = `<AutoScalingGroups><member><AutoScalingGroupName>shop-asg</AutoSc
   <member><InstanceType>m7g.large</InstanceType>${templateOf('arm')}</member>
   </Overrides></LaunchTemplate></MixedInstancesPolicy></member></AutoScalingGroups>`;
 
-const PROFILE =
-  '<iamInstanceProfile><arn>arn:aws:iam::123456789012:instance-profile/a/node</arn></iamInstanceProfile>';
-const inGroup = (id: string): string =>
-  `<securityGroupIdSet><item>${id}</item></securityGroupIdSet>`;
+const PROFILE = '<iamInstanceProfile><arn>arn:aws:iam::123456789012:instance-profile/a/node</arn></iamInstanceProfile>';
+const inGroup = (id: string): string => `<securityGroupIdSet><item>${id}</item></securityGroupIdSet>`;
 const GOOD = `<iamInstanceProfile><name>node</name></iamInstanceProfile>${inGroup('sg-1')}`;
 
 const version = (data: string): WireAnswer =>
@@ -95,11 +93,7 @@ it.each([
     `${PROFILE}${inGroup('sg-vpc')}`,
     /^failed .*arm.* block new instances to the members \(port 5701\)$/,
   ],
-  [
-    'termination protection',
-    `${GOOD}<disableApiTermination>true</disableApiTermination>`,
-    /^failed .*protection/,
-  ],
+  ['termination protection', `${GOOD}<disableApiTermination>true</disableApiTermination>`, /^failed .*protection/],
   [
     'no metadata',
     `${GOOD}<metadataOptions><httpEndpoint>disabled</httpEndpoint></metadataOptions>`,
@@ -107,8 +101,7 @@ it.each([
   ],
 ])("judges an override's own template with %s", async (_, data, expected) => {
   answer({
-    DescribeLaunchTemplateVersions: ({ LaunchTemplateName }) =>
-      version(LaunchTemplateName === 'arm' ? data : GOOD),
+    DescribeLaunchTemplateVersions: ({ LaunchTemplateName }) => version(LaunchTemplateName === 'arm' ? data : GOOD),
   });
 
   expect(await found()).toEqual([expect.stringMatching(expected)]);
@@ -139,10 +132,7 @@ it('accepts a launch hook once an instance has passed it', async () => {
   const hook =
     '<LifecycleHookName>warm</LifecycleHookName><LifecycleTransition>autoscaling:EC2_INSTANCE_LAUNCHING</LifecycleTransition><DefaultResult>ABANDON</DefaultResult>';
   answer({
-    DescribeLifecycleHooks: xml(
-      'DescribeLifecycleHooks',
-      `<LifecycleHooks><member>${hook}</member></LifecycleHooks>`,
-    ),
+    DescribeLifecycleHooks: xml('DescribeLifecycleHooks', `<LifecycleHooks><member>${hook}</member></LifecycleHooks>`),
   });
   let note: string | null = null;
   const write = async (_fleet: string, _topic: string, text: string): Promise<void> => {
@@ -156,9 +146,5 @@ it('accepts a launch hook once an instance has passed it', async () => {
     return capability.status;
   };
 
-  expect([await run(T0 - 1), await run(T0 - 1), await run(T0 + 1)]).toEqual([
-    'not-checked',
-    'not-checked',
-    'ok',
-  ]);
+  expect([await run(T0 - 1), await run(T0 - 1), await run(T0 + 1)]).toEqual(['not-checked', 'not-checked', 'ok']);
 });

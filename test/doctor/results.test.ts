@@ -71,9 +71,7 @@ describe('a failure', () => {
   });
 
   it('is still notified after a person has seen it, or after the bus refused it', async () => {
-    expect(await play([BROKEN, 'person'], [BROKEN, 'refused'], [BROKEN, 'daily'])).toEqual([
-      0, 0, 1,
-    ]);
+    expect(await play([BROKEN, 'person'], [BROKEN, 'refused'], [BROKEN, 'daily'])).toEqual([0, 0, 1]);
   });
 });
 

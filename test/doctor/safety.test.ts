@@ -49,13 +49,7 @@ it.each<[string, number, Scene, Setup, RegExp]>([
   ['two members without a canary', 30, sceneOf(2, inSync), { canary: null }, /^failed safety:I3/],
   ['one member', 30, sceneOf(1, inSync), {}, /^failed safety:I3/],
   ['a limit of 0', 30, sceneOf(3, inSync), { policy: { fleetKillsMax: 0 } }, /^failed safety:I9/],
-  [
-    'members that cannot report on backups, at first',
-    30,
-    sceneOf(3, works),
-    {},
-    /^ok .*for now.*I13/,
-  ],
+  ['members that cannot report on backups, at first', 30, sceneOf(3, works), {}, /^ok .*for now.*I13/],
   ['members that cannot report on backups, later', 610, sceneOf(3, works), {}, /^ok .* allow/],
   ['backups that never get in sync', 610, sceneOf(3, unsynced), {}, /^failed safety:I13/],
 ])('judges %s', (...[, seconds, scene, setup, expected]) => {
@@ -63,9 +57,7 @@ it.each<[string, number, Scene, Setup, RegExp]>([
 });
 
 it.each([2, 3])('fails a correct fleet of %i at no time after its first deploy', (size) => {
-  const checks = Array.from({ length: 25 }, (_, seconds) =>
-    checksAfter(seconds, sceneOf(size, inSync)),
-  );
+  const checks = Array.from({ length: 25 }, (_, seconds) => checksAfter(seconds, sceneOf(size, inSync)));
 
   expect(checks.flat().filter((each) => !each.startsWith('ok '))).toEqual([]);
 });

@@ -26,11 +26,7 @@ it('leaves the check open when the rule could not be read', async () => {
 
 it.each([
   [{ detail: 'it failed (Unhandled)', isProberFailure: true }, 'prober', 'read the log of probe-a'],
-  [
-    { detail: '10.0.0.1: connectTimeout' },
-    'balancer-port',
-    'let the probers reach the load balancer',
-  ],
+  [{ detail: '10.0.0.1: connectTimeout' }, 'balancer-port', 'let the probers reach the load balancer'],
 ] as const)('diagnoses %j as %s', async (preview, id, fix) => {
   const checks = await checksOf(preview);
 

@@ -57,9 +57,7 @@ it('rescues a majority that is lost right after a planned move was aborted, on t
       });
     },
   });
-  const rescues = reports.flatMap(({ failover }) =>
-    failover?.begunBy === 'loss' ? [failover.path] : [],
-  );
+  const rescues = reports.flatMap(({ failover }) => (failover?.begunBy === 'loss' ? [failover.path] : []));
   expect(new Set(rescues)).toEqual(new Set(['move']));
   expect(ended({ reports, ...played })).toEqual({ ...BACK, active: 'green' });
 });

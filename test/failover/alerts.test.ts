@@ -50,30 +50,23 @@ it('traffic that weights send to the standby pages, although the active targets 
       }),
   });
 
-  expect(told.map(({ subject }) => subject)).toEqual([
-    'api needs you: no listener forwards to the active group',
-  ]);
+  expect(told.map(({ subject }) => subject)).toEqual(['api needs you: no listener forwards to the active group']);
 });
 
 it.each([
   ['keeps its instances', false],
   ['is scaled to 0 as well', true],
-])(
-  'a listener that is set back after a switchover pages, if the new group %s',
-  async (_, isEmptied) => {
-    const told = await toldOf(6, {
-      happens: (world, store) => {
-        ordered(world, store);
-        world.at(T0 + 4 * MINUTE_MS, () => {
-          world.perform({ kind: 'switch', side: 'blue' });
-          if (isEmptied) world.perform({ kind: 'scale', side: 'green', min: 0, desired: 0 });
-        });
-      },
-    });
+])('a listener that is set back after a switchover pages, if the new group %s', async (_, isEmptied) => {
+  const told = await toldOf(6, {
+    happens: (world, store) => {
+      ordered(world, store);
+      world.at(T0 + 4 * MINUTE_MS, () => {
+        world.perform({ kind: 'switch', side: 'blue' });
+        if (isEmptied) world.perform({ kind: 'scale', side: 'green', min: 0, desired: 0 });
+      });
+    },
+  });
 
-    expect(told.at(-1)?.subject).toBe('api needs you: no listener forwards to the active group');
-    expect(told.at(-1)?.text).toContain(
-      'the listener forwards to the blue group, but green is active',
-    );
-  },
-);
+  expect(told.at(-1)?.subject).toBe('api needs you: no listener forwards to the active group');
+  expect(told.at(-1)?.text).toContain('the listener forwards to the blue group, but green is active');
+});

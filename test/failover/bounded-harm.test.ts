@@ -15,21 +15,13 @@ const playFor = async (minutes: number, script: Partial<Script>): Promise<Played
 /** Members of the original cluster that were killed or terminated, by Quorate or by Auto Scaling. */
 const destroyed = ({ world }: Played, size = 3): readonly number[] =>
   world.members
-    .filter(
-      ({ n, process, terminatedAtMs }) =>
-        n <= size && (process === 'dead' || terminatedAtMs < Infinity),
-    )
+    .filter(({ n, process, terminatedAtMs }) => n <= size && (process === 'dead' || terminatedAtMs < Infinity))
     .map(({ n }) => n);
 
 const timesOf = ({ world }: Played, kind: string): readonly number[] =>
   world.acts.filter(({ act }) => act.kind === kind).map(({ atMs }) => atMs - FAULT_MS);
 
-const becomes = (
-  world: TwoSides,
-  afterS: number,
-  process: Member['process'],
-  ...ns: number[]
-): void =>
+const becomes = (world: TwoSides, afterS: number, process: Member['process'], ...ns: number[]): void =>
   world.at(FAULT_MS + afterS * 1_000, () => {
     for (const member of world.members) if (ns.includes(member.n)) member.process = process;
   });
@@ -87,39 +79,29 @@ describe('a stalled cluster with a standby', () => {
     const played = await playFor(7, { happens });
     expect(played.world.acts).toEqual([]);
     expect(played.reports.at(-1)?.cluster.condition).toBe('Quorate');
-    expect(played.reports.map(({ sentence }) => sentence).join()).toContain(
-      'all members respond and all are waiting',
-    );
+    expect(played.reports.map(({ sentence }) => sentence).join()).toContain('all members respond and all are waiting');
   });
 
-  it.each([2, 3])(
-    'of %i members fails over after 5 min, and the old group runs until it is retired',
-    async (count) => {
-      const seen: unknown[] = [];
-      const happens: Script['happens'] = (world, store) => {
-        strike(count, 'stalled')(world);
-        world.at(T0 + 10 * MINUTE_MS, () => {
-          const { failover, retained } = store.row('api').state!;
-          seen.push(
-            failover,
-            retained?.side,
-            world.staying('blue').length,
-            [...world.groups.blue.suspended].sort(),
-          );
-          retires(world, store);
-        });
-      };
-      const played = await playFor(12, { happens, unreachable: 40, isCheckedByBalancer: true });
+  it.each([2, 3])('of %i members fails over after 5 min, and the old group runs until it is retired', async (count) => {
+    const seen: unknown[] = [];
+    const happens: Script['happens'] = (world, store) => {
+      strike(count, 'stalled')(world);
+      world.at(T0 + 10 * MINUTE_MS, () => {
+        const { failover, retained } = store.row('api').state!;
+        seen.push(failover, retained?.side, world.staying('blue').length, [...world.groups.blue.suspended].sort());
+        retires(world, store);
+      });
+    };
+    const played = await playFor(12, { happens, unreachable: 40, isCheckedByBalancer: true });
 
-      expect(timesOf(played, 'scale')[0]).toBeGreaterThanOrEqual(5 * MINUTE_MS);
-      expect(timesOf(played, 'kill')).toEqual([]);
-      expect(seen).toEqual([null, 'blue', 3, ['AZRebalance', 'HealthCheck', 'ReplaceUnhealthy']]);
-      expect(played.world.serving().map(({ side }) => side)).toEqual(['green', 'green', 'green']);
-      expect(played.world.groups.blue).toMatchObject({ desired: 0, suspended: [] });
-      expect(played.state.retained).toBeUndefined();
-      expect(played.state.orders).toMatchObject([{ id: 'retire', status: 'done' }]);
-    },
-  );
+    expect(timesOf(played, 'scale')[0]).toBeGreaterThanOrEqual(5 * MINUTE_MS);
+    expect(timesOf(played, 'kill')).toEqual([]);
+    expect(seen).toEqual([null, 'blue', 3, ['AZRebalance', 'HealthCheck', 'ReplaceUnhealthy']]);
+    expect(played.world.serving().map(({ side }) => side)).toEqual(['green', 'green', 'green']);
+    expect(played.world.groups.blue).toMatchObject({ desired: 0, suspended: [] });
+    expect(played.state.retained).toBeUndefined();
+    expect(played.state.orders).toMatchObject([{ id: 'retire', status: 'done' }]);
+  });
 
   it('is not rebuilt when the standby fails verification', async () => {
     const played = await playFor(11, { happens: strike(3, 'stalled'), isMute: true });
@@ -146,9 +128,7 @@ describe('a failover that ends under health checks of type ELB hands no member t
       ordered(world, store);
       onceIn('retire', { world, store }, () => becomes(world, 0, 'stalled', 4, 5, 6));
     };
-    expect(destroyed(await playFor(4, { happens, isCheckedByBalancer: true }), 6)).toEqual([
-      1, 2, 3,
-    ]);
+    expect(destroyed(await playFor(4, { happens, isCheckedByBalancer: true }), 6)).toEqual([1, 2, 3]);
   });
 });
 
@@ -163,11 +143,7 @@ it('an abort whose move back fails retains the stalled group', async () => {
     isCheckedByBalancer: true,
     policy: { stallFailoverMs: 20_000 },
   });
-  expect([destroyed(played), played.state.retained?.side, played.state.failover]).toEqual([
-    [],
-    'blue',
-    null,
-  ]);
+  expect([destroyed(played), played.state.retained?.side, played.state.failover]).toEqual([[], 'blue', null]);
 });
 
 describe('the retained group', () => {
@@ -184,9 +160,7 @@ describe('the retained group', () => {
 
   it('does not keep the new group from being protected', async () => {
     const played = await retainedAnd((world) => becomes(world, 0, 'hung', 4));
-    expect(
-      played.world.members.filter(({ process }) => process === 'dead').map(({ n }) => n),
-    ).toEqual([4]);
+    expect(played.world.members.filter(({ process }) => process === 'dead').map(({ n }) => n)).toEqual([4]);
   });
 
   it('is no standby, however the new group fails', async () => {
@@ -196,9 +170,7 @@ describe('the retained group', () => {
   });
 
   it('is forgotten when people scale it to zero themselves', async () => {
-    const played = await retainedAnd((world) =>
-      Object.assign(world.groups.blue, { min: 0, desired: 0 }),
-    );
+    const played = await retainedAnd((world) => Object.assign(world.groups.blue, { min: 0, desired: 0 }));
     expect([played.state.retained, played.world.groups.blue.suspended]).toEqual([undefined, []]);
   });
 
@@ -218,9 +190,7 @@ it("an operator's failover rebuilds a stalled cluster", async () => {
   };
   const played = await play({ happens, policy: NO_STANDBY });
   expect(destroyed(played)).toEqual([1, 2, 3]);
-  expect(played.reports.find(({ failover }) => failover)?.failover?.expected).toContain(
-    'every session',
-  );
+  expect(played.reports.find(({ failover }) => failover)?.failover?.expected).toContain('every session');
 });
 
 it('a rebuild replaces the members that hang, and spares the one that is stalled', async () => {
@@ -267,9 +237,7 @@ describe('hosts that reboot', () => {
       becomes(world, 52, 'good', 1);
       becomes(world, 90, 'good', 2, 3);
     };
-    expect((await playFor(3, { happens })).reports.every(({ failover }) => failover === null)).toBe(
-      true,
-    );
+    expect((await playFor(3, { happens })).reports.every(({ failover }) => failover === null)).toBe(true);
   });
 
   it('are replaced when they do not come back within it', async () => {

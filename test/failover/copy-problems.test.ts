@@ -25,11 +25,7 @@ const rescue = async (script: Partial<Script>): Promise<Played> =>
 
 describe('a planned switchover', () => {
   it.each([
-    [
-      'a wrong map name',
-      WRONG_NAME,
-      /"spring:session:sessions" \(30 entries\).*--allow-empty-maps/,
-    ],
+    ['a wrong map name', WRONG_NAME, /"spring:session:sessions" \(30 entries\).*--allow-empty-maps/],
     ['an empty copy and unknown maps', { moved: 0 }, /maps could not be listed/],
     ['a read-back that differs', DIFFERENT, /30 of 30 read back are different/],
     [

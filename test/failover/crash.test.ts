@@ -55,23 +55,11 @@ const STORIES: readonly (readonly [string, Partial<Script>, 'blue' | 'green'])[]
     { happens: harmed(3, 'dead'), policy: { vault: { everyMs: 60_000, maxAgeMs: 600_000 } } },
     'green',
   ],
-  [
-    'all die, without a standby',
-    { happens: harmed(3, 'dead'), policy: { standby: false } },
-    'blue',
-  ],
+  ['all die, without a standby', { happens: harmed(3, 'dead'), policy: { standby: false } }, 'blue'],
   ['a planned move', { happens: moved }, 'green'],
   ['a move back', { happens: movedBack, policy: { drainMs: 40_000 } }, 'blue'],
-  [
-    'users are led in two steps',
-    { happens: moved, switchesInTwo: true, policy: { verifyBy: 'nodes' } },
-    'green',
-  ],
-  [
-    'an undone move',
-    { happens: moved, cannotForm: true, policy: { startupGraceMs: 40_000 } },
-    'blue',
-  ],
+  ['users are led in two steps', { happens: moved, switchesInTwo: true, policy: { verifyBy: 'nodes' } }, 'green'],
+  ['an undone move', { happens: moved, cannotForm: true, policy: { startupGraceMs: 40_000 } }, 'blue'],
 ];
 
 const play = async (story: Partial<Script>) =>

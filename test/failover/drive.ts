@@ -52,8 +52,7 @@ const INVOCATION_MS = 120_000;
 const MINUTE_MS = 60_000;
 const LOOK_MS = 10;
 
-export const drive = async (script: Script): Promise<Played> =>
-  await inSimulatedTime(async () => await play(script));
+export const drive = async (script: Script): Promise<Played> => await inSimulatedTime(async () => await play(script));
 
 const play = async (script: Script): Promise<Played> => {
   const world = new TwoSides(script);
@@ -126,9 +125,8 @@ const play = async (script: Script): Promise<Played> => {
 
 const momentOf = ({ acts }: TwoSides, store: MemoryStore): string => {
   const { state } = store.row('api');
-  const words = JSON.stringify(
-    [state?.failover, state && inFlightOf(state)],
-    (_key, value: unknown) => (typeof value === 'number' ? 0 : value),
+  const words = JSON.stringify([state?.failover, state && inFlightOf(state)], (_key, value: unknown) =>
+    typeof value === 'number' ? 0 : value,
   );
   return `${acts.length} ${words}`;
 };
@@ -149,8 +147,7 @@ const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): De
   store: {
     load: store.load.bind(store),
     save: async (fleet, each) => await write(async () => await store.save(fleet, each)),
-    register: async (fleet, watcher) =>
-      await write(async () => await store.register(fleet, watcher)),
+    register: async (fleet, watcher) => await write(async () => await store.register(fleet, watcher)),
     setPause: store.setPause.bind(store),
     addOrder: store.addOrder.bind(store),
   },
@@ -163,8 +160,7 @@ const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): De
     },
     preview: async () => {
       const { status } = world.balancer;
-      if (status !== null)
-        return { observer: name, answer: 'wrong', detail: `HTTP ${status}`, status };
+      if (status !== null) return { observer: name, answer: 'wrong', detail: `HTTP ${status}`, status };
       const isAnswered = world.answersPreview();
       const [answer, detail] = isAnswered ? (['ok', '200'] as const) : (['wrong', '503'] as const);
       return await Promise.resolve({ observer: name, answer, detail });

@@ -19,9 +19,7 @@ describe('when two of three hang', () => {
     expect(told).toMatch(
       /blocked by insufficient evidence \(I2\): quorum lost; a failover is needed unless it recovers \(expected loss: about 33 % .*\), 9 s more\./,
     );
-    expect(told).toMatch(
-      /draining the old group.*; session replication has copied \d+00 sessions\.\n/,
-    );
+    expect(told).toMatch(/draining the old group.*; session replication has copied \d+00 sessions\.\n/);
   });
 
   it('does nothing on what we alone see', async () => {
@@ -32,9 +30,7 @@ describe('when two of three hang', () => {
       },
     });
     expect(played.world.acts).toEqual([]);
-    expect(played.reports.at(-1)?.sentence).toMatch(
-      /\(I2\): only the probers see the loss of quorum/,
-    );
+    expect(played.reports.at(-1)?.sentence).toMatch(/\(I2\): only the probers see the loss of quorum/);
   });
 
   it('has the load balancer check the new side only when it can be well', async () => {
@@ -73,9 +69,7 @@ describe('when two of three hang', () => {
   it('asks for the kill of the sick ones at once when mitigation is preferred, else after the first pass', async () => {
     const killedIn = async (prefer: 'data' | 'mitigation') => {
       const { reports } = await play({ happens: strike(2, 'hung'), policy: { prefer } });
-      const killing = reports.find(
-        ({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'),
-      );
+      const killing = reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'));
       return killing?.failover?.phase;
     };
     expect(await killedIn('mitigation')).toBe('launch');
@@ -138,16 +132,8 @@ describe('when all are gone', () => {
 
   it.each<[string, Partial<Script>, RegExp]>([
     ['there is no capacity', { capacity: 1 }, /^1 of 3 instances run after 300 s/],
-    [
-      'its members find no others',
-      { cannotForm: true },
-      /^the standby cluster does not form: its 3 members/,
-    ],
-    [
-      'they do not start',
-      { cannotStart: true },
-      /^the standby cluster does not form: 0 of 3 .* after 300 s/,
-    ],
+    ['its members find no others', { cannotForm: true }, /^the standby cluster does not form: its 3 members/],
+    ['they do not start', { cannotStart: true }, /^the standby cluster does not form: 0 of 3 .* after 300 s/],
     [
       'its members cannot be read',
       { cannotBeRead: 'green' },
@@ -242,9 +228,7 @@ describe('asked for by a person', () => {
           });
         },
       });
-      const killed = played.world.acts.flatMap(({ act }) =>
-        act.kind === 'kill' ? [act.target.instanceId] : [],
-      );
+      const killed = played.world.acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target.instanceId] : []));
       expect(killed).toEqual([idOf(3)]);
       expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
     },

@@ -27,22 +27,16 @@ const COLUMNS = {
 
 type Read = (fleet: string, columns: typeof COLUMNS & { readonly state: string }) => Row;
 
-const reread = (read: Read, text: string): Row['state'] =>
-  read('api', { ...COLUMNS, state: text }).state;
+const reread = (read: Read, text: string): Row['state'] => read('api', { ...COLUMNS, state: text }).state;
 
 /** All that one version gets of the other is the text of the row. */
-const asText = (
-  store: StateStore,
-  readFirst: Read,
-  writeFirst: typeof textOfState,
-): StateStore => ({
+const asText = (store: StateStore, readFirst: Read, writeFirst: typeof textOfState): StateStore => ({
   ...store,
   load: async (fleet) => {
     const row = await store.load(fleet);
     return { ...row, state: row.state && reread(readFirst, textOfState(row.state)) };
   },
-  save: async (fleet, write) =>
-    await store.save(fleet, { ...write, state: reread(rowOf, writeFirst(write.state))! }),
+  save: async (fleet, write) => await store.save(fleet, { ...write, state: reread(rowOf, writeFirst(write.state))! }),
 });
 
 /** @param contents what is exported of its sources */
@@ -79,16 +73,11 @@ export const watchOfPreviousVersion = async (scratch: string): Promise<typeof ru
   const folder = join(scratch, 'previous-version');
   const built = await import(await buildFirst(folder, contents, PREVIOUS_COMMIT));
   return async (deps, options) =>
-    await built.watch(
-      { ...deps, store: asText(deps.store, built.rowOf, built.textOfState) },
-      options,
-    );
+    await built.watch({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
 };
 
 type Wire = Pick<typeof import('../../src/prober/protocol.ts'), 'readReply' | 'readRequest'>;
 
 /** How its controller and its prober read each other. */
 export const wireOfFirstVersion = async (scratch: string): Promise<Wire> =>
-  await import(
-    await buildFirst(join(scratch, 'first-wire'), `export * from './src/observation-wire.ts';`)
-  );
+  await import(await buildFirst(join(scratch, 'first-wire'), `export * from './src/observation-wire.ts';`));

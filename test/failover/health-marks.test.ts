@@ -40,9 +40,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     });
     expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
     expect(world.members.slice(-3).every(({ isMarkedUnhealthy }) => !isMarkedUnhealthy)).toBe(true);
-    const marked = world.acts.flatMap(({ act }) =>
-      act.kind === 'markHealthy' ? [act.node.instanceId] : [],
-    );
+    const marked = world.acts.flatMap(({ act }) => (act.kind === 'markHealthy' ? [act.node.instanceId] : []));
     expect(new Set(marked)).toEqual(new Set(world.serving().map(({ n }) => `i-${n}`)));
   });
 
@@ -86,9 +84,9 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(world.groups.blue.suspended).toContain('ReplaceUnhealthy');
     // Otherwise the schedule would resume it.
     expect(state?.still?.untilMs).toBeGreaterThan(world.nowMs);
-    expect(
-      reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : [])),
-    ).toContainEqual(expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }));
+    expect(reports.flatMap(({ outcome }) => (outcome?.kind === 'acted' ? outcome.outcomes : []))).toContainEqual(
+      expect.objectContaining({ kind: 'markHealthy', outcome: 'failed' }),
+    );
   });
 });
 

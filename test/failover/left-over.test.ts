@@ -77,28 +77,25 @@ it('says that an instance has not left when that takes too long', async () => {
 it.each([
   ['carried to', 'level', 3],
   ['not carried to', 'form', 0],
-] as const)(
-  'puts a standby that stood there and was %s back as it was',
-  async (_name, phase, count) => {
-    const { world, state } = await play({
-      policy: { lagMaxMs: 0 },
-      happens: (there, store) => {
-        Object.assign(there.groups.green, { min: 2, desired: 3 });
-        ordered(there, store);
-        onceIn(phase, { world: there, store }, () => {
-          asks(there, store, 'abort');
-        });
-      },
-    });
-    expect(state).toMatchObject({ active: 'blue', failover: null });
-    expect(world.groups.green).toMatchObject({ min: 2, desired: 3, suspended: [] });
-    expect(world.staying('green')).toHaveLength(3);
-    const [first = [], second = []] = generationsOf(world);
-    expect(first).toHaveLength(3);
-    expect(second).toHaveLength(count);
-    expect(neverMet(world)).toBe(true);
-  },
-);
+] as const)('puts a standby that stood there and was %s back as it was', async (_name, phase, count) => {
+  const { world, state } = await play({
+    policy: { lagMaxMs: 0 },
+    happens: (there, store) => {
+      Object.assign(there.groups.green, { min: 2, desired: 3 });
+      ordered(there, store);
+      onceIn(phase, { world: there, store }, () => {
+        asks(there, store, 'abort');
+      });
+    },
+  });
+  expect(state).toMatchObject({ active: 'blue', failover: null });
+  expect(world.groups.green).toMatchObject({ min: 2, desired: 3, suspended: [] });
+  expect(world.staying('green')).toHaveLength(3);
+  const [first = [], second = []] = generationsOf(world);
+  expect(first).toHaveLength(3);
+  expect(second).toHaveLength(count);
+  expect(neverMet(world)).toBe(true);
+});
 
 describe('with scale-in protection', () => {
   const onceMoved = (there: TwoSides, store: MemoryStore, happen: () => void): void => {

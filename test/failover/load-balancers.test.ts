@@ -6,17 +6,7 @@ import { idOf, T0 } from '../core/world.ts';
 import { toldIn } from '../loop/told.ts';
 import { type Balancer, REFUSAL } from './balancer.ts';
 import type { Played, Script } from './drive.ts';
-import {
-  asks,
-  FAULT_MS,
-  MINUTE_MS,
-  onceIn,
-  onceThere,
-  ordered,
-  play,
-  strike,
-  undoneFor,
-} from './play.ts';
+import { asks, FAULT_MS, MINUTE_MS, onceIn, onceThere, ordered, play, strike, undoneFor } from './play.ts';
 import { ended, phasesOf } from './told.ts';
 
 type SetUp = Partial<Pick<Balancer, 'status' | 'refuses' | 'cutOff'>> & {
@@ -38,8 +28,7 @@ const behind = async (
   });
 
 const twoHang = strike(2, 'hung');
-const actsOf = ({ world }: Played, kind: Action['kind']) =>
-  world.acts.filter(({ act }) => act.kind === kind);
+const actsOf = ({ world }: Played, kind: Action['kind']) => world.acts.filter(({ act }) => act.kind === kind);
 const membersOf = (played: Played, kind: Action['kind']): readonly string[] =>
   actsOf(played, kind).flatMap(({ act }) => ('target' in act ? act.target.instanceId : []));
 const becauseOf = ({ reports }: Played): string =>
@@ -71,9 +60,7 @@ describe('direct verification', () => {
   });
 
   it('pages nobody', async () => {
-    const told = toldIn(
-      (await behind(NO_RULE, ordered, { isBrief: false, untilMs: T0 + 4 * MINUTE_MS })).reports,
-    );
+    const told = toldIn((await behind(NO_RULE, ordered, { isBrief: false, untilMs: T0 + 4 * MINUTE_MS })).reports);
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'over']);
   });
 
@@ -167,9 +154,7 @@ describe('a change that AWS refuses', () => {
   it('does not stop an emergency failover if it is only the verification rule', async () => {
     const played = await behind({ refuses: 'preview' }, twoHang);
     expect(actsOf(played, 'preview')).toHaveLength(1);
-    expect(becauseOf(played)).toContain(
-      `directly, because the verification rule cannot be created`,
-    );
+    expect(becauseOf(played)).toContain(`directly, because the verification rule cannot be created`);
     expect(ended(played)).toEqual(MOVED);
   });
 });
@@ -206,9 +191,7 @@ describe('the members that a failover kills', () => {
         onceThere(world, () => {
           for (const member of world.staying('blue')) member.process = 'good';
         });
-        onceIn('drain', { world, store }, () =>
-          world.at(world.nowMs + 30_000, () => asks(world, store, 'abort')),
-        );
+        onceIn('drain', { world, store }, () => world.at(world.nowMs + 30_000, () => asks(world, store, 'abort')));
       },
     });
     expect(actsOf(played, 'register').map(({ act }) => act)).toMatchObject(

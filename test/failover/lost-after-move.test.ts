@@ -30,9 +30,7 @@ describe('a new side that is lost', () => {
     expect(retired(played)).toEqual([]);
     expect(played.world.staying('blue')).toHaveLength(3);
     expect(played.state.failover?.phase).toBe('drain');
-    expect(played.reports.at(-1)?.sentence).toContain(
-      'Abort to switch back: npx --no-install quorate abort',
-    );
+    expect(played.reports.at(-1)?.sentence).toContain('Abort to switch back: npx --no-install quorate abort');
   });
 
   it('is left when a person says so', async () => {

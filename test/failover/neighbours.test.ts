@@ -23,11 +23,7 @@ const STORIES: readonly (readonly [string, string, Partial<Script>])[] = [
       policy: { vault: { everyMs: MINUTE_MS, maxAgeMs: 60 * MINUTE_MS } },
     },
   ],
-  [
-    'a rebuilding',
-    'replace form settle',
-    { happens: strike(3, 'dead'), policy: { standby: false } },
-  ],
+  ['a rebuilding', 'replace form settle', { happens: strike(3, 'dead'), policy: { standby: false } }],
   ['a side that does not answer', 'verify undo', { isMute: true, happens: strike(2, 'hung') }],
   [
     'a way back',
@@ -64,11 +60,7 @@ describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
   });
 
   /** In both orders: a deploy, and a roll-back. */
-  const relayed = async (
-    story: Partial<Script>,
-    endsAt: (state: State) => boolean,
-    other = first,
-  ) => {
+  const relayed = async (story: Partial<Script>, endsAt: (state: State) => boolean, other = first) => {
     const ends: unknown[] = [];
     for (const watchers of [[other, runLoop] as const, [runLoop, other] as const]) {
       const relay = { watchers, endsAt };

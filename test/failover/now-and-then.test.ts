@@ -75,14 +75,11 @@ describe('an old side that answers again at the last moment', () => {
     });
   };
 
-  it.each([{ prefer: 'mitigation' }, { prefer: 'data' }] as const)(
-    'keeps its users: %o',
-    async (policy) => {
-      const played = await healedLate(3, policy);
-      expect(played.world.acts.map(({ act }) => act.kind)).not.toContain('switch');
-      expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-    },
-  );
+  it.each([{ prefer: 'mitigation' }, { prefer: 'data' }] as const)('keeps its users: %o', async (policy) => {
+    const played = await healedLate(3, policy);
+    expect(played.world.acts.map(({ act }) => act.kind)).not.toContain('switch');
+    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+  });
 
   it('is read before users leave it where it is no majority', async () => {
     const { world } = await healedLate(1, {});

@@ -19,12 +19,7 @@ export const strike =
     });
   };
 
-export const asks = (
-  world: TwoSides,
-  store: MemoryStore,
-  kind: OperatorCommand['kind'],
-  id: string = kind,
-): void => {
+export const asks = (world: TwoSides, store: MemoryStore, kind: OperatorCommand['kind'], id: string = kind): void => {
   const { orders } = store.row('api');
   const about = { id, kind, instanceId: null, by: 'ana', reason: 'a test' } as const;
   store.put('api', { orders: [...orders, { ...about, atMs: world.nowMs }] });

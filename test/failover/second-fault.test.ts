@@ -60,12 +60,8 @@ it('says what a courier lacks that never says a word, and undoes a planned move 
     happens: (there, store) => there.at(FAULT_MS, () => asks(there, store, 'move')),
   });
   const told = played.reports.map(({ sentence }) => sentence);
-  expect(told.join('\n')).toMatch(
-    /session replication has not reported for 30 s: .* gateway endpoint for DynamoDB/,
-  );
-  expect(undoneFor({ world, ...played })).toEqual([
-    expect.stringMatching(/^the sessions were not copied/),
-  ]);
+  expect(told.join('\n')).toMatch(/session replication has not reported for 30 s: .* gateway endpoint for DynamoDB/);
+  expect(undoneFor({ world, ...played })).toEqual([expect.stringMatching(/^the sessions were not copied/)]);
   expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
 });
 
@@ -84,9 +80,7 @@ it('sends another courier only to addresses that are still their own', async () 
       there.at(FAULT_MS, die);
     },
   });
-  const told = world.acts.flatMap(({ act }) =>
-    act.kind === 'carry' ? [act.to.map(({ address }) => address)] : [],
-  );
+  const told = world.acts.flatMap(({ act }) => (act.kind === 'carry' ? [act.to.map(({ address }) => address)] : []));
   expect(told).toEqual([
     ['10.0.0.4', '10.0.0.5', '10.0.0.6'],
     ['10.0.0.5', '10.0.0.6'],
@@ -130,8 +124,7 @@ it('carries what a member has that comes back before users are sent to the new s
       });
     },
   });
-  const atMs = (kind: string): number =>
-    played.world.acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity;
+  const atMs = (kind: string): number => played.world.acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity;
   expect(atMs('carry')).toBeLessThan(atMs('switch'));
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });

@@ -29,18 +29,13 @@ const rebuiltAtMs = ({ reports }: Played): number =>
   reports.find(({ failover }) => failover?.path === 'rebuild')?.atMs ?? Infinity;
 
 describe('a standby that is deleted', () => {
-  it.each(['launch', 'form'] as const)(
-    'in %s is given up, and the fleet is rebuilt',
-    async (phase) => {
-      const played = await hiddenIn(phase, 'deleted');
-      expect(undoneFor(played).at(-1)).toMatch(
-        /; what was changed on green is left as it is: there is no such group$/,
-      );
-      expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
-      expect(rebuiltAtMs(played) - FAULT_MS).toBeLessThan(9 * MINUTE_MS);
-      expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-    },
-  );
+  it.each(['launch', 'form'] as const)('in %s is given up, and the fleet is rebuilt', async (phase) => {
+    const played = await hiddenIn(phase, 'deleted');
+    expect(undoneFor(played).at(-1)).toMatch(/; what was changed on green is left as it is: there is no such group$/);
+    expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
+    expect(rebuiltAtMs(played) - FAULT_MS).toBeLessThan(9 * MINUTE_MS);
+    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+  });
 
   it('does not keep an undoing that a person asked for from its end', async () => {
     const played = await hiddenIn('undo', 'deleted', (world, store) => {

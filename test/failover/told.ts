@@ -5,9 +5,7 @@ import type { Played } from './drive.ts';
 
 /** The phases that it went through, in order. */
 export const phasesOf = ({ reports }: Played): readonly string[] =>
-  reports
-    .flatMap(({ failover }) => failover?.phase ?? [])
-    .filter((phase, at, all) => phase !== all[at - 1]);
+  reports.flatMap(({ failover }) => failover?.phase ?? []).filter((phase, at, all) => phase !== all[at - 1]);
 
 /** A courier's last words. */
 const OVER: readonly string[] = ['ended', 'failed'];
@@ -22,10 +20,7 @@ export const ended = ({ world, state }: Played) => {
     [world.groups.blue.suspended.length + world.groups.green.suspended.length > 0, 'suspended'],
     [world.groups[other].desired > 0 || world.staying(other).length > 0, 'both sides stand'],
     [!OVER.includes(world.word()?.phase ?? 'ended'), 'the courier goes on'],
-    [
-      activeGroupState(state).cluster !== 'Quorate',
-      `the cluster is ${activeGroupState(state).cluster}`,
-    ],
+    [activeGroupState(state).cluster !== 'Quorate', `the cluster is ${activeGroupState(state).cluster}`],
   ];
   const left = problems.flatMap(([isSo, words]) => (isSo ? [words] : []));
   return { active: state.active, serving: world.serving().length, left };

@@ -131,12 +131,8 @@ describe('a fleet with a vault', () => {
         world.at(FAULT_MS, abort);
       },
     });
-    const back = played.reports.flatMap(({ failover }) =>
-      failover?.to === 'blue' ? [failover.undoes] : [],
-    );
-    const restored = played.world.acts.flatMap(({ act }) =>
-      act.kind === 'restore' ? [act.job] : [],
-    );
+    const back = played.reports.flatMap(({ failover }) => (failover?.to === 'blue' ? [failover.undoes] : []));
+    const restored = played.world.acts.flatMap(({ act }) => (act.kind === 'restore' ? [act.job] : []));
     expect(new Set(back)).toEqual(new Set(restored));
   });
 
@@ -170,9 +166,7 @@ describe('a fleet with a vault', () => {
       Object.defineProperty(world, 'vault', { get: () => word, set: () => {} });
     };
     const { expected } = toldBy(await play({ happens }));
-    expect(expected).toMatch(
-      /^every session: .*latest snapshot is [\d.]+ min old: more than the 10 min/,
-    );
+    expect(expected).toMatch(/^every session: .*latest snapshot is [\d.]+ min old: more than the 10 min/);
   });
 
   it('moves the sessions of the readable members as always', async () => {

@@ -3,16 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../src/core/model/stored/failover.ts';
 import { idOf, POLICY } from '../core/world.ts';
 import type { Script } from './drive.ts';
-import {
-  FAULT_MS,
-  MINUTE_MS,
-  onceIn,
-  onceThere,
-  ordered,
-  play,
-  strike,
-  undoneFor,
-} from './play.ts';
+import { FAULT_MS, MINUTE_MS, onceIn, onceThere, ordered, play, strike, undoneFor } from './play.ts';
 import { ended, phasesOf } from './told.ts';
 
 describe('while the calls of the old side end', () => {
@@ -70,24 +61,17 @@ describe('a planned move of a cluster that was whole', () => {
     ['form', {}],
     ['level', { policy: { lagMaxMs: 0 } }],
     ['verify', { isMute: true }],
-  ])(
-    'is called off in %s when a member of it is sick, which is evicted at once',
-    async (phase, story) => {
-      const played = await falls(1, 'hung', { ...story, phase });
-      expect(undoneFor(played)).toEqual([
-        'i-3 is Zombie and is evicted first: try again when the cluster has recovered',
-      ]);
-      const { acts } = played.world;
-      const killed = acts.flatMap(({ act }) =>
-        act.kind === 'kill' ? [act.target.instanceId] : [],
-      );
-      expect(killed).toEqual([idOf(3)]);
-      expect(acts.some(({ act }) => act.kind === 'switch')).toBe(false);
-      const evicting = played.reports.find(({ inFlight }) => inFlight !== null);
-      expect(evicting?.failover?.phase).toBe('undo');
-      expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
-    },
-  );
+  ])('is called off in %s when a member of it is sick, which is evicted at once', async (phase, story) => {
+    const played = await falls(1, 'hung', { ...story, phase });
+    expect(undoneFor(played)).toEqual(['i-3 is Zombie and is evicted first: try again when the cluster has recovered']);
+    const { acts } = played.world;
+    const killed = acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target.instanceId] : []));
+    expect(killed).toEqual([idOf(3)]);
+    expect(acts.some(({ act }) => act.kind === 'switch')).toBe(false);
+    const evicting = played.reports.find(({ inFlight }) => inFlight !== null);
+    expect(evicting?.failover?.phase).toBe('undo');
+    expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
+  });
 
   it('becomes a rescue when the majority is lost', async () => {
     const played = await falls(2, 'hung', { phase: 'copy', unreachable: 5 });

@@ -17,10 +17,7 @@ const MOVE: OperatorCommand = {
   atMs: T0 + 30_000,
 };
 
-const planned = async (
-  story: Partial<Script>,
-  happens: (world: TwoSides) => void = () => undefined,
-): Promise<Played> =>
+const planned = async (story: Partial<Script>, happens: (world: TwoSides) => void = () => undefined): Promise<Played> =>
   await drive({
     untilMs: T0 + 15 * MINUTE_MS,
     policy: { verifyBy: 'nodes' },
@@ -31,8 +28,7 @@ const planned = async (
     },
   });
 
-const kindsOf = ({ world }: Played): ReadonlySet<string> =>
-  new Set(world.acts.map(({ act }) => act.kind));
+const kindsOf = ({ world }: Played): ReadonlySet<string> => new Set(world.acts.map(({ act }) => act.kind));
 
 describe('a new side that is verified at its nodes', () => {
   it('gets the users when they answer, and no rule is ever asked for', async () => {
@@ -43,9 +39,7 @@ describe('a new side that is verified at its nodes', () => {
 
   it('does not get them when the nodes answer badly', async () => {
     const played = await planned({ isMute: true });
-    expect(undoneFor(played)).toEqual([
-      'only 0 of 3 nodes of the new group pass the application check',
-    ]);
+    expect(undoneFor(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
     expect(kindsOf(played)).not.toContain('switch');
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
@@ -73,9 +67,7 @@ describe('a switch in two steps', () => {
         for (const member of world.staying('green')) member.process = 'hung';
       }),
     );
-    expect(undoneFor(played)).toEqual([
-      'only 0 of 3 nodes of the new group pass the application check',
-    ]);
+    expect(undoneFor(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
     expect(played.world.acts.filter(({ act }) => act.kind === 'switch').at(-1)?.act).toEqual({
       kind: 'switch',
       side: 'blue',

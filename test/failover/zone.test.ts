@@ -18,17 +18,10 @@ const cutOff = (world: TwoSides, isBlind: boolean): void => {
     if (!('sights' in seen)) return seen;
     if (observer === 'probe-a') {
       const beyond = ids.map((id) => [id, id === w.idOf(3) ? w.zombie : w.vanished]);
-      return isBlind
-        ? { observer, failed: 'timed out' }
-        : { ...seen, sights: Object.fromEntries(beyond) };
+      return isBlind ? { observer, failed: 'timed out' } : { ...seen, sights: Object.fromEntries(beyond) };
     }
-    const sights = Object.entries(seen.sights).map(([id, sight]) => [
-      id,
-      id === HERE ? sight : w.vanished,
-    ]);
-    const crossings = ids
-      .filter((id) => id !== HERE)
-      .map((to) => ({ via: HERE, to, answer: 'silent' as const }));
+    const sights = Object.entries(seen.sights).map(([id, sight]) => [id, id === HERE ? sight : w.vanished]);
+    const crossings = ids.filter((id) => id !== HERE).map((to) => ({ via: HERE, to, answer: 'silent' as const }));
     return { ...seen, sights: Object.fromEntries(sights), crossings };
   };
   world.inventory = (side): Fallible<Inventory> => {
@@ -53,7 +46,5 @@ it.each([
     happens: (there) => there.at(FAULT_MS, () => cutOff(there, isBlind)),
   });
   expect(world.acts).toEqual([]);
-  expect(reports.at(-1)?.sentence).toMatch(
-    /only one prober reaches the healthy members, all in .,/,
-  );
+  expect(reports.at(-1)?.sentence).toMatch(/only one prober reaches the healthy members, all in .,/);
 });

@@ -39,14 +39,12 @@ export class FakeFleet {
         const { sights, more } = this.scene;
         // A recheck reports only the members that it asks.
         const asked = Object.entries(sights).filter(
-          ([n]) =>
-            probeDeadlineMs !== RECHECK_DEADLINE_MS || nodes.some(isSame(instance(Number(n)))),
+          ([n]) => probeDeadlineMs !== RECHECK_DEADLINE_MS || nodes.some(isSame(instance(Number(n)))),
         );
         const own = more?.rounds?.find((each) => each.observer === name);
         return own ?? round(name, Object.fromEntries(asked));
       },
-      preview: async () =>
-        await Promise.resolve({ observer: name, answer: 'silent', detail: 'no preview' }),
+      preview: async () => await Promise.resolve({ observer: name, answer: 'silent', detail: 'no preview' }),
     });
     return {
       clock,
@@ -77,9 +75,7 @@ export class FakeFleet {
           };
         },
         commandResults: async ({ commandId, instanceIds }) =>
-          await Promise.resolve(
-            instanceIds.map((instanceId) => ({ commandId, instanceId, ...this.command })),
-          ),
+          await Promise.resolve(instanceIds.map((instanceId) => ({ commandId, instanceId, ...this.command }))),
       },
       reporter: {
         report: async (report) => {

@@ -1,10 +1,5 @@
 /** A courier's row and journal in memory, with the conditions of the real one. */
-import type {
-  CourierRow,
-  Instruction,
-  Journal,
-  Standing,
-} from '../../src/sessions/replication/ports.ts';
+import type { CourierRow, Instruction, Journal, Standing } from '../../src/sessions/replication/ports.ts';
 
 export interface MemoryRow {
   readonly row: { -readonly [Name in keyof CourierRow]: CourierRow[Name] };
@@ -26,9 +21,7 @@ export const createMemoryRow = (): MemoryRow => {
     row: {
       read: async () => answered({ standing: memory.standing, instruction: memory.instruction }),
       claim: async (own, before) => {
-        const isSame =
-          memory.standing?.holder === before?.holder &&
-          memory.standing?.word.beat === before?.word.beat;
+        const isSame = memory.standing?.holder === before?.holder && memory.standing?.word.beat === before?.word.beat;
         if (isSame && memory.broken === null) memory.standing = own;
         return answered(isSame);
       },
@@ -47,8 +40,6 @@ export const createMemoryRow = (): MemoryRow => {
     },
   };
   const answered = <T>(value: T) =>
-    memory.broken === null
-      ? ({ ok: true, value } as const)
-      : ({ ok: false, error: memory.broken } as const);
+    memory.broken === null ? ({ ok: true, value } as const) : ({ ok: false, error: memory.broken } as const);
   return memory;
 };

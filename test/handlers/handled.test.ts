@@ -13,10 +13,7 @@ describe('a handled request', () => {
       expect(log.begin).toHaveBeenCalledWith('request-1');
       return { event: Number(event) };
     };
-    const handler = withMiddleware(
-      { read, log, told: 'counted' },
-      async (n) => await Promise.resolve(n + 1),
-    );
+    const handler = withMiddleware({ read, log, told: 'counted' }, async (n) => await Promise.resolve(n + 1));
 
     expect(await handler('41', CONTEXT)).toBe(42);
     expect(log.info).toHaveBeenCalledExactlyOnceWith('counted', { event: '"41"', reply: 42 });

@@ -25,10 +25,7 @@ beforeAll(async () => {
   node = await nodes.start(healthy);
   folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));
   built = (await bundle(['probe'], folder))[0]!;
-  await putFleets(
-    { source: 'test.yml', path: '', sha256: '', fleets: [fleetAt(node.port)] },
-    folder,
-  );
+  await putFleets({ source: 'test.yml', path: '', sha256: '', fleets: [fleetAt(node.port)] }, folder);
   const outfile = join(folder, 'probe/index.js');
   ({ handler } = (await import(pathToFileURL(outfile).href)) as { handler: Handler });
 });
@@ -84,9 +81,7 @@ describe('the deployed prober', () => {
       address: '127.0.0.2',
       port: node.port,
     });
-    const lambda = await lambdaEndpoint(async ({ request: event, returns }) =>
-      returns(await handler(event)),
-    );
+    const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const round = await lambdaProber('probe-a', lambda.client).look(
       {
         ...request(),
@@ -109,9 +104,7 @@ describe('the deployed prober', () => {
   });
 
   it('judges its rounds once the controller knows that it can', async () => {
-    const lambda = await lambdaEndpoint(async ({ request: event, returns }) =>
-      returns(await handler(event)),
-    );
+    const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const observer = lambdaProber('probe-a', lambda.client);
     const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };
     const look = async () => await observer.look(request({ known }), new AbortController().signal);

@@ -156,12 +156,7 @@ describe('removals', () => {
       { ...act, target: 'i-3', kind: 'deregister' },
       { ...act, target: 'i-2', kind: 'detach' },
     ];
-    expect(told(acts)).toEqual([
-      'killed i-1 3000',
-      'killed i-2 3000',
-      'evicted i-1 4000',
-      'evicted i-2 5000',
-    ]);
+    expect(told(acts)).toEqual(['killed i-1 3000', 'killed i-2 3000', 'evicted i-1 4000', 'evicted i-2 5000']);
   });
 
   it('are not what the fault itself does to its victim', () => {
@@ -169,8 +164,7 @@ describe('removals', () => {
   });
 
   it('are not what an instance refresh takes out', () => {
-    const cause =
-      'At 12:00 an instance was taken out of service in response to an instance refresh.';
+    const cause = 'At 12:00 an instance was taken out of service in response to an instance refresh.';
     const blame = { removesItself: false, victims: [victim], isLeftToAws: false };
     const ids = removalsOf(witness(gone, cause), [], blame).map(({ instanceId }) => instanceId);
     expect(ids).toEqual(['i-1']);

@@ -1,11 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import {
-  afterCheck,
-  type CheckResult,
-  targetHealth,
-  targetKey,
-  UNCHECKED,
-} from '../../lab/balancer/health.ts';
+import { afterCheck, type CheckResult, targetHealth, targetKey, UNCHECKED } from '../../lab/balancer/health.ts';
 import type { BalancerSpec } from '../../lab/parts.ts';
 
 const thresholds = { healthyThreshold: 3, unhealthyThreshold: 2 };
@@ -24,11 +18,7 @@ describe('checks in a row', () => {
       'unhealthy Target.Timeout',
     ],
     ['one pass saves a new target', ['Target.Timeout', 'pass'], 'healthy null'],
-    [
-      'one failure is forgiven',
-      ['pass', 'Target.Timeout', 'pass', 'Target.Timeout'],
-      'healthy null',
-    ],
+    ['one failure is forgiven', ['pass', 'Target.Timeout', 'pass', 'Target.Timeout'], 'healthy null'],
     [
       'failures in a row count',
       ['pass', 'Target.Timeout', 'Target.ResponseCodeMismatch'],
@@ -44,11 +34,7 @@ describe('checks in a row', () => {
       ['pass', 'Target.Timeout', 'Target.Timeout', 'pass', 'pass'],
       'unhealthy Target.Timeout',
     ],
-    [
-      'and reaches it',
-      ['pass', 'Target.Timeout', 'Target.Timeout', 'pass', 'pass', 'pass'],
-      'healthy null',
-    ],
+    ['and reaches it', ['pass', 'Target.Timeout', 'Target.Timeout', 'pass', 'pass', 'pass'], 'healthy null'],
   ] as const)('%s', (_rule, results, expected) => {
     expect(after(...results)).toBe(expected);
   });
@@ -59,9 +45,7 @@ describe('target health', () => {
   const leaving = { instanceId: 'i-2', address: '10.0.0.2', port: 80 };
   const healthCheck = { port: null, path: '/', intervalMs: 1, timeoutMs: 1, ...thresholds };
   const spec = (forward: string): BalancerSpec => ({
-    targetGroups: [
-      { arn: 'g', targets: [target, leaving], draining: ['i-2'], healthCheck, stickinessMs: null },
-    ],
+    targetGroups: [{ arn: 'g', targets: [target, leaving], draining: ['i-2'], healthCheck, stickinessMs: null }],
     rules: [{ priority: null, header: null, forward: [{ targetGroupArn: forward, weight: 0 }] }],
   });
 

@@ -13,10 +13,7 @@ const healthCheck = {
   unhealthyThreshold: 2,
 };
 
-const specOf = (
-  draining: readonly string[],
-  ids: readonly string[] = ['a', 'b'],
-): BalancerSpec => ({
+const specOf = (draining: readonly string[], ids: readonly string[] = ['a', 'b']): BalancerSpec => ({
   rules: [],
   targetGroups: [
     {

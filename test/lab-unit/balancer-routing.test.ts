@@ -5,11 +5,7 @@ import { type Affinity, type Incoming, Router } from '../../lab/balancer/routing
 import type { BalancerSpec, RuleSpec, TargetGroupSpec } from '../../lab/parts.ts';
 
 const target = (instanceId: string) => ({ instanceId, address: `10.0.0.${instanceId}`, port: 80 });
-const group = (
-  arn: string,
-  ids: string[],
-  more: Partial<TargetGroupSpec> = {},
-): TargetGroupSpec => ({
+const group = (arn: string, ids: string[], more: Partial<TargetGroupSpec> = {}): TargetGroupSpec => ({
   arn,
   targets: ids.map(target),
   draining: [],
@@ -30,9 +26,7 @@ const all = (...forward: [arn: string, weight: number][]): RuleSpec => ({
   forward: forward.map(([targetGroupArn, weight]) => ({ targetGroupArn, weight })),
 });
 const healthy = (arn: string, ...ids: string[]): Checks =>
-  Object.fromEntries(
-    ids.map((id) => [targetKey(arn, target(id)), { state: 'healthy', reason: null, against: 0 }]),
-  );
+  Object.fromEntries(ids.map((id) => [targetKey(arn, target(id)), { state: 'healthy', reason: null, against: 0 }]));
 const routes = (
   spec: BalancerSpec,
   checks: Checks,
@@ -42,8 +36,7 @@ const routes = (
   const router = new Router();
   return Array.from(
     { length: count },
-    () =>
-      router.route(spec, checks, { headers: {}, affinity: null, ...incoming })?.target.instanceId,
+    () => router.route(spec, checks, { headers: {}, affinity: null, ...incoming })?.target.instanceId,
   );
 };
 
@@ -109,10 +102,7 @@ describe('rules and weights', () => {
 
 describe('stickiness', () => {
   const spec = (weights: [number, number], draining: string[] = []): BalancerSpec => ({
-    targetGroups: [
-      group('blue', ['1', '2'], { stickinessMs: 1_000, draining }),
-      group('green', ['3']),
-    ],
+    targetGroups: [group('blue', ['1', '2'], { stickinessMs: 1_000, draining }), group('green', ['3'])],
     rules: [all(['blue', weights[0]], ['green', weights[1]])],
   });
   const bound: Affinity = { groupArn: 'blue', instanceId: '2', untilMs: 9 };

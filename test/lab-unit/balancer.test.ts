@@ -286,9 +286,9 @@ describe('the process', () => {
   });
 
   it('does not start on an address that is taken', async () => {
-    await expect(
-      startBalancer({ namespace: null, listen: [{ address: LISTEN[0]!, port: PORT }] }),
-    ).rejects.toThrow('ended');
+    await expect(startBalancer({ namespace: null, listen: [{ address: LISTEN[0]!, port: PORT }] })).rejects.toThrow(
+      'ended',
+    );
   });
 });
 
@@ -311,8 +311,7 @@ describe('with the lags of production', () => {
       .health()
       .map((each) => each.state)
       .join();
-  const untilStates = (wanted: string): Promise<string> =>
-    eventually(states, (is) => is === wanted);
+  const untilStates = (wanted: string): Promise<string> => eventually(states, (is) => is === wanted);
 
   beforeAll(async () => {
     lagging = await startBalancer({

@@ -25,9 +25,7 @@ describe('the function that detaches', () => {
 describe('how long a run without Quorate is watched', () => {
   const capS = (name: string, controller: 'off' | 'aws-only', cap?: number): number => {
     const asked = { controller, profile: 'balanced', ssmDelay: 1_500, seed: 1 } as const;
-    return (
-      runOptionsOf(name, { ...asked, ...(cap === undefined ? {} : { cap }) }, 0).offCapMs / 1_000
-    );
+    return runOptionsOf(name, { ...asked, ...(cap === undefined ? {} : { cap }) }, 0).offCapMs / 1_000;
   };
 
   it('is a minute without a controller, six with AWS, and the given time', () => {

@@ -61,9 +61,7 @@ describe('users', () => {
     expect(census.sessions.map(({ user }) => user).sort((a, b) => a - b)).toEqual(
       Array.from({ length: USERS }, (_, user) => user),
     );
-    expect(census.sessions.every(({ end, id }) => end === null && server.sessions.has(id))).toBe(
-      true,
-    );
+    expect(census.sessions.every(({ end, id }) => end === null && server.sessions.has(id))).toBe(true);
     expect(census.unreachable).toEqual([]);
     expect(Object.keys(census.servedBy)).toHaveLength(USERS);
     expect(server.written.size).toBeGreaterThan(0);

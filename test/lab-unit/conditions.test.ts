@@ -23,9 +23,7 @@ describe('the options for production conditions', () => {
   });
 
   it('replace one figure, with or without --production', () => {
-    expect(
-      runOf('--instance-boot', '0', '--production', '--registration-lag', '30').conditions,
-    ).toEqual({
+    expect(runOf('--instance-boot', '0', '--production', '--registration-lag', '30').conditions).toEqual({
       ...PRODUCTION,
       instanceBootMs: 0,
       registrationLagMs: 30_000,
@@ -57,11 +55,5 @@ it('starts the first hosts at once, and boots an instance only after its launch'
   const first = { unitMs: 0, firstStartMs: 0, restartMs: 15_000 };
   const rebooted = { unitMs: 0, firstStartMs: 15_000, restartMs: 15_000 };
   const launched = { ...rebooted, unitMs: 90_000 };
-  expect(['a', 'b', 'a', 'c', 'c'].map(delaysOf)).toEqual([
-    first,
-    first,
-    rebooted,
-    launched,
-    rebooted,
-  ]);
+  expect(['a', 'b', 'a', 'c', 'c'].map(delaysOf)).toEqual([first, first, rebooted, launched, rebooted]);
 });

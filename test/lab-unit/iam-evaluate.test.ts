@@ -31,18 +31,10 @@ describe('a policy', () => {
     ['the action in other letters', allow({ Action: 'EC2:terminateinstances' }), 'allowed'],
     ['a wildcard', allow({ Action: ['s3:*', 'ec2:Term*'] }), 'allowed'],
     ['another resource', allow({ Resource: INSTANCE.replace('i-1', 'i-2') }), 'notAllowed'],
-    [
-      'resources of another account',
-      allow({ Resource: INSTANCE.replace('1234', '9999') }),
-      'notAllowed',
-    ],
+    ['resources of another account', allow({ Resource: INSTANCE.replace('1234', '9999') }), 'notAllowed'],
     ['a pattern of the resource', allow({ Resource: INSTANCE.replace('i-1', '*') }), 'allowed'],
     ['a Deny beside it', [allow(), allow({ Effect: 'Deny' })], 'denied'],
-    [
-      'a Deny of something else',
-      [allow(), allow({ Effect: 'Deny', Action: 'ec2:Stop*' })],
-      'allowed',
-    ],
+    ['a Deny of something else', [allow(), allow({ Effect: 'Deny', Action: 'ec2:Stop*' })], 'allowed'],
     ['a Deny alone', allow({ Effect: 'Deny' }), 'denied'],
   ])('with %s', (_, statements, expected) => {
     expect(verdict(statements)).toBe(expected);
@@ -50,10 +42,7 @@ describe('a policy', () => {
 
   it.each<[string, object]>([
     ['an operator', allowIf({ IpAddress: { 'aws:SourceIp': '10.0.0.0/8' } })],
-    [
-      'an operator in a Deny',
-      { ...allowIf({ DateLessThan: { 'aws:CurrentTime': 'x' } }), Effect: 'Deny' },
-    ],
+    ['an operator in a Deny', { ...allowIf({ DateLessThan: { 'aws:CurrentTime': 'x' } }), Effect: 'Deny' }],
     ['a set operator', allowIf({ 'ForSomeValue:StringEquals': { 'aws:TagKeys': 'x' } })],
     ['NotAction', { Effect: 'Allow', NotAction: 'ec2:*', Resource: '*' }],
     ['NotResource', { Effect: 'Allow', Action: 'ec2:*', NotResource: INSTANCE }],
@@ -77,40 +66,15 @@ describe('a condition', () => {
     ['does not hold without the key', tagged('StringEquals', 'api'), {}, false],
     ['knows wildcards in StringLike only', tagged('StringEquals', 'a*'), { [TAG]: ['api'] }, false],
     ['knows wildcards in StringLike', tagged('StringLike', 'a?i'), { [TAG]: ['api'] }, true],
-    [
-      'turned round holds for another value',
-      tagged('StringNotEquals', 'x'),
-      { [TAG]: ['api'] },
-      true,
-    ],
-    [
-      'turned round fails for any of them',
-      tagged('StringNotEquals', 'x', 'api'),
-      { [TAG]: ['api'] },
-      false,
-    ],
+    ['turned round holds for another value', tagged('StringNotEquals', 'x'), { [TAG]: ['api'] }, true],
+    ['turned round fails for any of them', tagged('StringNotEquals', 'x', 'api'), { [TAG]: ['api'] }, false],
     ['turned round holds without the key', tagged('StringNotEquals', 'api'), {}, true],
     ['IfExists holds without the key', tagged('StringEqualsIfExists', 'api'), {}, true],
-    [
-      'IfExists fails for another value',
-      tagged('StringEqualsIfExists', 'api'),
-      { [TAG]: ['x'] },
-      false,
-    ],
+    ['IfExists fails for another value', tagged('StringEqualsIfExists', 'api'), { [TAG]: ['x'] }, false],
     ['Null true wants the key away', tagged('Null', 'true'), {}, true],
     ['Null false wants it there', tagged('Null', 'false'), {}, false],
-    [
-      'ForAllValues wants all of them',
-      tagged('ForAllValues:StringEquals', 'a', 'b'),
-      { [TAG]: ['a', 'b'] },
-      true,
-    ],
-    [
-      'ForAllValues fails for one too many',
-      tagged('ForAllValues:StringEquals', 'a'),
-      { [TAG]: ['a', 'b'] },
-      false,
-    ],
+    ['ForAllValues wants all of them', tagged('ForAllValues:StringEquals', 'a', 'b'), { [TAG]: ['a', 'b'] }, true],
+    ['ForAllValues fails for one too many', tagged('ForAllValues:StringEquals', 'a'), { [TAG]: ['a', 'b'] }, false],
     ['ForAllValues holds for none', tagged('ForAllValues:StringEquals', 'a'), {}, true],
     ['ForAnyValue wants one', tagged('ForAnyValue:StringEquals', 'b'), { [TAG]: ['a', 'b'] }, true],
     ['ForAnyValue fails for none', tagged('ForAnyValue:StringEquals', 'b'), {}, false],
@@ -147,10 +111,7 @@ describe('wildcards', () => {
   it('are the only special characters', () => {
     expect(actionMatches('ec2:Describe.', 'ec2:DescribeX')).toBe(false);
     expect(
-      resourceMatches(
-        'arn:aws:logs:r:a:log-group:/aws/x(1):*',
-        'arn:aws:logs:r:a:log-group:/aws/x(1):log-stream:s',
-      ),
+      resourceMatches('arn:aws:logs:r:a:log-group:/aws/x(1):*', 'arn:aws:logs:r:a:log-group:/aws/x(1):log-stream:s'),
     ).toBe(true);
   });
 

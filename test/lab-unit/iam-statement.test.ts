@@ -43,12 +43,7 @@ describe('a statement is refused that', () => {
       tag('ec2:ResourceTag/a'),
       /AWS knows no ec2:resourcetag\/a for ssm:SendCommand/,
     ],
-    [
-      'asks for a tag where there is no resource',
-      'ec2:DescribeInstances',
-      tag('aws:ResourceTag/a'),
-      /AWS knows no/,
-    ],
+    ['asks for a tag where there is no resource', 'ec2:DescribeInstances', tag('aws:ResourceTag/a'), /AWS knows no/],
     [
       'asks for tags that the lab has not',
       'dynamodb:GetItem',
@@ -61,12 +56,7 @@ describe('a statement is refused that', () => {
       tag('ec2:Tenancy'),
       /the lab cannot tell ec2:tenancy/,
     ],
-    [
-      'hides its actions under a condition',
-      'ec2:Terminate*',
-      tag('aws:ResourceTag/a'),
-      /written out/,
-    ],
+    ['hides its actions under a condition', 'ec2:Terminate*', tag('aws:ResourceTag/a'), /written out/],
   ])('%s', async (_, action, condition, words) => {
     await expect(check(action, condition)).rejects.toThrow(words);
   });
@@ -94,10 +84,7 @@ describe('rights', () => {
 
   it('are surplus when no run of all used them', () => {
     const granted = ['R/S a:One', 'R/S a:Two', 'R/S a:Three'];
-    const runs = [
-      { rights: { granted, used: ['R/S a:One'] } },
-      { rights: { granted, used: ['R/S a:Two'] } },
-    ];
+    const runs = [{ rights: { granted, used: ['R/S a:One'] } }, { rights: { granted, used: ['R/S a:Two'] } }];
     expect(surplusRights(runs, {})).toEqual(['no scenario needs R/S a:Three']);
     expect(surplusRights(runs, { 'R/S a:Three': 'why' })).toEqual([]);
     expect(surplusRights(runs, { R: 'a whole policy' })).toEqual([]);

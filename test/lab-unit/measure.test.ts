@@ -21,9 +21,7 @@ const call = (startMs: number, failed = false, durationMs = 5): Call => ({
 });
 /** A call every 100 ms. */
 const steady = (fromMs: number, toMs: number, failed = false, durationMs = 5): Call[] =>
-  Array.from({ length: (toMs - fromMs) / 100 }, (_, n) =>
-    call(fromMs + n * 100, failed, durationMs),
-  );
+  Array.from({ length: (toMs - fromMs) / 100 }, (_, n) => call(fromMs + n * 100, failed, durationMs));
 
 describe('mitigated', () => {
   it.each([
@@ -33,11 +31,7 @@ describe('mitigated', () => {
       [...steady(0, 6_000), ...steady(6_000, 9_000, true), ...steady(9_000, 20_000)],
       8_906,
     ],
-    [
-      'when a hanging call has failed, not when it began',
-      [...steady(0, 20_000), call(6_000, true, 2_000)],
-      8_001,
-    ],
+    ['when a hanging call has failed, not when it began', [...steady(0, 20_000), call(6_000, true, 2_000)], 8_001],
     [
       'not in a calm shorter than 3 s',
       [...steady(0, 20_000), call(6_000, true), call(9_000, true), call(11_000, true)],
@@ -48,23 +42,11 @@ describe('mitigated', () => {
       [...steady(0, 20_000), call(6_000, true), call(9_007, true)],
       6_006,
     ],
-    [
-      'at the fault although calls failed before it',
-      [call(4_000, true), ...steady(0, 20_000)],
-      5_000,
-    ],
-    [
-      'in the first calm, although calls failed later',
-      [...steady(0, 20_000), call(17_500, true)],
-      5_000,
-    ],
+    ['at the fault although calls failed before it', [call(4_000, true), ...steady(0, 20_000)], 5_000],
+    ['in the first calm, although calls failed later', [...steady(0, 20_000), call(17_500, true)], 5_000],
     ['never while calls fail', [...steady(0, 5_000), ...steady(5_000, 20_000, true)], null],
     ['never without a call', [...steady(0, 5_000), call(6_000, true)], null],
-    [
-      'never when the end came too soon',
-      [...steady(0, 20_000), ...steady(5_000, 17_500, true)],
-      null,
-    ],
+    ['never when the end came too soon', [...steady(0, 20_000), ...steady(5_000, 17_500, true)], null],
   ])('%s', (_when, calls, expected) => {
     expect(mitigatedAt(calls, 5_000, 20_000)).toBe(expected);
   });
@@ -123,12 +105,10 @@ describe('sessions', () => {
   });
 
   it('are not lost when no live copy was left', () => {
-    expect(sessionFates(census, 5_000, { ...truth, hadCopy: (id) => id !== 'lost' })).toMatchObject(
-      {
-        before: 5,
-        lost: 0,
-      },
-    );
+    expect(sessionFates(census, 5_000, { ...truth, hadCopy: (id) => id !== 'lost' })).toMatchObject({
+      before: 5,
+      lost: 0,
+    });
   });
 });
 
@@ -141,11 +121,7 @@ describe('the impact on users', () => {
     ['counts from the first failure when that comes late', steady(30_000, 34_000, true), 3_906],
     ['adds a relapse', [...steady(5_000, 9_000, true), call(40_000, true, 2_000)], 5_907],
     ['adds a stray failure at the end', [call(59_000, true)], 1_000],
-    [
-      'is unmitigated after a lasting relapse',
-      [call(5_000, true), ...steady(45_000, 60_000, true)],
-      null,
-    ],
+    ['is unmitigated after a lasting relapse', [call(5_000, true), ...steady(45_000, 60_000, true)], null],
   ])('%s', (_, failures, outageMs) => {
     expect(impactOf([...calm, ...failures], census, 5_000, 60_000).outageMs).toBe(outageMs);
   });
@@ -159,9 +135,11 @@ describe('the impact on users', () => {
       session('e', { user: 3, end: end('own', 6_000) }),
     ];
     const calls = [call(1_000, true), call(6_000, true), ...calm];
-    expect(
-      impactOf(calls, { ...census, sessions, unreachable: ['c', 'd'] }, 5_000, 60_000),
-    ).toMatchObject({ failed: 1, loggedOut: 1, lockedOut: 1 });
+    expect(impactOf(calls, { ...census, sessions, unreachable: ['c', 'd'] }, 5_000, 60_000)).toMatchObject({
+      failed: 1,
+      loggedOut: 1,
+      lockedOut: 1,
+    });
   });
 });
 
@@ -219,12 +197,7 @@ describe('the result', () => {
     ['a sick member after its tolerance', [removal('killed', 'i-bad', 15_000)], 0, 0],
     ['a sick member before its tolerance', [removal('evicted', 'i-bad', 14_999)], 1, 0],
     ['a member that served', [removal('killed', 'i-good', 15_000)], 0, 1],
-    [
-      'one member in two ways',
-      [removal('killed', 'i-good', 15_000), removal('killed', 'i-good', 16_000)],
-      0,
-      1,
-    ],
+    ['one member in two ways', [removal('killed', 'i-good', 15_000), removal('killed', 'i-good', 16_000)], 0, 1],
   ])('judges the removal of %s', (_what, removals, wronglyEvicted, wronglyKilled) => {
     const result = measure({ ...evidence, truth: { ...truth, removals } });
     expect(result).toMatchObject({ wronglyEvicted, wronglyKilled });
@@ -235,9 +208,7 @@ describe('the result', () => {
     expect(validate(result)).toEqual(result);
     expect(() => validate({ ...result, extra: 1 })).toThrow('extra');
     expect(() => validate({ ...result, seed: undefined })).toThrow('seed');
-    expect(() => validate({ ...result, calls: { ...result.calls, failed: -1 } })).toThrow(
-      'calls.failed',
-    );
+    expect(() => validate({ ...result, calls: { ...result.calls, failed: -1 } })).toThrow('calls.failed');
   });
 
   it('is written as an object, several as an array, and not at all when wrong', async () => {

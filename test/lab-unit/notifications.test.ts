@@ -1,19 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import {
-  type Inboxes,
-  mailed,
-  notPaged,
-  paged,
-  resolved,
-} from '../../lab/scenarios/notifications.ts';
+import { type Inboxes, mailed, notPaged, paged, resolved } from '../../lab/scenarios/notifications.ts';
 
 const post = (url: string, event_action: string, summary = '') => ({
   url,
   headers: {},
   body: JSON.stringify({ event_action, payload: { summary } }),
 });
-const pager = (action: string, summary?: string) =>
-  post('https://events.pagerduty.com/v2/enqueue', action, summary);
+const pager = (action: string, summary?: string) => post('https://events.pagerduty.com/v2/enqueue', action, summary);
 const inboxes = (region: Partial<Inboxes['region']>): Inboxes => ({
   region: { mails: [], posted: [], ...region },
 });
@@ -24,19 +17,14 @@ describe('the checks of notifications', () => {
       posted: [pager('trigger', 'partition 7'), pager('trigger', 'quorum lost')],
     });
     expect(paged(sent, /partition/, /7/)).toEqual([]);
-    expect(paged(sent, /partition/, /quorum/)).toEqual([
-      'none of 2 pages says partition and quorum',
-    ]);
+    expect(paged(sent, /partition/, /quorum/)).toEqual(['none of 2 pages says partition and quorum']);
     expect(notPaged(sent)).toHaveLength(1);
   });
 
   it('count neither a mail, a chat message nor a resolution as a page', () => {
     const sent = inboxes({
       mails: [{ subject: 'api: slow', text: 'quorate replace i-1', atMs: 0, moment: 'begun' }],
-      posted: [
-        post('https://hooks.slack.com/services/x', 'trigger', 'slow'),
-        pager('resolve', 'slow'),
-      ],
+      posted: [post('https://hooks.slack.com/services/x', 'trigger', 'slow'), pager('resolve', 'slow')],
     });
     expect(paged(sent, /slow/)).toHaveLength(1);
     expect(notPaged(sent)).toEqual([]);

@@ -11,34 +11,22 @@ describe("the lab's fleets file", () => {
   it.each([
     ['5.7', '5.x'],
     ['2.6', '2.x'],
-  ] as const)(
-    'tells of line %s that it is %s, and is one that users may write',
-    async (line, version) => {
-      for (const profile of PROFILES) {
-        const [fleet, ...others] = readFleets(
-          await fleetsFor({ profile, line, hasStandby: false }),
-          'fleets.yml',
-        );
-        expect(others).toEqual([]);
-        expect(fleet).toMatchObject({ name: 'api', member: { version }, policy: { mode: 'act' } });
-      }
-    },
-  );
+  ] as const)('tells of line %s that it is %s, and is one that users may write', async (line, version) => {
+    for (const profile of PROFILES) {
+      const [fleet, ...others] = readFleets(await fleetsFor({ profile, line, hasStandby: false }), 'fleets.yml');
+      expect(others).toEqual([]);
+      expect(fleet).toMatchObject({ name: 'api', member: { version }, policy: { mode: 'act' } });
+    }
+  });
 
-  it.each(PROFILES)(
-    'has the tolerances of the %s profile that runs are measured by',
-    async (profile) => {
-      const [fleet] = readFleets(
-        await fleetsFor({ profile, line: '5.7', hasStandby: false }),
-        'fleets.yml',
-      );
-      expect(fleet?.policy).toMatchObject({
-        silenceToleranceMs: tolerancesOf(profile, 'silence').goalMs,
-        faultToleranceMs: tolerancesOf(profile, 'fault').goalMs,
-        partialStallToleranceMs: tolerancesOf(profile, 'partialStall').goalMs,
-      });
-    },
-  );
+  it.each(PROFILES)('has the tolerances of the %s profile that runs are measured by', async (profile) => {
+    const [fleet] = readFleets(await fleetsFor({ profile, line: '5.7', hasStandby: false }), 'fleets.yml');
+    expect(fleet?.policy).toMatchObject({
+      silenceToleranceMs: tolerancesOf(profile, 'silence').goalMs,
+      faultToleranceMs: tolerancesOf(profile, 'fault').goalMs,
+      partialStallToleranceMs: tolerancesOf(profile, 'partialStall').goalMs,
+    });
+  });
 });
 
 describe("the lab's fleets file for a fleet that may move", () => {

@@ -30,11 +30,7 @@ describe('security groups', () => {
   });
 
   it.each([
-    [
-      'the prefix list of one service',
-      { PrefixListIds: [{ PrefixListId: 'pl-1' }] },
-      [PLAN.dynamodbPort],
-    ],
+    ['the prefix list of one service', { PrefixListIds: [{ PrefixListId: 'pl-1' }] }, [PLAN.dynamodbPort]],
     ['everywhere', { IpRanges: [{ CidrIp: '0.0.0.0/0' }] }, [PLAN.dynamodbPort, PLAN.s3Port]],
     ['an address of the VPC', { IpRanges: [{ CidrIp: '10.0.0.1/32' }] }, []],
   ])('let functions out to services of AWS by port 443 to %s', (_, peer, ports) => {
@@ -56,9 +52,7 @@ describe('security groups', () => {
       out: [{ from: NODES, to: ['0.0.0.0/0'], ports: null }],
       in: [{ from: OBSERVERS, to: NODES, ports: [5701, 5701] }],
     });
-    expect(shut).toContain(
-      'ip saddr { 10.0.0.9 } ip daddr { 10.0.0.1, 10.0.0.2 } tcp dport 5701-5701 return',
-    );
+    expect(shut).toContain('ip saddr { 10.0.0.9 } ip daddr { 10.0.0.1, 10.0.0.2 } tcp dport 5701-5701 return');
     expect(shut).toContain('ip daddr { 10.0.0.1, 10.0.0.2 } drop');
   });
 });

@@ -16,25 +16,16 @@ const call = (servedBy: string | null, startMs: number, durationMs = 10): Call =
   failed: false,
   servedBy,
 });
-const sideOf = (address: string): string | null =>
-  ({ b1: 'blue', b2: 'blue', g1: 'green' })[address] ?? null;
+const sideOf = (address: string): string | null => ({ b1: 'blue', b2: 'blue', g1: 'green' })[address] ?? null;
 
 describe('how often users change sides', () => {
   it('is not counted while one side serves them, whichever member answers', () => {
-    expect(flipsOf([call('b1', 0), call('b2', 20), call(null, 40), call('b1', 60)], sideOf)).toBe(
-      0,
-    );
+    expect(flipsOf([call('b1', 0), call('b2', 20), call(null, 40), call('b1', 60)], sideOf)).toBe(0);
     expect(flipsOf([], sideOf)).toBe(0);
   });
 
   it('is once for a switch, calls that were under way included', () => {
-    const calls = [
-      call('b1', 0),
-      call('b2', 10, 50),
-      call('g1', 20),
-      call('b1', 25),
-      call('g1', 70),
-    ];
+    const calls = [call('b1', 0), call('b2', 10, 50), call('g1', 20), call('b1', 25), call('g1', 70)];
     expect(flipsOf(calls, sideOf)).toBe(1);
   });
 
@@ -141,9 +132,7 @@ describe('what is left of a move', () => {
     leads = users,
   ): Sides => ({
     region: {
-      rules: () => [
-        { priority: 1, header, forward: [{ targetGroupArn: `${leads}-targets`, weight: 1 }] },
-      ],
+      rules: () => [{ priority: 1, header, forward: [{ targetGroupArn: `${leads}-targets`, weight: 1 }] }],
       scaling: { groups: new Map(groups.map((each) => [each.name, each])) },
     },
     routing: { now: () => users },
@@ -159,19 +148,13 @@ describe('what is left of a move', () => {
 
   it('is whatever still runs, is still suspended, still leads somewhere', () => {
     const both = [group('api-servers', 3, ['AZRebalance']), group('api-green', 3)];
-    expect(
-      leftovers(
-        sides(both, 'api-green', { name: 'x-quorate-preview', value: 'api' }, 'api-servers'),
-      ),
-    ).toEqual([
+    expect(leftovers(sides(both, 'api-green', { name: 'x-quorate-preview', value: 'api' }, 'api-servers'))).toEqual([
       'api-servers still has 3, and wants 3',
       'api-servers: AZRebalance still suspended',
       'the rule for verifying is still there',
       'a rule still leads to api-servers',
     ]);
-    expect(leftovers(sides(both, null))).toContain(
-      'users are sent to more than one side, or to none',
-    );
+    expect(leftovers(sides(both, null))).toContain('users are sent to more than one side, or to none');
   });
 });
 

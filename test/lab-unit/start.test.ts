@@ -7,13 +7,9 @@ import { createStory } from '../../lab/story/story.ts';
 
 it('says why the lab cannot run on a Mac, and runs the demo', async () => {
   const mac = "data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})";
-  const { exitCode, stdout, stderr } = await run(
-    process.execPath,
-    ['--import', mac, 'lab/start.ts'],
-    {
-      signal: AbortSignal.timeout(240_000),
-    },
-  );
+  const { exitCode, stdout, stderr } = await run(process.execPath, ['--import', mac, 'lab/start.ts'], {
+    signal: AbortSignal.timeout(240_000),
+  });
   expect(stderr).toContain('missing: Linux (this is darwin)');
   expect(stdout).toContain('This is a recording');
   expect(stdout.trimEnd()).toMatch(/demo\.html$/);

@@ -129,10 +129,7 @@ describe('the live story', () => {
   it('prints of a sentence that begins like the last one the rest, and all of it when something is missing', () => {
     const text = told((story, at) => {
       story.sentence(at(1), 'QuorumLost: 1 of 3; a is Dead for 1.0 s; failover: verify done');
-      story.sentence(
-        at(2),
-        'QuorumLost: 1 of 3; a is Dead for 2.0 s; failover: carry done; 5 left',
-      );
+      story.sentence(at(2), 'QuorumLost: 1 of 3; a is Dead for 2.0 s; failover: carry done; 5 left');
       story.sentence(at(3), 'QuorumLost: 1 of 3; a is Dead for 3.0 s');
       story.sentence(at(4), 'Quorate: 3 of 3; failover: carry done');
     });
@@ -147,9 +144,7 @@ describe('the live story', () => {
 });
 
 const everything = (story: Story): void => {
-  story.phase(
-    'A heading that is by far too long for one line of a narrow terminal, or so it seems',
-  );
+  story.phase('A heading that is by far too long for one line of a narrow terminal, or so it seems');
   story.note('word '.repeat(60));
   story.users({ perSecond: 60, failedPerSecond: 20 });
   story.sentence(START_MS, 'word '.repeat(60));
@@ -182,9 +177,7 @@ describe('the terminal', () => {
 describe('the tables', () => {
   it('count what a fault brings about from the fault, also when it was there before the whole of it', () => {
     const before = { ...RESULT, evictedAtMs: (RESULT.faultAtMs ?? 0) - 800 };
-    expect(told((story) => story.summary(before))).toMatch(
-      /evicted \(left the cluster\) +0\.0 s\n/,
-    );
+    expect(told((story) => story.summary(before))).toMatch(/evicted \(left the cluster\) +0\.0 s\n/);
   });
 
   it('count from the fault and say never as what it is', () => {
@@ -202,9 +195,7 @@ describe('the tables', () => {
     expect(new Set(rows.map((row) => row.length)).size).toBe(1);
     expect(text).toMatch(/without Quorate +with Quorate\n/);
     const words = text.replaceAll(/\s+/g, ' ');
-    expect(words).toContain(
-      'Without Quorate: 2,412 failed requests, and requests still fail when the run ends.',
-    );
+    expect(words).toContain('Without Quorate: 2,412 failed requests, and requests still fail when the run ends.');
     expect(words).toContain(
       'With Quorate: 312 failed requests; requests succeed again after 13.2 s, but the fleet has not recovered when the run ends.',
     );

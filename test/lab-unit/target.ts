@@ -69,10 +69,7 @@ export const startTarget = async (address: string, port: number): Promise<Target
 };
 
 /** @returns what `read` gives once it satisfies `wanted`; fails with the last value when that never happens. */
-export const eventually = async <T>(
-  read: () => T | Promise<T>,
-  wanted: (value: T) => boolean,
-): Promise<T> => {
+export const eventually = async <T>(read: () => T | Promise<T>, wanted: (value: T) => boolean): Promise<T> => {
   const untilMs = Date.now() + 60_000;
   for (;;) {
     const value = await read();

@@ -67,9 +67,7 @@ it('a page is due when over half have failed for 60 s', () => {
   expect(judged({ requests: failing(100, 200, 300), messages })).toEqual(['no-page 260']);
   expect(judged({ requests: failing(100, 200, 250), messages })).toEqual([]);
   expect(judged({ requests: failing(50, 200, 300), messages })).toEqual([]);
-  const withBreak = failing(100, 200, 300).map((each, s) =>
-    s >= 238 && s < 250 ? { ...each, failed: 0 } : each,
-  );
+  const withBreak = failing(100, 200, 300).map((each, s) => (s >= 238 && s < 250 ? { ...each, failed: 0 } : each));
   expect(judged({ requests: withBreak, messages })).toEqual(['no-page 260']);
 });
 
@@ -89,10 +87,7 @@ describe('lost sessions', () => {
   });
 
   it('may not be denied', () => {
-    const messages = [
-      message(110, 'page', LOST),
-      message(130, 'closing', 'no session loss expected'),
-    ];
+    const messages = [message(110, 'page', LOST), message(130, 'closing', 'no session loss expected')];
     expect(judged({ lossesAtMs, messages })).toEqual(['loss-denied 130']);
   });
 });
@@ -122,8 +117,7 @@ describe('after 30 s of failures', () => {
 
 describe('a second page in one outage', () => {
   const requests = failing(30, 200, 300);
-  const withSecond = (second: SeenMessage) =>
-    judged({ requests, messages: [message(205, 'page'), second] });
+  const withSecond = (second: SeenMessage) => judged({ requests, messages: [message(205, 'page'), second] });
 
   it('is a breach', () => {
     expect(withSecond(message(250, 'page'))).toEqual(['repeated-page 250']);

@@ -18,9 +18,7 @@ describe('what a run promises', () => {
   it('is a restart where the fleet allows one, and a replacement for a second failure', () => {
     const restarted = { restart: true, replacedAtMs: null, restartedAtMs: 20_000 } as const;
     expect(shortcomings(cured(13_000, restarted))).toEqual([]);
-    expect(shortcomings(cured(13_000, { restart: true }))).toEqual([
-      'the member was not restarted on its host',
-    ]);
+    expect(shortcomings(cured(13_000, { restart: true }))).toEqual(['the member was not restarted on its host']);
     expect(shortcomings(cured(13_000, { ...restarted, scenario: 'fails-again' }))).toEqual([
       'the instance was not replaced',
     ]);
@@ -31,9 +29,7 @@ describe('what a run promises', () => {
     expect(shortcomings(slow)).toEqual([]);
     expect(shortcomings({ ...slow, sessions: { ...slow.sessions, lost: 1 } })).toHaveLength(1);
     for (const other of [{ replacedAtMs: null }, { scenario: 'hung-master' }]) {
-      expect(shortcomings({ ...slow, ...other })).toEqual([
-        'the member was not restarted on its host',
-      ]);
+      expect(shortcomings({ ...slow, ...other })).toEqual(['the member was not restarted on its host']);
     }
   });
 
@@ -50,9 +46,7 @@ describe('what a run promises', () => {
   it("is no breach of the users' judge, except a known one", () => {
     const breach = { rule: 'no-page', atS: 60, detail: 'no page followed' } as const;
     const breaches = [breach, { ...breach, atS: 90, knownCause: 'an impact is forgotten' }];
-    expect(shortcomings(cured(13_000, { breaches }))).toEqual([
-      'no-page at 60 s: no page followed',
-    ]);
+    expect(shortcomings(cured(13_000, { breaches }))).toEqual(['no-page at 60 s: no page followed']);
   });
 
   it('is nothing without Quorate', () => {
@@ -65,18 +59,14 @@ describe('what a run promises', () => {
     const held = cured(6_000, { ...spared, scenario: 'short-pause' });
     expect(shortcomings(held)).toEqual([]);
     const act = { tMs: 1, kind: 'kill', target: 'i-1', outcome: 'done' };
-    expect(shortcomings({ ...held, acts: [act] })).toEqual([
-      'expected no action, but Quorate took: kill',
-    ]);
+    expect(shortcomings({ ...held, acts: [act] })).toEqual(['expected no action, but Quorate took: kill']);
   });
 
   it('is that users are served by a whole fleet, where it may stay as it was', () => {
     const stayed = cured(13_000, { ...spared, scenario: 'abort-after-switch' });
     const calls = { total: 9, failed: 0, perSecond: 200 };
     expect(shortcomings({ ...stayed, calls })).toEqual([]);
-    expect(shortcomings({ ...stayed, calls, recoveredAtMs: null })).toEqual([
-      'the fleet has not recovered',
-    ]);
+    expect(shortcomings({ ...stayed, calls, recoveredAtMs: null })).toEqual(['the fleet has not recovered']);
   });
 
   it('is no replacement when a tuned JVM exits and is restarted, and still no lost session', () => {

@@ -62,9 +62,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
   /** As a deployment does it: one after the other, each when the last one is back. */
   const restartWith = async (flags: readonly string[]): Promise<void> => {
     const { autoScaling, ssm } = clients();
-    const { AutoScalingGroups = [] } = await autoScaling.send(
-      new DescribeAutoScalingGroupsCommand({}),
-    );
+    const { AutoScalingGroups = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
     const isFine = async () => (await quorate('status')).exitCode;
     for (const { InstanceId = '' } of AutoScalingGroups[0]?.Instances ?? []) {
       const commands = [
@@ -109,12 +107,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
 
     expect(rounds).toEqual([
       ['check that asks the cluster', 'deregistration delay', 'not deployed', 'shadow mode'],
-      [
-        'heart-beat time-out',
-        'lives on without memory',
-        'no limit of Metaspace',
-        'shutdown policy',
-      ],
+      ['heart-beat time-out', 'lives on without memory', 'no limit of Metaspace', 'shutdown policy'],
       [],
     ]);
   }, 300_000);

@@ -22,8 +22,7 @@ const PATIENCE = { timeout: 240_000, interval: 2_000 };
 const SERVICE = 'api-server.service';
 const REQUESTS = 20;
 
-const canRun = (): boolean =>
-  isThorough && missingTools().length === 0 && spawnSync('aws', ['--version']).status === 0;
+const canRun = (): boolean => isThorough && missingTools().length === 0 && spawnSync('aws', ['--version']).status === 0;
 
 describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-by-hand-'));
@@ -37,10 +36,8 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
 
   const quorate = async (...args: readonly string[]) =>
     await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment });
-  const paste = async (text: string) =>
-    await run('bash', ['-c', text], { cwd: folder, environment });
-  const status = async () =>
-    JSON.parse((await quorate('status', '--json')).stdout) as ReturnType<typeof statusReport>;
+  const paste = async (text: string) => await run('bash', ['-c', text], { cwd: folder, environment });
+  const status = async () => JSON.parse((await quorate('status', '--json')).stdout) as ReturnType<typeof statusReport>;
   const healthy = async (): Promise<readonly string[]> =>
     (await status()).nodes.flatMap((node) => (node.condition === 'Healthy' ? node.instanceId : []));
   const untilWhole = async (without: readonly string[] = []): Promise<readonly string[]> => {
@@ -67,11 +64,8 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
     return { script, afterwards: /^aws .*/ms.exec(rest)?.[0] ?? '' };
   };
   const group = async (query: string): Promise<string> =>
-    (
-      await paste(
-        `aws autoscaling describe-auto-scaling-groups --query "AutoScalingGroups[0].${query}" --output text`,
-      )
-    ).stdout;
+    (await paste(`aws autoscaling describe-auto-scaling-groups --query "AutoScalingGroups[0].${query}" --output text`))
+      .stdout;
   const inService = async () => await group("Instances[?LifecycleState=='InService'].InstanceId");
 
   const deployAndSendRequests = async (): Promise<void> => {
@@ -87,10 +81,7 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
     const admit = `aws ec2 authorize-security-group-ingress --group-id ${idOf('balancer')} --ip-permissions "IpProtocol=tcp,FromPort=80,ToPort=80,UserIdGroupPairs=[{GroupId=${idOf('nodes')}}]"`;
     expect(await paste(admit)).toMatchObject({ exitCode: 0 });
     const url = `http://${PLAN.balancer('a')}/health`;
-    await onHosts(
-      [first],
-      `for n in $(seq ${REQUESTS}); do curl -s --noproxy "*" -m 2 ${url} || exit; done`,
-    );
+    await onHosts([first], `for n in $(seq ${REQUESTS}); do curl -s --noproxy "*" -m 2 ${url} || exit; done`);
   };
 
   beforeAll(deployAndSendRequests, 400_000);

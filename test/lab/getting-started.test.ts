@@ -4,11 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
-import {
-  CreateLaunchTemplateCommand,
-  DescribeLaunchTemplateVersionsCommand,
-  EC2Client,
-} from '@aws-sdk/client-ec2';
+import { CreateLaunchTemplateCommand, DescribeLaunchTemplateVersionsCommand, EC2Client } from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { printedCommand } from '../../lab/aws-cli.ts';
 import { GROUP } from '../../lab/cloud/world/world.ts';
@@ -92,9 +88,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     const [, stack = '', file = ''] = /--stack-name (\S+) --template-file (\S+)/.exec(create) ?? [];
 
     await typed(`${init} --launch-template ${await separateClusters(endpoint)}`);
-    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
-      { sessions: { maps: ['sessions'] } },
-    ]);
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([{ sessions: { maps: ['sessions'] } }]);
     const engine = new CelEngine();
     const { diagnostics } = engine.validateStandard(new TemplateFile(join(folder, file)));
     engine.free();

@@ -30,9 +30,7 @@ const check = async <T>(name: string): Promise<T> => {
 /** Processes of the whole machine whose command line has this word. */
 const processesWith = async (word: string): Promise<number> => {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
-  const lines = await Promise.all(
-    pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')),
-  );
+  const lines = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')));
   return lines.filter((line) => line.includes(word)).length;
 };
 
@@ -68,13 +66,10 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.formed).toEqual(Object.fromEntries(all.map((address) => [address, all])));
     });
 
-    it.runIf(existsSync('/proc/self/autogroup'))(
-      'give way while they boot, and not any more',
-      () => {
-        const [third, whole] = ['5', '0'].map((share) => [share, share, share, share]);
-        expect(found.shares).toEqual({ booting: third, serving: whole });
-      },
-    );
+    it.runIf(existsSync('/proc/self/autogroup'))('give way while they boot, and not any more', () => {
+      const [third, whole] = ['5', '0'].map((share) => [share, share, share, share]);
+      expect(found.shares).toEqual({ booting: third, serving: whole });
+    });
 
     it('drop a member that hangs once the master refuses it, and not before', () => {
       const { fence, master, killed, cut, hung } = found;

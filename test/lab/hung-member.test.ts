@@ -36,10 +36,7 @@ it.skipIf(missing !== '')(
       .filter(({ kind }) => !(isReplaced && ['fence', 'lift', 'terminate'].includes(kind)))
       .map(({ kind, outcome }) => `${kind}: ${outcome}`);
     // Vitest shows no console output of a test that passes.
-    if (isReplaced)
-      process.stdout.write(
-        `The kill took ${result.slowKillMs} ms, so the instance was replaced.\n`,
-      );
+    if (isReplaced) process.stdout.write(`The kill took ${result.slowKillMs} ms, so the instance was replaced.\n`);
     expect({ ...result, acts }).toMatchObject(isReplaced ? REPLACED : RESTARTED);
   },
   600_000,

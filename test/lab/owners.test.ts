@@ -56,27 +56,23 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a uni
   it.each([
     ['container', 5703, 'a Docker container'],
     ['script', 5701, 'a process without a unit or container'],
-  ])(
-    'pass init, deploy, doctor and replace on a %s host',
-    { timeout: 600_000 },
-    async (host, port, owner) => {
-      const started = await startRegion('--unprepared', '--host', host);
-      ({ region } = started);
-      Object.assign(environment, started.told);
+  ])('pass init, deploy, doctor and replace on a %s host', { timeout: 600_000 }, async (host, port, owner) => {
+    const started = await startRegion('--unprepared', '--host', host);
+    ({ region } = started);
+    Object.assign(environment, started.told);
 
-      await quorate('init', '--staging', '--yes', '--email', 'ops@example.com');
-      expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
-        { member: { port, service: null, cluster: 'lab', version: '5.x' } },
-      ]);
-      await quorate('deploy');
-      await expect.poll(async () => await quorate('status'), SOON).toContain('Quorate');
-      expect(await quorate('doctor')).toContain(`the member runs as ${owner}`);
+    await quorate('init', '--staging', '--yes', '--email', 'ops@example.com');
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
+      { member: { port, service: null, cluster: 'lab', version: '5.x' } },
+    ]);
+    await quorate('deploy');
+    await expect.poll(async () => await quorate('status'), SOON).toContain('Quorate');
+    expect(await quorate('doctor')).toContain(`the member runs as ${owner}`);
 
-      const [instanceId = ''] = /\bi-[0-9a-f]{8,}/.exec(await quorate('status', '--json')) ?? [];
-      await quorate('replace', instanceId, '--yes', '--reason', 'test');
-      await expect
-        .poll(async () => await commandsTo(instanceId), SOON)
-        .toEqual([expect.stringMatching(/stop-member: stopped pid \d+ in [\d.]+ s, fence \d+$/)]);
-    },
-  );
+    const [instanceId = ''] = /\bi-[0-9a-f]{8,}/.exec(await quorate('status', '--json')) ?? [];
+    await quorate('replace', instanceId, '--yes', '--reason', 'test');
+    await expect
+      .poll(async () => await commandsTo(instanceId), SOON)
+      .toEqual([expect.stringMatching(/stop-member: stopped pid \d+ in [\d.]+ s, fence \d+$/)]);
+  });
 });

@@ -27,16 +27,10 @@ const OPTIONS: Omit<RunOptions, 'build'> = {
 
 export const played = async (scenario: string): Promise<ScenarioResult> => {
   const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
-  const { result, recording, report } = await rehearseWithFiles(
-    scenario,
-    { ...OPTIONS, build },
-    'file',
-  );
+  const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);
   // The scenarios suspend members, which only the evidence from their hosts can tell.
   expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
-  expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain(
-    'No difference',
-  );
+  expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain('No difference');
   return result;
 };

@@ -7,9 +7,7 @@ import { createInterface } from 'node:readline';
 /** What the lab says once its members have formed: settings of the environment, and of the network. */
 export type Told = Readonly<Record<string, string>>;
 
-export const startRegion = async (
-  ...options: readonly string[]
-): Promise<{ region: ChildProcess; told: Told }> => {
+export const startRegion = async (...options: readonly string[]): Promise<{ region: ChildProcess; told: Told }> => {
   const lab = [process.execPath, 'lab/main.ts', 'cloud', '--port', '0', ...options];
   // It ends with this process, however that ends; and as a group, as by Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {
@@ -18,8 +16,7 @@ export const startRegion = async (
   });
   const told: Record<string, string> = {};
   for await (const line of createInterface({ input: region.stdout })) {
-    for (const [, name = '', value = ''] of line.matchAll(/(\w+)=([^\s=]+)(?=\s|$)/g))
-      told[name] = value;
+    for (const [, name = '', value = ''] of line.matchAll(/(\w+)=([^\s=]+)(?=\s|$)/g)) told[name] = value;
     if (line.startsWith('Ctrl+C')) break;
   }
   if (told['AWS_ENDPOINT_URL'] === undefined) throw new Error('the region did not come up');
@@ -37,9 +34,7 @@ export const endRegion = async (region: ChildProcess | undefined): Promise<void>
 const withoutNpm = (environment: NodeJS.ProcessEnv): Record<string, string> =>
   Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>
-      value === undefined || /^(npm_(?!config_registry)|INIT_CWD|VITEST|NODE_ENV)/.test(name)
-        ? []
-        : [[name, value]],
+      value === undefined || /^(npm_(?!config_registry)|INIT_CWD|VITEST|NODE_ENV)/.test(name) ? [] : [[name, value]],
     ),
   );
 

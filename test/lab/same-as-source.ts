@@ -78,10 +78,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
   it.each(READ_ONLY)('%s answers as the source does', async (...command) => {
     const args = [...command, ...(await optionsFor(60_000))];
 
-    const [source, installed] = await Promise.all([
-      answerOf(SOURCE, args),
-      answerOf(INSTALLED, args),
-    ]);
+    const [source, installed] = await Promise.all([answerOf(SOURCE, args), answerOf(INSTALLED, args)]);
 
     expect(source.answer).not.toHaveProperty('why');
     expect(installed).toEqual(source);
@@ -92,8 +89,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
       const { answer } = await answerOf(INSTALLED, ['audit', ...(await optionsFor(bootMs))]);
       return answer as AuditReport;
     };
-    const gracePeriodIn = ({ findings }: AuditReport) =>
-      findings.find(({ name }) => name === 'short grace period');
+    const gracePeriodIn = ({ findings }: AuditReport) => findings.find(({ name }) => name === 'short grace period');
 
     const [quickBoot, slowBoot] = await Promise.all([auditWith(60_000), auditWith(400_000)]);
 

@@ -54,9 +54,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     await expect
       .poll(async () => await typed('npx quorate replay latest || true'), SOON)
       .toContain(`recorded by Quorate ${version}`);
-    await expect
-      .poll(async () => await typed('npx quorate status'), SOON)
-      .toMatch(/in flight +nothing/);
+    await expect.poll(async () => await typed('npx quorate status'), SOON).toMatch(/in flight +nothing/);
   };
 
   beforeAll(async () => {

@@ -6,29 +6,9 @@ import type { Instance } from '../../src/core/model/observed/inventory.ts';
 import { advisoryOf } from '../../src/views/advisory.ts';
 import { statusVerdict } from '../../src/views/status-report.ts';
 import { HELD } from '../adapters/reports.ts';
-import {
-  HEALTHY_THREE,
-  hung,
-  instance,
-  killed,
-  NO_ANSWER,
-  type Scene,
-  T0,
-  withVictim,
-  works,
-} from '../core/world.ts';
+import { HEALTHY_THREE, hung, instance, killed, NO_ANSWER, type Scene, T0, withVictim, works } from '../core/world.ts';
 import type { FakeFleet } from '../fakes/fleet.ts';
-import {
-  HUNG,
-  heals,
-  LOST,
-  obeys,
-  REPLACED,
-  reportsOf,
-  type Script,
-  toldIn,
-  toldOf,
-} from './told.ts';
+import { HUNG, heals, LOST, obeys, REPLACED, reportsOf, type Script, toldIn, toldOf } from './told.ts';
 
 const becomes =
   (scene: Scene) =>
@@ -43,14 +23,10 @@ const three = (sight: Sight, more: Partial<Instance> = {}): Scene => ({
   instances: [1, 2, 3].map((n) => instance(n, more)),
 });
 
-const members = (...all: number[]): Scene['sights'] =>
-  Object.fromEntries(all.map((n) => [n, works(...all)]));
+const members = (...all: number[]): Scene['sights'] => Object.fromEntries(all.map((n) => [n, works(...all)]));
 
 /** Instances that were launched at that minute and do not listen yet. */
-const booting = (
-  minute: number,
-  ...all: number[]
-): Required<Pick<Scene, 'sights' | 'instances'>> => ({
+const booting = (minute: number, ...all: number[]): Required<Pick<Scene, 'sights' | 'instances'>> => ({
   sights: Object.fromEntries(all.map((n) => [n, killed])),
   instances: all.map((n) => instance(n, { launchedAtMs: T0 + minute * 60_000, target: 'initial' })),
 });
@@ -74,38 +50,33 @@ const firstMessageIn = (reports: readonly TickReport[]): TickReport =>
   reports.find(({ message }) => message !== undefined)!;
 
 const heartbeatOf = (report: TickReport): number | undefined =>
-  metricsOf(report, tallied(EMPTY_TALLY, report), false).find(
-    ({ MetricName }) => MetricName === 'Heartbeat',
-  )?.Value;
+  metricsOf(report, tallied(EMPTY_TALLY, report), false).find(({ MetricName }) => MetricName === 'Heartbeat')?.Value;
 
 describe('a cluster that loses quorum', () => {
   it.each([
     ['act', 'act'],
     ['act', 'tell'],
     ['shadow', 'tell'],
-  ] as const)(
-    'pages when Auto Scaling relaunches all of it (%s, failover: %s)',
-    async (mode, failover) => {
-      const reports = await reportsOf({
-        scene: booting(0.3, 4, 5, 6),
-        policy: { mode, failover },
-        minutes: 4,
-        later: { 3: becomes({ sights: members(4, 5, 6) }) },
-      });
-      const [notice, page, closing, ...more] = toldIn(reports);
+  ] as const)('pages when Auto Scaling relaunches all of it (%s, failover: %s)', async (mode, failover) => {
+    const reports = await reportsOf({
+      scene: booting(0.3, 4, 5, 6),
+      policy: { mode, failover },
+      minutes: 4,
+      later: { 3: becomes({ sights: members(4, 5, 6) }) },
+    });
+    const [notice, page, closing, ...more] = toldIn(reports);
 
-      expect(notice).toMatchObject({ moment: 'begun' });
-      expect(page).toMatchObject({ moment: 'person' });
-      expect(page?.text).toContain('Data: all sessions were lost');
-      expect(page?.afterMs).toBeLessThan(40_000);
-      expect(statusAt(firstMessageIn(reports))).toMatchObject({ you: {}, verdict: 'unhealthy' });
-      expect(closing?.subject).toContain('recovered, but all sessions were lost');
-      expect(more).toEqual([]);
-      const incident = reports.at(-1)?.incident;
-      expect(incident).toMatchObject({ impacts: ['requests', 'quorum'], loss: { extent: 'all' } });
-      expect(incident?.feltMs).toBeLessThanOrEqual(incident!.quietSinceMs! - incident!.sinceMs);
-    },
-  );
+    expect(notice).toMatchObject({ moment: 'begun' });
+    expect(page).toMatchObject({ moment: 'person' });
+    expect(page?.text).toContain('Data: all sessions were lost');
+    expect(page?.afterMs).toBeLessThan(40_000);
+    expect(statusAt(firstMessageIn(reports))).toMatchObject({ you: {}, verdict: 'unhealthy' });
+    expect(closing?.subject).toContain('recovered, but all sessions were lost');
+    expect(more).toEqual([]);
+    const incident = reports.at(-1)?.incident;
+    expect(incident).toMatchObject({ impacts: ['requests', 'quorum'], loss: { extent: 'all' } });
+    expect(incident?.feltMs).toBeLessThanOrEqual(incident!.quietSinceMs! - incident!.sinceMs);
+  });
 
   it('says that some sessions are gone when two of three were relaunched', async () => {
     const { sights, instances } = booting(0.3, 4, 5);
@@ -152,9 +123,7 @@ describe('a cluster that loses quorum', () => {
 
     expect(told[1]).toMatchObject({ moment: 'person' });
     expect(told[1]?.afterMs).toBeLessThan(30_000);
-    expect(told[1]?.text).toContain(
-      'Auto Scaling: HealthCheck and ReplaceUnhealthy stay suspended',
-    );
+    expect(told[1]?.text).toContain('Auto Scaling: HealthCheck and ReplaceUnhealthy stay suspended');
   });
 
   it('pages for a split brain', async () => {
@@ -179,9 +148,7 @@ describe('impact without a loss of quorum', () => {
     });
     const told = toldIn(reports);
 
-    expect(told.map(({ subject }) => subject)).toEqual([
-      'api needs you: no listener forwards to the active group',
-    ]);
+    expect(told.map(({ subject }) => subject)).toEqual(['api needs you: no listener forwards to the active group']);
     expect(told[0]?.afterMs).toBeLessThan(30_000);
     expect(statusAt(firstMessageIn(reports))).toMatchObject({ you: {}, verdict: 'unhealthy' });
     expect(reports.at(-1)?.incident?.impacts).toEqual(['unrouted']);
@@ -299,15 +266,12 @@ describe('failed launches', () => {
   ])('page after a start from size 0, when instances %s', async (_, scene) => {
     const told = await toldOf({ scene: EMPTY, policy, minutes: 5, later: { 2: becomes(scene) } });
 
-    expect(told.map(({ subject }) => subject)).toEqual([
-      'api needs you: new instances fail to start',
-    ]);
+    expect(told.map(({ subject }) => subject)).toEqual(['api needs you: new instances fail to start']);
   });
 });
 
 describe('no message is sent', () => {
-  const leaving = (n: number): Instance =>
-    instance(n, { lifecycle: 'Terminating', target: 'draining' });
+  const leaving = (n: number): Instance => instance(n, { lifecycle: 'Terminating', target: 'draining' });
 
   it('for a scale-in by one', async () => {
     const scene = {
@@ -316,9 +280,7 @@ describe('no message is sent', () => {
       inventory: { desired: 2 },
     };
 
-    expect(
-      await toldOf({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } }),
-    ).toEqual([]);
+    expect(await toldOf({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } })).toEqual([]);
   });
 
   it('for a group that is sized 0 overnight, and no alarm either', async () => {

@@ -35,34 +35,25 @@ const play = async ({ at, untilS, deps }: Story): Promise<FakeFleet> =>
       }
     };
     const options = { fleet: 'api', policy: POLICY, id: 'invocation-1', untilMs };
-    await clock.run(
-      Promise.all([changes(), runLoop({ ...fleet.deps(), ...deps?.(fleet) }, options)]),
-    );
+    await clock.run(Promise.all([changes(), runLoop({ ...fleet.deps(), ...deps?.(fleet) }, options)]));
     return fleet;
   });
 
 /** The seconds in which an action was tried on an instance. */
 const attempts = ({ acts }: FakeFleet, kind: Action['kind'], n: number): readonly number[] => [
   ...new Set(
-    acts
-      .filter(({ act }) => act.kind === kind && w.instanceOf(act) === w.idOf(n))
-      .map(({ atMs }) => secondOf(atMs)),
+    acts.filter(({ act }) => act.kind === kind && w.instanceOf(act) === w.idOf(n)).map(({ atMs }) => secondOf(atMs)),
   ),
 ];
 
-const gapsOf = (seconds: readonly number[]): readonly number[] =>
-  seconds.slice(1).map((s, at) => s - seconds[at]!);
+const gapsOf = (seconds: readonly number[]): readonly number[] => seconds.slice(1).map((s, at) => s - seconds[at]!);
 
-const blocksOf = ({ reports }: FakeFleet) =>
-  reports.flatMap(({ plan }) => ('holds' in plan ? (plan.holds ?? []) : []));
+const blocksOf = ({ reports }: FakeFleet) => reports.flatMap(({ plan }) => ('holds' in plan ? (plan.holds ?? []) : []));
 
 const messagesAbout = ({ reports }: FakeFleet, rail: string) =>
-  reports.flatMap(({ message }) =>
-    message?.holds.some((each) => each.rail === rail) ? [message] : [],
-  );
+  reports.flatMap(({ message }) => (message?.holds.some((each) => each.rail === rail) ? [message] : []));
 
-const wasTried = (fleet: FakeFleet, kind: Action['kind'], n: number): boolean =>
-  attempts(fleet, kind, n).length > 0;
+const wasTried = (fleet: FakeFleet, kind: Action['kind'], n: number): boolean => attempts(fleet, kind, n).length > 0;
 
 /** Member 3 hangs and is killed. AWS throttles its replacement until this second. */
 const throttled = (untilS: number) => (s: number, fleet: FakeFleet) => {
@@ -179,9 +170,7 @@ describe('a final check that stays unclear', () => {
             const round = await observer.look(...call);
             const isRecheck = call[0].probeDeadlineMs === RECHECK_DEADLINE_MS;
             const isFinal = at === 0 && call[0].nodes.length < FIVE.length && !isRecheck;
-            return isFinal
-              ? w.round(observer.name, { ...own.scene.sights, 3: w.works(...FIVE) })
-              : round;
+            return isFinal ? w.round(observer.name, { ...own.scene.sights, 3: w.works(...FIVE) }) : round;
           },
         })),
       }),

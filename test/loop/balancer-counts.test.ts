@@ -37,9 +37,7 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, err
         errors: errorsIn?.(each) ?? each,
         responseMs: 14,
       }));
-      return minute >= failsFromMinute
-        ? { ok: false, error: 'access denied' }
-        : { ok: true, value };
+      return minute >= failsFromMinute ? { ok: false, error: 'access denied' } : { ok: true, value };
     };
     const deps = { ...fleet.deps(), ...(readMs !== null && { balancerMetrics: { read } }) };
     const invocation = async (n: number): Promise<void> => {
@@ -67,9 +65,7 @@ describe("the load balancer's counts", () => {
 
   it('notify of errors in two minutes running, and never page', async () => {
     const { told } = await played({ minutes: 4, errorsIn: (minute) => (minute > 0 ? 900 : 0) });
-    expect(told).toMatchObject([
-      { moment: 'begun', subject: 'api: the load balancer reports errors' },
-    ]);
+    expect(told).toMatchObject([{ moment: 'begun', subject: 'api: the load balancer reports errors' }]);
     const once = await played({ minutes: 4, errorsIn: (minute) => (minute === 1 ? 900 : 0) });
     expect(once.told).toEqual([]);
   });

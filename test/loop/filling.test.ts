@@ -16,8 +16,7 @@ const withNode = (change: Partial<MemberState>): State => {
   const { nodes } = activeGroupState(w.quorate());
   return w.withHere(w.quorate(), { nodes: { ...nodes, 'i-3': { ...nodes['i-3']!, ...change } } });
 };
-const fillingIn = (state: State): MemoryTrend | undefined =>
-  activeGroupState(state).nodes['i-3']?.filling;
+const fillingIn = (state: State): MemoryTrend | undefined => activeGroupState(state).nodes['i-3']?.filling;
 
 describe('how memory fills', () => {
   let store: MemoryStore;
@@ -53,9 +52,7 @@ describe('how memory fills', () => {
       await known.note(withNode({ filling }));
       written.add(await store.notes.read('api', 'memory'));
     }
-    const times = [...written].map(
-      (text) => JSON.parse(text ?? '')['i-3'].filling.classes[0].atS - atS,
-    );
+    const times = [...written].map((text) => JSON.parse(text ?? '')['i-3'].filling.classes[0].atS - atS);
     expect(times).toEqual([0, 60, 660]);
   });
 

@@ -15,9 +15,6 @@ describe('an invocation', () => {
   });
 
   it('watches for two minutes, and leaves the last tick its time', () => {
-    expect([watchUntilMs(T0, 150_000), watchUntilMs(T0, 90_000)]).toEqual([
-      T0 + 120_000,
-      T0 + 70_000,
-    ]);
+    expect([watchUntilMs(T0, 150_000), watchUntilMs(T0, 90_000)]).toEqual([T0 + 120_000, T0 + 70_000]);
   });
 });

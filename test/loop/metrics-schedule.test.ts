@@ -31,16 +31,11 @@ const fetchesFor = async (change: Partial<MemberState>, isSingleLook = false) =>
   const cache = new InventoryCache();
   const probers: string[] = [];
   for (; nowMs < START_MS + 120_000; nowMs += TICK_MS) {
-    const rounds = await cache.look(
-      context,
-      'blue',
-      [{ instanceId: 'i-1', address: '127.0.0.1' }],
-      {
-        probeDeadlineMs: 5_000,
-        questions: NO_QUESTIONS,
-        before,
-      },
-    );
+    const rounds = await cache.look(context, 'blue', [{ instanceId: 'i-1', address: '127.0.0.1' }], {
+      probeDeadlineMs: 5_000,
+      questions: NO_QUESTIONS,
+      before,
+    });
     for (const round of rounds) {
       if ('findings' in round && round.findings['i-1']?.memory) probers.push(round.observer);
     }

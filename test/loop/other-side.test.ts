@@ -129,12 +129,7 @@ describe('of the other side', () => {
   it('no such call is made, and nothing else is held up, while its addresses are not known', async () => {
     const { observation, asked } = await worldOf({}, null).see(MOVING);
     expect(observation.move?.previews).toMatchObject([{ observer: 'probe-a', answer: 'silent' }]);
-    expect(asked).toEqual([
-      'inventory blue',
-      'inventory green',
-      'look blue i-1,i-2 ',
-      'look green i-5 ',
-    ]);
+    expect(asked).toEqual(['inventory blue', 'inventory green', 'look blue i-1,i-2 ', 'look green i-5 ']);
   });
 
   it('nothing is read of a fleet without routing', async () => {

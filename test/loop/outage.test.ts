@@ -145,9 +145,7 @@ describe('members that leave', () => {
     const left = FIVE.filter((n) => !gone.includes(n));
     return {
       ...cluster(sight, ...left),
-      instances: FIVE.map((n) =>
-        instance(n, gone.includes(n) ? { lifecycle: 'Terminating', target: 'draining' } : {}),
-      ),
+      instances: FIVE.map((n) => instance(n, gone.includes(n) ? { lifecycle: 'Terminating', target: 'draining' } : {})),
       inventory: { desired: left.length },
     };
   };

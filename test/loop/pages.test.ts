@@ -5,17 +5,7 @@ import type { OperatorCommand } from '../../src/core/model/observed/commands.ts'
 import { activeGroupState } from '../../src/core/model/state.ts';
 import { advisoryOf } from '../../src/views/advisory.ts';
 import { writeMessage } from '../../src/views/message.ts';
-import {
-  hung,
-  inSync,
-  instance,
-  killed,
-  NO_ANSWER,
-  POLICY,
-  type Scene,
-  T0,
-  works,
-} from '../core/world.ts';
+import { hung, inSync, instance, killed, NO_ANSWER, POLICY, type Scene, T0, works } from '../core/world.ts';
 import type { FakeFleet } from '../fakes/fleet.ts';
 import { HUNG, LOST, obeys, reportsOf, type Script, toldIn, toldOf } from './told.ts';
 
@@ -44,8 +34,7 @@ const ALL_WAIT: Scene = {
 const POISON: Script = {
   scene: { sights: { 1: fast, 2: fast, 3: stalled(...ALL) } },
   onAct: (fleet) => (act) => {
-    if (act.kind === 'kill')
-      fleet.scene = { sights: { 1: answering(2, 1, 2), 2: answering(2, 1, 2), 3: killed } };
+    if (act.kind === 'kill') fleet.scene = { sights: { 1: answering(2, 1, 2), 2: answering(2, 1, 2), 3: killed } };
   },
   later: {
     1: (fleet) => {
@@ -109,8 +98,7 @@ describe('a page', () => {
       canary: { answer: 'silent', partition: 7, forMs: 6_000, fastestMs: 2 },
     } as const;
     const onAct: Script['onAct'] = (fleet) => (act) => {
-      if (act.kind === 'kill')
-        fleet.scene = { sights: { 1: answering(2, 1, 2), 2: blocked, 3: killed } };
+      if (act.kind === 'kill') fleet.scene = { sights: { 1: answering(2, 1, 2), 2: blocked, 3: killed } };
     };
     const told = await toldOf({ scene: POISON.scene, onAct, minutes: 2 });
     const pages = told.filter(({ moment }) => moment === 'person');
@@ -127,9 +115,7 @@ describe('a page', () => {
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.text).toContain('i-4 responds and may hold the only copy');
-    expect(told[1]?.text).toMatch(
-      /You: npx --no-install quorate evict --fleet api i-4 .*may lose data/,
-    );
+    expect(told[1]?.text).toMatch(/You: npx --no-install quorate evict --fleet api i-4 .*may lose data/);
   });
 });
 
@@ -138,9 +124,7 @@ describe('slowness pages nobody', () => {
     const told = await toldOf({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
 
     expect(told).toMatchObject([{ moment: 'begun', subject: 'api: slow responses from i-3' }]);
-    expect(told[0]?.text).toContain(
-      'You: npx --no-install quorate replace --fleet api i-3 --reason "..."',
-    );
+    expect(told[0]?.text).toContain('You: npx --no-install quorate replace --fleet api i-3 --reason "..."');
   });
 
   it('on all members', async () => {
@@ -181,11 +165,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
     ['the last copy', LAST_COPY, 'evict'],
     ['a spared island', ISLAND, 'evict'],
     ['a fault that follows the data', POISON, 'evict'],
-    [
-      'a hung member in standby',
-      { scene: { ...HUNG, instances: inStandby, inventory: { desired: 2 } } },
-      'evict',
-    ],
+    ['a hung member in standby', { scene: { ...HUNG, instances: inStandby, inventory: { desired: 2 } } }, 'evict'],
     ['an untagged group', { scene: { ...HUNG, inventory: { groupTagged: false } } }, 'plan'],
     [
       'a hung member in standby of an untagged group',
@@ -248,9 +228,7 @@ it('a retained group is named in the closing message and in a reminder', async (
 
   expect(first.message).toBeNull();
   expect(writeMessage(report!, message!, '--fleet api').text).toContain(RETIRE);
-  expect(writeMessage(report!, { ...report!.message!, state }, '--fleet api').text).toContain(
-    RETIRE,
-  );
+  expect(writeMessage(report!, { ...report!.message!, state }, '--fleet api').text).toContain(RETIRE);
   const status = {
     fleet: 'api',
     nowMs: activeGroupState(state).lastTickMs,

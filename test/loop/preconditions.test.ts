@@ -74,14 +74,8 @@ const MOVED = { instanceId: idOf(1), address: '10.0.0.99' };
 const STRANGER = { instanceId: idOf(7), address: addressOf(1) };
 
 describe.each<[string, (node: InstanceRef) => GroupAction]>([
-  [
-    'carry, from',
-    (node) => ({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [node], to: [NODE] }),
-  ],
-  [
-    'carry, to',
-    (node) => ({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [NODE], to: [node] }),
-  ],
+  ['carry, from', (node) => ({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [node], to: [NODE] })],
+  ['carry, to', (node) => ({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [NODE], to: [node] })],
   ['restore', (node) => ({ kind: 'restore', side: 'green', job: 1, to: [node] })],
   ['keep', (node) => ({ kind: 'keep', side: 'blue', nodes: [node] })],
   ['dismiss', (node) => ({ kind: 'dismiss', side: 'blue', node })],
@@ -151,9 +145,10 @@ it('reads again what the acts rest on, and no more', async () => {
   };
   expect(await reads(...RELEASING)).toEqual([]);
   expect(await reads({ kind: 'switch', side: 'green' })).toEqual(['green', 'routing']);
-  expect(
-    await reads({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [], to: [] }),
-  ).toEqual(['blue', 'green']);
+  expect(await reads({ kind: 'carry', side: 'green', job: 1, undoes: null, from: [], to: [] })).toEqual([
+    'blue',
+    'green',
+  ]);
 });
 
 it('a fence is not begun under an address that another instance has by now (I12)', () => {

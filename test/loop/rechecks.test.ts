@@ -27,10 +27,7 @@ const play = async ({ startsEveryMs = Infinity, arrange }: Story) => {
     },
   }));
   const start = async (id: string) =>
-    await runLoop(
-      { ...fleet.deps(), observers },
-      { fleet: 'api', policy: POLICY, id, untilMs: ENDS_AT_MS },
-    );
+    await runLoop({ ...fleet.deps(), observers }, { fleet: 'api', policy: POLICY, id, untilMs: ENDS_AT_MS });
   const schedule = async () => {
     const invocations = [start('first')];
     await clock.sleep(HANGS_AT_MS - T0);
@@ -49,19 +46,16 @@ const play = async ({ startsEveryMs = Infinity, arrange }: Story) => {
 /** The first failed probe comes at most one tick after the hang, and the kill at most one tick after the tolerance. */
 const ON_TIME_MS = POLICY.tickEveryMs + POLICY.silenceToleranceMs + POLICY.suspectTickEveryMs;
 
-it.each([1_500, 4_000, 7_000])(
-  'kills once and on time while a successor starts every %i ms',
-  async (startsEveryMs) => {
-    const { fleet, invocations, killedAfterMs } = await play({ startsEveryMs });
+it.each([1_500, 4_000, 7_000])('kills once and on time while a successor starts every %i ms', async (startsEveryMs) => {
+  const { fleet, invocations, killedAfterMs } = await play({ startsEveryMs });
 
-    expect(killedAfterMs).toHaveLength(1);
-    expect(killedAfterMs[0]).toBeLessThanOrEqual(ON_TIME_MS);
-    expect(invocations[0]?.ended).toBe('superseded');
-    expect(invocations.filter(({ ticks }) => ticks > 0).length).toBeGreaterThan(2);
-    const gapsMs = fleet.reports.slice(1).map(({ atMs }, at) => atMs - fleet.reports[at]!.atMs);
-    expect(Math.max(...gapsMs)).toBeLessThanOrEqual(POLICY.tickEveryMs + 100);
-  },
-);
+  expect(killedAfterMs).toHaveLength(1);
+  expect(killedAfterMs[0]).toBeLessThanOrEqual(ON_TIME_MS);
+  expect(invocations[0]?.ended).toBe('superseded');
+  expect(invocations.filter(({ ticks }) => ticks > 0).length).toBeGreaterThan(2);
+  const gapsMs = fleet.reports.slice(1).map(({ atMs }, at) => atMs - fleet.reports[at]!.atMs);
+  expect(Math.max(...gapsMs)).toBeLessThanOrEqual(POLICY.tickEveryMs + 100);
+});
 
 it('keeps an answer whose write lost against another write', async () => {
   const stored: string[] = [];

@@ -9,10 +9,7 @@ import * as w from '../core/world.ts';
 const third = (more: Partial<Instance>) => [w.instance(1), w.instance(2), w.instance(3, more)];
 const order = { id: 'o', kind: 'replace', instanceId: 'i-3', by: 'a', reason: 'b' } as const;
 /** The third is being replaced in good order. */
-const retiring = play(
-  () => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }),
-  [1, 1],
-).state;
+const retiring = play(() => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }), [1, 1]).state;
 
 describe('at the last moment', () => {
   it.each<[string, Partial<Instance>, State, string | null]>([
@@ -21,12 +18,7 @@ describe('at the last moment', () => {
     ['one that waits in a hook', { lifecycle: 'Terminating:Wait' }, w.quorate(), null],
     ['one that drains first', { lifecycle: 'Terminating' }, w.quorate(), null],
     ['one that stands by for us', { lifecycle: 'Standby' }, retiring, null],
-    [
-      'one that others put in standby',
-      { lifecycle: 'Standby' },
-      w.quorate(),
-      'it is leaving the group',
-    ],
+    ['one that others put in standby', { lifecycle: 'Standby' }, w.quorate(), 'it is leaving the group'],
   ])('%s', (_, more, state, reason) => {
     const inventory = { ok: true, value: w.inventoryOf(third(more)) } as const;
     const target = { instanceId: 'i-3', address: w.addressOf(3) };

@@ -74,9 +74,7 @@ describe('people are told', () => {
     expect(first).toBeLessThan(MINUTE_MS);
     expect(Math.round((second - first) / MINUTE_MS)).toBe(15);
     expect(Math.round((third - second) / MINUTE_MS)).toBe(15);
-    expect(told[1]?.text).toContain(
-      'You: npx --no-install quorate failover --fleet api --reason "..."',
-    );
+    expect(told[1]?.text).toContain('You: npx --no-install quorate failover --fleet api --reason "..."');
   });
 
   it('in shadow mode of the member that would have been evicted, with one page when it stays', async () => {
@@ -116,9 +114,7 @@ describe('people are told', () => {
     expect(moments(told)).toEqual(['begun', 'person']);
     // Each of the ten invocations knows what the last one held.
     const isHeld = reports.map(({ plan }) => plan.kind === 'hold' && plan.holds.length > 0);
-    const unknown = reports.filter(
-      ({ heldBefore = [] }, n) => isHeld[n] && heldBefore.length === 0,
-    );
+    const unknown = reports.filter(({ heldBefore = [] }, n) => isHeld[n] && heldBefore.length === 0);
     expect(unknown).toHaveLength(1);
     expect(told[1]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
   });
@@ -131,12 +127,8 @@ describe('people are told', () => {
     const told = await toldOf({ scene: HUNG, onAct: obeys, policy, later: { 3: hangs } });
 
     expect(moments(told)).toEqual(['begun', 'over', 'begun', 'person']);
-    expect(told[3]?.text).toMatch(
-      /rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./,
-    );
-    expect(told[3]?.text).toContain(
-      'You: npx --no-install quorate evict --fleet api i-1 --reason "..."',
-    );
+    expect(told[3]?.text).toMatch(/rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./);
+    expect(told[3]?.text).toContain('You: npx --no-install quorate evict --fleet api i-1 --reason "..."');
   });
 
   it('not that all is well while users fail everywhere', async () => {
@@ -149,9 +141,7 @@ describe('people are told', () => {
     const told = await toldOf({ scene: HUNG, onAct, later: { 3: replaced } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
-    expect(told[1]?.subject).toBe(
-      'api needs you: requests are failing, but all members are healthy',
-    );
+    expect(told[1]?.subject).toBe('api needs you: requests are failing, but all members are healthy');
   });
 
   it('of what is left to Auto Scaling, because nothing was evicted', async () => {
@@ -162,9 +152,7 @@ describe('people are told', () => {
     };
     const told = await toldOf({ scene, minutes: 7 });
 
-    expect(told.map(({ subject }) => subject).join()).toContain(
-      'resumed Auto Scaling health checks',
-    );
+    expect(told.map(({ subject }) => subject).join()).toContain('resumed Auto Scaling health checks');
   });
 
   it('that it is over only when members reach each other', async () => {
@@ -190,9 +178,7 @@ describe('people are told', () => {
     const told = await toldOf({ scene, later: { 3: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
-    expect(told[1]?.text).toContain(
-      'You: npx --no-install quorate evict --fleet api i-3 --reason "..."',
-    );
+    expect(told[1]?.text).toContain('You: npx --no-install quorate evict --fleet api i-3 --reason "..."');
   });
 
   it('of a member that never comes back, after ten minutes', async () => {
@@ -215,9 +201,7 @@ describe('people are told', () => {
     const told = await toldOf({ scene, later: { 3: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
-    expect(told[1]?.text).toContain(
-      'the application fails on i-1, i-2, i-3, although every member is healthy.',
-    );
+    expect(told[1]?.text).toContain('the application fails on i-1, i-2, i-3, although every member is healthy.');
     expect(told[1]?.afterMs).toBeLessThan(MINUTE_MS);
     expect(reports.filter(({ usersFail }) => usersFail?.isNew)).toHaveLength(1);
   });
@@ -225,9 +209,7 @@ describe('people are told', () => {
   it('twice when the application fails on several members, and users are led to the others', async () => {
     const unserved = { ...works(1, 2, 3), application: zombie.application };
     const sights = { 1: works(1, 2, 3), 2: unserved, 3: unserved };
-    const instances = [1, 2, 3].map((n) =>
-      instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' }),
-    );
+    const instances = [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' }));
     const told = await toldOf({ scene: { sights, instances }, minutes: 32, later: { 30: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);

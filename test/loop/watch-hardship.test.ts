@@ -90,9 +90,7 @@ describe('watch', () => {
     await clock.run(Promise.all([start(), hangs()]));
     expect(fleet.acts).toEqual([]);
     expect(inFlightOf(fleet.store.row('api').state!)).toBeNull();
-    expect(fleet.reports.some(({ sentence }) => sentence.includes('(I2): it is leaving'))).toBe(
-      true,
-    );
+    expect(fleet.reports.some(({ sentence }) => sentence.includes('(I2): it is leaving'))).toBe(true);
   });
 
   it('remembers and tells what it did although the store fails just then', async () => {
@@ -124,18 +122,10 @@ describe('watch', () => {
 
   it('goes on counting over a hand-over, and the successor tells how the eviction ended', async () => {
     const { clock, fleet, at, start, hangs } = setUp();
-    await clock.run(
-      Promise.all([
-        start(),
-        hangs(),
-        at(28_000, async () => await start(fleet.deps(), { id: 'two' })),
-      ]),
-    );
+    await clock.run(Promise.all([start(), hangs(), at(28_000, async () => await start(fleet.deps(), { id: 'two' }))]));
     expect(fleet.kinds()).toEqual(['deregister', 'kill', 'replace']);
     expect(fleet.acts[0]?.atMs).toBeLessThan(T0 + HUNG_AT_MS + 14_000);
-    const ended = fleet.reports.filter(
-      ({ inFlightBefore, inFlight }) => inFlightBefore !== null && inFlight === null,
-    );
+    const ended = fleet.reports.filter(({ inFlightBefore, inFlight }) => inFlightBefore !== null && inFlight === null);
     expect(ended.map(({ inFlightBefore }) => inFlightBefore?.fence)).toEqual([1]);
   });
 

@@ -4,17 +4,7 @@ import { runLoop } from '../../src/controller/loop.ts';
 import { LEASE_MS } from '../../src/controller/tick.ts';
 import type { Action } from '../../src/core/model/actions.ts';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
-import {
-  HEALTHY_THREE,
-  hung,
-  instance,
-  instanceOf,
-  killed,
-  POLICY,
-  T0,
-  withVictim,
-  works,
-} from '../core/world.ts';
+import { HEALTHY_THREE, hung, instance, instanceOf, killed, POLICY, T0, withVictim, works } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 
@@ -314,9 +304,7 @@ describe('watch', () => {
   it('ends after one tick for a frugal fleet', async () => {
     const { clock, fleet } = setUp();
     const policy = { ...POLICY, tickEveryMs: 60_000, blindGapMs: 90_000 };
-    const watched = await clock.run(
-      runLoop(fleet.deps(), { fleet: 'api', policy, id: 'one', untilMs: T0 + 120_000 }),
-    );
+    const watched = await clock.run(runLoop(fleet.deps(), { fleet: 'api', policy, id: 'one', untilMs: T0 + 120_000 }));
     expect(watched.ticks).toBe(1);
     expect(fleet.store.row('api').lease).toBeNull();
   });

@@ -19,25 +19,20 @@ const loadedBy = (program: string, ...args: string[]): string => {
 };
 
 describe('a cold start', () => {
-  it.each(['schedule', 'alarm', 'command', 'query', 'probe'])(
-    'of %s loads one HTTP client',
-    async (name) => {
-      const { out } = packaged('one');
-      const file = pathToFileURL(join(out, 'dist', name, 'index.js')).href;
-      const { handler, loaded } = JSON.parse(loadedBy(LOADED, file)) as {
-        handler: string;
-        loaded: readonly string[];
-      };
-      expect(handler).toBe('function');
-      expect(loaded).toContain('NativeModule _http_client');
-      expect(loaded).not.toContain(UNDICI);
-    },
-  );
+  it.each(['schedule', 'alarm', 'command', 'query', 'probe'])('of %s loads one HTTP client', async (name) => {
+    const { out } = packaged('one');
+    const file = pathToFileURL(join(out, 'dist', name, 'index.js')).href;
+    const { handler, loaded } = JSON.parse(loadedBy(LOADED, file)) as {
+      handler: string;
+      loaded: readonly string[];
+    };
+    expect(handler).toBe('function');
+    expect(loaded).toContain('NativeModule _http_client');
+    expect(loaded).not.toContain(UNDICI);
+  });
 
   it('would load a second one by an import', () => {
-    const loaded = loadedBy(
-      `import 'node:http'; process.stdout.write(process.moduleLoadList.join());`,
-    );
+    const loaded = loadedBy(`import 'node:http'; process.stdout.write(process.moduleLoadList.join());`);
     expect(loaded).toContain(UNDICI);
   });
 });

@@ -20,33 +20,30 @@ describe('the manual', () => {
   it.each([
     ['watchful', 'example', 14.75, 15],
     ['frugal', 'frugal', 1.2, 1.3],
-  ] as const)(
-    'shows what a %s fleet costs, which is within its goal',
-    async (kind, fleets, goalUsd, inAllUsd) => {
-      const { out, fleetsFile } = packaged(fleets);
-      const template = join(out, 'cloudformation-template-update-stack.json');
-      const options = ['--cost', '--template', template] as const;
-      const told = await quorate('check', fleetsFile, ...options);
-      const json = await quorate('check', fleetsFile, ...options, '--json');
+  ] as const)('shows what a %s fleet costs, which is within its goal', async (kind, fleets, goalUsd, inAllUsd) => {
+    const { out, fleetsFile } = packaged(fleets);
+    const template = join(out, 'cloudformation-template-update-stack.json');
+    const options = ['--cost', '--template', template] as const;
+    const told = await quorate('check', fleetsFile, ...options);
+    const json = await quorate('check', fleetsFile, ...options, '--json');
 
-      const { fleets: reckoned, usd } = JSON.parse(json.out) as Reckoned;
-      const [fleet] = reckoned;
-      expect(fleet?.kind).toBe(kind);
-      expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
-      // The first fleet pays for the deployment as well.
-      expect(usd).toBeLessThanOrEqual(inAllUsd);
-      const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
-      const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
-      if (process.env['WRITE'] === '1') {
-        writeFileSync(
-          PAGE,
-          page().replace(between, (_, head, foot) => `${head}${block}${foot}`),
-        );
-      }
-      // The page lists the items of one fleet, and gives only the total of the other.
-      expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
-    },
-  );
+    const { fleets: reckoned, usd } = JSON.parse(json.out) as Reckoned;
+    const [fleet] = reckoned;
+    expect(fleet?.kind).toBe(kind);
+    expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
+    // The first fleet pays for the deployment as well.
+    expect(usd).toBeLessThanOrEqual(inAllUsd);
+    const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
+    const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
+    if (process.env['WRITE'] === '1') {
+      writeFileSync(
+        PAGE,
+        page().replace(between, (_, head, foot) => `${head}${block}${foot}`),
+      );
+    }
+    // The page lists the items of one fleet, and gives only the total of the other.
+    expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
+  });
 
   it('has a row for every statement of the roles', () => {
     const sids = [

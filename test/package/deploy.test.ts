@@ -44,10 +44,7 @@ describe('deploying', () => {
     }
     const { exit, output } = deploy(service);
 
-    expect([exit, output]).toEqual([
-      1,
-      expect.stringContaining('nothing is built: npm run package'),
-    ]);
+    expect([exit, output]).toEqual([1, expect.stringContaining('nothing is built: npm run package')]);
     expect(output).not.toMatch(/^ +at /m);
   });
 
@@ -64,10 +61,7 @@ describe('deploying', () => {
   it('refuses a region of another partition', () => {
     const { exit, output } = runOffline(out, SERVERLESS, 'deploy', '--region', 'cn-north-1');
 
-    expect([exit, output]).toEqual([
-      1,
-      expect.stringContaining('cn-north-1 is in a partition of its own'),
-    ]);
+    expect([exit, output]).toEqual([1, expect.stringContaining('cn-north-1 is in a partition of its own')]);
   });
 
   it('refuses fleets of two accounts', async () => {
@@ -84,10 +78,7 @@ describe('deploying', () => {
     );
     const { exit, output } = deploy(service);
 
-    expect([exit, output]).toEqual([
-      1,
-      expect.stringContaining('in the accounts 123456789012 and 210987654321'),
-    ]);
+    expect([exit, output]).toEqual([1, expect.stringContaining('in the accounts 123456789012 and 210987654321')]);
   });
 
   it('refuses the example, in which no fleet may be acted on', () => {
@@ -130,16 +121,13 @@ describe('the zips', () => {
       'index.js',
       'package.json',
     ]);
-    expect(zipEntries(join(out, `${zip}.zip`))).toEqual(
-      files.map((file) => `dist/${name}/${file}`),
-    );
+    expect(zipEntries(join(out, `${zip}.zip`))).toEqual(files.map((file) => `dist/${name}/${file}`));
   });
 
   it('are built for as many fleets as there are, and know where their file is', () => {
     const fleets = Array.from(
       { length: 20 },
-      (_, i) =>
-        `  f${i}: { group: g${i}, networks: [10.77.0.0/16], member: { service: a.service } }\n`,
+      (_, i) => `  f${i}: { group: g${i}, networks: [10.77.0.0/16], member: { service: a.service } }\n`,
     );
     writeFileSync(join(folder, 'many.yml'), `fleets:\n${fleets.join('')}`);
 

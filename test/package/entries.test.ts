@@ -32,9 +32,7 @@ describe('a fleet without a standby', () => {
 
 describe('the alarm', () => {
   it('is woken by alarms of this account and region, by its topics, and by three rules', () => {
-    const permissions = template
-      .ofType('AWS::Lambda::Permission')
-      .map(({ Properties }) => Properties);
+    const permissions = template.ofType('AWS::Lambda::Permission').map(({ Properties }) => Properties);
 
     expect(permissions.map(({ FunctionName, Action }) => [FunctionName, Action])).toEqual(
       [ALARM, ALARM, ALARM, NOTICES, NOTICES].map((arn) => [arn, 'lambda:InvokeFunction']),
@@ -50,17 +48,12 @@ describe('the alarm', () => {
     expect(topics).toMatchObject({ Principal: 'sns.amazonaws.com' });
     expect(JSON.stringify(topics?.['SourceArn'])).toMatch(/:sns:.*\$\{AWS::AccountId\}:\*"/);
     expect(rules.map(({ Principal, SourceArn }) => [Principal, SourceArn])).toEqual(
-      ['AlarmRule', 'NoticeRule', 'StopRule'].map((rule) => [
-        'events.amazonaws.com',
-        { 'Fn::GetAtt': [rule, 'Arn'] },
-      ]),
+      ['AlarmRule', 'NoticeRule', 'StopRule'].map((rule) => ['events.amazonaws.com', { 'Fn::GetAtt': [rule, 'Arn'] }]),
     );
   });
 
   it('is not woken late: rules do not try again', () => {
-    const targets = ['AlarmRule', 'NoticeRule', 'StopRule'].map(
-      (rule) => template.propertiesOf(rule)['Targets'],
-    );
+    const targets = ['AlarmRule', 'NoticeRule', 'StopRule'].map((rule) => template.propertiesOf(rule)['Targets']);
 
     expect(targets).toEqual(
       [ALARM, NOTICES, NOTICES].map((Arn) => [
@@ -102,14 +95,9 @@ describe('the query', () => {
     expect(statements.every(({ Effect }) => Effect === 'Allow')).toBe(true);
     // Its own log, and the observers, which have no rights.
     const writing = ['logs:CreateLogStream', 'logs:PutLogEvents', 'lambda:InvokeFunction'];
-    const reading =
-      /^(autoscaling|ec2|elasticloadbalancing|ssm):(Describe|List)|^dynamodb:GetItem$/;
-    expect(actions.filter((action) => !reading.test(action) && !writing.includes(action))).toEqual(
-      [],
-    );
-    expect(template.statement('QueryRole', 'Ask').Resource).toEqual(
-      template.statement('ScheduleRole', 'Ask').Resource,
-    );
+    const reading = /^(autoscaling|ec2|elasticloadbalancing|ssm):(Describe|List)|^dynamodb:GetItem$/;
+    expect(actions.filter((action) => !reading.test(action) && !writing.includes(action))).toEqual([]);
+    expect(template.statement('QueryRole', 'Ask').Resource).toEqual(template.statement('ScheduleRole', 'Ask').Resource);
   });
 
   it('gets the environment that it reads, as all of them', () => {

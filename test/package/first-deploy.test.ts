@@ -40,7 +40,5 @@ it.each([
   const watcher = new Template(packaged(name).out).propertiesOf('ScheduleLambdaFunction');
 
   expect(watcher['MemorySize']).toBe(memoryMb);
-  expect(new Set(valuesOf(name, 'AWS::Logs::LogGroup', 'RetentionInDays'))).toEqual(
-    new Set([days]),
-  );
+  expect(new Set(valuesOf(name, 'AWS::Logs::LogGroup', 'RetentionInDays'))).toEqual(new Set([days]));
 });

@@ -33,9 +33,7 @@ const readJson = (file: string): unknown => JSON.parse(readFileSync(file, 'utf8'
 const schemaFacts = (path: string, schema: Schema): Facts => [
   path,
   ...(schema.enum ?? [schema.const ?? []].flat()).map((value) => `${path} = ${String(value)}`),
-  ...Object.entries(schema.properties ?? {}).flatMap(([name, inner]) =>
-    schemaFacts(`${path}.${name}`, inner),
-  ),
+  ...Object.entries(schema.properties ?? {}).flatMap(([name, inner]) => schemaFacts(`${path}.${name}`, inner)),
   ...[schema.items ?? [], schema.additionalProperties ?? [], schema.anyOf ?? [], schema.oneOf ?? []]
     .flat()
     .flatMap((inner) => schemaFacts(path, inner)),
@@ -43,12 +41,9 @@ const schemaFacts = (path: string, schema: Schema): Facts => [
 
 /** Fields below the second level mirror the stored row, which has its own compatibility tests. */
 const valueFacts = (path: string, value: unknown, depth = 2): Facts => {
-  if (Array.isArray(value))
-    return [path, ...value.flatMap((each) => valueFacts(path, each, depth))];
+  if (Array.isArray(value)) return [path, ...value.flatMap((each) => valueFacts(path, each, depth))];
   if (typeof value !== 'object' || value === null || depth === 0) return [path];
-  return Object.entries(value).flatMap(([name, inner]) =>
-    valueFacts(`${path}.${name}`, inner, depth - 1),
-  );
+  return Object.entries(value).flatMap(([name, inner]) => valueFacts(`${path}.${name}`, inner, depth - 1));
 };
 
 const flagFacts = async (): Promise<Facts> => {
@@ -63,20 +58,12 @@ const flagFacts = async (): Promise<Facts> => {
   return facts;
 };
 
-const SHOP =
-  'fleets:\n  shop: { group: shop-asg, networks: [10.0.0.0/16], member: { service: a.service } }';
+const SHOP = 'fleets:\n  shop: { group: shop-asg, networks: [10.0.0.0/16], member: { service: a.service } }';
 
 /** `audit` calls AWS, so the caller must have started a wire server. */
 const outputFacts = async (): Promise<Facts> => {
   const store = await watched(stateWith(1));
-  const runs = [
-    ['status'],
-    ['history'],
-    ['check'],
-    ['pause'],
-    ['resume'],
-    ['audit', '--fleets', newFile(SHOP)],
-  ];
+  const runs = [['status'], ['history'], ['check'], ['pause'], ['resume'], ['audit', '--fleets', newFile(SHOP)]];
   const facts: string[] = [];
   for (const args of runs) {
     const { out } = await quorate(...args, '--store', store, '--json');
@@ -128,9 +115,7 @@ export const interfaceFacts = async (): Promise<Facts> => {
     ...schemaFacts('file', readJson('docs/fleets.schema.json') as Schema),
     ...metricFacts(),
     ...stackFacts(),
-    ...Object.keys((readJson('package.json') as { scripts: object }).scripts).map(
-      (name) => `script ${name}`,
-    ),
+    ...Object.keys((readJson('package.json') as { scripts: object }).scripts).map((name) => `script ${name}`),
   ];
   return [...new Set(facts)].toSorted();
 };

@@ -57,10 +57,7 @@ let found: readonly Diagnostic[] = [];
 beforeAll(() => {
   cpSync('biome.json', join(root, 'biome.json'));
   cpSync('tools/no-random.grit', join(root, 'tools/no-random.grit'));
-  const files = [
-    ...PLANTED.map(([file, line]) => [file, line] as const),
-    ...Object.entries(ALLOWED),
-  ];
+  const files = [...PLANTED.map(([file, line]) => [file, line] as const), ...Object.entries(ALLOWED)];
   for (const [file, line] of files) {
     mkdirSync(dirname(join(root, file)), { recursive: true });
     writeFileSync(join(root, file), `${line}\n`);

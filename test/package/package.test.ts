@@ -25,8 +25,7 @@ const FUNCTIONS = [
 describe('the template', () => {
   it('holds what is told to users and nothing else', () => {
     const counts: Record<string, number> = {};
-    for (const { Type } of Object.values(template.resources))
-      counts[Type] = (counts[Type] ?? 0) + 1;
+    for (const { Type } of Object.values(template.resources)) counts[Type] = (counts[Type] ?? 0) + 1;
 
     expect(counts).toEqual({
       // Four a fleet, and three of the deployment.
@@ -65,9 +64,7 @@ describe('the template', () => {
       expect(properties).toMatchObject({ Runtime: 'nodejs24.x', Architectures: ['arm64'] });
     }
     expect(new Set(functions.map((properties) => JSON.stringify(properties['Role']))).size).toBe(9);
-    const names = functions.map(
-      (properties) => `/aws/lambda/${String(properties['FunctionName'])}`,
-    );
+    const names = functions.map((properties) => `/aws/lambda/${String(properties['FunctionName'])}`);
     const groups = template.ofType('AWS::Logs::LogGroup').map(({ Properties }) => Properties);
     expect(groups.map((group) => group['LogGroupName'])).toEqual(names);
     expect(groups.map((group) => group['RetentionInDays'])).toEqual(names.map(() => 30));
@@ -80,11 +77,7 @@ describe('the template', () => {
     });
 
     expect(subnets.slice(0, -3)).toEqual(FUNCTIONS.slice(0, -3).map(() => undefined));
-    expect(subnets.slice(-3)).toEqual([
-      ['subnet-zone-a'],
-      ['subnet-zone-b'],
-      ['subnet-zone-a', 'subnet-zone-b'],
-    ]);
+    expect(subnets.slice(-3)).toEqual([['subnet-zone-a'], ['subnet-zone-b'], ['subnet-zone-a', 'subnet-zone-b']]);
   });
 
   it('never repeats an invocation and drops what is a minute old', () => {
@@ -102,9 +95,7 @@ describe('the template', () => {
   });
 
   it('reserves what three fleets can need at once, and no more', () => {
-    const reserved = FUNCTIONS.map(
-      (id) => template.propertiesOf(id)['ReservedConcurrentExecutions'],
-    );
+    const reserved = FUNCTIONS.map((id) => template.propertiesOf(id)['ReservedConcurrentExecutions']);
 
     expect(reserved).toEqual([9, 6, 2, 2, 2, 1, 23, 23, 2]);
   });
@@ -161,9 +152,7 @@ describe('the template', () => {
   });
 
   it('starts each fleet every minute, once, and not late', () => {
-    const schedules = ['ScheduleApiDash1', 'ScheduleShop', 'ScheduleWeb'].map((id) =>
-      template.propertiesOf(id),
-    );
+    const schedules = ['ScheduleApiDash1', 'ScheduleShop', 'ScheduleWeb'].map((id) => template.propertiesOf(id));
 
     expect(schedules.map((schedule) => schedule['Target'])).toEqual(
       ['api-1', 'shop', 'web'].map((fleet) =>

@@ -23,8 +23,7 @@ beforeAll(() => {
   original = new Template(out);
 });
 
-const functions = () =>
-  Object.entries(plain.Resources).filter(([, { Type }]) => Type === 'AWS::Lambda::Function');
+const functions = () => Object.entries(plain.Resources).filter(([, { Type }]) => Type === 'AWS::Lambda::Function');
 
 describe('the plain template', () => {
   it('has all that the other one has, but for the bucket of the Serverless Framework', () => {
@@ -52,11 +51,7 @@ describe('the plain template', () => {
     const networks = functions().flatMap(([id, { Properties }]) =>
       Properties['VpcConfig'] === undefined ? [] : [[id, Properties['VpcConfig']]],
     );
-    const [SecurityGroupIds, a, b] = [
-      [{ Ref: 'SecurityGroup' }],
-      { Ref: 'SubnetA' },
-      { Ref: 'SubnetB' },
-    ];
+    const [SecurityGroupIds, a, b] = [[{ Ref: 'SecurityGroup' }], { Ref: 'SubnetA' }, { Ref: 'SubnetB' }];
 
     expect(networks).toEqual([
       ['ProbeDashaLambdaFunction', { SecurityGroupIds, SubnetIds: [a] }],

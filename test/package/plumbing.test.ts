@@ -27,9 +27,7 @@ beforeAll(() => {
 describe('the plumbing', () => {
   it("grants the reading of metrics only if a fleet reads the load balancer's", () => {
     const readersIn = (stack: Template): number =>
-      stack
-        .ofType('AWS::IAM::Role')
-        .filter((role) => JSON.stringify(role).includes('cloudwatch:GetMetricData')).length;
+      stack.ofType('AWS::IAM::Role').filter((role) => JSON.stringify(role).includes('cloudwatch:GetMetricData')).length;
 
     expect(readersIn(template)).toBe(3);
     expect(readersIn(new Template(packaged('frugal').out))).toBe(0);
@@ -49,9 +47,7 @@ describe('the plumbing', () => {
 
   it('runs no function in the VPC before its rules exist, or after they are gone', () => {
     const rules = Object.keys(template.resources).filter((id) => id.startsWith('Ingress'));
-    const inVpc = template
-      .ofType('AWS::Lambda::Function')
-      .filter(({ Properties }) => 'VpcConfig' in Properties);
+    const inVpc = template.ofType('AWS::Lambda::Function').filter(({ Properties }) => 'VpcConfig' in Properties);
 
     expect(inVpc).toHaveLength(3);
     for (const each of inVpc) {
@@ -65,9 +61,7 @@ describe('the plumbing', () => {
   it('gives every role the boundary, and subscribes the address', () => {
     const roles = template.ofType('AWS::IAM::Role');
 
-    expect(new Set(roles.map(({ Properties }) => Properties['PermissionsBoundary']))).toEqual(
-      new Set([BOUNDARY]),
-    );
+    expect(new Set(roles.map(({ Properties }) => Properties['PermissionsBoundary']))).toEqual(new Set([BOUNDARY]));
     expect(template.ofType('AWS::SNS::Subscription')).toMatchObject([
       { Properties: { Protocol: 'email', Endpoint: 'ops@example.com' } },
     ]);
@@ -140,14 +134,11 @@ describe("the deployer's policy", () => {
   ])('limits %s', (action, limit) => {
     const statements = policy.Statement.filter(({ Action }) => Action.includes(action));
 
-    expect(statements.map((each) => JSON.stringify(each))).toEqual([
-      expect.stringContaining(limit),
-    ]);
+    expect(statements.map((each) => JSON.stringify(each))).toEqual([expect.stringContaining(limit)]);
   });
 
   it('writes only roles with the boundary, opens only the named groups, and fits a role', () => {
-    const statementWith = (action: string) =>
-      policy.Statement.filter(({ Action }) => Action.includes(action));
+    const statementWith = (action: string) => policy.Statement.filter(({ Action }) => Action.includes(action));
 
     expect(statementWith('iam:PutRolePolicy')).toMatchObject([
       {

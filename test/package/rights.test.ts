@@ -12,8 +12,7 @@ beforeAll(() => {
   template = new Template(packaged('three').out);
 });
 
-const actionsOf = (statements: readonly Statement[]): readonly string[] =>
-  statements.flatMap(({ Action }) => Action);
+const actionsOf = (statements: readonly Statement[]): readonly string[] => statements.flatMap(({ Action }) => Action);
 
 const WATCHERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
 
@@ -52,18 +51,14 @@ describe('rights', () => {
     ];
     const files = globSync('src/aws/*/*.ts', { exclude });
     const called = files.flatMap((file) =>
-      [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(
-        ([, name]) => name,
-      ),
+      [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(([, name]) => name),
     );
 
     // Lambda itself writes the log and sends what failed.
     const own = [...LOG, 'sqs:SendMessage'];
     // Creating a rule with a tag needs the right to tag it; making a schedule, to give it a role.
     const implied = ['elasticloadbalancing:AddTags', 'iam:PassRole'];
-    expect(new Set(actionsOf(template.statementsOf('ScheduleRole')))).toEqual(
-      new Set([...called, ...own, ...implied]),
-    );
+    expect(new Set(actionsOf(template.statementsOf('ScheduleRole')))).toEqual(new Set([...called, ...own, ...implied]));
   });
 
   it('of all watching functions are the same: the alarm and the command run the same loop', () => {
@@ -74,9 +69,7 @@ describe('rights', () => {
 
   // IAM authorises each resource of a call separately, so any document of a role can be sent to any of that role's hosts.
   it('of no role can change a fleet in shadow mode', () => {
-    const roles = Object.keys(template.resources).filter(
-      (id) => template.resources[id]?.Type === 'AWS::IAM::Role',
-    );
+    const roles = Object.keys(template.resources).filter((id) => template.resources[id]?.Type === 'AWS::IAM::Role');
     const ofFleets = /:(instance|targetgroup)\/|:autoScalingGroup:/;
     const reachesShadow = ({ Effect, Resource, Condition = {} }: Statement): boolean => {
       const [resource, condition] = [JSON.stringify(Resource), JSON.stringify(Condition)];
@@ -102,9 +95,7 @@ describe('rights', () => {
     // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
     // Queries take the load balancer's counts from the state.
     const ofActions = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets', 'ReadMetrics']);
-    const watched = actionsOf(
-      template.statementsOf('ScheduleRole').filter(({ Sid }) => !ofActions.has(Sid)),
-    );
+    const watched = actionsOf(template.statementsOf('ScheduleRole').filter(({ Sid }) => !ofActions.has(Sid)));
     const asked = template.statementsOf('QueryRole').filter(({ Sid }) => Sid !== 'Log');
 
     expect(new Set(actionsOf(asked))).toEqual(
@@ -114,18 +105,10 @@ describe('rights', () => {
 
   it('of doctor change nothing in a fleet', () => {
     const statements = template.statementsOf('DoctorRole');
-    const others = actionsOf(statements).filter(
-      (name) => !/:(Describe|List|Get|Simulate)/.test(name),
-    );
+    const others = actionsOf(statements).filter((name) => !/:(Describe|List|Get|Simulate)/.test(name));
 
     expect(new Set(others)).toEqual(
-      new Set([
-        ...LOG,
-        'dynamodb:UpdateItem',
-        'events:PutEvents',
-        'lambda:InvokeFunction',
-        'ssm:SendCommand',
-      ]),
+      new Set([...LOG, 'dynamodb:UpdateItem', 'events:PutEvents', 'lambda:InvokeFunction', 'ssm:SendCommand']),
     );
   });
 
@@ -139,9 +122,7 @@ describe('rights', () => {
   });
 
   it('are given to no other function', () => {
-    const roles = Object.entries(template.resources).filter(([, { Type }]) =>
-      Type.startsWith('AWS::IAM::'),
-    );
+    const roles = Object.entries(template.resources).filter(([, { Type }]) => Type.startsWith('AWS::IAM::'));
 
     expect(roles.map(([id]) => id).toSorted()).toEqual(
       [...WATCHERS, 'QueryRole', 'DoctorRole', ...OTHERS.keys()].toSorted(),
@@ -175,15 +156,9 @@ describe('rights', () => {
   });
 
   it('to change anything end at the tag of a fleet that acts', () => {
-    const tagged = [
-      'Deregister',
-      'Replace',
-      'HoldStill',
-      'Terminate',
-      'Scale',
-      'EndPreview',
-      'SwitchAlong',
-    ].map((sid) => template.statement('ScheduleRole', sid));
+    const tagged = ['Deregister', 'Replace', 'HoldStill', 'Terminate', 'Scale', 'EndPreview', 'SwitchAlong'].map(
+      (sid) => template.statement('ScheduleRole', sid),
+    );
 
     expect(tagged.map(({ Condition }) => Condition)).toEqual(
       tagged.map(() => ({ StringEquals: { 'aws:ResourceTag/quorate:fleet': ['api-1', 'shop'] } })),
@@ -206,10 +181,7 @@ describe('rights', () => {
       const { Action, Resource, Condition } = template.statement('ScheduleRole', sid);
       return [Action, Resource, Condition];
     };
-    const listeners = [
-      LISTENER,
-      RULE.replace(':listener-rule/', ':listener/').replace(/\/\w+$/, ''),
-    ];
+    const listeners = [LISTENER, RULE.replace(':listener-rule/', ':listener/').replace(/\/\w+$/, '')];
     const rules = listeners.map((arn) => `${arn.replace(':listener/', ':listener-rule/')}/*`);
     const names = ['api-1', 'shop'];
 
@@ -276,9 +248,7 @@ describe('rights', () => {
       (file) => readFileSync(file, 'utf8').match(/\b[a-z-]+\.ts\b/g) ?? [],
     );
     const files = new Set(
-      globSync(['src/{aws,prober,system}/**/*.ts', 'src/doctor/{aws,audit}/*.ts']).map((file) =>
-        basename(file),
-      ),
+      globSync(['src/{aws,prober,system}/**/*.ts', 'src/doctor/{aws,audit}/*.ts']).map((file) => basename(file)),
     );
 
     expect(named.length).toBeGreaterThan(5);

@@ -81,10 +81,7 @@ describe('mails and announcements', () => {
       Resource: { 'Fn::GetAtt': ['Bus', 'Arn'] },
       Condition: {
         ArnNotEquals: {
-          'aws:PrincipalArn': [
-            ...rolesOf(['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole']),
-            WATCHER,
-          ],
+          'aws:PrincipalArn': [...rolesOf(['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole']), WATCHER],
         },
       },
     });
@@ -131,9 +128,7 @@ describe('mails and announcements', () => {
         ArnNotEquals: { 'aws:PrincipalArn': rolesOf(['MailRole'])[0] },
       },
     });
-    expect(Statement.slice(1).every(({ Principal }) => 'Service' in (Principal as object))).toBe(
-      true,
-    );
+    expect(Statement.slice(1).every(({ Principal }) => 'Service' in (Principal as object))).toBe(true);
   });
 });
 
@@ -183,12 +178,7 @@ describe('the dashboard', () => {
 
   it('shows each watched fleet with its alarms, its nodes, its acts and what it says', () => {
     const { widgets } = body();
-    expect(widgets.map(({ type }) => type)).toEqual([
-      'text',
-      'alarm',
-      ...Array<string>(4).fill('metric'),
-      'log',
-    ]);
+    expect(widgets.map(({ type }) => type)).toEqual(['text', 'alarm', ...Array<string>(4).fill('metric'), 'log']);
     expect(widgets[1]?.properties.alarms).toEqual([
       'SilentAlarmApiDash1.Arn',
       'BlindAlarmApiDash1.Arn',
@@ -203,9 +193,7 @@ describe('the dashboard', () => {
   it('draws metrics that the reporter sends, and draws zero for what is not sent', () => {
     const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
     const drawn = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
-    const names = drawn.flatMap(([namespace, name]) =>
-      namespace === 'Quorate' ? [String(name)] : [],
-    );
+    const names = drawn.flatMap(([namespace, name]) => (namespace === 'Quorate' ? [String(name)] : []));
     expect(new Set(names).size).toBe(11);
     expect(names.filter((name) => !new RegExp(`\\b${name}\\b[:,]`).test(source))).toEqual([]);
     expect(drawn.filter(([one]) => JSON.stringify(one).includes('FILL('))).toHaveLength(6);

@@ -34,12 +34,9 @@ describe('the CloudFormation validator', () => {
     expect(errorsIn(file)).toEqual([]);
   });
 
-  it.each(['three', 'plumbed', 'trial'] as const)(
-    'finds no error in the plain template of %s',
-    (fleets) => {
-      expect(errorsIn(join(packaged(fleets).out, 'cloudformation/template.json'))).toEqual([]);
-    },
-  );
+  it.each(['three', 'plumbed', 'trial'] as const)('finds no error in the plain template of %s', (fleets) => {
+    expect(errorsIn(join(packaged(fleets).out, 'cloudformation/template.json'))).toEqual([]);
+  });
 
   it('finds no error in a standby with mixed architectures, but finds a planted one', async () => {
     const file = join(mkdtempSync(join(inject('scratch'), 'validator-')), 'standby.yml');

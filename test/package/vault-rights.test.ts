@@ -12,9 +12,7 @@ interface Infra {
   readonly sideResources: (of: object) => {
     readonly CourierRole: {
       readonly Properties: {
-        readonly Policies: readonly [
-          { readonly PolicyDocument: { readonly Statement: Statement[] } },
-        ];
+        readonly Policies: readonly [{ readonly PolicyDocument: { readonly Statement: Statement[] } }];
       };
     };
   };

@@ -9,15 +9,7 @@ import { pageOf } from '../../src/cli/incidents/report.ts';
 import { readRecording } from '../../src/incidents/recording/read.ts';
 import { reportOf } from '../../src/incidents/report/summary.ts';
 import { T0 } from '../core/world.ts';
-import {
-  BLOCKED,
-  EVICTION,
-  FAILOVER,
-  linesIn,
-  packed,
-  record,
-  withHostileText,
-} from '../recording/recorded.ts';
+import { BLOCKED, EVICTION, FAILOVER, linesIn, packed, record, withHostileText } from '../recording/recorded.ts';
 
 const executablePath = findBrowser();
 const SCREENSHOTS = process.env['SCREENSHOTS'];
@@ -53,10 +45,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     await view(DESKTOP);
     await page.goto(pathToFileURL(file).href);
   };
-  const view = async ({
-    viewport,
-    colorScheme = 'light',
-  }: BrowserContextOptions): Promise<void> => {
+  const view = async ({ viewport, colorScheme = 'light' }: BrowserContextOptions): Promise<void> => {
     await page.setViewportSize(viewport ?? DESKTOP.viewport);
     await page.emulateMedia({ media: 'screen', colorScheme });
   };
@@ -73,23 +62,18 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     ['failover', FAILOVER, 6, 'Why Quorate acted'],
     ['blocked', BLOCKED, 3, 'Blocked by '],
     ['fifty-members', { ...EVICTION, size: 50, untilMs: T0 + 58_000 }, 50, 'Why Quorate acted'],
-  ])(
-    'of %s answers on the first screen, fits a phone, and requests nothing',
-    async (name, script, lanes, decision) => {
-      await open(name, (await record(script)).bytes);
-      await photograph(name);
-      const answers = await page.locator('.answers').boundingBox();
-      expect(answers!.y + answers!.height).toBeLessThanOrEqual(DESKTOP.viewport.height);
-      expect(await page.locator('.row.member').count()).toBeGreaterThanOrEqual(lanes);
-      expect(await inspector()).toContain(decision);
-      await view({ ...PHONE, colorScheme: 'dark' });
-      await photograph(`${name}-phone-dark`);
-      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(
-        PHONE.viewport.width,
-      );
-      expect(noise).toEqual([]);
-    },
-  );
+  ])('of %s answers on the first screen, fits a phone, and requests nothing', async (name, script, lanes, decision) => {
+    await open(name, (await record(script)).bytes);
+    await photograph(name);
+    const answers = await page.locator('.answers').boundingBox();
+    expect(answers!.y + answers!.height).toBeLessThanOrEqual(DESKTOP.viewport.height);
+    expect(await page.locator('.row.member').count()).toBeGreaterThanOrEqual(lanes);
+    expect(await inspector()).toContain(decision);
+    await view({ ...PHONE, colorScheme: 'dark' });
+    await photograph(`${name}-phone-dark`);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PHONE.viewport.width);
+    expect(noise).toEqual([]);
+  });
 
   it('selects a moment by pointer and by keyboard, and shows what each prober saw', async () => {
     await open('eviction', eviction);

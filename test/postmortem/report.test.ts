@@ -17,8 +17,7 @@ import {
   withHostileText,
 } from '../recording/recorded.ts';
 
-const reportFrom = async (bytes: Uint8Array): Promise<IncidentReport> =>
-  await reportOf(readRecording([bytes]));
+const reportFrom = async (bytes: Uint8Array): Promise<IncidentReport> => await reportOf(readRecording([bytes]));
 
 let eviction: Recorded;
 
@@ -29,9 +28,7 @@ beforeAll(async () => {
 /** The cause of the eviction if the host had printed `summary`, and the member had had that condition. */
 const causeWith = async (summary: string, condition = 'Zombie') => {
   const evidence = parseEvidence(`${EVIDENCE_MARK}\n${summary}`);
-  const lines = linesIn(eviction.bytes).map((line) =>
-    line.type === 'evidence' ? { ...line, evidence } : line,
-  );
+  const lines = linesIn(eviction.bytes).map((line) => (line.type === 'evidence' ? { ...line, evidence } : line));
   const edited = JSON.stringify(lines).replaceAll('"Zombie"', `"${condition}"`);
   return (await reportFrom(packed(JSON.parse(edited) as object[]))).summary.causes[0];
 };
@@ -43,8 +40,7 @@ const STUCK = `stack 1 WAITING
 at jdk.internal.misc.Unsafe.park(Native Method)
 at com.shop.Cart.process(Cart.java:12)`;
 const FULL_METASPACE = 'sun.gc.metaspace.capacity 67043328\nMaxMetaspaceSize 67108864';
-const FULL_HEAP =
-  'sun.gc.generation.1.space.0.used 99000000\nsun.gc.generation.1.space.0.maxCapacity 100000000';
+const FULL_HEAP = 'sun.gc.generation.1.space.0.used 99000000\nsun.gc.generation.1.space.0.maxCapacity 100000000';
 
 describe('the summary', () => {
   it('of an eviction names the cause with its evidence, and what to change', async () => {
@@ -65,8 +61,7 @@ describe('the summary', () => {
   it('gives the times that the events have', async () => {
     const { summary, events } = await reportFrom(eviction.bytes);
     const atMs = (name: string): number => events.find((each) => each.name === name)!.atMs;
-    const shown = (name: string): string =>
-      `${clockTime(atMs(name))} (${offset(atMs(name), summary.startedAtMs)})`;
+    const shown = (name: string): string => `${clockTime(atMs(name))} (${offset(atMs(name), summary.startedAtMs)})`;
 
     expect(atMs('start')).toBe(summary.startedAtMs);
     expect(atMs('Zombie')).toBeGreaterThan(summary.startedAtMs);
@@ -87,9 +82,7 @@ describe('the summary', () => {
 
   it('of a failover has lanes for both groups', async () => {
     const { summary, members } = await reportFrom((await record(FAILOVER)).bytes);
-    expect(summary.title).toBe(
-      'The cluster lost its quorum; Quorate failed over to the standby group',
-    );
+    expect(summary.title).toBe('The cluster lost its quorum; Quorate failed over to the standby group');
     expect(new Set(members.map(({ group }) => group))).toEqual(new Set(['blue', 'green']));
   });
 
@@ -138,15 +131,11 @@ it('gives the same report when the reader leaves out the member lists', async ()
 
 describe('an incomplete recording', () => {
   it('shows missing ticks as a gap that no lane covers', async () => {
-    const { gaps, members, summary } = await reportFrom(
-      packed(linesIn(eviction.bytes).toSpliced(3, 4)),
-    );
+    const { gaps, members, summary } = await reportFrom(packed(linesIn(eviction.bytes).toSpliced(3, 4)));
     expect(gaps).toMatchObject([{ reason: 'not recorded' }]);
     const withinMs = gaps[0]!.fromMs + 1;
     const statuses = members.flatMap((member) => member.statuses);
-    expect(statuses.filter(({ fromMs, toMs }) => fromMs <= withinMs && withinMs < toMs)).toEqual(
-      [],
-    );
+    expect(statuses.filter(({ fromMs, toMs }) => fromMs <= withinMs && withinMs < toMs)).toEqual([]);
     expect(summary.caveats.join()).toContain('1 gap');
   });
 

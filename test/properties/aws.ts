@@ -5,15 +5,7 @@ import type { GroupColor } from '../../src/core/model/observed/identity.ts';
 import type { Instance, Inventory, TargetState } from '../../src/core/model/observed/inventory.ts';
 import * as w from '../core/world.ts';
 import { delaysOf } from './canaries.ts';
-import {
-  applicationMs,
-  hasAddress,
-  isBooted,
-  LAUNCH_MS,
-  NEVER,
-  type Node,
-  OUTSIDE,
-} from './node.ts';
+import { applicationMs, hasAddress, isBooted, LAUNCH_MS, NEVER, type Node, OUTSIDE } from './node.ts';
 import { DRAIN_MS } from './nodes.ts';
 import type { Trouble } from './troubles.ts';
 import type { Truth } from './truth.ts';
@@ -56,8 +48,7 @@ export class Aws {
   strike(trouble: Trouble, struck: readonly Node[]): void {
     const truth = this.#truth;
     const { nowMs } = truth;
-    if (trouble.what === 'stale')
-      this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
+    if (trouble.what === 'stale') this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
     if (trouble.what === 'badRelease') truth.groups[truth.active].hasBadRelease = true;
     if (trouble.what === 'listener') truth.balancer.lead({ side: trouble.side }, nowMs);
     if (trouble.what === 'scaleOut') truth.groups[truth.active].scale(0, trouble.size, nowMs);
@@ -121,11 +112,9 @@ export class Aws {
       nowMs >= node.launchedAtMs + GRACE_MS &&
       ['unhealthy', 'draining', 'unknown'].includes(this.targetOf(node));
     node.unhealthySinceMs = isFailing ? Math.min(node.unhealthySinceMs, nowMs) : NEVER;
-    const isFound =
-      nowMs >= (node.noticedFromMs ?? NEVER) || nowMs >= node.unhealthySinceMs + MARK_MS;
+    const isFound = nowMs >= (node.noticedFromMs ?? NEVER) || nowMs >= node.unhealthySinceMs + MARK_MS;
     node.isMarkedUnhealthy ||= isFound && !group.suspended.includes('HealthCheck');
-    if (node.isMarkedUnhealthy && !group.suspended.includes('ReplaceUnhealthy'))
-      group.terminate(node, nowMs);
+    if (node.isMarkedUnhealthy && !group.suspended.includes('ReplaceUnhealthy')) group.terminate(node, nowMs);
   }
 
   obey(act: Extract<GroupAction, { kind: 'suspend' | 'unsuspend' | 'markHealthy' }>): void {
@@ -138,8 +127,7 @@ export class Aws {
     const { side, processes } = act;
     const others = group.suspended.filter((each) => !processes.includes(each));
     group.suspended = act.kind === 'suspend' ? [...others, ...processes] : others;
-    if (act.kind === 'suspend' && act.untilMs !== undefined)
-      this.#resumes.set(side, { atMs: act.untilMs, processes });
+    if (act.kind === 'suspend' && act.untilMs !== undefined) this.#resumes.set(side, { atMs: act.untilMs, processes });
     const scheduled = this.#resumes.get(side)?.processes ?? [];
     if (!scheduled.some((each) => group.suspended.includes(each))) this.#resumes.delete(side);
   }
@@ -182,9 +170,7 @@ export class Aws {
           },
         }),
       deregistrationDelayMs: size.drainMs ?? DRAIN_MS,
-      departed: idsOf(
-        own.filter((node) => !hasAddress(node, nowMs) && node.noticedFromMs === null),
-      ),
+      departed: idsOf(own.filter((node) => !hasAddress(node, nowMs) && node.noticedFromMs === null)),
       // EC2 is asked for those that the group has listed before.
       outside: idsOf(omitted.filter((node) => hasAddress(node, nowMs))),
     };
@@ -193,8 +179,7 @@ export class Aws {
 
   #isListed({ lifecycle, terminatedAtMs, noticedFromMs, noticedAtMs }: Node): boolean {
     if (lifecycle === OUTSIDE) return false;
-    const untilMs =
-      Math.max(terminatedAtMs, noticedAtMs) + (lifecycle === 'Detached' ? 0 : LISTED_MS);
+    const untilMs = Math.max(terminatedAtMs, noticedAtMs) + (lifecycle === 'Detached' ? 0 : LISTED_MS);
     return noticedFromMs !== null || this.#truth.nowMs < untilMs;
   }
 
@@ -212,8 +197,7 @@ export class Aws {
           launchedAtMs: node.launchedAtMs,
           target: groups[side].size.lacksTargetHealth ? 'unknown' : this.targetOf(node),
           ...(node.isMarkedUnhealthy && { isMarkedUnhealthy: true }),
-          impairments:
-            node.reclaimedAtMs === NEVER ? [] : [{ ...notice, atMs: node.reclaimedAtMs }],
+          impairments: node.reclaimedAtMs === NEVER ? [] : [{ ...notice, atMs: node.reclaimedAtMs }],
         }),
       );
   }
@@ -227,8 +211,7 @@ export class Aws {
   targetOf(node: Node): TargetState {
     const { nowMs, balancer } = this.#truth;
     const { side, preview } = balancer.routing;
-    if (node.deregisteredAtMs !== NEVER)
-      return nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
+    if (node.deregisteredAtMs !== NEVER) return nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
     const isUsed = node.side === side || node.side === preview;
     return isUsed && hasAddress(node, nowMs) ? this.#healthOf(node) : 'unused';
   }
@@ -245,9 +228,7 @@ export class Aws {
     }
     if (applicationMs(node) > CHECK_TIMEOUT_MS) return 'unhealthy';
     if (!isBooted(node, nowMs)) return 'initial';
-    const suffers =
-      truth.wasStruck('symptoms', node) &&
-      truth.staying().some(({ badSinceMs }) => badSinceMs !== null);
+    const suffers = truth.wasStruck('symptoms', node) && truth.staying().some(({ badSinceMs }) => badSinceMs !== null);
     return suffers ? 'unhealthy' : 'healthy';
   }
 

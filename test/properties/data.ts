@@ -43,8 +43,7 @@ export class Data {
   live(members: readonly Node[], nowMs: number): void {
     const passedMs = nowMs - this.#nowMs;
     const isFirst = this.#nowMs === -NEVER;
-    const isSame =
-      members.length === this.members.length && members.every((x) => this.members.includes(x));
+    const isSame = members.length === this.members.length && members.every((x) => this.members.includes(x));
     this.#nowMs = nowMs;
     this.members = members;
     if (!isSame && !isFirst) this.#leftMs = this.#resyncMs;

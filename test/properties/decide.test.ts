@@ -3,15 +3,10 @@
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import type { ActionOutcome, PlanOutcome, Plan } from '../../src/core/model/actions.ts';
+import type { ActionOutcome, Plan, PlanOutcome } from '../../src/core/model/actions.ts';
 import { inFlightOf } from '../../src/core/model/evictions.ts';
 import type { Instance } from '../../src/core/model/observed/inventory.ts';
-import {
-  activeGroupState,
-  evictionsOf,
-  INITIAL_STATE,
-  type State,
-} from '../../src/core/model/state.ts';
+import { activeGroupState, evictionsOf, INITIAL_STATE, type State } from '../../src/core/model/state.ts';
 import { recordOutcome } from '../../src/core/record-outcome.ts';
 import type { StepResult } from '../../src/core/step.ts';
 import type { ProbeResponses } from '../../src/prober/evaluate/responses.ts';
@@ -29,10 +24,7 @@ const mostly = <T>(usual: T, rare: fc.Arbitrary<T>, weight = 12): fc.Arbitrary<T
 
 const works = w.works(...NUMBERS);
 const views = fc.subarray(NUMBERS, { minLength: 1 }).map((lists) => w.works(...lists));
-const sight = fc.oneof(
-  fc.constantFrom<ProbeResponses>(w.hung, w.zombie, w.killed, w.vanished, works),
-  views,
-);
+const sight = fc.oneof(fc.constantFrom<ProbeResponses>(w.hung, w.zombie, w.killed, w.vanished, works), views);
 const instance = (n: number): fc.Arbitrary<Instance> =>
   fc
     .record({
@@ -91,9 +83,7 @@ const observationOf = (
   { moment: m, illnesses }: { moment: Moment; illnesses: readonly Illness[] },
 ): Observation => {
   const ill = Object.fromEntries(
-    illnesses
-      .filter(({ from, to }) => from <= index && index < to)
-      .map(({ node, sight: has }) => [node, has]),
+    illnesses.filter(({ from, to }) => from <= index && index < to).map(({ node, sight: has }) => [node, has]),
   );
   const round = (name: 'a' | 'b'): Round =>
     m.blind === 'both' || m.blind === name
@@ -182,8 +172,7 @@ const isDisruptive = (plan: Plan): boolean =>
   plan.kind === 'act' && plan.acts.some(({ kind }) => !HARMLESS.includes(kind));
 
 /** Does nothing, or only lets go of what peers refuse. */
-const restores = (plan: Plan): boolean =>
-  plan.kind !== 'act' || plan.acts.every(({ kind }) => kind === 'lift');
+const restores = (plan: Plan): boolean => plan.kind !== 'act' || plan.acts.every(({ kind }) => kind === 'lift');
 
 /** Every property is asked of the same stories, which are played once. */
 const PLAYED = fc.sample(story, NUM_RUNS).map(told);
@@ -209,17 +198,7 @@ describe('every decision', () => {
       else if (plan.kind === 'hold') for (const { rail } of plan.holds) kinds.add(rail);
     });
     expect([...kinds].sort()).toEqual(
-      expect.arrayContaining([
-        'I2',
-        'I3',
-        'I5',
-        'deregister',
-        'fence',
-        'kill',
-        'lift',
-        'register',
-        'replace',
-      ]),
+      expect.arrayContaining(['I2', 'I3', 'I5', 'deregister', 'fence', 'kill', 'lift', 'register', 'replace']),
     );
   });
 
@@ -282,18 +261,14 @@ describe('every decision', () => {
       const [id] = acts.map(w.instanceOf);
       const { departed, instances } = observation.inventory.value;
       const target = instances.find((each) => each.instanceId === id);
-      const isGone =
-        target === undefined ||
-        target.ec2State === 'terminated' ||
-        departed.includes(target.instanceId);
+      const isGone = target === undefined || target.ec2State === 'terminated' || departed.includes(target.instanceId);
       // Of a ghost nothing is left to be taken out; only its address may be shut out.
       const mayAct = isGone
         ? acts.every(({ kind }) => kind === 'fence')
         : target?.tagged && !target.lifecycle.startsWith('Term');
       expect(mayAct).toBe(true);
       const left = activeGroupState(state).seats.filter(
-        ({ instanceId }) =>
-          instanceId !== null && instanceId !== id && cluster.core.includes(instanceId),
+        ({ instanceId }) => instanceId !== null && instanceId !== id && cluster.core.includes(instanceId),
       );
       expect(left.length * 2).toBeGreaterThan(activeGroupState(state).seats.length);
     });
@@ -309,8 +284,6 @@ const without = (round: Round, instanceId: string): Round =>
   'sights' in round
     ? {
         ...round,
-        sights: Object.fromEntries(
-          Object.entries(round.sights).filter(([id]) => id !== instanceId),
-        ),
+        sights: Object.fromEntries(Object.entries(round.sights).filter(([id]) => id !== instanceId)),
       }
     : round;

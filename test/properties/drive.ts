@@ -131,8 +131,7 @@ class Stage {
   /** As a person does it: between a plan and its commit. */
   #pauseIfDue(): void {
     const [asked] = this.truth.lasting('pause');
-    const pause =
-      asked === undefined ? null : { by: 'ops', reason: 'test', atMs: asked.at, untilMs: null };
+    const pause = asked === undefined ? null : { by: 'ops', reason: 'test', atMs: asked.at, untilMs: null };
     if (this.store.row('api').pause?.atMs !== pause?.atMs) this.store.put('api', { pause });
   }
 
@@ -243,15 +242,7 @@ class Stage {
 }
 
 /** All is well, and nothing is under way. */
-const isCalm = ({
-  cluster,
-  nodes,
-  plan,
-  inFlight,
-  finishing,
-  failover,
-  message,
-}: TickReport): boolean =>
+const isCalm = ({ cluster, nodes, plan, inFlight, finishing, failover, message }: TickReport): boolean =>
   cluster.condition === 'Quorate' &&
   nodes.every(({ condition }) => condition !== 'Starting') &&
   plan.kind === 'watch' &&
@@ -262,14 +253,11 @@ const isCalm = ({
 
 /** All that went wrong in a story: the first harmful action, and what the users' judge finds. */
 export const failuresOf = ({ wrongs: [first], breaches }: Played): readonly Breach[] => [
-  ...(first === undefined
-    ? []
-    : [{ rule: 'harm', atS: Math.round(Number.parseFloat(first)), detail: first } as const]),
+  ...(first === undefined ? [] : [{ rule: 'harm', atS: Math.round(Number.parseFloat(first)), detail: first } as const]),
   ...breaches,
 ];
 
-export const drive = async (script: Script): Promise<Played> =>
-  await inSimulatedTime(async () => await play(script));
+export const drive = async (script: Script): Promise<Played> => await inSimulatedTime(async () => await play(script));
 
 const play = async (script: Script): Promise<Played> => {
   const stage = new Stage(script);
@@ -293,10 +281,7 @@ const play = async (script: Script): Promise<Played> => {
         untilMs,
         signal,
       };
-      await runLoop(
-        { ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) },
-        options,
-      );
+      await runLoop({ ...stage.deps(), ...(script.recorder && { recorder: script.recorder }) }, options);
       // Such an invocation ends after one tick, and the schedule starts the next one.
       if (script.ticksRarely) truth.advance(begunMs + MINUTE_MS);
     } catch (error) {

@@ -22,13 +22,7 @@ const begins = fc.oneof(
 /** What else goes wrong, some time after the failover was bound to begin. */
 const second = fc.record({
   afterMs: fc.integer({ min: 10_000, max: 90_000 }),
-  what: fc.constantFrom(
-    'courier dies',
-    'newcomer dies',
-    'newcomer hangs',
-    'routing hides',
-    'abort',
-  ),
+  what: fc.constantFrom('courier dies', 'newcomer dies', 'newcomer hangs', 'routing hides', 'abort'),
 });
 
 const happen = (world: TwoSides, store: Parameters<Script['happens']>[1], what: string): void => {

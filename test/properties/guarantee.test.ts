@@ -25,9 +25,7 @@ const crash: Trouble = { at: T0 + 10_000, what: 'node', node: 0, fault: { kind: 
 
 describe('last copy', () => {
   it('is broken when a member stalls before the backups of a lost one are made again', () => {
-    expect(brokenBy([crash, { ...STALL, at: T0 + 15_000, node: 1 }], [2, 200])).toEqual([
-      'last copy',
-    ]);
+    expect(brokenBy([crash, { ...STALL, at: T0 + 15_000, node: 1 }], [2, 200])).toEqual(['last copy']);
   });
 
   it('holds when the backups were made first', () => {

@@ -42,16 +42,12 @@ export class Guarantee {
     const isRetired = (node: Node): boolean => node.side !== this.#truth.active;
     // A host refuses to kill a process that is newer than the fault. What follows that refusal is judged.
     const isRefused = ({ spawnedAtMs }: Node): boolean =>
-      act.kind === 'kill' &&
-      act.startedBeforeMs < spawnedAtMs &&
-      spawnedAtMs < this.#truth.nowMs + SSM_MS;
+      act.kind === 'kill' && act.startedBeforeMs < spawnedAtMs && spawnedAtMs < this.#truth.nowMs + SSM_MS;
     const broken = [
       ...responsive.map((node) => this.#lastCopy(node, doomed)),
       // A group that users have left is retired as a whole, and answers only for its data.
       ...responsive.map((node) => (isRetired(node) ? null : this.#oneKill(node))),
-      ...doomed.map((node) =>
-        isRetired(node) || isRefused(node) ? null : this.#restartGrace(node),
-      ),
+      ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : this.#restartGrace(node))),
     ];
     for (const node of doomed) {
       const hasFailed = node.unit === 'failed' && node.returnsFromMs === NEVER;
@@ -99,9 +95,7 @@ export class Guarantee {
       // In a group that users have left, a partition that began again since then is still empty.
       !((isCopied || createdAtMs > this.#switchedAtMs) && node.side !== this.#truth.active);
     const { length } = data.partitions.filter(isLast);
-    return length === 0
-      ? null
-      : `last copy: ${node.instanceId} is responsive and alone holds ${length} partitions`;
+    return length === 0 ? null : `last copy: ${node.instanceId} is responsive and alone holds ${length} partitions`;
   }
 
   /** A member with several causes is charged to one that has cost no other member. */
@@ -140,9 +134,7 @@ export class Guarantee {
       this.#wasUnhealthy(node) ||
       // Peers beyond a network partition still wait for the previous process.
       (truth.isListed(node) && truth.lasted('cut', node.returnsFromMs - UNSEEN_MS));
-    return isExcused
-      ? null
-      : `restart grace: ${node.instanceId} has been starting again for ${sinceMs} ms`;
+    return isExcused ? null : `restart grace: ${node.instanceId} has been starting again for ${sinceMs} ms`;
   }
 }
 

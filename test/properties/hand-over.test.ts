@@ -4,16 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
 import type { Action } from '../../src/core/model/actions.ts';
-import {
-  HEALTHY_THREE,
-  hung,
-  instanceOf,
-  killed,
-  POLICY,
-  T0,
-  withVictim,
-  works,
-} from '../core/world.ts';
+import { HEALTHY_THREE, hung, instanceOf, killed, POLICY, T0, withVictim, works } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 
@@ -100,9 +91,7 @@ describe('invocations that overlap', () => {
         const deaths = all.filter(({ dies }) => dies !== null).length;
         for (const kind of ['deregister', 'kill', 'replace']) {
           // An invocation does not repeat an act whose result another one has recorded.
-          expect(fleet.kinds().filter((each) => each === kind).length).toBeLessThanOrEqual(
-            1 + deaths,
-          );
+          expect(fleet.kinds().filter((each) => each === kind).length).toBeLessThanOrEqual(1 + deaths);
         }
         expect(fleet.store.row('api')).toMatchObject({ lease: null, state: { evictions: [] } });
         expect(fleet.reports.at(-1)?.cluster.condition).toBe('Quorate');

@@ -13,9 +13,7 @@ const LATE = 11;
 const NEWER_PROCESS = 14;
 const STILL_RUNNING = 20;
 
-type HostAct =
-  | HostQuery
-  | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
+type HostAct = HostQuery | Extract<MemberAction, { kind: 'kill' | 'stop' | 'start' | 'fence' | 'lift' }>;
 
 export const isForHosts = (act: Action): act is HostAct =>
   ['ask', 'kill', 'stop', 'start', 'fence', 'lift'].includes(act.kind);
@@ -72,8 +70,7 @@ export class Hosts {
   /** Whether a kill is on its way that the host will carry out. */
   willKill(node: Node): boolean {
     return this.#waiting.some(
-      ({ node: each, act }) =>
-        each === node && act.kind === 'kill' && node.spawnedAtMs <= act.startedBeforeMs,
+      ({ node: each, act }) => each === node && act.kind === 'kill' && node.spawnedAtMs <= act.startedBeforeMs,
     );
   }
 
@@ -93,8 +90,7 @@ export class Hosts {
 
   #run({ node, act }: Command, nowMs: number): CommandStatus {
     if (act.kind === 'ask') return succeeded(serviceOf(node, nowMs));
-    if (nowMs > act.notAfterMs)
-      return { status: 'failed', detail: 'refused: late', exitCode: LATE };
+    if (nowMs > act.notAfterMs) return { status: 'failed', detail: 'refused: late', exitCode: LATE };
     if (act.kind === 'fence' || act.kind === 'lift') return succeeded('done');
     const isRunning = nowMs >= node.spawnedAtMs;
     if (act.kind === 'kill' && isRunning && node.spawnedAtMs > act.startedBeforeMs) {

@@ -29,14 +29,10 @@ export class Lists {
     const own = { node, fromMs: nowMs, toMs: Infinity };
     const told = first === undefined ? [] : this.#now(first, nowMs);
     // What its peers give up later, it gives up with them.
-    const known = told
-      .filter((each) => each.node !== node)
-      .map((each) => ({ ...each, fromMs: nowMs }));
+    const known = told.filter((each) => each.node !== node).map((each) => ({ ...each, fromMs: nowMs }));
     this.#by.set(node, [...known, own]);
     for (const peer of peers) {
-      const left = (this.#by.get(peer) ?? []).filter(
-        (each) => each.node !== node && nowMs < each.toMs,
-      );
+      const left = (this.#by.get(peer) ?? []).filter((each) => each.node !== node && nowMs < each.toMs);
       this.#by.set(peer, [...left, { node, fromMs: nowMs, toMs: Infinity }]);
     }
   }

@@ -45,10 +45,7 @@ const restarting = (stories: typeof healed): typeof healed =>
   fc
     .tuple(stories, fc.constantFrom({ restart: true } as const, FAST))
     .filter(([[base]]) => !base.ticksRarely)
-    .map(([[base, troubles], policy]) => [
-      { ...base, policy: { ...base.policy, ...policy } },
-      troubles,
-    ]);
+    .map(([[base, troubles], policy]) => [{ ...base, policy: { ...base.policy, ...policy } }, troubles]);
 
 const claims = [
   claim(restarting(healed), playHealed),
@@ -72,8 +69,6 @@ for (let seed = Number(values.seed); count.ticks < wanted; seed += 1) {
     console.log(`MUST FIX, seed ${seed}: ${fc.defaultReportMessage(details)}`);
     console.log(`${String(details.errorInstance)}\n`);
   }
-  console.log(
-    `${count.ticks} ticks up to seed ${seed}: ${count.mustFix} to fix, ${count.others} for information`,
-  );
+  console.log(`${count.ticks} ticks up to seed ${seed}: ${count.mustFix} to fix, ${count.others} for information`);
 }
 process.exitCode = count.mustFix === 0 ? 0 : 1;

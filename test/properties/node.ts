@@ -143,8 +143,7 @@ export const isHarmful = (strain: Strain): boolean =>
 export const applicationMs = ({ strains }: Node): number =>
   Math.max(0, ...strains.map((each) => (each.on === 'all' || !each.isPartial ? each.delayMs : 0)));
 
-export const replyMsOf = ({ strains }: Node): number =>
-  Math.max(0, ...strains.map(({ replyMs = 0 }) => replyMs));
+export const replyMsOf = ({ strains }: Node): number => Math.max(0, ...strains.map(({ replyMs = 0 }) => replyMs));
 
 export const turn = (node: Node, process: Node['process'], nowMs: number): void => {
   node.process = process;

@@ -155,8 +155,7 @@ export class Nodes {
   /** The instances that Auto Scaling counts towards its desired capacity. */
   #counted(nowMs: number): readonly Node[] {
     return this.all.filter(
-      (node) =>
-        node.lifecycle === 'InService' && (hasAddress(node, nowMs) || node.noticedFromMs !== null),
+      (node) => node.lifecycle === 'InService' && (hasAddress(node, nowMs) || node.noticedFromMs !== null),
     );
   }
 
@@ -244,8 +243,7 @@ export class Nodes {
     if (node.waves !== null && nowMs >= node.waves.nextAtMs) {
       const { nextAtMs, pauseMs, everyMs } = node.waves;
       node.waves.nextAtMs += everyMs;
-      if (node.process === 'up' || node.pauseUntilMs <= nowMs)
-        this.#hang(node, nextAtMs + pauseMs, nowMs);
+      if (node.process === 'up' || node.pauseUntilMs <= nowMs) this.#hang(node, nextAtMs + pauseMs, nowMs);
     }
     if (node.process === 'hung' && nowMs >= node.pauseUntilMs) {
       const isDropped = nowMs >= node.droppedAtMs && this.#viewer(nowMs) !== undefined;
@@ -304,8 +302,7 @@ export class Nodes {
   start(node: Node, nowMs: number): void {
     node.isMasked = false;
     node.unit = 'failed';
-    if (!this.hasBadRelease)
-      this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
+    if (!this.hasBadRelease) this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
   }
 
   /** A person or a deployment ends the process, healthy or not, and a new one comes. */
@@ -479,9 +476,7 @@ export class Nodes {
   /** Addresses that a host which is there refuses, as `host address`. */
   fenced(nowMs: number): readonly string[] {
     return this.#refusalsNow(nowMs)
-      .filter(({ host }) =>
-        this.all.some((node) => node.instanceId === host && hasAddress(node, nowMs)),
-      )
+      .filter(({ host }) => this.all.some((node) => node.instanceId === host && hasAddress(node, nowMs)))
       .map(({ host, victim }) => `${host} ${victim.address}`);
   }
 
@@ -489,11 +484,7 @@ export class Nodes {
     return this.#refusals.filter(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs < untilMs);
   }
 
-  #fence(
-    victim: Node,
-    act: Extract<MemberAction, { kind: 'fence' | 'lift' }>,
-    nowMs: number,
-  ): void {
+  #fence(victim: Node, act: Extract<MemberAction, { kind: 'fence' | 'lift' }>, nowMs: number): void {
     for (const host of act.hosts) {
       const node = this.all.find(({ instanceId }) => instanceId === host);
       if (node === undefined || !isHostUp(node, nowMs)) continue;
@@ -518,9 +509,7 @@ export class Nodes {
     for (const node of members) {
       const others = members.filter((each) => each !== node).map((each) => each.instanceId);
       const needed = master === node ? others : [master?.instanceId];
-      const isRefused = needed.every((id) =>
-        refusals.some(({ host, victim }) => host === id && victim === node),
-      );
+      const isRefused = needed.every((id) => refusals.some(({ host, victim }) => host === id && victim === node));
       if (!isRefused || needed.length === 0) continue;
       this.#lists.drop(node, nowMs + BREAK_MS);
       if (node.process === 'up') this.#isolate(node, nowMs);

@@ -2,7 +2,7 @@
 import { kindOfMoment, type SeenMessage, type SeenStatus } from '../../lab/user-judge/view.ts';
 import { statusLines } from '../../src/cli/inspect/status-lines.ts';
 import { processTerminal } from '../../src/cli/shared/terminal.ts';
-import type { TickReport, Row } from '../../src/controller/ports.ts';
+import type { Row, TickReport } from '../../src/controller/ports.ts';
 import { writeMessage } from '../../src/views/message.ts';
 import { statusOf } from '../../src/views/status.ts';
 

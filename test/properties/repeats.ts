@@ -16,9 +16,7 @@ const nameOf = (act: Action): string => {
 /** @returns each action that was repeated too often, in words */
 export const endlessIn = (acts: readonly Done[]): readonly string[] =>
   [...Map.groupBy(acts, ({ act }) => nameOf(act))].flatMap(([name, all]) => {
-    const first = all.find(
-      ({ atMs }, at) => (all[at + REPEATS_MAX]?.atMs ?? Infinity) - atMs < WINDOW_MS,
-    );
+    const first = all.find(({ atMs }, at) => (all[at + REPEATS_MAX]?.atMs ?? Infinity) - atMs < WINDOW_MS);
     return first === undefined
       ? []
       : [`${(first.atMs - T0) / 1_000} s: ${name} repeats without back-off, ${all.length} times`];

@@ -67,8 +67,7 @@ const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
 const LATE_HEAL_MS = OVER_MS + 6 * MINUTE_MS;
 export const temptedScript = (story: Healed): Script => scriptOf(story, LATE_HEAL_MS);
 
-export const playTempted = async (story: Healed): Promise<Ended> =>
-  await playHealed(story, LATE_HEAL_MS);
+export const playTempted = async (story: Healed): Promise<Ended> => await playHealed(story, LATE_HEAL_MS);
 
 export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Promise<Ended> => {
   const script = scriptOf(story, healAtMs);
@@ -78,9 +77,7 @@ export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Pro
   const last = reports.at(-1);
   const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
   // Quorate does not repeat a registration that AWS has refused for good.
-  const isRefused = troubles.some(
-    (each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed',
-  );
+  const isRefused = troubles.some((each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed');
   const left = truth.staying().filter((node) => node.deregisteredAtMs !== NEVER && !isRefused);
   const flaws = [
     ...wrongs,
@@ -99,9 +96,7 @@ type Cured = typeof cured extends fc.Arbitrary<infer Story> ? Story : never;
 export const playCured = async ([base, fault, others]: Cured): Promise<Ended> => {
   // After a controller's death nothing tells a lost host that is no longer listed from a rebooting one, so it has its grace as well.
   const mayReboot =
-    fault.what === 'node' &&
-    fault.fault.kind === 'hostGone' &&
-    others.some(({ what }) => what === 'die');
+    fault.what === 'node' && fault.fault.kind === 'hostGone' && others.some(({ what }) => what === 'die');
   // A slow member's tolerance of a minute starts again after each death.
   const deaths = fault.what === 'strain' ? others.filter(({ what }) => what === 'die').length : 0;
   const cureMs = ((mayReboot ? 8 : 5) + deaths) * MINUTE_MS;

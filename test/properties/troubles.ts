@@ -209,10 +209,7 @@ const repair = fc
 /** Two troubles within seconds: backups cannot be in sync at the second one. */
 const pair = fc
   .tuple(fc.oneof(fault, service, stuckMember), fc.oneof(strain, fault), seconds(30))
-  .map(([first, second, afterMs]): readonly Trouble[] => [
-    first,
-    { ...second, at: first.at + afterMs },
-  ]);
+  .map(([first, second, afterMs]): readonly Trouble[] => [first, { ...second, at: first.at + afterMs }]);
 
 /** What tempts a controller to destroy data. */
 export const temptation: fc.Arbitrary<readonly Trouble[]> = fc.oneof(

@@ -5,7 +5,7 @@
  * blame others.
  */
 
-import type { Action, GroupAction, ActionResult } from '../../src/core/model/actions.ts';
+import type { Action, ActionResult, GroupAction } from '../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../src/core/model/observed/failover.ts';
 import { type GroupColor, oppositeGroup } from '../../src/core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck, UnservedData } from '../../src/core/model/observed/probes.ts';
@@ -156,9 +156,7 @@ export class Truth {
   #rollOn(): void {
     if (this.#rolling === null) return;
     const { nodes, bootMs } = this.#rolling;
-    const isCalm = this.staying().every(
-      (node) => this.isGood(node) && this.nowMs - node.goodSinceMs >= CALM_MS,
-    );
+    const isCalm = this.staying().every((node) => this.isGood(node) && this.nowMs - node.goodSinceMs >= CALM_MS);
     const next = isCalm ? nodes.shift() : undefined;
     const restart = { how: 'restart', downMs: 0, bootMs } as const;
     if (next !== undefined) this.groups[next.side].restart(next, restart, this.nowMs);
@@ -181,8 +179,7 @@ export class Truth {
   isResponsive(node: Node): boolean {
     const fromMs = this.nowMs - this.policy.silenceToleranceMs;
     // Only the prober in its own part of a divided network reaches the member.
-    const isHidden =
-      this.lasted('cut', fromMs) && (this.lasted('blind', fromMs) || this.lasted('lossy', fromMs));
+    const isHidden = this.lasted('cut', fromMs) && (this.lasted('blind', fromMs) || this.lasted('lossy', fromMs));
     // A member that stands still for most of the time, but never for long, answers whoever waits some seconds.
     const isStarved = node.waves !== null && node.waves.pauseMs > node.waves.everyMs / 2;
     return ((isAnswering(node) && node.silentAtMs < fromMs) || isStarved) && !isHidden;
@@ -209,29 +206,20 @@ export class Truth {
   /** Whether a trouble of one kind has lasted at some time between `fromMs` and now. */
   lasted(what: Trouble['what'], fromMs: number): boolean {
     return this.#troubles.some(
-      (each) =>
-        each.what === what &&
-        each.at <= this.nowMs &&
-        'lastsMs' in each &&
-        each.at + each.lastsMs > fromMs,
+      (each) => each.what === what && each.at <= this.nowMs && 'lastsMs' in each && each.at + each.lastsMs > fromMs,
     );
   }
 
   /** Whether a trouble of one kind began after `fromMs`. */
   began(what: Trouble['what'], fromMs: number): boolean {
-    return this.#troubles.some(
-      ({ what: each, at }) => each === what && at > fromMs && at <= this.nowMs,
-    );
+    return this.#troubles.some(({ what: each, at }) => each === what && at > fromMs && at <= this.nowMs);
   }
 
   /** Troubles of one kind that last now. */
   lasting<K extends Trouble['what']>(what: K): readonly Extract<Trouble, { what: K }>[] {
     return this.#troubles.filter(
       (each): each is Extract<Trouble, { what: K }> =>
-        each.what === what &&
-        each.at <= this.nowMs &&
-        'lastsMs' in each &&
-        this.nowMs < each.at + each.lastsMs,
+        each.what === what && each.at <= this.nowMs && 'lastsMs' in each && this.nowMs < each.at + each.lastsMs,
     );
   }
 
@@ -274,9 +262,7 @@ export class Truth {
 
   #strike(trouble: Trouble): void {
     const numbers = 'nodes' in trouble ? trouble.nodes : 'node' in trouble ? [trouble.node] : [];
-    const there = this.staying().filter(
-      (node) => isBooted(node, this.nowMs) || node.process === 'dead',
-    );
+    const there = this.staying().filter((node) => isBooted(node, this.nowMs) || node.process === 'dead');
     const candidates = this.#namesInstances ? this.nodes : there;
     const struck = numbers
       .flatMap((n) => candidates[n % Math.max(1, candidates.length)] ?? [])
@@ -310,9 +296,7 @@ export class Truth {
     if (this.lasting('blind').some((each) => each.observer === observer)) {
       return { observer, failed: 'timed out' };
     }
-    const nodes = this.nodes.filter(
-      (node) => ids.includes(node.instanceId) && hasAddress(node, this.nowMs),
-    );
+    const nodes = this.nodes.filter((node) => ids.includes(node.instanceId) && hasAddress(node, this.nowMs));
     const sights = nodes.map((node) => [node.instanceId, this.#sight(observer, node, asked)]);
     return {
       observer,
@@ -337,18 +321,11 @@ export class Truth {
   }
 
   #isReached(observer: string, node: Node): boolean {
-    return (
-      isHostUp(node, this.nowMs) &&
-      this.groups[node.side].reaches(ZONE_OF[observer] ?? '', node.zone)
-    );
+    return isHostUp(node, this.nowMs) && this.groups[node.side].reaches(ZONE_OF[observer] ?? '', node.zone);
   }
 
   /** One member is asked for a key that another one owns. */
-  #cross(
-    observer: string,
-    { via, to }: ExtraProbes['crossings'][number],
-    deadlineMs: number,
-  ): PeerCheck {
+  #cross(observer: string, { via, to }: ExtraProbes['crossings'][number], deadlineMs: number): PeerCheck {
     const [from, target] = [via, to].map(({ instanceId }) =>
       this.nodes.find((node) => node.instanceId === instanceId && hasAddress(node, this.nowMs)),
     );
@@ -362,27 +339,19 @@ export class Truth {
     if (!isAsked) return { ...crossing, answer: 'none' };
     // A member that has been dropped owns no key to ask for.
     const listed = this.groups[from.side].listOf(from, this.nowMs);
-    if (!listed.some(({ instanceId }) => instanceId === to.instanceId))
-      return { ...crossing, answer: 'none' };
+    if (!listed.some(({ instanceId }) => instanceId === to.instanceId)) return { ...crossing, answer: 'none' };
     const isAnswered =
       target !== undefined &&
       isAnswering(target) &&
       target.process !== 'island' &&
       this.connects(from, target) &&
-      this.#canaries.isAnsweredVia(
-        `${observer} ${from.instanceId}`,
-        target,
-        this.nowMs,
-        deadlineMs,
-      );
+      this.#canaries.isAnsweredVia(`${observer} ${from.instanceId}`, target, this.nowMs, deadlineMs);
     return { ...crossing, answer: isAnswered ? 'ok' : 'silent' };
   }
 
   #sight(observer: string, node: Node, { deadlineMs, questions }: Asked): ProbeResponses {
     if (!this.#isReached(observer, node)) return w.vanished;
-    const lossy = this.lasting('lossy').find(
-      (each) => each.observer === observer && this.#hit(each, node),
-    );
+    const lossy = this.lasting('lossy').find((each) => each.observer === observer && this.#hit(each, node));
     if (lossy !== undefined) return LOSSY[lossy.as];
     if (node.process === 'dead' || !isBooted(node, this.nowMs)) return w.killed;
     if (node.process === 'hung' && node.pauseUntilMs > this.nowMs + deadlineMs) return w.hung;
@@ -445,17 +414,13 @@ export class Truth {
     if (trouble?.as === 'deferred' || trouble?.as === 'failed') {
       return { outcome: trouble.as, commandId: null };
     }
-    const host =
-      isForHosts(act) && !('hosts' in act) ? this.find(act.target.instanceId) : undefined;
+    const host = isForHosts(act) && !('hosts' in act) ? this.find(act.target.instanceId) : undefined;
     // SSM refuses a command once it knows that the agent is gone, and holds it back otherwise.
     if (this.#knowsAgents && host !== undefined && this.nowMs < host.hostUpAtMs) {
       return { outcome: 'failed', commandId: null };
     }
-    const commandId =
-      'target' in act ? this.#touch(act, trouble?.as === 'useless') : this.#move(act);
-    return trouble?.as === 'lost'
-      ? { outcome: 'unknown', commandId: null }
-      : { outcome: 'done', commandId };
+    const commandId = 'target' in act ? this.#touch(act, trouble?.as === 'useless') : this.#move(act);
+    return trouble?.as === 'lost' ? { outcome: 'unknown', commandId: null } : { outcome: 'done', commandId };
   }
 
   /** @returns the id of the SSM command; `null`: the action is a call to another service */

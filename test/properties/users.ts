@@ -73,8 +73,7 @@ export class Users {
     const truth = this.#truth;
     const { nowMs } = truth;
     // An island answers from a cluster of its own, which is no answer for its users.
-    const isUseless =
-      target.process === 'dead' || target.process === 'island' || !isBooted(target, nowMs);
+    const isUseless = target.process === 'dead' || target.process === 'island' || !isBooted(target, nowMs);
     const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
     if (isUseless || owners.length === 0) return 1;
     const own = this.#unresponsiveShare(target);
@@ -98,7 +97,5 @@ export class Users {
 const stalledShare = ({ strains }: Node): number =>
   Math.max(
     0,
-    ...strains
-      .filter(({ delayMs }) => delayMs > TIMEOUT_MS)
-      .map(({ isPartial }) => (isPartial ? PARTIAL_SHARE : 1)),
+    ...strains.filter(({ delayMs }) => delayMs > TIMEOUT_MS).map(({ isPartial }) => (isPartial ? PARTIAL_SHARE : 1)),
   );

@@ -35,31 +35,24 @@ export const wrongWith = (truth: Truth, act: Action, record: State | null): stri
     evictionsOf(record ?? { evictions: [] }).some(
       ({ fence, startedAtMs }) => fence === act.fence && truth.began('detach', startedAtMs),
     );
-  if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal)
-    return 'is no member of the group any more';
+  if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal) return 'is no member of the group any more';
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
   // It may come back, or its zone may, while the act is on its way, and is put back by the next look. Until
   // the parts of a split have merged, either may be the larger one.
-  const isBack =
-    servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
+  const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
   // guarantee.ts judges what a restart and a kill that the host decides on destroy.
   const own = [...(record?.restarts ?? []).filter(isUnfinished), record?.witnessedKill];
   const isOwn = own.some((each) => each?.instanceId === target.instanceId);
   if (isOwn && (act.kind !== 'kill' || act.ifSilentAtMs !== undefined) && act.kind !== 'replace')
-    return truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)
-      ? 'is paused (I5)'
-      : null;
+    return truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS) ? 'is paused (I5)' : null;
   if (isAside === true && act.kind === 'deregister' && target.badSinceMs !== null) return null;
   if (act.kind === 'replace' && target.terminatedAtMs <= truth.nowMs) return null;
   // guarantee.ts judges the data of a member that is stopped before AWS takes it away.
   if (record?.handover?.turn?.instanceId === target.instanceId)
-    return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER
-      ? 'is not leaving'
-      : null;
-  const eviction =
-    record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
+    return Math.min(target.reclaimedAtMs, target.terminatedAtMs) === NEVER ? 'is not leaving' : null;
+  const eviction = record && evictionsOf(record).find(({ instanceId }) => instanceId === target.instanceId);
   if (!record || !(eviction || record.failover || record.retirement)) return 'has no record (I6)';
   if (truth.lasting('pause').some(({ at }) => at < truth.nowMs - TICK_MS)) return 'is paused (I5)';
   if (act.kind === 'register') return null;
@@ -73,8 +66,7 @@ export const wrongWith = (truth: Truth, act: Action, record: State | null): stri
   // An operator's command needs no fault, and a graceful replacement ends as an eviction.
   if (truth.wasCommanded(target, 'evict', 'replace') || target.reclaimedAtMs !== NEVER) return null;
   const peers = truth.staying().filter((peer) => peer !== target);
-  const isSevered =
-    truth.wasStruck('link', target) && !peers.some((peer) => truth.connects(target, peer));
+  const isSevered = truth.wasStruck('link', target) && !peers.some((peer) => truth.connects(target, peer));
   if (isSevered) return null;
   if (eviction.confirmedAtMs === null) {
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
@@ -143,8 +135,7 @@ const toleranceFor = (strain: Strain, policy: Policy): number => {
 /** How long Quorate must leave an unhealthy member alone. */
 const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): number => {
   // With the profile `fast`, peers that cannot reach a host are its witness.
-  if ((process === 'cut' || hostGone) && policy.witnessedToleranceMs !== undefined)
-    return policy.witnessedToleranceMs;
+  if ((process === 'cut' || hostGone) && policy.witnessedToleranceMs !== undefined) return policy.witnessedToleranceMs;
   const isSilent = process === 'hung' || process === 'cut';
   const own = isSilent ? policy.silenceToleranceMs : policy.faultToleranceMs;
   return Math.min(
@@ -177,10 +168,7 @@ const minority = (truth: Truth, victim: Node, record: State | null): string | nu
   });
   // One of two may go when the other one works. A larger fleet counts as two once its last two members hold all backups.
   const { members, syncedWith } = truth.groups[victim.side].data;
-  const isPair =
-    members.length === 2 &&
-    syncedWith.length === 2 &&
-    members.every((each) => syncedWith.includes(each));
+  const isPair = members.length === 2 && syncedWith.length === 2 && members.every((each) => syncedWith.includes(each));
   const needed = seats < MIN_MEMBERS_FOR_QUORUM || isPair ? 1 : quorumOf(seats);
   return left.length < needed ? `leaves ${left.length} of ${seats} seats (I3)` : null;
 };

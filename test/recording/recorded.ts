@@ -29,10 +29,7 @@ export interface Recorded extends Played {
 }
 
 /** @param parts `null`: the same world without a recorder. */
-export const record = async (
-  script: Partial<Script>,
-  parts: Partial<RecorderParts> | null = {},
-): Promise<Recorded> => {
+export const record = async (script: Partial<Script>, parts: Partial<RecorderParts> | null = {}): Promise<Recorded> => {
   const stored = new Map<string, Uint8Array>();
   const warnings: string[] = [];
   let recorder: Deps['recorder'];
@@ -86,13 +83,11 @@ export const packed = (lines: readonly object[]): Buffer =>
   gzipSync(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
 
 /** Text that would run, link or break the layout wherever it was taken for markup. */
-export const HOSTILE =
-  '</script><img src="x" onerror="document.title=1">|[link](http://localhost/) `code` \n# heading';
+export const HOSTILE = '</script><img src="x" onerror="document.title=1">|[link](http://localhost/) `code` \n# heading';
 
 /** Appends `HOSTILE` to every text that nodes, hosts or operators can influence. */
 export const withHostileText = (bytes: Uint8Array): Buffer => {
-  const fields =
-    /^(because|sentence|reason|detail|answer|cause|fleet|observer|lastCollectionCause)$/;
+  const fields = /^(because|sentence|reason|detail|answer|cause|fleet|observer|lastCollectionCause)$/;
   const text = JSON.stringify(linesIn(bytes), (name, value: unknown) =>
     typeof value === 'string' && fields.test(name) ? `${value} ${HOSTILE}` : value,
   );

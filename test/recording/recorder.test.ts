@@ -81,14 +81,10 @@ describe('the recorder', () => {
     let asked = 0;
     const readOutput = async () => {
       asked += 1;
-      return await Promise.resolve(
-        asked < 3 ? { waiting: 'pending' } : { output: METASPACE_OUTPUT },
-      );
+      return await Promise.resolve(asked < 3 ? { waiting: 'pending' } : { output: METASPACE_OUTPUT });
     };
     const { bytes } = await record(EVICTION, { readOutput });
-    expect(evidenceIn(bytes)).toMatchObject([
-      { instanceId: 'i-3', evidence: { fullCollections: 41 } },
-    ]);
+    expect(evidenceIn(bytes)).toMatchObject([{ instanceId: 'i-3', evidence: { fullCollections: 41 } }]);
   });
 
   it('says why evidence is missing when the host never answers', async () => {
@@ -101,8 +97,7 @@ describe('the recorder', () => {
 describe('a folder of recordings', () => {
   const DAY_MS = 86_400_000;
   const midnightMs = Math.floor(T0 / DAY_MS) * DAY_MS;
-  const nameAt = (fromMs: number): string =>
-    segmentName('api', { fromMs, toMs: fromMs + MINUTE_MS }, 'x');
+  const nameAt = (fromMs: number): string => segmentName('api', { fromMs, toMs: fromMs + MINUTE_MS }, 'x');
 
   it('gives the segments that overlap a period, also one that began the day before', async () => {
     const folder = createRecordingFolder(mkdtempSync(join(inject('scratch'), 'recordings-')));
@@ -120,12 +115,7 @@ describe('a folder of recordings', () => {
     mkdirSync(join(root, 'api/notes'), { recursive: true });
     const names = [91, 89, 0].map((days) => nameAt(T0 - days * DAY_MS));
     for (const name of names) await folder.put(name, Buffer.from('x'));
-    expect([...names, 'api/notes'].map((name) => existsSync(join(root, name)))).toEqual([
-      false,
-      true,
-      true,
-      true,
-    ]);
+    expect([...names, 'api/notes'].map((name) => existsSync(join(root, name)))).toEqual([false, true, true, true]);
     expect(statSync(join(root, names[2]!)).mode & 0o077).toBe(0);
   });
 });

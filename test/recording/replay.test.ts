@@ -37,8 +37,7 @@ describe('replay', () => {
 
   it('evicts with profile eager within a tick of a fleet that has that profile', async () => {
     const killAt = ({ reports }: Recorded): number =>
-      reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'kill'))!
-        .atMs;
+      reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'kill'))!.atMs;
     const eager = await record({ ...EVICTION, policy: PROFILES.eager });
     const { difference } = await replay(readRecording([eviction.bytes]), 'eager');
     expect(killAt(eager)).toBeLessThan(killAt(eviction));
@@ -69,8 +68,7 @@ describe('replay', () => {
 
   it('gives defaults to policy and state fields that an older version did not record', async () => {
     const older = linesIn(eviction.bytes).map((line) => {
-      if (line.type === 'header')
-        return { ...line, policy: { ...line.policy, cooldownMs: undefined } };
+      if (line.type === 'header') return { ...line, policy: { ...line.policy, cooldownMs: undefined } };
       return line.type === 'tick' ? { ...line, state: { ...line.state, orders: undefined } } : line;
     });
     const result = await replay(readRecording([packed(older)]));

@@ -28,11 +28,7 @@ describe('a forecast of memory', () => {
     ['its host has said nothing', { classes: [], heap: [], askedAtS: 1 }, /^no forecast of memory/],
     ['it has no limit', { ...told, classes: [], isFree: true }, /for i-3: .*MaxMetaspaceSize/],
     ['classes come and go', { ...told, classes: [] }, /Metaspace for i-3: .*unloaded/],
-    [
-      'classes were dropped since',
-      { ...told, classes: readAt(1) },
-      /Metaspace for i-3: .*unloaded/,
-    ],
+    ['classes were dropped since', { ...told, classes: readAt(1) }, /Metaspace for i-3: .*unloaded/],
     ['only classes are told', { ...told, heap: [] }, /the heap for i-3: .*full GC/],
   ] as const)('is said to be missing where %s', (_, filling, words) => {
     expect(caveats(filling)).toEqual([expect.stringMatching(words)]);
@@ -46,15 +42,11 @@ describe('a forecast of memory', () => {
       id,
       { ...node, filling: { ...told, heap: [] } },
     ]);
-    await createMemoryTrendStore(store, 'api').note(
-      w.withHere(state, { nodes: Object.fromEntries(nodes) }),
-    );
+    await createMemoryTrendStore(store, 'api').note(w.withHere(state, { nodes: Object.fromEntries(nodes) }));
     const status = statusOf('api', { ...(await store.load('api')), state }, nowMs);
     const said = async () => statusReport(await withUnwatched(status, store)).caveats;
 
-    expect(await said()).toEqual([
-      expect.stringMatching(/^no forecast of the heap for any member/),
-    ]);
+    expect(await said()).toEqual([expect.stringMatching(/^no forecast of the heap for any member/)]);
     store.down = true;
     expect(await said()).toEqual([expect.stringMatching(/cannot be read$/)]);
   });

@@ -100,10 +100,7 @@ describe('explain', () => {
       'Healthy',
       'suspected: refuses connections for 0 s of 5 s',
     ]);
-    expect([boots.suspected, boots.next]).toEqual([
-      undefined,
-      expect.stringMatching(/^nothing while it is Starting/),
-    ]);
+    expect([boots.suspected, boots.next]).toEqual([undefined, expect.stringMatching(/^nothing while it is Starting/)]);
   });
 
   it('tells an observer’s tolerance by its own evidence', () => {
@@ -140,9 +137,7 @@ describe('explain', () => {
     const node = third(lookAt(withVictim(hung), { state, nowMs: T0 + 11_000 }));
 
     expect(node.holds).toMatchObject([{ rail: 'I9', untilMs: T0 + 30_000 }]);
-    expect(node.next).toMatch(
-      /^nothing; blocked by rate limit \(I9\): .*the cooldown is running, 19 s more$/,
-    );
+    expect(node.next).toMatch(/^nothing; blocked by rate limit \(I9\): .*the cooldown is running, 19 s more$/);
   });
 
   it('tells that another eviction is in flight (I1)', () => {
@@ -169,14 +164,10 @@ describe('explain', () => {
 
   it('tells an eviction that is under way by its last rung', () => {
     const scene = withVictim(hung);
-    const state = play([{ fromMs: T0 + 1_000, scene }], T0 + 11_000, { state: quorate() }).at(
-      -1,
-    )!.state;
+    const state = play([{ fromMs: T0 + 1_000, scene }], T0 + 11_000, { state: quorate() }).at(-1)!.state;
     const inFlight = { ...inFlightOf(state)!, confirmedAtMs: T0 + 11_000 };
 
-    const node = third(
-      lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 }),
-    );
+    const node = third(lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 }));
 
     expect(node.next).toMatch(/kill/);
   });
@@ -189,9 +180,7 @@ describe('explain', () => {
     const outMs = { confirmedAtMs: T0 + 11_000, evictedAtMs: T0 + 13_000 };
     const inFlight = { ...inFlightOf(state)!, ...outMs };
 
-    const node = third(
-      lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 14_000 }),
-    );
+    const node = third(lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 14_000 }));
 
     expect(node.meaning).toBe('is out of the cluster; its instance is replaced');
     expect(node.next).toBe('eviction 1 of i-3 has removed it from all member lists');
@@ -270,15 +259,11 @@ describe('explain', () => {
     const otherActors = [{ kind: 'instanceRefresh', detail: 'instance refresh 7' }] as const;
     const node = third(lookAt({ ...HEALTHY_THREE, inventory: { otherActors } }));
 
-    expect(node.holds).toMatchObject([
-      { rail: 'I5', reason: expect.stringContaining('instance refresh 7') },
-    ]);
+    expect(node.holds).toMatchObject([{ rail: 'I5', reason: expect.stringContaining('instance refresh 7') }]);
   });
 
   it('tells what AWS has against it, and that the tag is missing', () => {
-    const impairments = [
-      { kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 259_200_000 },
-    ] as const;
+    const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 259_200_000 }] as const;
     const sick = instance(3, {
       tagged: false,
       agentOnline: false,

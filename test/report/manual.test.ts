@@ -46,8 +46,7 @@ const manualOf = async (scene: Scene, given: Given = {}): Promise<ManualPlan | n
   const parts = { state: steps.at(-1)!.state, policy, nowMs: T0 + afterMs + 1_000 };
   return await manualPlanOf(lookAt(scene, parts), cli);
 };
-const commandsIn = (steps: ManualPlan['steps'] = []): readonly string[] =>
-  steps.flatMap(({ commands }) => commands);
+const commandsIn = (steps: ManualPlan['steps'] = []): readonly string[] => steps.flatMap(({ commands }) => commands);
 const commandsFor = async (scene: Scene, given?: Given): Promise<readonly string[]> =>
   commandsIn((await manualOf(scene, given))?.steps);
 const withThird = (scene: Scene, more: Parameters<typeof instance>[1]): Scene => ({

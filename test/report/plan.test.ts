@@ -1,23 +1,12 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { PlanReport, planOf } from '../../src/views/plan.ts';
-import {
-  HEALTHY_THREE,
-  hung,
-  POLICY,
-  play,
-  quorate,
-  T0,
-  withHere,
-  withVictim,
-  works,
-} from '../core/world.ts';
+import { HEALTHY_THREE, hung, POLICY, play, quorate, T0, withHere, withVictim, works } from '../core/world.ts';
 import { lookAt } from './look.ts';
 
 /** As the row is after node 3 has hung for as long as this. */
 const hungFor = (ms: number) =>
-  play([{ fromMs: T0 + 1_000, scene: withVictim(hung) }], T0 + ms, { state: quorate() }).at(-1)!
-    .state;
+  play([{ fromMs: T0 + 1_000, scene: withVictim(hung) }], T0 + ms, { state: quorate() }).at(-1)!.state;
 
 const SHADOW = { ...POLICY, mode: 'shadow' } as const;
 
@@ -150,9 +139,7 @@ describe('the plan', () => {
     const canary = { answer: 'none', why: 'notConnected' } as const;
     const sights = { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: works(1, 2, 3) };
     const scene = {
-      sights: Object.fromEntries(
-        Object.entries(sights).map(([n, sight]) => [n, { ...sight, canary }]),
-      ),
+      sights: Object.fromEntries(Object.entries(sights).map(([n, sight]) => [n, { ...sight, canary }])),
     };
     const mute = (ms: number) => ({
       state: withHere(quorate(), { muteSinceMs: T0 - ms }),

@@ -26,15 +26,11 @@ type Ticks = readonly TickRecord[];
 
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
 
-const play = async (
-  policy: Fleet['policy'] & object,
-  ...troubles: readonly Trouble[]
-): Promise<Ticks> => {
+const play = async (policy: Fleet['policy'] & object, ...troubles: readonly Trouble[]): Promise<Ticks> => {
   const ticks: TickRecord[] = [];
   const recorder = { record: (tick: TickRecord) => void ticks.push(tick), finish: async () => {} };
   await drive({
-    ...story('', policy.mode === 'shadow' ? 0.5 : 3, { failover: 'rebuild', policy }, troubles)
-      .script,
+    ...story('', policy.mode === 'shadow' ? 0.5 : 3, { failover: 'rebuild', policy }, troubles).script,
     recorder,
   });
   return ticks;
@@ -77,9 +73,7 @@ const evictionEvents = (ticks: Ticks): readonly string[] =>
 
 const history = (ticks: Ticks): string => {
   const incidents = ticks.flatMap(({ report }) => report.incident ?? []).slice(-1);
-  return oneLine(
-    historyLines({ fleet: 'api', sinceMs: 0, incidents, unwatchedSinceMs: null }, 0, TERMINAL),
-  );
+  return oneLine(historyLines({ fleet: 'api', sinceMs: 0, incidents, unwatchedSinceMs: null }, 0, TERMINAL));
 };
 
 const recordingOf = (ticks: Ticks) => {
@@ -87,9 +81,7 @@ const recordingOf = (ticks: Ticks) => {
   return readRecording([packed([headerOf('api', ticks[0]?.policy), ...lines])]);
 };
 
-let played: Readonly<
-  Record<'hang' | 'twice' | 'shadow' | 'fast' | 'pause' | 'crash' | 'command', Ticks>
->;
+let played: Readonly<Record<'hang' | 'twice' | 'shadow' | 'fast' | 'pause' | 'crash' | 'command', Ticks>>;
 
 beforeAll(async () => {
   played = {
@@ -124,9 +116,7 @@ describe('a hang', () => {
 
   it('is a restart in the history and the report', async () => {
     expect(history(played.hang)).toMatch(/evicted by Quorate after \d+s; restart i-2 succeeded/);
-    expect((await reportOf(recordingOf(played.hang))).summary.title).toMatch(
-      /Quorate restarted it$/,
-    );
+    expect((await reportOf(recordingOf(played.hang))).summary.title).toMatch(/Quorate restarted it$/);
   });
 
   it('that returns after the restart is not told as remediated by it', () => {
@@ -140,9 +130,7 @@ describe('a kill that the host decides on', () => {
 
   it('is planned as such', () => {
     const acts = played.pause.flatMap((tick) => planOf(lookOf(tick)).next.acts);
-    expect(acts.filter(({ kind }) => kind === 'kill')).toMatchObject([
-      { ifSilentAtMs: expect.any(Number) },
-    ]);
+    expect(acts.filter(({ kind }) => kind === 'kill')).toMatchObject([{ ifSilentAtMs: expect.any(Number) }]);
   });
 
   it('is no kill when the host refuses it', async () => {
@@ -165,34 +153,22 @@ describe('a kill that the host decides on', () => {
           value: ['ifSilentAtMs' in act ? 'conditional' : act.kind],
         }),
     };
-    const plans = await Promise.all(
-      played.shadow.map(async (tick) => await manualPlanOf(lookOf(tick), cli)),
-    );
+    const plans = await Promise.all(played.shadow.map(async (tick) => await manualPlanOf(lookOf(tick), cli)));
     const first = plans.find((plan) => plan !== null && plan.steps.length > 0);
 
-    expect(first?.steps.flatMap(({ commands }) => commands)).toEqual([
-      'deregister',
-      'kill',
-      'replace',
-    ]);
+    expect(first?.steps.flatMap(({ commands }) => commands)).toEqual(['deregister', 'kill', 'replace']);
     expect(first?.notes).toEqual([expect.stringContaining('replace the instance instead')]);
   });
 });
 
 it('a crashed member did not recover by itself', () => {
-  expect(history(played.crash)).toMatch(
-    /i-2 Suspect, refuses connections.*: restart i-2 succeeded$/,
-  );
+  expect(history(played.crash)).toMatch(/i-2 Suspect, refuses connections.*: restart i-2 succeeded$/);
 });
 
 it("an operator's restart is told as typed, and as no failure", async () => {
-  expect(statuses(played.command)).toMatch(
-    /order restart i-2 waiting[\s\S]*order restart i-2 done/,
-  );
+  expect(statuses(played.command)).toMatch(/order restart i-2 waiting[\s\S]*order restart i-2 done/);
   expect(history(played.command)).toContain('restart i-2 succeeded, asked for by ops: test');
-  expect((await reportOf(recordingOf(played.command))).summary.title).toMatch(
-    /^An operator requested/,
-  );
+  expect((await reportOf(recordingOf(played.command))).summary.title).toMatch(/^An operator requested/);
 });
 
 describe('replay', () => {

@@ -49,10 +49,7 @@ describe('an order', () => {
     set.watched();
 
     const [reply] = await set.clock.run(
-      Promise.all([
-        set.order(EVICT),
-        set.decides(recordOf('accepted', 'eviction 8 has begun'), 2_000),
-      ]),
+      Promise.all([set.order(EVICT), set.decides(recordOf('accepted', 'eviction 8 has begun'), 2_000)]),
     );
 
     expect(reply).toEqual({
@@ -76,10 +73,7 @@ describe('an order', () => {
     set.watched();
 
     const [reply] = await set.clock.run(
-      Promise.all([
-        set.order(EVICT),
-        set.decides(recordOf('refused', 'I3: no majority is left'), 500),
-      ]),
+      Promise.all([set.order(EVICT), set.decides(recordOf('refused', 'I3: no majority is left'), 500)]),
     );
 
     expect(reply).toEqual({ ok: false, why: 'refused', message: 'I3: no majority is left' });
@@ -177,17 +171,14 @@ describe('an order', () => {
 });
 
 describe('a reason', () => {
-  it.each(['Überlast', '過負荷', 'सर्वर धीमा है', 'הדיסק מלא', '🔥'.repeat(200)])(
-    'may be %s',
-    async (reason) => {
-      const set = setUp();
-      set.watched();
+  it.each(['Überlast', '過負荷', 'सर्वर धीमा है', 'הדיסק מלא', '🔥'.repeat(200)])('may be %s', async (reason) => {
+    const set = setUp();
+    set.watched();
 
-      await set.command({ ...EVICT, reason, by: 'Jürgen@büro' });
+    await set.command({ ...EVICT, reason, by: 'Jürgen@büro' });
 
-      expect(set.fleet.store.row('api').orders).toMatchObject([{ reason, by: 'Jürgen@büro' }]);
-    },
-  );
+    expect(set.fleet.store.row('api').orders).toMatchObject([{ reason, by: 'Jürgen@büro' }]);
+  });
 });
 
 describe('what is refused before anything is written', () => {
@@ -204,17 +195,9 @@ describe('what is refused before anything is written', () => {
       /^the request's instanceId is not an instance id such as/,
     ],
     'an id of something else': [{ instanceId: 'arn:aws:ec2:x' }, 'wrong', /instanceId is not/],
-    'no reason': [
-      { reason: undefined },
-      'wrong',
-      /^the request's reason is not a reason: 1 to 200/,
-    ],
+    'no reason': [{ reason: undefined }, 'wrong', /^the request's reason is not a reason: 1 to 200/],
     'an empty reason': [{ reason: '   ' }, 'wrong', /reason is not a reason/],
-    'a reason that turns the direction of writing': [
-      { reason: 'disk \u202elluf si' },
-      'wrong',
-      /reason is not/,
-    ],
+    'a reason that turns the direction of writing': [{ reason: 'disk \u202elluf si' }, 'wrong', /reason is not/],
     'a reason of 201 characters': [{ reason: 'ü'.repeat(201) }, 'wrong', /reason is not/],
     'a reason that moves the cursor': [{ reason: 'x\u001b[2J' }, 'wrong', /reason is not/],
     'a request id with spaces': [{ requestId: 'a b' }, 'wrong', /requestId is not/],
@@ -254,8 +237,7 @@ describe('what is refused before anything is written', () => {
     set.watched();
     const deps = set.fleets[0]!.deps;
     Object.assign(deps.inventory, {
-      read: async () =>
-        await Promise.resolve({ ok: false, error: 'DescribeInstances was throttled' }),
+      read: async () => await Promise.resolve({ ok: false, error: 'DescribeInstances was throttled' }),
     });
 
     const reply = await set.command(EVICT);

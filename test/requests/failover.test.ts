@@ -152,9 +152,7 @@ describe('a dry run', () => {
     expect(await setUpSides({ side: 'blue', preview: null, obstacle }).ask(DRY_RUN)).toMatchObject({
       report: {
         verdict: 'fine',
-        steps: expect.arrayContaining([
-          'verify: requests succeed on most nodes of the green group',
-        ]),
+        steps: expect.arrayContaining(['verify: requests succeed on most nodes of the green group']),
         caveats: expect.arrayContaining([
           'the new nodes will be verified directly, because the listener authenticates users',
         ]),
@@ -217,21 +215,18 @@ describe('a dry run', () => {
 });
 
 describe('an order about the whole fleet', () => {
-  it.each(['failover', 'move', 'abort'] as const)(
-    '%s is one order, however often it is repeated',
-    async (kind) => {
-      const set = setUpSides();
-      const event = { ...ORDER, kind };
-      const record = { ...recordOf('done', 'done'), kind, instanceId: null };
-      const ask = async () => await set.order(event);
-      const replies = await set.clock.run(Promise.all([ask(), set.decides(record, 2_000)]));
-      expect(replies[0]).toMatchObject({ ok: true, answer: 'done', requestId: 'request-1' });
-      expect(await set.command(event)).toMatchObject({ ok: true, answer: 'done' });
-      expect(set.fleet.store.row('api').orders).toMatchObject([
-        { id: 'request-1', kind, instanceId: null, reason: 'new version' },
-      ]);
-    },
-  );
+  it.each(['failover', 'move', 'abort'] as const)('%s is one order, however often it is repeated', async (kind) => {
+    const set = setUpSides();
+    const event = { ...ORDER, kind };
+    const record = { ...recordOf('done', 'done'), kind, instanceId: null };
+    const ask = async () => await set.order(event);
+    const replies = await set.clock.run(Promise.all([ask(), set.decides(record, 2_000)]));
+    expect(replies[0]).toMatchObject({ ok: true, answer: 'done', requestId: 'request-1' });
+    expect(await set.command(event)).toMatchObject({ ok: true, answer: 'done' });
+    expect(set.fleet.store.row('api').orders).toMatchObject([
+      { id: 'request-1', kind, instanceId: null, reason: 'new version' },
+    ]);
+  });
 
   it('carries the confirmation that the named maps may be empty', async () => {
     const set = setUpSides();

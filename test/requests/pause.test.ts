@@ -101,19 +101,16 @@ describe('the function that pauses', () => {
   const answer = async (set: ReturnType<typeof setUp>, event: unknown) =>
     await answerPause(event, async () => await Promise.resolve(['api']), set.fleet.deps());
 
-  it.each(['evict', 'replace', 'failover', 'move', 'abort'])(
-    'takes no order to %s',
-    async (kind) => {
-      const set = setUp();
-      set.watched();
-      const { version } = set.fleet.store.row('api');
+  it.each(['evict', 'replace', 'failover', 'move', 'abort'])('takes no order to %s', async (kind) => {
+    const set = setUp();
+    set.watched();
+    const { version } = set.fleet.store.row('api');
 
-      const reply = await answer(set, { ...EVICT, kind });
+    const reply = await answer(set, { ...EVICT, kind });
 
-      expect(reply).toMatchObject({ ok: false, why: 'wrong' });
-      expect(set.fleet.store.row('api').version).toBe(version);
-    },
-  );
+    expect(reply).toMatchObject({ ok: false, why: 'wrong' });
+    expect(set.fleet.store.row('api').version).toBe(version);
+  });
 
   it('lifts no pause of a person for a script of the same machine whose own has ended meanwhile', async () => {
     const set = setUp();

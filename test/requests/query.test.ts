@@ -169,11 +169,7 @@ describe('a query that cannot be answered', () => {
       'refused',
       /^it is not in fleet api, which has: i-1, i-2, i-3$/,
     ],
-    'an unknown instance': [
-      { kind: 'probe', fleet: 'api', instanceId: 'i-9' },
-      'refused',
-      /^it is not in fleet api/,
-    ],
+    'an unknown instance': [{ kind: 'probe', fleet: 'api', instanceId: 'i-9' }, 'refused', /^it is not in fleet api/],
     nothing: [undefined, 'wrong', /form/],
   };
   it.each(Object.entries(wrong))('%s', async (_, [event, why, words]) => {

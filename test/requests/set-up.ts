@@ -2,11 +2,7 @@
 
 import { carryOut } from '../../src/api/command.ts';
 import { answerQuery } from '../../src/api/query.ts';
-import {
-  INITIAL_STATE,
-  type OperatorCommandRecord,
-  type State,
-} from '../../src/core/model/state.ts';
+import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../src/core/model/state.ts';
 import type { GroupState } from '../../src/core/model/stored/group.ts';
 import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withHere } from '../core/world.ts';
 import { FakeFleet } from '../fakes/fleet.ts';
@@ -51,10 +47,7 @@ export const EVICT = {
   requestId: 'request-1',
 } as const;
 
-export const recordOf = (
-  status: OperatorCommandRecord['status'],
-  detail: string,
-): OperatorCommandRecord => ({
+export const recordOf = (status: OperatorCommandRecord['status'], detail: string): OperatorCommandRecord => ({
   id: 'request-1',
   kind: 'evict',
   instanceId: 'i-3',

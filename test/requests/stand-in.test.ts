@@ -1,16 +1,7 @@
 /** Orders while no invocation watches: the invocation ticks itself, with the real loop and the real decision. */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../src/core/model/actions.ts';
-import {
-  instanceOf,
-  killed,
-  POLICY,
-  quorate,
-  T0,
-  withHere,
-  withVictim,
-  works,
-} from '../core/world.ts';
+import { instanceOf, killed, POLICY, quorate, T0, withHere, withVictim, works } from '../core/world.ts';
 import { EVICT, recordOf, setUp } from './set-up.ts';
 
 const REPLACED = { sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2, 4) } };

@@ -20,12 +20,9 @@ describe('text of others', () => {
     expect(printable(text)).toBe(shown);
   });
 
-  it.each(['Überlast', 'データベースを交換中', 'перегрузка', 'זמני', '🚒 brennt'])(
-    'stays readable: %s',
-    (text) => {
-      expect(printable(text)).toBe(text);
-    },
-  );
+  it.each(['Überlast', 'データベースを交換中', 'перегрузка', 'זמני', '🚒 brennt'])('stays readable: %s', (text) => {
+    expect(printable(text)).toBe(text);
+  });
 
   it('is quoted whole, or with its end marked', () => {
     expect(quoted('x'.repeat(300))).toBe('x'.repeat(300));

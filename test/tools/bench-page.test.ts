@@ -6,8 +6,7 @@ import { cured, MACHINE, report, untouched } from './results.ts';
 
 /** Cells by the column's head, of each row that begins with this cell. */
 const rows = (page: string, name: string): readonly Record<string, string>[] => {
-  const cells = (line: string): string[] =>
-    line.split(' | ').map((cell) => cell.replace(/^\| | \|$/g, ''));
+  const cells = (line: string): string[] => line.split(' | ').map((cell) => cell.replace(/^\| | \|$/g, ''));
   let head: string[] = [];
   return page.split('\n').flatMap((line) => {
     if (/^\| (scenario|what) \|/.test(line)) head = cells(line);
@@ -39,11 +38,7 @@ describe('a scenario outside the table', () => {
       'never (13.0-never)',
     ],
     ['a member wrongly killed', [cured(13_000, { wronglyKilled: 1 })], '13.0 s'],
-    [
-      'a session lost',
-      [cured(13_000, { sessions: { ...cured(0).sessions, kept: 56, lost: 1 } })],
-      '13.0 s',
-    ],
+    ['a session lost', [cured(13_000, { sessions: { ...cured(0).sessions, kept: 56, lost: 1 } })], '13.0 s'],
     ['not whole again', [cured(13_000, { recoveredAtMs: null })], '13.0 s'],
     ['whole too late', [cured(13_000, { recoveredAtMs: 66_000 })], '13.0 s'],
   ])('is not met: %s', (_, results, mitigated) => {
@@ -76,15 +71,11 @@ describe('a scenario outside the table', () => {
       sessions: whole.sessions.map((session) => ({
         ...session,
         runs: session.runs.map((run) =>
-          run.controller === 'on' && run.seed === 2
-            ? { ...run, result: null, why: 'it ended with code 1' }
-            : run,
+          run.controller === 'on' && run.seed === 2 ? { ...run, result: null, why: 'it ended with code 1' } : run,
         ),
       })),
     });
-    expect(pageOf(broken)).toContain(
-      '- hung-member, controller on, seed 2: came to no result (it ended with code 1)',
-    );
+    expect(pageOf(broken)).toContain('- hung-member, controller on, seed 2: came to no result (it ended with code 1)');
     expect(rows(pageOf(broken), 'hung-member')[1]).toMatchObject({
       runs: '1',
       'goal met': '**no**',
@@ -93,14 +84,9 @@ describe('a scenario outside the table', () => {
   });
 
   it('gives the eager profile a row and a goal of its own', () => {
-    const eager = [9_000, 10_100, 9_500].map((ms) =>
-      cured(ms, { profile: 'eager', toleranceMs: 4_000 }),
-    );
+    const eager = [9_000, 10_100, 9_500].map((ms) => cured(ms, { profile: 'eager', toleranceMs: 4_000 }));
     const page = pageOf(report([cured(13_000), ...eager]));
-    expect(rows(page, 'hung-member').map((each) => each['mitigated'])).toEqual([
-      '13.0 s',
-      '9.5 s (9.0-10.1)',
-    ]);
+    expect(rows(page, 'hung-member').map((each) => each['mitigated'])).toEqual(['13.0 s', '9.5 s (9.0-10.1)']);
     const late = report([cured(13_000), cured(10_100, { profile: 'eager', toleranceMs: 4_000 })]);
     expect(unmet(late)).toEqual(['hung-member (eager)']);
   });
@@ -118,9 +104,7 @@ describe('a lost quorum', () => {
 
 it('counts every forced logout, also where no copy of the session was left', () => {
   const sessions = { ...cured(0).sessions, before: 54, kept: 0, lost: 0 };
-  const page = pageOf(
-    report([cured(43_000, { scenario: 'rebuild', sessions, forcedLogouts: 54 })]),
-  );
+  const page = pageOf(report([cured(43_000, { scenario: 'rebuild', sessions, forcedLogouts: 54 })]));
 
   expect(row(page, 'rebuild')).toMatchObject({ 'forced logouts': '54' });
 });
@@ -134,9 +118,7 @@ describe('scenarios without a goal', () => {
     });
     const odd = report([{ ...slow, unexpected: ['the controller never said so'] }]);
     expect(row(pageOf(odd), 'late-ssm')['goal met']).toBe('**no**');
-    expect(pageOf(odd)).toContain(
-      '- late-ssm, controller on, seed 1: the controller never said so',
-    );
+    expect(pageOf(odd)).toContain('- late-ssm, controller on, seed 1: the controller never said so');
     expect(unmet(odd)).toEqual(['late-ssm']);
   });
 

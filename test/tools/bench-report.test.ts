@@ -64,9 +64,7 @@ describe('merging', () => {
       ['abc1234', ['off balanced 1', 'on balanced 2']],
       ['def5678', ['on balanced 1', 'on eager 1']],
     ]);
-    const [newer] = runsOf(merged).filter(
-      ({ controller, seed }) => controller === 'on' && seed === 1,
-    );
+    const [newer] = runsOf(merged).filter(({ controller, seed }) => controller === 'on' && seed === 1);
     expect(newer?.result?.mitigatedAtMs).toBe(32_000);
   });
 

@@ -32,8 +32,7 @@ const hang = (controller: 'aws-only' | 'on', impact: Partial<Impact>): PlayedRun
 const reportOf = (...runs: PlayedRun[]): Report =>
   report([], { sessions: [{ command: 'npm run bench', machine: MACHINE, runs }] });
 
-const hangCells = (page: string): readonly string[] =>
-  /^\| Hang \| (.*) \|$/m.exec(page)?.[1]?.split(' | ') ?? [];
+const hangCells = (page: string): readonly string[] => /^\| Hang \| (.*) \|$/m.exec(page)?.[1]?.split(' | ') ?? [];
 
 describe('the plan of the table', () => {
   it('has 36 playable cells, all under production conditions and with restarts', () => {
@@ -53,9 +52,7 @@ describe('the plan of the table', () => {
 
   it("gives the columns today's default heartbeat timeout, or the tuned settings", () => {
     const row = PLAN.slice(0, 4).map(labOptionsOf);
-    expect(
-      row.map(({ controller, heartbeatS, isTuned }) => [controller, heartbeatS, isTuned]),
-    ).toEqual([
+    expect(row.map(({ controller, heartbeatS, isTuned }) => [controller, heartbeatS, isTuned])).toEqual([
       ['aws-only', 60, undefined],
       ['aws-only', 10, true],
       ['on', 60, undefined],
@@ -80,9 +77,12 @@ describe('the plan of the table', () => {
       expect(remainingOf(options, kept, [done])).toEqual([]);
       kept.push(done);
     }
-    expect(
-      kept.slice(1).map(({ controller, settings, seed }) => `${controller} ${settings} ${seed}`),
-    ).toEqual(['aws-only tuned 1', 'on defaults 1', 'on tuned 1', 'aws-only defaults 1']);
+    expect(kept.slice(1).map(({ controller, settings, seed }) => `${controller} ${settings} ${seed}`)).toEqual([
+      'aws-only tuned 1',
+      'on defaults 1',
+      'on tuned 1',
+      'aws-only defaults 1',
+    ]);
   });
 
   it('tries a run without a result once more, and then gives up', () => {
@@ -133,9 +133,7 @@ describe('the table', () => {
       runs: runs.map((run) => played(run, {})),
     });
     const sessions = [session('abc1234', PLAN.slice(4)), session('def5678', PLAN.slice(0, 4))];
-    expect(pageOf(report([], { sessions }))).toContain(
-      'at commit abc1234; cells of Hang at def5678.',
-    );
+    expect(pageOf(report([], { sessions }))).toContain('at commit abc1234; cells of Hang at def5678.');
   });
 
   it.each<[Partial<Impact>, Partial<Impact>, string | null]>([
@@ -173,9 +171,10 @@ describe('the table', () => {
 
 describe('the chart', () => {
   const barsOf = (...runs: PlayedRun[]) =>
-    [...chartOf(runs).matchAll(/<rect x[^>]* width="(\w+)"[^>]*><text[^>]*>(\d[^<]*)/g)].map(
-      ([, width, label]) => [Number(width), label],
-    );
+    [...chartOf(runs).matchAll(/<rect x[^>]* width="(\w+)"[^>]*><text[^>]*>(\d[^<]*)/g)].map(([, width, label]) => [
+      Number(width),
+      label,
+    ]);
 
   it('draws measured cells in proportion, and marks logouts and an outage that lasted', () => {
     const without = hang('aws-only', { failed: 3_000, outageMs: null });

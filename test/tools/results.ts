@@ -5,10 +5,7 @@ import type { Machine, PlayedRun, Report } from '../../tools/bench/report.ts';
 const FAULT_AT_MS = 20_000;
 
 /** A run with Quorate that went as it should. @param mitigatedMs from the fault */
-export const cured = (
-  mitigatedMs: number,
-  other: Partial<ScenarioResult> = {},
-): ScenarioResult => ({
+export const cured = (mitigatedMs: number, other: Partial<ScenarioResult> = {}): ScenarioResult => ({
   scenario: 'hung-member',
   controller: 'on',
   profile: 'balanced',
@@ -86,10 +83,7 @@ export const runsWith = (results: readonly ScenarioResult[]): PlayedRun[] => {
   });
 };
 
-export const report = (
-  results: readonly ScenarioResult[],
-  other: Partial<Report> = {},
-): Report => ({
+export const report = (results: readonly ScenarioResult[], other: Partial<Report> = {}): Report => ({
   sessions: [{ command: 'npm run bench -- --runs 3', machine: MACHINE, runs: runsWith(results) }],
   startup: {
     machine: MACHINE,

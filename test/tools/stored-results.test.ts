@@ -17,16 +17,8 @@ const passed: JobResult = {
 
 it('tells every state of the source apart', () => {
   const folder = newFolder();
-  const author = [
-    '-c',
-    'user.name=a',
-    '-c',
-    'user.email=a@example.com',
-    '-c',
-    'commit.gpgsign=false',
-  ];
-  const git = (...args: string[]) =>
-    execFileSync('git', [...author, ...args], { cwd: folder, encoding: 'utf8' });
+  const author = ['-c', 'user.name=a', '-c', 'user.email=a@example.com', '-c', 'commit.gpgsign=false'];
+  const git = (...args: string[]) => execFileSync('git', [...author, ...args], { cwd: folder, encoding: 'utf8' });
   const after = (file: string, text: string): string => {
     writeFileSync(join(folder, file), text);
     return revisionOf(folder);

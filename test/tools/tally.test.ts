@@ -39,13 +39,9 @@ it('names every file with a test that skipped itself', () => {
 });
 
 it('shows that a job failed before it passed', () => {
-  expect(closingLines([{ ...passed, earlierFailures: 2 }])[0]).toContain(
-    'earlier failures on this source: 2',
-  );
+  expect(closingLines([{ ...passed, earlierFailures: 2 }])[0]).toContain('earlier failures on this source: 2');
 });
 
 it('does not call a job ok whose tests all skipped themselves', () => {
-  expect(closingLines([{ ...passed, passed: 0, skipped: ['a > needs root'] }])[0]).toMatch(
-    /^not run /,
-  );
+  expect(closingLines([{ ...passed, passed: 0, skipped: ['a > needs root'] }])[0]).toMatch(/^not run /);
 });

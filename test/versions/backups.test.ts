@@ -46,9 +46,7 @@ describe.skipIf(isMissing || !isThorough).each([
     const healthy = [stage.first(), stage.second()];
     stage.third().hang();
     // A member has 16 HTTP threads, and each question would hold one.
-    await Promise.all(
-      Array.from({ length: 20 }, async () => await stage.observer().see(healthy, { safety: true })),
-    );
+    await Promise.all(Array.from({ length: 20 }, async () => await stage.observer().see(healthy, { safety: true })));
     const seen = await stage.observer().see(healthy);
     stage.third().resume();
     expect(healthy.map((member) => healthOf(seen, member))).not.toContain('silent/answerTimeout');
@@ -61,11 +59,7 @@ describe.skipIf(isMissing || !isThorough)('members with REST and metrics off', (
   it('do not tell whether backups are in sync, and log the question once', async () => {
     await stage.untilCanaries(stage.all(), 'ok');
     for (let round = 0; round < 5; round += 1) {
-      expect((await askBackups(stage)).map((safe) => safe?.answer)).toEqual([
-        'wrong',
-        'wrong',
-        'wrong',
-      ]);
+      expect((await askBackups(stage)).map((safe) => safe?.answer)).toEqual(['wrong', 'wrong', 'wrong']);
     }
     expect(stage.all().map((member) => severeIn(member).length)).toEqual([1, 1, 1]);
   });

@@ -71,15 +71,8 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     const seen = await observer().see(all(), { crossings, safety: true });
     second().resume();
 
-    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual([
-      'ACTIVE 3',
-      'silent',
-      'ACTIVE 3',
-    ]);
-    expect([first(), third()].map((member) => sightOf(seen, member).safe?.answer)).toEqual([
-      'ok',
-      'ok',
-    ]);
+    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(['ACTIVE 3', 'silent', 'ACTIVE 3']);
+    expect([first(), third()].map((member) => sightOf(seen, member).safe?.answer)).toEqual(['ok', 'ok']);
     expect(seen.crossings[0]?.answer).toBe('silent');
     await until(all(), 'ACTIVE 3');
   });
@@ -99,9 +92,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
   it('has its stuck member named by the canary alone', async () => {
     await third().tell('stick', 'stuck');
     const seen = await observer().see(all());
-    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(
-      all().map(() => 'ACTIVE 3'),
-    );
+    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(all().map(() => 'ACTIVE 3'));
     expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
     expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
   });
@@ -109,8 +100,6 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
   it('drops a member that is killed from its lists, and its host refuses', async () => {
     await third().kill();
     await until([first(), second()], 'ACTIVE 2');
-    expect((await see([third()])).map(({ health }) => health)).toMatchObject([
-      { cause: 'refused' },
-    ]);
+    expect((await see([third()])).map(({ health }) => health)).toMatchObject([{ cause: 'refused' }]);
   });
 });

@@ -20,9 +20,7 @@ const errorsIn = async (...files: readonly string[]): Promise<readonly string[]>
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const { stdout } = await run(join(venv, 'bin/cfn-lint'), args, { signal });
   const findings = JSON.parse(stdout) as { Level: string; Message: string; Rule: { Id: string } }[];
-  return findings
-    .filter(({ Level }) => Level === 'Error')
-    .map(({ Rule, Message }) => `${Rule.Id} ${Message}`);
+  return findings.filter(({ Level }) => Level === 'Error').map(({ Rule, Message }) => `${Rule.Id} ${Message}`);
 };
 
 const saved = (name: string, text: string): string => {
@@ -43,9 +41,7 @@ describe.runIf(isThorough)('cfn-lint', () => {
   it.each(['plumbed', 'trial'] as const)('finds no error in the templates of %s', async (name) => {
     const { out } = packaged(name);
 
-    expect(await errorsIn(join(out, TEMPLATE), join(out, 'cloudformation/template.json'))).toEqual(
-      [],
-    );
+    expect(await errorsIn(join(out, TEMPLATE), join(out, 'cloudformation/template.json'))).toEqual([]);
   });
 
   it('finds no error in a standby with mixed architectures, but finds a planted one', async () => {

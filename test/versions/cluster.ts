@@ -48,16 +48,7 @@ export interface Member {
   /** Tells it what to do, and waits for its word. */
   tell(
     order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
-    word:
-      | 'stuck'
-      | 'one thread blocked'
-      | 'crawls'
-      | 'used'
-      | 'loaded'
-      | 'left'
-      | 'frozen'
-      | 'opened'
-      | 'listed',
+    word: 'stuck' | 'one thread blocked' | 'crawls' | 'used' | 'loaded' | 'left' | 'frozen' | 'opened' | 'listed',
   ): Promise<void>;
 }
 
@@ -70,18 +61,13 @@ export interface Cluster {
  * Members must know each other's port before they start, so they cannot bind port 0. Instead the address depends on the test process, which
  * keeps the tests of two checkouts apart.
  */
-export const loopbackAddress = (net: number, host: number): string =>
-  `127.${net}.${process.pid % 256}.${host}`;
+export const loopbackAddress = (net: number, host: number): string => `127.${net}.${process.pid % 256}.${host}`;
 
 /** By which only the members of one cluster find each other's hosts. */
 export const hostNameOf = (address: string): string => `${address.replaceAll('.', '-')}.internal`;
 
 /** @param net second octet of the addresses, so that two clusters never meet. @throws Error when they do not find each other. */
-export const startCluster = async (
-  release: Release,
-  net: number,
-  { size, heapMb } = SHAPE,
-): Promise<Cluster> => {
+export const startCluster = async (release: Release, net: number, { size, heapMb } = SHAPE): Promise<Cluster> => {
   const folder = await mkdtemp(join(tmpdir(), `quorate-${release.version}-`));
   const addresses = Array.from({ length: size }, (_, n) => loopbackAddress(net, n + 1));
   const { java, classPath } = await prepareRelease(release);
@@ -114,9 +100,7 @@ export const startCluster = async (
     await mkdir(folder, { recursive: true });
     for (const address of addresses) {
       const child = await start(address, release.config(address, addresses));
-      members.push(
-        memberOf(child, { address, instanceId: `i-${members.length + 1}`, folder }, start),
-      );
+      members.push(memberOf(child, { address, instanceId: `i-${members.length + 1}`, folder }, start));
     }
     await Promise.all(members.map(async (member) => await member.joined()));
     if (release.hasRest !== false) await formed(addresses);

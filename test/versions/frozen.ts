@@ -14,10 +14,7 @@ export interface FrozenObserver {
   readonly stop: () => void;
 }
 
-export const startFrozen = async (
-  version: string,
-  members: readonly InstanceRef[],
-): Promise<FrozenObserver> => {
+export const startFrozen = async (version: string, members: readonly InstanceRef[]): Promise<FrozenObserver> => {
   const targets = members.map(({ instanceId, address }) => ({ instanceId, address }));
   const args = [LOOKER, version, JSON.stringify(targets)];
   // Its standard input ends with this process, and with that it ends.

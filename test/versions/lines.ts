@@ -80,8 +80,7 @@ export const withPartitionThreads = (release: Release, count: number): Release =
   const property = `<property name="hazelcast.operation.thread.count">${count}</property>`;
   return {
     ...release,
-    config: (own, all) =>
-      release.config(own, all).replace('</properties>', `${property}</properties>`),
+    config: (own, all) => release.config(own, all).replace('</properties>', `${property}</properties>`),
   };
 };
 

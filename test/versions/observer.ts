@@ -20,11 +20,7 @@ type Seen = Extract<ProbeReply, { sighted: boolean }>;
 export interface Observer {
   readonly fleet: Fleet;
   /** One round over these members. @throws Error when it saw nothing, or the controller would not take its reply. */
-  see(
-    members: readonly InstanceRef[],
-    questions?: Partial<ExtraProbes>,
-    known?: ProbeRequest['known'],
-  ): Promise<Seen>;
+  see(members: readonly InstanceRef[], questions?: Partial<ExtraProbes>, known?: ProbeRequest['known']): Promise<Seen>;
   close(): void;
 }
 
@@ -88,9 +84,7 @@ export const healthOf = (seen: Seen, member: InstanceRef): string => {
 /** Addresses that it lists, or why it lists none. */
 export const viewOf = (seen: Seen, member: InstanceRef): readonly string[] => {
   const { view } = sightOf(seen, member);
-  return view.answer === 'ok'
-    ? view.value.members.map(({ address }) => address)
-    : [`${view.answer}/${view.cause}`];
+  return view.answer === 'ok' ? view.value.members.map(({ address }) => address) : [`${view.answer}/${view.cause}`];
 };
 
 /** `ok`, `silent`, `none/off`, ... */

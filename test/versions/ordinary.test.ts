@@ -32,10 +32,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
 
   const configOf = ({ address }: Member, rest: string): string => {
     const addresses = cluster.members.map((member) => member.address);
-    return newest
-      .config(address, addresses)
-      .replace(REST_ON, rest)
-      .replace('OWN_NAME', hostNameOf(address));
+    return newest.config(address, addresses).replace(REST_ON, rest).replace('OWN_NAME', hostNameOf(address));
   };
 
   let deployed = REST_ON;
@@ -70,16 +67,11 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     const steps = await watcher.watch(12);
     third.resume();
     expect(actsIn(steps)).toContain('kill');
-    expect(nodesAfter(steps).map(({ condition }) => condition)).toEqual([
-      'Healthy',
-      'Healthy',
-      'Zombie',
-    ]);
+    expect(nodesAfter(steps).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Zombie']);
   });
 
   it('is left alone while people work on it in a cluster state of their choice', async () => {
-    const rest =
-      '<rest-api enabled="true"><endpoint-group name="CLUSTER_WRITE" enabled="true"/></rest-api>';
+    const rest = '<rest-api enabled="true"><endpoint-group name="CLUSTER_WRITE" enabled="true"/></rest-api>';
     await deploy(rest);
     const [, , third] = cluster.members as [Member, Member, Member];
     for (const state of ['FROZEN', 'NO_MIGRATION', 'PASSIVE']) {
@@ -159,39 +151,36 @@ const isOpen = async (address: string): Promise<boolean> => {
   return opened !== null;
 };
 
-describe.skipIf(isMissing || !isThorough)(
-  `Hazelcast ${oldest.version}, whose lists have no names`,
-  () => {
-    it('is left alone when a member is started again in place with REST off, and its port was never seen closed', {
-      timeout: 1_200_000,
-    }, async () => {
-      // The master takes a newcomer in after that time: long enough for two looks at lists without it.
-      const config = (own: string, all: readonly string[]): string =>
-        oldest.config(own, all).replace('before.join">0', 'before.join">5');
-      const cluster = await startCluster({ ...oldest, config }, NET + 1);
-      const watcher = await startWatcher(oldest, cluster.members);
-      try {
-        expect((await watcher.watch(40)).at(-1)?.cluster.condition).toBe('Quorate');
-        const [, , third] = cluster.members as [Member, Member, Member];
-        const addresses = cluster.members.map(({ address }) => address);
-        const started = third.startAgain(
-          config(third.address, addresses).replace('</properties>', `${OFF}</properties>`),
-        );
-        await eventually(30_000, 'it is gone', async () => !(await isOpen(third.address)));
-        await eventually(30_000, 'it listens', async () => await isOpen(third.address));
-        const steps = [];
-        for (let second = 0; second < 30; second += 1) {
-          steps.push(...(await watcher.watch(1)));
-          await sleep(1_000);
-        }
-        await started;
-
-        expect(actsIn([...steps, ...(await watcher.watch(LONG))])).toEqual([]);
-        expect(nodesAfter(steps)[2]).toMatchObject({ condition: 'Unknown' });
-      } finally {
-        await watcher.close();
-        await cluster.stop();
+describe.skipIf(isMissing || !isThorough)(`Hazelcast ${oldest.version}, whose lists have no names`, () => {
+  it('is left alone when a member is started again in place with REST off, and its port was never seen closed', {
+    timeout: 1_200_000,
+  }, async () => {
+    // The master takes a newcomer in after that time: long enough for two looks at lists without it.
+    const config = (own: string, all: readonly string[]): string =>
+      oldest.config(own, all).replace('before.join">0', 'before.join">5');
+    const cluster = await startCluster({ ...oldest, config }, NET + 1);
+    const watcher = await startWatcher(oldest, cluster.members);
+    try {
+      expect((await watcher.watch(40)).at(-1)?.cluster.condition).toBe('Quorate');
+      const [, , third] = cluster.members as [Member, Member, Member];
+      const addresses = cluster.members.map(({ address }) => address);
+      const started = third.startAgain(
+        config(third.address, addresses).replace('</properties>', `${OFF}</properties>`),
+      );
+      await eventually(30_000, 'it is gone', async () => !(await isOpen(third.address)));
+      await eventually(30_000, 'it listens', async () => await isOpen(third.address));
+      const steps = [];
+      for (let second = 0; second < 30; second += 1) {
+        steps.push(...(await watcher.watch(1)));
+        await sleep(1_000);
       }
-    });
-  },
-);
+      await started;
+
+      expect(actsIn([...steps, ...(await watcher.watch(LONG))])).toEqual([]);
+      expect(nodesAfter(steps)[2]).toMatchObject({ condition: 'Unknown' });
+    } finally {
+      await watcher.close();
+      await cluster.stop();
+    }
+  });
+});

@@ -33,49 +33,46 @@ const ask = async (cluster: string): Promise<string> => {
   return stdout;
 };
 
-describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))(
-  'a member of Hazelcast $version',
-  (release) => {
-    let cluster: Cluster;
-    beforeAll(async () => {
-      const config = (own: string, all: readonly string[]): string =>
-        release.config(own, all).replace('<properties>', OWN).replace('</hazelcast>', SETTINGS);
-      cluster = await startCluster({ ...release, config }, 91, { size: 1, heapMb: 160 });
-    });
-    afterAll(async () => {
-      await cluster.stop();
-    });
+describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelcast $version', (release) => {
+  let cluster: Cluster;
+  beforeAll(async () => {
+    const config = (own: string, all: readonly string[]): string =>
+      release.config(own, all).replace('<properties>', OWN).replace('</hazelcast>', SETTINGS);
+    cluster = await startCluster({ ...release, config }, 91, { size: 1, heapMb: 160 });
+  });
+  afterAll(async () => {
+    await cluster.stop();
+  });
 
-    it('tells how it is set up, and no secret', async () => {
-      const output = await ask(CLUSTER);
-      const { settings, maps, protections, failure } = readHostText('i-1', output);
+  it('tells how it is set up, and no secret', async () => {
+    const output = await ask(CLUSTER);
+    const { settings, maps, protections, failure } = readHostText('i-1', output);
 
-      expect(failure).toBeNull();
-      expect(settings).toMatchObject({
-        configuration: 'member',
-        'hazelcast.max.no.heartbeat.seconds': '300',
-        'hazelcast.shutdownhook.policy': 'GRACEFUL',
-        MaxHeapSize: '160m',
-        java: expect.stringMatching(/^\d/),
-        rest: 'true',
-        zones: 'ZONE_AWARE',
-      });
-      expect(maps).toContainEqual({
-        name: 'sessions',
-        backups: 1,
-        mergePolicy: 'DiscardMergePolicy',
-      });
-      expect(maps).toContainEqual(expect.objectContaining({ name: '_web_My Shop', backups: 0 }));
-      expect(protections).toEqual([{ name: 'all', members: 3 }]);
-      expect(output).not.toContain('hunter2');
-      // SSM keeps no more of it.
-      expect(output.length).toBeLessThan(2_500);
+    expect(failure).toBeNull();
+    expect(settings).toMatchObject({
+      configuration: 'member',
+      'hazelcast.max.no.heartbeat.seconds': '300',
+      'hazelcast.shutdownhook.policy': 'GRACEFUL',
+      MaxHeapSize: '160m',
+      java: expect.stringMatching(/^\d/),
+      rest: 'true',
+      zones: 'ZONE_AWARE',
     });
+    expect(maps).toContainEqual({
+      name: 'sessions',
+      backups: 1,
+      mergePolicy: 'DiscardMergePolicy',
+    });
+    expect(maps).toContainEqual(expect.objectContaining({ name: '_web_My Shop', backups: 0 }));
+    expect(protections).toEqual([{ name: 'all', members: 3 }]);
+    expect(output).not.toContain('hunter2');
+    // SSM keeps no more of it.
+    expect(output.length).toBeLessThan(2_500);
+  });
 
-    it('tells nothing to a client of another cluster', async () => {
-      const { settings, maps } = readHostText('i-1', await ask('other'));
-      expect([settings['configuration'], maps]).toEqual([undefined, []]);
-      expect(settings['MaxHeapSize']).toBe('160m');
-    });
-  },
-);
+  it('tells nothing to a client of another cluster', async () => {
+    const { settings, maps } = readHostText('i-1', await ask('other'));
+    expect([settings['configuration'], maps]).toEqual([undefined, []]);
+    expect(settings['MaxHeapSize']).toBe('160m');
+  });
+});

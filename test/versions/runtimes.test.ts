@@ -72,11 +72,9 @@ const send = async (document: DocumentName, given: Given = {}): Promise<string> 
   return `${exitCode} ${stdout.trim().split('\n').at(-1)}`;
 };
 
-const restart = async (given: Given = {}): Promise<boolean> =>
-  (await output('start', given)).exitCode === 0;
+const restart = async (given: Given = {}): Promise<boolean> => (await output('start', given)).exitCode === 0;
 
-const state = async (given: Given = {}): Promise<string | undefined> =>
-  (await send('ask-host', given)).split(' ')[1];
+const state = async (given: Given = {}): Promise<string | undefined> => (await send('ask-host', given)).split(' ')[1];
 
 /** What doctor is told, without the preconditions that hold. */
 const doctor = async (given: Given = {}): Promise<readonly string[]> =>
@@ -85,20 +83,13 @@ const doctor = async (given: Given = {}): Promise<readonly string[]> =>
     .split('\n')
     .filter((line) => !/^now=|=ok$/.test(line));
 
-const discover = async (port = ''): Promise<string> =>
-  await sh(discoveryScript([], { endpoints: [], path: '' }, port));
+const discover = async (port = ''): Promise<string> => await sh(discoveryScript([], { endpoints: [], path: '' }, port));
 
 const jvms = async (): Promise<readonly string[]> =>
-  (await sh('grep -lsx java /proc/[0-9]*/comm | cut -d/ -f3'))
-    .split('\n')
-    .filter((pid) => pid !== '');
+  (await sh('grep -lsx java /proc/[0-9]*/comm | cut -d/ -f3')).split('\n').filter((pid) => pid !== '');
 
 const tell = async (text: string, port = 5703): Promise<boolean> =>
-  (
-    await host.run(
-      `exec 3<>/dev/tcp/127.0.0.1/${port} && read -rn1 -t1 <&3 && printf %s '${text}' >&3`,
-    )
-  ).exitCode === 0;
+  (await host.run(`exec 3<>/dev/tcp/127.0.0.1/${port} && read -rn1 -t1 <&3 && printf %s '${text}' >&3`)).exitCode === 0;
 
 const untilServing = async (port = 5703): Promise<void> => {
   await expect.poll(async () => await tell('', port), SOON).toBe(true);
@@ -166,9 +157,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await startUnit('api', `Restart=always\nExecStart=${member()}`);
       await untilServing();
       expect(await doctor(unit)).toEqual(['owner=unit', 'restart=yes']);
-      expect(await doctor()).toContain(
-        'unit=port 5703 belongs to api.service, which member.service does not name',
-      );
+      expect(await doctor()).toContain('unit=port 5703 belongs to api.service, which member.service does not name');
       expect(parseHostReport(await discover())).toMatchObject({
         service: 'api.service',
         port: '5703',
@@ -203,10 +192,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
   describe('a member that user data has started', () => {
     const start = async (...ports: readonly number[]): Promise<void> => {
       const commands = ports.map((port) => `${member(port)} &`).join(' ');
-      await startUnit(
-        'cloud-final',
-        `Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c '${commands}'`,
-      );
+      await startUnit('cloud-final', `Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c '${commands}'`);
       for (const port of ports) await untilServing(port);
     };
 
@@ -214,9 +200,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       'is killed alone with Service=%s, and cannot be started',
       async (Service) => {
         await start(5703, 5701);
-        expect(await send('kill-member', { Service })).toMatch(
-          /^0 killed pid \d+ \([^,]*, fence 7$/,
-        );
+        expect(await send('kill-member', { Service })).toMatch(/^0 killed pid \d+ \([^,]*, fence 7$/);
         const later = { Service, Port: '5701', Reached: 'no' };
         expect(await send('kill-member', later)).toMatch(/^0 already gone/);
         expect(await restart(later)).toBe(false);
@@ -276,12 +260,9 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
 
     it('is killed without its engine, if the fleets file names that', async () => {
       const named = { Service: `${engine}.service` };
-      if (engine === 'podman')
-        await startUnit('podman', 'ExecStart=/usr/bin/podman system service --time 0');
+      if (engine === 'podman') await startUnit('podman', 'ExecStart=/usr/bin/podman system service --time 0');
       await start('--restart on-failure --network host');
-      expect(await doctor(named)).toContain(
-        `unit=unit ${engine}.service runs more than the member`,
-      );
+      expect(await doctor(named)).toContain(`unit=unit ${engine}.service runs more than the member`);
       expect(await send('kill-member', named)).toMatch(/^0 killed/);
       await expectDown();
       expect(await sh(`systemctl is-active ${engine}; ls /run/systemd/system`)).toBe('active');
@@ -301,10 +282,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     it('is killed alone, if the named unit runs another container', async () => {
       await sh(`${engine} tag localhost/member localhost/proxy`);
       const image = IMAGE.replace('/member', '/proxy');
-      await startUnit(
-        'proxy',
-        `ExecStart=/usr/bin/env ${engine} run --rm --network host ${image} ${member(9000)}`,
-      );
+      await startUnit('proxy', `ExecStart=/usr/bin/env ${engine} run --rm --network host ${image} ${member(9000)}`);
       await untilServing(9000);
       const others = await jvms();
       await start('--network host');
@@ -339,19 +317,12 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     });
 
     it('with real Hazelcast is read by init and audit, and leaves evidence', async () => {
-      await sh(
-        `${engine} run -d --stop-timeout 45 -e HZ_CLUSTERNAME=shop -p 5703:5701 ${IMAGE} ${HAZELCAST}`,
-      );
+      await sh(`${engine} run -d --stop-timeout 45 -e HZ_CLUSTERNAME=shop -p 5703:5701 ${IMAGE} ${HAZELCAST}`);
       const found = async () =>
         parseHostReport((await host.run(discoveryScript([], { endpoints: [], path: '' }))).stdout);
-      await expect
-        .poll(found, SOON)
-        .toMatchObject({ service: 'none', port: '5703', cluster: 'shop', line: '5.x' });
+      await expect.poll(found, SOON).toMatchObject({ service: 'none', port: '5703', cluster: 'shop', line: '5.x' });
       const read = async () =>
-        readHostText(
-          INSTANCE,
-          (await output('read-member', { Port: '5701', Cluster: 'shop' })).stdout,
-        );
+        readHostText(INSTANCE, (await output('read-member', { Port: '5701', Cluster: 'shop' })).stdout);
       await expect.poll(read, SOON).toMatchObject({
         failure: null,
         settings: {

@@ -84,9 +84,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     const certificate = makeCertificate();
     if (certificate === null) return skip('openssl makes no certificate here');
     await within(newest, { net: NET + 2, port: TLS_PORT }, async (watcher, cluster) => {
-      const doors = await Promise.all(
-        cluster.members.map(async ({ address }) => await openDoor(address, certificate)),
-      );
+      const doors = await Promise.all(cluster.members.map(async ({ address }) => await openDoor(address, certificate)));
       await isCured(watcher, cluster).finally(() => {
         for (const door of doors) door.close();
       });
@@ -135,9 +133,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       await third.tell('crawl', 'crawls');
       const steps = await watcher.watch(70);
       expect(actsIn(steps)).toEqual([]);
-      expect(
-        nodesAfter(steps).map(({ condition, slow }) => [condition, slow !== undefined]),
-      ).toEqual([
+      expect(nodesAfter(steps).map(({ condition, slow }) => [condition, slow !== undefined])).toEqual([
         ['Healthy', false],
         ['Healthy', false],
         ['Healthy', true],
@@ -158,11 +154,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       await third.tell('stick', 'stuck');
       const full = await watcher.watch(8);
       expect(actsIn(full)).toContain('kill');
-      expect(nodesAfter(full).map(({ condition }) => condition)).toEqual([
-        'Healthy',
-        'Healthy',
-        'Stuck',
-      ]);
+      expect(nodesAfter(full).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Stuck']);
     });
   });
 });

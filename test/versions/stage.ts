@@ -67,5 +67,4 @@ const present = <T>(value: T | null | undefined): T => {
 };
 
 /** What a canary that exists says, or that there is none. */
-export const canaryIs = ({ hasCanary }: Stage, answer: string): string =>
-  hasCanary ? answer : 'none/off';
+export const canaryIs = ({ hasCanary }: Stage, answer: string): string => (hasCanary ? answer : 'none/off');

@@ -41,24 +41,15 @@ const untilCause = async (
   group: readonly Member[],
   cause: UnservedData['cause'] | undefined,
 ): Promise<void> =>
-  await eventually(
-    SOON_MS,
-    `the cause is ${cause}`,
-    async () => (await observer.see(group)).unserved?.cause === cause,
-  );
+  await eventually(SOON_MS, `the cause is ${cause}`, async () => (await observer.see(group)).unserved?.cause === cause);
 
 const judgementsOf = async (observer: Observer, group: readonly Member[]): Promise<string[]> =>
-  Object.values(findingsOf((await observer.see(group)).sights, {})).map(
-    ({ judgement }) => judgement.says,
-  );
+  Object.values(findingsOf((await observer.see(group)).sights, {})).map(({ judgement }) => judgement.says);
 
 const withLiteFirst = (release: Release): Release => ({
   ...release,
   config: (own, all) =>
-    (own === all[0] ? withElements(release, '<lite-member enabled="true"/>') : release).config(
-      own,
-      all,
-    ),
+    (own === all[0] ? withElements(release, '<lite-member enabled="true"/>') : release).config(own, all),
 });
 
 const HALF = expect.closeTo(0.5, 1);
@@ -67,10 +58,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
   'a lite member of $version whose data members are outside the group',
   (plain) => {
     const release = withLiteFirst(withoutRest(plain));
-    const { observer, addresses, first, second, third } = setStage(
-      release,
-      NET.lite + RELEASES.indexOf(plain),
-    );
+    const { observer, addresses, first, second, third } = setStage(release, NET.lite + RELEASES.indexOf(plain));
     const startAgain = async (member: Member): Promise<void> =>
       await member.startAgain(release.config(member.address, addresses()));
 
@@ -109,9 +97,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       const late = createObserver(release);
       for (const each of [observer(), late]) {
         await untilCause(each, [first()], 'noOwner');
-        expect(await resultsOf(each, [first()])).toEqual([
-          { cause: 'noOwner', share: 1, names: [] },
-        ]);
+        expect(await resultsOf(each, [first()])).toEqual([{ cause: 'noOwner', share: 1, names: [] }]);
         expect(await judgementsOf(each, [first()])).toEqual(['works']);
       }
       late.close();
@@ -123,9 +109,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       await first().tell('freeze', 'frozen');
       await third().kill();
       await untilCause(observer(), [first()], 'noOwner');
-      expect(await resultsOf(observer(), [first()])).toEqual([
-        { cause: 'noOwner', share: HALF, names: [] },
-      ]);
+      expect(await resultsOf(observer(), [first()])).toEqual([{ cause: 'noOwner', share: HALF, names: [] }]);
     });
   },
 );
@@ -145,14 +129,10 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
   'split-brain protection of $version that needs three members',
   (plain) => {
     const release = withElements(withoutRest(plain), PROTECTION);
-    const { observer, all, addresses, first, third } = setStage(
-      release,
-      NET.protected + RELEASES.indexOf(plain),
-    );
+    const { observer, all, addresses, first, third } = setStage(release, NET.protected + RELEASES.indexOf(plain));
     const named = createObserver({ ...release, maps: ['sessions', 'never-created'] });
     afterAll(() => named.close());
-    const storeCalls = (member: Member): readonly string[] =>
-      member.output().match(/store: .*/g) ?? [];
+    const storeCalls = (member: Member): readonly string[] => member.output().match(/store: .*/g) ?? [];
 
     it('refuses nothing with three, and no MapStore is called', async () => {
       await eventually(SOON_MS, 'all have joined', async () =>
@@ -170,9 +150,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
     it('refuses the session map in every round with two, which stay healthy', async () => {
       await third().kill();
       await untilCause(named, all(), 'refused');
-      expect(await resultsOf(named, all())).toEqual([
-        { cause: 'refused', share: 1, names: ['sessions'] },
-      ]);
+      expect(await resultsOf(named, all())).toEqual([{ cause: 'refused', share: 1, names: ['sessions'] }]);
       expect(await judgementsOf(named, all())).toEqual(['works', 'works', 'fails']);
     });
 
@@ -186,9 +164,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       expect(first().output()).toContain(
         'created [sessions, unused], configured [quorate-canary, sessions], stored [sessions]',
       );
-      expect(storeCalls(first()).filter((call) => call.includes('init'))).toEqual([
-        'store: init sessions',
-      ]);
+      expect(storeCalls(first()).filter((call) => call.includes('init'))).toEqual(['store: init sessions']);
     });
 
     it('initializes the MapStore of a named map that was created but never used, and loads nothing', async () => {
@@ -226,11 +202,7 @@ describe.skipIf(isMissing).each(chosen([]).filter(({ line }) => line === '3.x'))
       const { sights, unserved } = await watcher.observer.see(cluster.members);
       await watcher.close();
       const findings = Object.values(findingsOf(sights, {}));
-      expect(findings.map(({ judgement }) => judgement.says)).toEqual([
-        'unreadable',
-        'unreadable',
-        'fails',
-      ]);
+      expect(findings.map(({ judgement }) => judgement.says)).toEqual(['unreadable', 'unreadable', 'fails']);
       expect(findings.map(({ application }) => application.answer)).toEqual(['ok', 'ok', 'ok']);
       expect(unserved).toBeUndefined();
     });

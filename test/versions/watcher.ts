@@ -59,26 +59,15 @@ export const startWatcher = async (
     const { inventory } = w.observationAt(nowMs, { sights: {}, instances });
     const { turn, confirm, safety } = questionsFor(activeGroupState(state), inventory, nowMs);
     const known = knownOf(activeGroupState(state), nowMs);
-    const { sighted, sights, crossings } = await observer.see(
-      targets,
-      { turn, confirm, safety },
-      known,
-    );
-    const rounds = ['probe-a', 'probe-b'].map(
-      (name): Round => ({ observer: name, sighted, sights, crossings }),
-    );
+    const { sighted, sights, crossings } = await observer.see(targets, { turn, confirm, safety }, known);
+    const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ observer: name, sighted, sights, crossings }));
     const observation = w.observationAt(nowMs, { sights: {}, instances, more: { rounds } });
     const stepped = step(POLICY, state, observation);
     state = stepped.state;
     // Members need real time to tell each other of a change: while a tolerance runs or backups are made, a second here is one of theirs.
-    const isSuspecting = stepped.nodes.some(
-      ({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs,
-    );
-    const isReplicating = Object.values(sights).some(
-      ({ safe }) => safe?.answer === 'ok' && !safe.value,
-    );
-    if (isSuspecting || isReplicating)
-      await sleep(Math.max(0, begunMs + LOOK_MS - performance.now()));
+    const isSuspecting = stepped.nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
+    const isReplicating = Object.values(sights).some(({ safe }) => safe?.answer === 'ok' && !safe.value);
+    if (isSuspecting || isReplicating) await sleep(Math.max(0, begunMs + LOOK_MS - performance.now()));
     return stepped;
   };
   return {
@@ -116,8 +105,6 @@ const serve = async (address: string): Promise<Server> => {
 };
 
 /** What was done in these looks, in order. */
-export const actsIn = (steps: readonly StepResult[]): readonly string[] =>
-  steps.flatMap(({ plan }) => w.actsOf(plan));
+export const actsIn = (steps: readonly StepResult[]): readonly string[] => steps.flatMap(({ plan }) => w.actsOf(plan));
 
-export const nodesAfter = (steps: readonly StepResult[]): readonly Diagnosis[] =>
-  steps.at(-1)?.nodes ?? [];
+export const nodesAfter = (steps: readonly StepResult[]): readonly Diagnosis[] => steps.at(-1)?.nodes ?? [];

@@ -122,9 +122,7 @@ describe('an alarm', () => {
 describe('the fleet that an alarm is about', () => {
   const composite = { alarmRule: 'ALARM("quorate-prod-api-cpu") OR ALARM(quorate-prod-api-1-cpu)' };
   const triggering = JSON.stringify({
-    triggeringAlarms: [
-      { arn: `arn:aws:cloudwatch:${REGION}:${ACCOUNT}:alarm:quorate-prod-api-1-cpu`, state: {} },
-    ],
+    triggeringAlarms: [{ arn: `arn:aws:cloudwatch:${REGION}:${ACCOUNT}:alarm:quorate-prod-api-1-cpu`, state: {} }],
   });
   const math = {
     metrics: [
@@ -143,19 +141,13 @@ describe('the fleet that an alarm is about', () => {
   };
   const cases: Readonly<Record<string, readonly [object, readonly string[]]>> = {
     'the dimension Fleet': [direct(about), ['api']],
-    'the group of the standby': [
-      direct({ atMs: T0, dimensions: { AutoScalingGroupName: 'web-green' } }),
-      ['api-1'],
-    ],
+    'the group of the standby': [direct({ atMs: T0, dimensions: { AutoScalingGroupName: 'web-green' } }), ['api-1']],
     'the dimension AutoScalingGroupName': [
       direct({ atMs: T0, dimensions: { AutoScalingGroupName: 'web-servers' } }),
       ['api-1'],
     ],
     'its name': [direct({ atMs: T0, name: 'quorate-prod-api' }), ['api']],
-    'its name, the longest fleet that fits': [
-      direct({ atMs: T0, name: 'quorate-prod-api-1-silent' }),
-      ['api-1'],
-    ],
+    'its name, the longest fleet that fits': [direct({ atMs: T0, name: 'quorate-prod-api-1-silent' }), ['api-1']],
     'the children of a composite alarm': [
       throughBus({ atMs: T0, name: 'all', configuration: composite }),
       ['api', 'api-1'],
@@ -165,10 +157,7 @@ describe('the fleet that an alarm is about', () => {
       ['api-1'],
     ],
     'a metric of an expression': [direct({ atMs: T0, configuration: math }), ['api']],
-    'a metric of an expression, through SNS': [
-      throughTopic({ atMs: T0, configuration: topicMath }),
-      ['api'],
-    ],
+    'a metric of an expression, through SNS': [throughTopic({ atMs: T0, configuration: topicMath }), ['api']],
   };
 
   it.each(Object.entries(cases))('is told by %s', async (_, [event, fleets]) => {
@@ -184,12 +173,8 @@ describe('the fleet that an alarm is about', () => {
     await alarm(direct({ atMs: T0, dimensions: { AutoScalingGroupName: 'web-servers' } }));
 
     const byAlarm = await alarm(direct({ atMs: T0, dimensions: { InstanceId: 'i-2' } }));
-    const bySpot = await alarm(
-      notice(SPOT, T0, { 'instance-id': 'i-2', 'instance-action': 'stop' }),
-    );
-    const byStop = await alarm(
-      notice(STATE_CHANGE, T0, { 'instance-id': 'i-2', state: 'stopping' }),
-    );
+    const bySpot = await alarm(notice(SPOT, T0, { 'instance-id': 'i-2', 'instance-action': 'stop' }));
+    const byStop = await alarm(notice(STATE_CHANGE, T0, { 'instance-id': 'i-2', state: 'stopping' }));
 
     expect([byAlarm, bySpot, byStop].map(({ fleets }) => Object.keys(fleets))).toEqual([
       ['api-1'],
@@ -222,36 +207,16 @@ describe('the fleet that an alarm is about', () => {
 describe('an event that must not wake the loop', () => {
   const cases: Readonly<Record<string, readonly [unknown, string, RegExp]>> = {
     'an alarm that is over': [direct({ ...about, state: 'OK' }), 'ignored', /its state is OK/],
-    'an alarm without data': [
-      throughTopic({ ...about, state: 'INSUFFICIENT_DATA' }),
-      'ignored',
-      /only ALARM wakes/,
-    ],
-    'an alarm of two minutes ago': [
-      throughBus({ ...about, atMs: T0 - 121_000 }),
-      'ignored',
-      /it is 121 s old/,
-    ],
-    'an alarm of the future': [
-      direct({ ...about, atMs: T0 + 600_000 }),
-      'ignored',
-      /in the future/,
-    ],
-    'an alarm of another account': [
-      direct({ ...about, account: '999999999999' }),
-      'refused',
-      /another account/,
-    ],
+    'an alarm without data': [throughTopic({ ...about, state: 'INSUFFICIENT_DATA' }), 'ignored', /only ALARM wakes/],
+    'an alarm of two minutes ago': [throughBus({ ...about, atMs: T0 - 121_000 }), 'ignored', /it is 121 s old/],
+    'an alarm of the future': [direct({ ...about, atMs: T0 + 600_000 }), 'ignored', /in the future/],
+    'an alarm of another account': [direct({ ...about, account: '999999999999' }), 'refused', /another account/],
     'an alarm whose ARN is of another account': [
       { ...direct(about), alarmArn: 'arn:aws:cloudwatch:eu-central-1:999999999999:alarm:x' },
       'refused',
       /another account/,
     ],
-    'an alarm of another region': [
-      throughBus({ ...about, region: 'us-east-1' }),
-      'refused',
-      /another region/,
-    ],
+    'an alarm of another region': [throughBus({ ...about, region: 'us-east-1' }), 'refused', /another region/],
     'an alarm of another account through our topic': [
       throughTopic({ ...about, account: '999999999999' }),
       'refused',

@@ -12,10 +12,8 @@ export const sinceFaultMs = (result: ScenarioResult, moment: Moment): number | n
 };
 
 /** A run that never came so far is later than any other. */
-export const medianSinceFaultMs = (
-  results: readonly ScenarioResult[],
-  moment: Moment,
-): number | null => median(results.map((result) => sinceFaultMs(result, moment)));
+export const medianSinceFaultMs = (results: readonly ScenarioResult[], moment: Moment): number | null =>
+  median(results.map((result) => sinceFaultMs(result, moment)));
 
 /** How a figure is written. */
 interface Unit {
@@ -31,8 +29,7 @@ export const COUNT: Unit = { digits: String, unit: '' };
 
 /** `14.0 s (13.2-15.1)`: median, least and most; of one value, that value alone. `null` is never. */
 export const spread = (values: readonly (number | null)[], { digits, unit }: Unit): string => {
-  const write = (value: number | null, end: string): string =>
-    value === null ? 'never' : digits(value) + end;
+  const write = (value: number | null, end: string): string => (value === null ? 'never' : digits(value) + end);
   const sorted = [...values].sort((a, b) => (a ?? Infinity) - (b ?? Infinity));
   const [first] = sorted;
   const last = sorted.at(-1);
@@ -42,8 +39,5 @@ export const spread = (values: readonly (number | null)[], { digits, unit }: Uni
 };
 
 /** A Markdown table. */
-export const table = (
-  head: readonly string[],
-  rows: readonly (readonly string[])[],
-): readonly string[] =>
+export const table = (head: readonly string[], rows: readonly (readonly string[])[]): readonly string[] =>
   [head, head.map(() => '---'), ...rows].map((cells) => `| ${cells.join(' | ')} |`);

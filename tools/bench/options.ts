@@ -69,9 +69,7 @@ export const readOptions = (argv: readonly string[]): Options => {
   });
   const watchS = countOf(values.watch, '--watch');
   if (values.publish && watchS !== WATCH_S) {
-    throw new Error(
-      `--watch ${watchS}: published runs are watched for ${WATCH_S} s; use --json instead of --publish`,
-    );
+    throw new Error(`--watch ${watchS}: published runs are watched for ${WATCH_S} s; use --json instead of --publish`);
   }
   const unknown = values.only.find((name) => findScenario(name) === undefined);
   if (unknown !== undefined) {
@@ -96,11 +94,7 @@ const countOf = (text: string, option: string): number => {
   return count;
 };
 
-const oneOf = <Name extends string>(
-  names: readonly Name[],
-  asked: string,
-  option: string,
-): Name => {
+const oneOf = <Name extends string>(names: readonly Name[], asked: string, option: string): Name => {
   const name = names.find((each) => each === asked);
   if (name === undefined) throw new Error(`${option} ${asked}: there are ${names.join(', ')}`);
   return name;

@@ -55,8 +55,6 @@ const problemsOf = ({ result, why, settings }: PlayedRun): readonly string[] => 
 };
 
 export const failureSection = (report: Report): readonly string[] => {
-  const lines = runsOf(report).flatMap((run) =>
-    problemsOf(run).map((problem) => `- ${nameOf(run)}: ${problem}`),
-  );
+  const lines = runsOf(report).flatMap((run) => problemsOf(run).map((problem) => `- ${nameOf(run)}: ${problem}`));
   return lines.length === 0 ? [] : ['## Runs that went wrong', '', ...lines];
 };

@@ -44,11 +44,7 @@ export const INCIDENT_SCENARIOS: readonly string[] = INCIDENT.map(({ name }) => 
 /** Nothing goes wrong but the fault, and it is cured within a time. */
 export const GOAL_SCENARIOS: readonly string[] = namesOf(({ goalMs }) => goalMs !== undefined);
 /** Silence, a fault, and the incident itself: cured in ten seconds by the eager profile, which only has shorter waits. */
-export const EAGER_SCENARIOS: readonly string[] = [
-  'hung-member',
-  'stuck-member',
-  'metaspace-zombie',
-];
+export const EAGER_SCENARIOS: readonly string[] = ['hung-member', 'stuck-member', 'metaspace-zombie'];
 /** Who watches instead of Quorate: what teams have today. Each run takes minutes. */
 const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
   'the-incident': ['off', 'aws-only', 'detach'],
@@ -57,12 +53,9 @@ const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
 };
 const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
 /** More than one member is gone, or all are to go elsewhere. */
-export const QUORUM_SCENARIOS: readonly string[] = [
-  ...QUORUM,
-  totalLossVault,
-  ...MOVING,
-  ...BALANCERS,
-].map(({ name }) => name);
+export const QUORUM_SCENARIOS: readonly string[] = [...QUORUM, totalLossVault, ...MOVING, ...BALANCERS].map(
+  ({ name }) => name,
+);
 const SPARED_SCENARIOS: readonly string[] = namesOf(
   ({ name, mustSpare, mustNotFail }) =>
     (mustSpare === true || mustNotFail === true) && !QUORUM_SCENARIOS.includes(name),
@@ -74,8 +67,7 @@ const DOOR_SCENARIOS: readonly string[] = DOORS.map(({ name }) => name).filter(
 /** Something else fails as well: whether the cure comes is the question, not when. */
 const DISTURBED_SCENARIOS: readonly string[] = namesOf(
   ({ name, goalMs }) =>
-    goalMs === undefined &&
-    ![...SPARED_SCENARIOS, ...QUORUM_SCENARIOS, ...DOOR_SCENARIOS].includes(name),
+    goalMs === undefined && ![...SPARED_SCENARIOS, ...QUORUM_SCENARIOS, ...DOOR_SCENARIOS].includes(name),
 );
 
 const SCENARIOS_OF: Readonly<Record<TestSection, readonly string[]>> = {
@@ -120,11 +112,8 @@ const beside = (scenario: string, controllers: readonly Controller[]): readonly 
 /** That the same path holds with shorter waits is shown by fewer runs. */
 const EAGER_RUNS = 3;
 
-const RUNS: Readonly<
-  Record<TestSection, (scenario: string, runs: number) => readonly PlannedRun[]>
-> = {
-  goal: (scenario, runs) =>
-    withQuorate(scenario, findScenario(scenario)?.isVariant === true ? 1 : runs),
+const RUNS: Readonly<Record<TestSection, (scenario: string, runs: number) => readonly PlannedRun[]>> = {
+  goal: (scenario, runs) => withQuorate(scenario, findScenario(scenario)?.isVariant === true ? 1 : runs),
   eager: (scenario, runs) => withQuorate(scenario, Math.min(runs, EAGER_RUNS), 'eager'),
   incident: withQuorate,
   baselines: (scenario) => beside(scenario, BASELINES[scenario] ?? []),
@@ -154,8 +143,7 @@ const testRuns = ({ runs, only, sections, controllers }: Choice): readonly Plann
   const lacks = (key: 'scenario' | 'controller', run: PlannedRun): boolean =>
     CELLS.every((cell) => cell[key] !== run[key]);
   const isAsked = (run: PlannedRun): boolean =>
-    (only.length > 0 && lacks('scenario', run)) ||
-    (controllers.length > 0 && lacks('controller', run));
+    (only.length > 0 && lacks('scenario', run)) || (controllers.length > 0 && lacks('controller', run));
   const of = (section: Section): readonly PlannedRun[] =>
     section === 'table' ? [] : SCENARIOS_OF[section].flatMap((name) => RUNS[section](name, runs));
   return sections.length > 0
@@ -172,20 +160,12 @@ export const planRuns = (choice: Choice): readonly PlannedRun[] => {
     .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller));
   const named = only
     .flatMap((name) => beside(name, controllers))
-    .filter(
-      (run) =>
-        !wanted.some(
-          (each) => each.scenario === run.scenario && each.controller === run.controller,
-        ),
-    );
+    .filter((run) => !wanted.some((each) => each.scenario === run.scenario && each.controller === run.controller));
   return [...new Map([...wanted, ...named].map((run) => [keyOf(run), run])).values()];
 };
 
 /** Without what was played already, to a result, and watched as long. Runs that failed come last, so that they block no other. */
-export const missingOf = (
-  plan: readonly PlannedRun[],
-  played: readonly PlayedRun[],
-): readonly PlannedRun[] => {
+export const missingOf = (plan: readonly PlannedRun[], played: readonly PlayedRun[]): readonly PlannedRun[] => {
   const tries = (run: PlannedRun): readonly PlayedRun[] =>
     played.filter((other) => keyOf(other) === keyOf(run) && other.offCapMs >= run.offCapMs);
   return plan
@@ -208,8 +188,7 @@ export const remainingOf = (
 ): readonly PlannedRun[] => {
   const known = [...earlier, ...played];
   const hasTriesLeft = (run: PlannedRun): boolean =>
-    played.filter((other) => keyOf(other) === keyOf(run)).length <
-    (run.settings === undefined ? 1 : TABLE_TRIES);
+    played.filter((other) => keyOf(other) === keyOf(run)).length < (run.settings === undefined ? 1 : TABLE_TRIES);
   return missingOf(planRuns(choice), choice.missing ? known : played)
     .filter(hasTriesLeft)
     .slice(0, choice.limit - played.length);

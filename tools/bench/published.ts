@@ -28,8 +28,6 @@ export const publish = async (checkout: string, report: Report): Promise<void> =
 
 /** One run a line, for diffs. Without the roles' rights: they are most of a result, and no figure is made of them. */
 const linesOf = (report: Report): string => {
-  const json = JSON.stringify(report, (key, value: unknown) =>
-    key === 'rights' ? undefined : value,
-  );
+  const json = JSON.stringify(report, (key, value: unknown) => (key === 'rights' ? undefined : value));
   return `${json.replaceAll(/(?<=[[,])(?=\{"(?:scenario|command)":)/g, '\n')}\n`;
 };

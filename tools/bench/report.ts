@@ -58,15 +58,11 @@ const reportSchema = v.object({
         writesPerMinute: v.number(),
         bytesPerMinute: v.number(),
       }),
-      reports: v.array(
-        v.object({ minutes: v.number(), ticks: v.number(), cpuMs: v.number(), bytes: v.number() }),
-      ),
+      reports: v.array(v.object({ minutes: v.number(), ticks: v.number(), cpuMs: v.number(), bytes: v.number() })),
     }),
   ),
   /** Whole commands of the README, from start to end. */
-  commands: v.array(
-    v.object({ command: v.string(), goalMs: v.number(), wallMs: v.number(), exitCode: v.number() }),
-  ),
+  commands: v.array(v.object({ command: v.string(), goalMs: v.number(), wallMs: v.number(), exitCode: v.number() })),
 });
 
 export type Machine = Readonly<v.InferOutput<typeof machineSchema>>;
@@ -103,14 +99,11 @@ export const merge = (before: readonly Report[], now: Report): Report => {
     for (const run of runs) played.add(keyOf(run));
     if (runs.length > 0) sessions.unshift({ ...session, runs });
   }
-  const commands = new Map(
-    reports.flatMap((each) => each.commands).map((timed) => [timed.command, timed]),
-  );
+  const commands = new Map(reports.flatMap((each) => each.commands).map((timed) => [timed.command, timed]));
   const recorder = reports.findLast((each) => each.recorder !== undefined)?.recorder;
   return {
     sessions,
-    startup:
-      reports.findLast(({ startup }) => startup.proberImportMs.length > 0)?.startup ?? now.startup,
+    startup: reports.findLast(({ startup }) => startup.proberImportMs.length > 0)?.startup ?? now.startup,
     ...(recorder && { recorder }),
     commands: [...commands.values()],
   };

@@ -7,14 +7,7 @@ import { findScenario, packageOf } from '../../lab/scenarios/all.ts';
 import { shortcomings } from '../../lab/verdict.ts';
 import { seconds } from './figures.ts';
 import { watchLoad } from './machine.ts';
-import {
-  GOAL_SCENARIOS,
-  INCIDENT_SCENARIOS,
-  keyOf,
-  nameOf,
-  type PlannedRun,
-  QUORUM_SCENARIOS,
-} from './plan.ts';
+import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';
 import type { PlayedRun } from './report.ts';
 import { DEFAULT_HEARTBEAT_S, SETTLE_S } from './table/layout.ts';
 
@@ -88,8 +81,7 @@ const usualMs = ({ scenario, controller, offCapMs, settings }: PlannedRun): numb
 };
 
 /** What a plan is expected to take, in ms. */
-export const estimateMs = (plan: readonly PlannedRun[]): number =>
-  plan.reduce((sum, run) => sum + usualMs(run), 0);
+export const estimateMs = (plan: readonly PlannedRun[]): number => plan.reduce((sum, run) => sum + usualMs(run), 0);
 
 const headlineOf = (run: PlannedRun, done: number, remaining: readonly PlannedRun[]): string => {
   const left = Math.ceil(estimateMs(remaining) / 60_000);

@@ -1,14 +1,7 @@
 /** The section on the functions' memory, the prober's import time, and the commands that were timed. */
 import { MILLISECONDS, spread, table } from './figures.ts';
 import type { Report } from './report.ts';
-import {
-  hasHeadroom,
-  IMPORT_MAX_MS,
-  isInTime,
-  isQuick,
-  MEMORY_MAX_SHARE,
-  peakMemory,
-} from './verdict.ts';
+import { hasHeadroom, IMPORT_MAX_MS, isInTime, isQuick, MEMORY_MAX_SHARE, peakMemory } from './verdict.ts';
 
 export const startupSection = (report: Report): readonly string[] => {
   const { startup, commands } = report;

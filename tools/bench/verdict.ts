@@ -52,8 +52,7 @@ const isOf =
     run.controller === series.controller &&
     run.profile === series.profile;
 
-const seriesOf = (report: Report, series: Series): readonly PlayedRun[] =>
-  runsOf(report).filter(isOf(series));
+const seriesOf = (report: Report, series: Series): readonly PlayedRun[] => runsOf(report).filter(isOf(series));
 
 export const resultsOf = (report: Report, series: Series): readonly ScenarioResult[] =>
   seriesOf(report, series).flatMap(({ result }) => (result === null ? [] : [result]));
@@ -90,9 +89,7 @@ export const meetsGoal = (report: Report, series: Series): boolean => {
 
 /** Every run came to a result, and none has a shortcoming. */
 const isAsExpected = (report: Report, series: Series): boolean =>
-  seriesOf(report, series).every(
-    ({ result }) => result !== null && shortcomings(result).length === 0,
-  );
+  seriesOf(report, series).every(({ result }) => result !== null && shortcomings(result).length === 0);
 
 /** What was not met, in words; empty when all is well. Runs without Quorate promise nothing. */
 export const unmet = (report: Report): readonly string[] => {
@@ -104,9 +101,7 @@ export const unmet = (report: Report): readonly string[] => {
       .map((run) => `${nameOf(run)}: no result`),
     ...allSeries(report)
       .filter((series) => series.controller === 'on' && !meetsGoal(report, series))
-      .map(({ scenario, profile }) =>
-        profile === 'balanced' ? scenario : `${scenario} (${profile})`,
-      ),
+      .map(({ scenario, profile }) => (profile === 'balanced' ? scenario : `${scenario} (${profile})`)),
     ...peakMemory(report)
       .filter((each) => !hasHeadroom(each))
       .map(({ name }) => `memory of ${name}`),
@@ -131,11 +126,8 @@ export const peakMemory = (report: Report): readonly PeakMemory[] => {
   return [...new Map(all.map((each) => [each.name, each])).values()];
 };
 
-export const hasHeadroom = ({ peakMb, limitMb }: PeakMemory): boolean =>
-  peakMb <= limitMb * MEMORY_MAX_SHARE;
+export const hasHeadroom = ({ peakMb, limitMb }: PeakMemory): boolean => peakMb <= limitMb * MEMORY_MAX_SHARE;
 
-export const isQuick = ({ proberImportMs }: Startup): boolean =>
-  (median(proberImportMs) ?? 0) < IMPORT_MAX_MS;
+export const isQuick = ({ proberImportMs }: Startup): boolean => (median(proberImportMs) ?? 0) < IMPORT_MAX_MS;
 
-export const isInTime = ({ exitCode, wallMs, goalMs: maxMs }: CommandTime): boolean =>
-  exitCode === 0 && wallMs < maxMs;
+export const isInTime = ({ exitCode, wallMs, goalMs: maxMs }: CommandTime): boolean => exitCode === 0 && wallMs < maxMs;

@@ -21,8 +21,7 @@ const LOCAL_DEFAULT = '--template';
 
 const describe = (input: Argument | Option): string => {
   const isOption = 'flags' in input;
-  const fallback: unknown =
-    isOption && input.long === LOCAL_DEFAULT ? undefined : input.defaultValue;
+  const fallback: unknown = isOption && input.long === LOCAL_DEFAULT ? undefined : input.defaultValue;
   const notes = [
     ...(isOption && input.mandatory ? ['required'] : []),
     ...(input.argChoices === undefined ? [] : [`one of ${input.argChoices.map(code).join(', ')}`]),
@@ -48,8 +47,8 @@ const SHARED_BY = 3;
 
 /** A flag that has two such descriptions stays with its commands, or the reader could not tell which one applies. */
 const sharedRows = (commands: readonly Command[]): readonly Row[] => {
-  const frequent = [...Map.groupBy(commands.flatMap(optionRows), String).values()].flatMap(
-    (rows) => (rows.length >= SHARED_BY ? rows.slice(0, 1) : []),
+  const frequent = [...Map.groupBy(commands.flatMap(optionRows), String).values()].flatMap((rows) =>
+    rows.length >= SHARED_BY ? rows.slice(0, 1) : [],
   );
   return frequent.filter(([flag]) => frequent.filter(([other]) => other === flag).length === 1);
 };
@@ -65,11 +64,7 @@ const commandBlocks = (command: Command, shared: readonly Row[]): readonly strin
     ...options.filter((row) => !isShared(row)),
   ].map(([term, text = '']) => `- ${term}: ${escaped(text)}`);
   if (flags.length > 0) items.push(`- [Shared](#shared-options): ${flags.join(', ')}`);
-  return [
-    `### ${name}`,
-    escaped(sentence(command.description())),
-    ...(items.length === 0 ? [] : [items.join('\n')]),
-  ];
+  return [`### ${name}`, escaped(sentence(command.description())), ...(items.length === 0 ? [] : [items.join('\n')])];
 };
 
 const ignore = (): void => {};
@@ -85,12 +80,10 @@ export const cliReference = (): string => {
     signal,
   };
   const program = createProgram({ terminal, setExit: ignore });
-  const groups = [...new Set(program.commands.map((command) => command.helpGroup()))].map(
-    (group) => ({
-      title: group.replace(/:$/, ''),
-      commands: program.commands.filter((command) => command.helpGroup() === group),
-    }),
-  );
+  const groups = [...new Set(program.commands.map((command) => command.helpGroup()))].map((group) => ({
+    title: group.replace(/:$/, ''),
+    commands: program.commands.filter((command) => command.helpGroup() === group),
+  }));
   const link = (command: Command): string => `[${command.name()}](#quorate-${command.name()})`;
   const shared = sharedRows(program.commands);
   return page('CLI reference', 'src/cli', [

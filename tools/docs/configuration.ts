@@ -38,8 +38,7 @@ const typeOf = (schema: Schema): string => {
   if (schema.enum !== undefined) return schema.enum.map(code).join(', ');
   if (schema.anyOf !== undefined) return [...new Set(schema.anyOf.map(typeOf))].join(' or ');
   if (schema.pattern === DURATION_PATTERN.source) return 'duration';
-  if (schema.minimum !== undefined && schema.maximum !== undefined)
-    return `${schema.minimum} to ${schema.maximum}`;
+  if (schema.minimum !== undefined && schema.maximum !== undefined) return `${schema.minimum} to ${schema.maximum}`;
   if (schema.type === 'array') return 'list';
   return schema.type === 'object' ? 'block' : (schema.type ?? '');
 };
@@ -64,8 +63,7 @@ const fieldRow = (name: string, schema: Schema, isRequired: boolean): readonly s
     code(name),
     range === undefined || range === USUAL_RANGE ? typeOf(schema) : range,
     isRequired ? '*required*' : optional,
-    description.replace(STATED_DEFAULT, '') ||
-      (SELF_EXPLAINING[name.split('.').at(-1) ?? ''] ?? ''),
+    description.replace(STATED_DEFAULT, '') || (SELF_EXPLAINING[name.split('.').at(-1) ?? ''] ?? ''),
   ];
 };
 

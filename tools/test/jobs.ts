@@ -162,12 +162,7 @@ const FULL: readonly Job[] = [
     title: 'commands that wait in real time',
     tier: 'full',
     project: 'unit',
-    files: [
-      'audit/{daily,command}',
-      'cli/{failover,rehearse,no-aws}',
-      'lab-unit/start',
-      'tools/tally-reporter',
-    ],
+    files: ['audit/{daily,command}', 'cli/{failover,rehearse,no-aws}', 'lab-unit/start', 'tools/tally-reporter'],
   },
   {
     name: 'npm-package',
@@ -260,10 +255,7 @@ const EXTRA_NEEDS: Readonly<Record<string, readonly Requirement[]>> = {
 };
 
 /** One job for each file, because each takes minutes. */
-const versionJobs = (
-  project: 'versions' | 'lab',
-  exclude: readonly string[] = [],
-): readonly Job[] =>
+const versionJobs = (project: 'versions' | 'lab', exclude: readonly string[] = []): readonly Job[] =>
   filesIn({ ...PROJECTS[project], exclude }).map((file) => ({
     name: `${project}.${basename(file, '.test.ts')}`,
     title: `${file}, all cases`,
@@ -288,8 +280,7 @@ export const jobsUpTo = (last: Tier): readonly Job[] =>
 
 export const isVitestJob = (job: Job): job is VitestJob => 'project' in job;
 
-const globsOf = ({ files = [] }: VitestJob): readonly string[] =>
-  files.map((pattern) => `test/${pattern}.test.ts`);
+const globsOf = ({ files = [] }: VitestJob): readonly string[] => files.map((pattern) => `test/${pattern}.test.ts`);
 
 export const filesOf = (job: VitestJob): readonly string[] => {
   const ofProject = filesIn(PROJECTS[job.project]);

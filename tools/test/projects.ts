@@ -45,10 +45,7 @@ export const TEST_FILES: readonly string[] = globSync('test/**/*.test.ts', { cwd
   .map((file) => file.replaceAll('\\', '/'))
   .toSorted();
 
-export const filesIn = (
-  { include, exclude = [] }: FileSet,
-  files: readonly string[] = TEST_FILES,
-): readonly string[] =>
+export const filesIn = ({ include, exclude = [] }: FileSet, files: readonly string[] = TEST_FILES): readonly string[] =>
   files.filter((file) => {
     const matches = (pattern: string): boolean => matchesGlob(file, pattern);
     return include.some(matches) && !exclude.some(matches);

@@ -34,9 +34,7 @@ export const runJobs = async (
   const interruption = new AbortController();
   for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interruption.abort());
   const { signal } = interruption;
-  signal.addEventListener('abort', () =>
-    console.log('\nStopping. A download or build that has begun ends first.'),
-  );
+  signal.addEventListener('abort', () => console.log('\nStopping. A download or build that has begun ends first.'));
   const provide = createProvider();
   const results: JobResult[] = [];
   for (const [index, job] of jobs.entries()) {
@@ -95,21 +93,13 @@ const runVitest = async (selection: readonly string[], options: Options): Promis
   const reporters = REPORTERS.map((reporter) => `--reporter=${reporter}`);
   // Vitest writes to a pipe here. FORCE_COLOR would also reach the programs whose output the tests read.
   const colour = process.stdout.isTTY ? '--color' : '--no-color';
-  const args = [
-    'node_modules/vitest/vitest.mjs',
-    'run',
-    colour,
-    ...reporters,
-    '--project',
-    ...selection,
-  ];
+  const args = ['node_modules/vitest/vitest.mjs', 'run', colour, ...reporters, '--project', ...selection];
   const exits = { result: TALLY, withinMs: EXIT_WITHIN_MS };
   const { isComplete, output } = await runScript(args, { ...options, exits });
   const tally = TALLY.exec(output);
   const [passed = 0, failed = 0] = tally?.slice(1).map(Number) ?? [];
   const isBroken = tally === null || (!isComplete && failed === 0);
-  const named = (pattern: RegExp): string[] =>
-    [...output.matchAll(pattern)].map(([, name = '']) => name);
+  const named = (pattern: RegExp): string[] => [...output.matchAll(pattern)].map(([, name = '']) => name);
   return {
     passed,
     failed: failed + (isBroken ? 1 : 0),

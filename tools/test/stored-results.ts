@@ -16,17 +16,14 @@ export const revisionOf = (checkout: string): string => {
     execFileSync('git', args, { cwd: checkout, encoding: 'utf8', stdio: 'pipe', maxBuffer: 1e9 });
   const commit = git('rev-parse', '--short=12', 'HEAD').trim();
   const changes = git('diff', '--binary', 'HEAD');
-  const untracked = git('ls-files', '-z', '--others', '--exclude-standard')
-    .split('\0')
-    .filter(Boolean);
+  const untracked = git('ls-files', '-z', '--others', '--exclude-standard').split('\0').filter(Boolean);
   if (changes === '' && untracked.length === 0) return commit;
   const digest = createHash('sha256').update(changes);
   for (const file of untracked) digest.update(file).update(readFileSync(join(checkout, file)));
   return `${commit}-changed-${digest.digest('hex').slice(0, 8)}`;
 };
 
-const fileOf = (folder: string, job: string, extension: string): string =>
-  join(folder, `${job}.${extension}`);
+const fileOf = (folder: string, job: string, extension: string): string => join(folder, `${job}.${extension}`);
 
 /** `null`: the job has not run on this source, or its file cannot be read. */
 export const readResult = (folder: string, job: string): JobResult | null => {

@@ -27,8 +27,7 @@ export const statusOf = (result: JobResult | null): 'ok' | 'FAILED' | 'not run' 
 };
 
 const countsOf = (results: readonly JobResult[]): string => {
-  const sum = (count: (result: JobResult) => number): number =>
-    results.reduce((total, each) => total + count(each), 0);
+  const sum = (count: (result: JobResult) => number): number => results.reduce((total, each) => total + count(each), 0);
   const skipped = sum((each) => each.skipped.length);
   const counts = `${sum((each) => each.passed)} passed, ${sum((each) => each.failed)} failed`;
   return skipped > 0 ? `${counts}, ${skipped} skipped` : counts;
@@ -38,8 +37,7 @@ const rowOf = (result: JobResult, width: number): string => {
   const { job, seconds, missing, earlierFailures = 0 } = result;
   const name = `${statusOf(result).padEnd(9)}${job.padEnd(width)}`;
   if (missing !== undefined) return `${name}${' '.repeat(10)}needs ${missing.join(', ')}`;
-  const earlier =
-    earlierFailures > 0 ? ` (earlier failures on this source: ${earlierFailures})` : '';
+  const earlier = earlierFailures > 0 ? ` (earlier failures on this source: ${earlierFailures})` : '';
   return `${name}${`${Math.round(seconds)} s`.padStart(8)}  ${countsOf([result])}${earlier}`;
 };
 
@@ -50,8 +48,7 @@ const skippedLines = (results: readonly JobResult[]): readonly string[] => {
   );
   // The title of a test that can skip itself says what it needs.
   return [...byFile.values()].map(
-    ([first, ...more]) =>
-      `Skipped: ${first}${more.length > 0 ? ` (and ${more.length} more in this file)` : ''}`,
+    ([first, ...more]) => `Skipped: ${first}${more.length > 0 ? ` (and ${more.length} more in this file)` : ''}`,
   );
 };
 

@@ -10,8 +10,5 @@ export interface GroupView {
 const SHARE = 0.1;
 
 /** @param unhealthy instance ids, by what the load balancer finds */
-export const chooseToDetach = (
-  { desired, inService }: GroupView,
-  unhealthy: readonly string[],
-): readonly string[] =>
+export const chooseToDetach = ({ desired, inService }: GroupView, unhealthy: readonly string[]): readonly string[] =>
   inService.filter((id) => unhealthy.includes(id)).slice(0, Math.ceil(desired * SHARE));

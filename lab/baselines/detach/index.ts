@@ -10,10 +10,7 @@ import {
   DescribeAutoScalingGroupsCommand,
   DetachInstancesCommand,
 } from '@aws-sdk/client-auto-scaling';
-import {
-  DescribeTargetHealthCommand,
-  ElasticLoadBalancingV2Client,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { DescribeTargetHealthCommand, ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { chooseToDetach } from './choose.ts';
 
 const autoScaling = new AutoScalingClient();
@@ -48,9 +45,7 @@ export const handler = async (): Promise<readonly string[]> => {
 
 const unhealthyIn = async (targetGroupArns: readonly string[]): Promise<readonly string[]> => {
   const answers = await Promise.all(
-    targetGroupArns.map((TargetGroupArn) =>
-      elb.send(new DescribeTargetHealthCommand({ TargetGroupArn })),
-    ),
+    targetGroupArns.map((TargetGroupArn) => elb.send(new DescribeTargetHealthCommand({ TargetGroupArn }))),
   );
   return answers
     .flatMap(({ TargetHealthDescriptions = [] }) => TargetHealthDescriptions)

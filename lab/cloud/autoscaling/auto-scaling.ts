@@ -14,13 +14,7 @@ import {
   type UnhealthyCause,
   wantedCapacity,
 } from './group.ts';
-import {
-  emptiestSubnet,
-  isShunned,
-  roomiestSubnet,
-  scaleInChoice,
-  spread,
-} from './group-choice.ts';
+import { emptiestSubnet, isShunned, roomiestSubnet, scaleInChoice, spread } from './group-choice.ts';
 import { type MemberLife, now } from './member-life.ts';
 
 export interface AutoScaling {
@@ -131,11 +125,7 @@ const launchesAtMs = (group: Group, pace: AutoScalingParts['pace']): number => {
     return Number.POSITIVE_INFINITY;
   }
   group.lackingSinceMs ??= Date.now();
-  return Math.max(
-    group.launchAfterMs,
-    group.lackingSinceMs + pace.launchMs,
-    group.resizedAtMs + pace.resizeMs,
-  );
+  return Math.max(group.launchAfterMs, group.lackingSinceMs + pace.launchMs, group.resizedAtMs + pace.resizeMs);
 };
 
 export const findGroup = (scaling: AutoScaling, name: string): Group => {
@@ -149,8 +139,7 @@ export const isInGrace = (group: Group, member: GroupMember): boolean =>
 
 /** Small groups are replaced one at a time: while an instance comes or goes, the next one waits. */
 const isBusy = (group: Group): boolean =>
-  group.launching.length > 0 ||
-  [...group.members.values()].some((member) => isPending(member) || isLeaving(member));
+  group.launching.length > 0 || [...group.members.values()].some((member) => isPending(member) || isLeaving(member));
 
 const unhealthyCause = (member: GroupMember): string => {
   const reason = {

@@ -29,15 +29,9 @@ export const createClassic = (raw: RawCalls): Classic => {
 };
 
 const inService = ({ members: all }: Group): readonly string[] =>
-  [...all.values()]
-    .filter(({ lifecycle }) => lifecycle === 'InService')
-    .map(({ instanceId }) => instanceId);
+  [...all.values()].filter(({ lifecycle }) => lifecycle === 'InService').map(({ instanceId }) => instanceId);
 
-export const classicHandlers = (
-  scaling: AutoScaling,
-  classic: Classic,
-  raw: RawCalls,
-): Handlers => {
+export const classicHandlers = (scaling: AutoScaling, classic: Classic, raw: RawCalls): Handlers => {
   const check = async (name: string): Promise<void> => {
     const named = { Version: VERSION, 'LoadBalancerNames.member.1': name };
     await raw.query('elasticloadbalancing', 'DescribeLoadBalancers', named).catch(() => {

@@ -3,34 +3,16 @@
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
-import {
-  flag,
-  optionalNumber,
-  optionalText,
-  type Parameters,
-  text,
-} from '../gateway/parameters.ts';
+import { flag, optionalNumber, optionalText, type Parameters, text } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 import type { Activities, Activity } from './activities.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
 import type { Group, Process } from './group.ts';
-import {
-  buildGroup,
-  checkSizes,
-  readProcesses,
-  readSizes,
-  readSubnets,
-  readTemplate,
-} from './group-request.ts';
+import { buildGroup, checkSizes, readProcesses, readSizes, readSubnets, readTemplate } from './group-request.ts';
 import { COOLDOWN_S } from './group-view.ts';
 
-export const groupHandlers = (
-  scaling: AutoScaling,
-  activities: Activities,
-  moto: Clients,
-): Handlers => {
-  const find = (parameters: Parameters): Group =>
-    findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
+export const groupHandlers = (scaling: AutoScaling, activities: Activities, moto: Clients): Handlers => {
+  const find = (parameters: Parameters): Group => findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
 
   const create: Handler = async (call) => {
     const name = text(call.parameters, 'AutoScalingGroupName');
@@ -54,18 +36,15 @@ export const groupHandlers = (
     Object.assign(group, sizes);
     if (subnets) group.subnets = subnets;
     if (launchTemplate) group.launchTemplate = launchTemplate;
-    group.healthCheckType =
-      optionalText(call.parameters, 'HealthCheckType') ?? group.healthCheckType;
-    group.gracePeriodS =
-      optionalNumber(call.parameters, 'HealthCheckGracePeriod') ?? group.gracePeriodS;
+    group.healthCheckType = optionalText(call.parameters, 'HealthCheckType') ?? group.healthCheckType;
+    group.gracePeriodS = optionalNumber(call.parameters, 'HealthCheckGracePeriod') ?? group.gracePeriodS;
     scaling.tick();
     return reply(call, {});
   };
   const remove: Handler = async (call) => {
     const group = find(call.parameters);
     if (group.members.size > 0 && !flag(call.parameters, 'ForceDelete', false)) {
-      const message =
-        'You cannot delete an AutoScalingGroup while there are instances still in it.';
+      const message = 'You cannot delete an AutoScalingGroup while there are instances still in it.';
       throw new AwsError('ResourceInUse', message);
     }
     Object.assign(group, { isDeleting: true, min: 0, desired: 0, resizedAtMs: Date.now() });
@@ -114,9 +93,7 @@ export const groupHandlers = (
 
 /** From the end of an activity on; one that is not over blocks, too. */
 const refuseInCooldown = (all: readonly Activity[]): void => {
-  const recent = all.find(
-    ({ endedAtMs }) => endedAtMs === null || Date.now() - endedAtMs < COOLDOWN_S * 1_000,
-  );
+  const recent = all.find(({ endedAtMs }) => endedAtMs === null || Date.now() - endedAtMs < COOLDOWN_S * 1_000);
   if (!recent) return;
   const message = `Scaling activity ${recent.id} is in progress and blocks this action`;
   throw new AwsError('ScalingActivityInProgress', message);

@@ -65,8 +65,7 @@ export const groupReadHandlers = (scaling: AutoScaling, activities: Activities):
       },
       CreateOrUpdateTags: tag,
       DeleteTags: untag,
-      DescribeTags: async (call) =>
-        reply(call, { Tags: members([...scaling.groups.values()].flatMap(tagsOf)) }),
+      DescribeTags: async (call) => reply(call, { Tags: members([...scaling.groups.values()].flatMap(tagsOf)) }),
     },
   };
 };

@@ -74,10 +74,7 @@ export const checkSizes = ({ min, max, desired }: Sizes): void => {
   }
 };
 
-export const readTemplate = async (
-  parameters: Parameters,
-  moto: Clients,
-): Promise<Group['launchTemplate'] | null> => {
+export const readTemplate = async (parameters: Parameters, moto: Clients): Promise<Group['launchTemplate'] | null> => {
   const wanted = record(parameters, 'LaunchTemplate');
   const id = optionalText(wanted, 'LaunchTemplateId');
   const name = optionalText(wanted, 'LaunchTemplateName');
@@ -93,10 +90,7 @@ export const readTemplate = async (
   };
 };
 
-export const readSubnets = async (
-  parameters: Parameters,
-  moto: Clients,
-): Promise<readonly Subnet[] | null> => {
+export const readSubnets = async (parameters: Parameters, moto: Clients): Promise<readonly Subnet[] | null> => {
   const ids = optionalText(parameters, 'VPCZoneIdentifier')?.split(',');
   if (!ids) return null;
   const { Subnets = [] } = await moto.ec2.send(new DescribeSubnetsCommand({ SubnetIds: ids }));

@@ -24,9 +24,7 @@ export const describeGroup = (group: Group): object => ({
   AvailabilityZones: members(group.subnets.map((subnet) => subnet.availabilityZone)),
   LoadBalancerNames: members([...group.balancerNames]),
   TargetGroupARNs: members([...group.targetGroupArns]),
-  TrafficSources: members(
-    [...group.targetGroupArns].map((arn) => ({ Identifier: arn, Type: 'elbv2' })),
-  ),
+  TrafficSources: members([...group.targetGroupArns].map((arn) => ({ Identifier: arn, Type: 'elbv2' }))),
   HealthCheckType: group.healthCheckType,
   HealthCheckGracePeriod: group.gracePeriodS,
   Instances: members([...group.members.values()].map((member) => memberOf(group, member))),

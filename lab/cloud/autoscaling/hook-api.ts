@@ -2,13 +2,7 @@
 
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
-import {
-  optionalNumber,
-  optionalText,
-  type Parameters,
-  text,
-  texts,
-} from '../gateway/parameters.ts';
+import { optionalNumber, optionalText, type Parameters, text, texts } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 import { members } from '../gateway/xml.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
@@ -17,8 +11,7 @@ import { describeHook } from './group-view.ts';
 import type { ActionId, Hooks } from './hooks.ts';
 
 export const hookHandlers = (scaling: AutoScaling, hooks: Hooks): Handlers => {
-  const groupOf = (parameters: Parameters) =>
-    findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
+  const groupOf = (parameters: Parameters) => findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
   const put: Handler = async (call) => {
     const hook = readHook(call.parameters);
     groupOf(call.parameters).hooks.set(hook.name, hook);
@@ -27,17 +20,12 @@ export const hookHandlers = (scaling: AutoScaling, hooks: Hooks): Handlers => {
   const describe: Handler = async (call) => {
     const group = groupOf(call.parameters);
     const names = texts(call.parameters, 'LifecycleHookNames');
-    const found = [...group.hooks.values()].filter(
-      (hook) => names.length === 0 || names.includes(hook.name),
-    );
+    const found = [...group.hooks.values()].filter((hook) => names.length === 0 || names.includes(hook.name));
     return reply(call, { LifecycleHooks: members(found.map((hook) => describeHook(group, hook))) });
   };
   const complete: Handler = async (call) => {
     groupOf(call.parameters);
-    hooks.complete(
-      readAction(call.parameters),
-      readResult(text(call.parameters, 'LifecycleActionResult')),
-    );
+    hooks.complete(readAction(call.parameters), readResult(text(call.parameters, 'LifecycleActionResult')));
     return reply(call, {});
   };
   const heartbeat: Handler = async (call) => {
@@ -63,9 +51,7 @@ export const hookHandlers = (scaling: AutoScaling, hooks: Hooks): Handlers => {
 /** Defaults: an hour, ABANDON. AWS wants 30 s at least; the lab takes less, so that time-outs can be rehearsed. */
 export const readHook = (parameters: Parameters): Hook => ({
   name: text(parameters, 'LifecycleHookName'),
-  transition: text(parameters, 'LifecycleTransition').endsWith('LAUNCHING')
-    ? 'launching'
-    : 'terminating',
+  transition: text(parameters, 'LifecycleTransition').endsWith('LAUNCHING') ? 'launching' : 'terminating',
   heartbeatS: optionalNumber(parameters, 'HeartbeatTimeout') ?? 3600,
   defaultResult: readResult(optionalText(parameters, 'DefaultResult') ?? 'ABANDON'),
   metadata: optionalText(parameters, 'NotificationMetadata'),

@@ -18,11 +18,7 @@ interface Waiting {
 
 export interface Hooks {
   /** Waits for all hooks of the transition. @returns ABANDON when any was abandoned, `null` when there is no hook. */
-  wait: (
-    group: Group,
-    member: GroupMember,
-    transition: Hook['transition'],
-  ) => Promise<Result | null>;
+  wait: (group: Group, member: GroupMember, transition: Hook['transition']) => Promise<Result | null>;
   has: (group: Group, transition: Hook['transition']) => boolean;
   /** @throws AwsError when no such action is waiting. */
   complete: (action: ActionId, result: Result) => void;
@@ -38,17 +34,14 @@ export interface ActionId {
 }
 
 /** However often the heartbeat is recorded: 48 h or 100 heartbeats. */
-const globalTimeoutMs = (hook: Hook): number =>
-  Math.min(48 * 3_600_000, 100 * hook.heartbeatS * 1000);
+const globalTimeoutMs = (hook: Hook): number => Math.min(48 * 3_600_000, 100 * hook.heartbeatS * 1000);
 
 export const createHooks = (emit: EmitEvent): Hooks => {
   const waiting = new Set<Waiting>();
   const find = (action: ActionId): Waiting => {
     for (const each of waiting) {
       const isSame = each.group === action.group && each.hook.name === action.hook;
-      const isMeant = action.token
-        ? each.token === action.token
-        : each.instanceId === action.instanceId;
+      const isMeant = action.token ? each.token === action.token : each.instanceId === action.instanceId;
       if (isSame && isMeant) return each;
     }
     const what = action.token ? `token ${action.token}` : `instance ID ${action.instanceId ?? ''}`;

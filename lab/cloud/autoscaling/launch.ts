@@ -5,11 +5,7 @@ import type { Clients } from '../gateway/clients.ts';
 import type { Group, GroupMember, Subnet } from './group.ts';
 
 /** The new member is `Pending`. @throws when EC2 refuses. */
-export const launch = async (
-  clients: Clients,
-  group: Group,
-  subnet: Subnet,
-): Promise<GroupMember> => {
+export const launch = async (clients: Clients, group: Group, subnet: Subnet): Promise<GroupMember> => {
   group.launching.push(subnet.id);
   try {
     const request = runRequest(group, subnet);

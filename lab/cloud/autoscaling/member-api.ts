@@ -11,19 +11,12 @@ import { chosenMembers, type Found, findMember } from './find-member.ts';
 import { isLeaving } from './group.ts';
 import { type MemberLife, now } from './member-life.ts';
 
-export const memberHandlers = (
-  scaling: AutoScaling,
-  life: MemberLife,
-  activities: Activities,
-): Handlers => {
+export const memberHandlers = (scaling: AutoScaling, life: MemberLife, activities: Activities): Handlers => {
   const setHealth: Handler = async (call) => {
     const { group, member } = findMember(scaling, text(call.parameters, 'InstanceId'));
     const status = text(call.parameters, 'HealthStatus').toLowerCase();
     if (status !== 'healthy' && status !== 'unhealthy') {
-      throw new AwsError(
-        'ValidationError',
-        `Health status must be Healthy or Unhealthy: ${status}`,
-      );
+      throw new AwsError('ValidationError', `Health status must be Healthy or Unhealthy: ${status}`);
     }
     if (isLeaving(member)) {
       const message = `The instance ${member.instanceId} is already being terminated.`;
@@ -62,29 +55,20 @@ export const memberHandlers = (
   const terminate: Handler = async (call) => {
     const decrements = flag(call.parameters, 'ShouldDecrementDesiredCapacity', false);
     const several = texts(call.parameters, 'InstanceIds');
-    const found =
-      several.length > 0 ? chosenMembers(scaling, call.parameters) : [single(call.parameters)];
+    const found = several.length > 0 ? chosenMembers(scaling, call.parameters) : [single(call.parameters)];
     const started = found.map((each) => describeActivity(terminateOne(each, decrements)));
     scaling.tick();
-    return reply(
-      call,
-      several.length > 0 ? { Activities: members(started) } : { Activity: started[0] },
-    );
+    return reply(call, several.length > 0 ? { Activities: members(started) } : { Activity: started[0] });
   };
   const single = (parameters: Parameters): Found =>
-    findMember(
-      scaling,
-      text(parameters, 'InstanceId'),
-      optionalText(parameters, 'AutoScalingGroupName'),
-    );
+    findMember(scaling, text(parameters, 'InstanceId'), optionalText(parameters, 'AutoScalingGroupName'));
   return {
     autoscaling: {
       SetInstanceHealth: setHealth,
       TerminateInstanceInAutoScalingGroup: terminate,
       SetInstanceProtection: async (call) => {
         const isProtected = flag(call.parameters, 'ProtectedFromScaleIn', false);
-        for (const { member } of chosenMembers(scaling, call.parameters))
-          member.isProtected = isProtected;
+        for (const { member } of chosenMembers(scaling, call.parameters)) member.isProtected = isProtected;
         return reply(call, {});
       },
     },

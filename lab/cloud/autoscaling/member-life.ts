@@ -140,11 +140,9 @@ const shun = (group: Group, subnet: Subnet): void => {
   backOff(group);
 };
 
-const isFull = (error: unknown): boolean =>
-  error instanceof Error && error.name === INSUFFICIENT_CAPACITY;
+const isFull = (error: unknown): boolean => error instanceof Error && error.name === INSUFFICIENT_CAPACITY;
 
-const sentenceOf = (error: unknown): string =>
-  error instanceof Error ? error.message : String(error);
+const sentenceOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
 
 export const now = (): string => `${new Date().toISOString().slice(0, 19)}Z`;
 

@@ -20,11 +20,7 @@ export const membershipHandlers = (
   activities: Activities,
   moto: Clients,
 ): Handlers => {
-  const leave = async (
-    found: Found,
-    activity: Activity,
-    after: (found: Found) => void,
-  ): Promise<void> => {
+  const leave = async (found: Found, activity: Activity, after: (found: Found) => void): Promise<void> => {
     await life.removeFromLoadBalancer(found.group, found.member);
     after(found);
     await untagDetached(moto, found);
@@ -49,9 +45,7 @@ export const membershipHandlers = (
       const description = `${isStandby ? 'Moving EC2 instance to Standby' : 'Detaching EC2 instance'}: ${member.instanceId}`;
       const about = { group: group.name, instanceId: member.instanceId, details: {} };
       const activity = activities.start({ ...about, description, cause }, 'InProgress');
-      leave(found, activity, after).catch((error: unknown) =>
-        activities.finish(activity, 'Failed', String(error)),
-      );
+      leave(found, activity, after).catch((error: unknown) => activities.finish(activity, 'Failed', String(error)));
       return describeActivity(activity);
     });
   };

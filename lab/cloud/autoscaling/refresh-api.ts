@@ -20,14 +20,12 @@ const CHECKPOINT_DELAY_S = 3_600;
 const UNKNOWN = ['AlarmSpecification', 'AutoRollback', 'BakeTime', 'SkipMatching'];
 
 export const refreshHandlers = (scaling: AutoScaling): Handlers => {
-  const groupOf = (parameters: Parameters): Group =>
-    findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
+  const groupOf = (parameters: Parameters): Group => findGroup(scaling, text(parameters, 'AutoScalingGroupName'));
   const start: Handler = async (call) => {
     const group = groupOf(call.parameters);
     refuseUnknown(call.parameters);
     if (activeRefresh(group)) {
-      const message =
-        'An Instance Refresh is already in progress and blocks the execution of this Instance Refresh.';
+      const message = 'An Instance Refresh is already in progress and blocks the execution of this Instance Refresh.';
       throw new AwsError('InstanceRefreshInProgress', message);
     }
     const refresh = beginRefresh(group, readPreferences(call.parameters, group));
@@ -74,8 +72,7 @@ const refuseUnknown = (parameters: Parameters): void => {
 
 const readPreferences = (parameters: Parameters, group: Group): RefreshPreferences => {
   const given = record(parameters, 'Preferences');
-  const number = (name: string, otherwise: number): number =>
-    optionalNumber(given, name) ?? otherwise;
+  const number = (name: string, otherwise: number): number => optionalNumber(given, name) ?? otherwise;
   return {
     minHealthyPercentage: number('MinHealthyPercentage', MIN_HEALTHY_PERCENTAGE),
     maxHealthyPercentage: number('MaxHealthyPercentage', MAX_HEALTHY_PERCENTAGE),

@@ -5,14 +5,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { EmitEvent } from '../eventbridge/emit.ts';
-import {
-  counted,
-  type Group,
-  type GroupMember,
-  isLeaving,
-  isPending,
-  wantedCapacity,
-} from './group.ts';
+import { counted, type Group, type GroupMember, isLeaving, isPending, wantedCapacity } from './group.ts';
 import { fullestFirst } from './group-choice.ts';
 import { type MemberLife, now } from './member-life.ts';
 import type { Refresh, RefreshPreferences } from './refresh-state.ts';
@@ -76,8 +69,7 @@ export const createRefresher = ({ life, emit }: RefresherParts): ((group: Group)
       return true;
     }
     if (refresh.leaving === null) return false;
-    const isDone =
-      !group.members.has(refresh.leaving) && warmed(group, refresh).length >= group.desired;
+    const isDone = !group.members.has(refresh.leaving) && warmed(group, refresh).length >= group.desired;
     if (isDone) refresh.leaving = null;
     return !isDone;
   };

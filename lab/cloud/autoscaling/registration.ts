@@ -4,11 +4,7 @@ import type { PortOf } from '../elb/target-health.ts';
 import type { Targets } from '../elb/targets.ts';
 import type { Group, GroupMember } from './group.ts';
 
-export const createRegistration = ({
-  targets,
-  classic,
-  portOf,
-}: RegistrationParts): Registration => {
+export const createRegistration = ({ targets, classic, portOf }: RegistrationParts): Registration => {
   const addToLoadBalancer = async (group: Group, member: GroupMember): Promise<void> => {
     // An instance launched while this process is suspended is not added later either.
     if (group.suspended.has('AddToLoadBalancer')) return;

@@ -6,13 +6,7 @@ import { type Parameters, texts } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 import type { Invocations } from '../lambda/invocations.ts';
 import { type Alarm, type AlarmStateValue, readAlarm } from './alarm.ts';
-import {
-  type AlarmChange,
-  BUS_TYPE,
-  busDetail,
-  directEvent,
-  topicMessage,
-} from './alarm-events.ts';
+import { type AlarmChange, BUS_TYPE, busDetail, directEvent, topicMessage } from './alarm-events.ts';
 
 export interface Alarms {
   add: (name: string, arn: string, properties: Parameters) => void;
@@ -72,9 +66,7 @@ export const createAlarms = (parts: AlarmsParts): Alarms & { readonly handlers: 
         DisableAlarmActions: setActions(false),
         DescribeAlarms: async (call) => {
           const wanted = texts(call.parameters, 'AlarmNames');
-          const found = [...alarms.values()].filter(
-            ({ name }) => wanted.length === 0 || wanted.includes(name),
-          );
+          const found = [...alarms.values()].filter(({ name }) => wanted.length === 0 || wanted.includes(name));
           return reply(call, { MetricAlarms: found.map(describeAlarm) });
         },
       },
@@ -82,15 +74,7 @@ export const createAlarms = (parts: AlarmsParts): Alarms & { readonly handlers: 
   };
 };
 
-const describeAlarm = ({
-  name,
-  arn,
-  description,
-  actions,
-  actionsEnabled,
-  state,
-  trigger,
-}: Alarm): object => ({
+const describeAlarm = ({ name, arn, description, actions, actionsEnabled, state, trigger }: Alarm): object => ({
   ...trigger,
   ActionsEnabled: actionsEnabled,
   AlarmName: name,

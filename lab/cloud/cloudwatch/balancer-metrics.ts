@@ -36,11 +36,7 @@ export const balancerMetricHandlers = (balancer: Balancer, balancing: Balancing)
 });
 
 /** @throws AwsError for a query that the lab does not emulate */
-const resultOf = (
-  query: Parameters,
-  minutes: readonly MinuteCounts[],
-  balancing: Balancing,
-): object => {
+const resultOf = (query: Parameters, minutes: readonly MinuteCounts[], balancing: Balancing): object => {
   const stat = record(query, 'MetricStat');
   const metric = record(stat, 'Metric');
   const field = FIELDS.get(`${text(metric, 'MetricName')} ${text(stat, 'Stat')}`);
@@ -48,16 +44,13 @@ const resultOf = (
   if (field === undefined || !isKnown || !/^[a-z]\w*$/.test(text(query, 'Id'))) {
     throw new AwsError('ValidationError', `The emulator cannot answer ${JSON.stringify(query)}.`);
   }
-  const dimensions = new Map(
-    records(metric, 'Dimensions').map((each) => [text(each, 'Name'), text(each, 'Value')]),
-  );
+  const dimensions = new Map(records(metric, 'Dimensions').map((each) => [text(each, 'Name'), text(each, 'Value')]));
   const group = dimensions.get('TargetGroup');
   const own = minutes.filter(
     ({ port, targetGroupArn }) =>
       balancing.listeningOn(port)?.endsWith(`:loadbalancer/${dimensions.get('LoadBalancer')}`) &&
       // AWS does not report the load balancer's own errors by target group.
-      (group === undefined ||
-        (field !== 'balancerErrors' && targetGroupArn?.endsWith(`:${group}`))),
+      (group === undefined || (field !== 'balancerErrors' && targetGroupArn?.endsWith(`:${group}`))),
   );
   // As on AWS, the newest value comes first, and a sum of 0 is not reported.
   const points = [...Map.groupBy(own, ({ fromMs }) => fromMs)]

@@ -82,10 +82,7 @@ export const createEc2Status = (patience: Partial<Patience> = {}): Ec2Status => 
         findings: merged,
         impairedSinceMs: since(isImpaired(merged), before?.impairedSinceMs),
         announcedAtMs: since(isAnnounced(merged), before?.announcedAtMs),
-        spotSinceMs:
-          before !== undefined && before.findings.spot === merged.spot
-            ? before.spotSinceMs
-            : Date.now(),
+        spotSinceMs: before !== undefined && before.findings.spot === merged.spot ? before.spotSinceMs : Date.now(),
       });
     },
     clear: (instanceId) => void known.delete(instanceId),
@@ -111,8 +108,7 @@ export const createEc2Status = (patience: Partial<Patience> = {}): Ec2Status => 
   };
 };
 
-const isImpaired = ({ system, instance }: Findings): boolean =>
-  system === 'impaired' || instance === 'impaired';
+const isImpaired = ({ system, instance }: Findings): boolean => system === 'impaired' || instance === 'impaired';
 
 const isAnnounced = ({ events = [] }: Findings): boolean =>
   events.some(({ description = '' }) => !/^\[(Completed|Canceled)\]/.test(description));
@@ -120,5 +116,4 @@ const isAnnounced = ({ events = [] }: Findings): boolean =>
 const since = (isSo: boolean, beforeMs: number | null | undefined): number | null =>
   isSo ? (beforeMs ?? Date.now()) : null;
 
-const isOver = (sinceMs: number | null, ms: number): boolean =>
-  sinceMs !== null && Date.now() - sinceMs >= ms;
+const isOver = (sinceMs: number | null, ms: number): boolean => sinceMs !== null && Date.now() - sinceMs >= ms;

@@ -12,10 +12,7 @@ import type { Instance } from './instance.ts';
 export const GROUP_TAG = 'aws:autoscaling:groupName';
 
 /** @throws when moto does not know one of them. */
-export const readInstances = async (
-  moto: Clients,
-  ids: readonly string[],
-): Promise<readonly Instance[]> => {
+export const readInstances = async (moto: Clients, ids: readonly string[]): Promise<readonly Instance[]> => {
   const described = await moto.ec2.send(new DescribeInstancesCommand({ InstanceIds: [...ids] }));
   const found = (described.Reservations ?? []).flatMap(({ Instances = [] }) => Instances);
   const subnets = await moto.ec2.send(new DescribeSubnetsCommand({}));

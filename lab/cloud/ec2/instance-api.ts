@@ -4,14 +4,7 @@ import type { Zone } from '../../parts.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
-import {
-  flag,
-  optionalText,
-  type Parameters,
-  record,
-  records,
-  texts,
-} from '../gateway/parameters.ts';
+import { flag, optionalText, type Parameters, record, records, texts } from '../gateway/parameters.ts';
 import { type Call, type Reply, reply } from '../gateway/wire.ts';
 import { buildXml, parseXml } from '../gateway/xml.ts';
 import type { Pace } from '../pace.ts';
@@ -77,8 +70,7 @@ export const instanceHandlers = (parts: InstanceApiParts): Handlers => {
       RunInstances: run,
       TerminateInstances: powerDown('terminate', 'instancesSet'),
       StopInstances: powerDown('stop', 'instancesSet'),
-      StartInstances: async (call) =>
-        transitions(call, 'instancesSet', instances.start(named(call, instances))),
+      StartInstances: async (call) => transitions(call, 'instancesSet', instances.start(named(call, instances))),
       DescribeInstances: describe,
     },
   };
@@ -97,8 +89,7 @@ const transitions = (call: Call, tag: string, moved: readonly Transition[]): Rep
   return reply(call, { [tag]: { item } });
 };
 
-const items = (tree: Parameters, name: string): readonly Parameters[] =>
-  records(record(tree, name), 'item');
+const items = (tree: Parameters, name: string): readonly Parameters[] => records(record(tree, name), 'item');
 
 /** Of the lab's launch template; the call itself names none. */
 const INSTANCE_TYPE = 't3.small';
@@ -106,9 +97,7 @@ const INSTANCE_TYPE = 't3.small';
 const stateName = (item: Parameters): unknown => record(item, 'instanceState')['name'];
 
 const instanceIds = (tree: Parameters): readonly string[] =>
-  items(record(tree, 'RunInstancesResponse'), 'instancesSet').map((item) =>
-    String(item['instanceId']),
-  );
+  items(record(tree, 'RunInstancesResponse'), 'instancesSet').map((item) => String(item['instanceId']));
 
 /** An instance that has ended loses its tags first, and can be found by its id alone; then EC2 forgets it. */
 const isKnown = (

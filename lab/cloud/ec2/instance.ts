@@ -1,13 +1,7 @@
 /** An EC2 instance, as the lab knows it beside moto. */
 import type { Zone } from '../../parts.ts';
 
-export type InstanceState =
-  | 'pending'
-  | 'running'
-  | 'shutting-down'
-  | 'terminated'
-  | 'stopping'
-  | 'stopped';
+export type InstanceState = 'pending' | 'running' | 'shutting-down' | 'terminated' | 'stopping' | 'stopped';
 
 export interface Instance {
   readonly id: string;

@@ -63,10 +63,7 @@ export const createInstances = (parts: InstancesParts): Instances => {
     throw notFound(id);
   };
   const power = createPower({ ...parts, change });
-  const move = (
-    ids: readonly string[],
-    apply: (instance: Instance) => void,
-  ): readonly Transition[] =>
+  const move = (ids: readonly string[], apply: (instance: Instance) => void): readonly Transition[] =>
     ids.map(existing).map((instance) => {
       const previous = instance.state;
       apply(instance);

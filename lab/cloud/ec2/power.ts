@@ -1,9 +1,5 @@
 /** Powers hosts on and off as their instances change, and tells moto when it is done. */
-import {
-  StartInstancesCommand,
-  StopInstancesCommand,
-  TerminateInstancesCommand,
-} from '@aws-sdk/client-ec2';
+import { StartInstancesCommand, StopInstancesCommand, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Hypervisor } from '../../parts.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Instance, InstanceState } from './instance.ts';

@@ -21,10 +21,7 @@ export interface Security {
   attachFunctions: (zone: Zone, subnetId: string, groupIds: readonly string[]) => Promise<void>;
 }
 
-export const createSecurity = (
-  { ec2 }: Clients,
-  enforce: ((doors: Doors) => Promise<void>) | undefined,
-): Security => {
+export const createSecurity = ({ ec2 }: Clients, enforce: ((doors: Doors) => Promise<void>) | undefined): Security => {
   const oneAtATime = createQueue();
   const read = async (): Promise<void> => {
     if (enforce === undefined) return;
@@ -91,8 +88,7 @@ export const doorsOf = (
     if (ports !== null && (ports[0] > HTTPS || ports[1] < HTTPS)) return [];
     const isOpen = (permission.IpRanges ?? []).some(({ CidrIp }) => CidrIp === ANYWHERE);
     const named = (permission.PrefixListIds ?? []).map(
-      ({ PrefixListId }) =>
-        lists.find((list) => list.PrefixListId === PrefixListId)?.PrefixListName ?? '',
+      ({ PrefixListId }) => lists.find((list) => list.PrefixListId === PrefixListId)?.PrefixListName ?? '',
     );
     return Object.entries(SERVICES)
       .filter(([service]) => isOpen || named.some((name) => name.endsWith(`.${service}`)))
@@ -102,10 +98,9 @@ export const doorsOf = (
     secured: [...new Set(groups.flatMap(({ GroupId }) => members(GroupId)))],
     out: groups.flatMap(({ GroupId, IpPermissionsEgress = [] }) =>
       IpPermissionsEgress.filter(isTcp).flatMap((permission) =>
-        [
-          ...peersOf(permission).map((to) => ({ to, ports: portsOf(permission) })),
-          ...servicesOf(permission),
-        ].map((allowed) => ({ ...allowed, from: members(GroupId) })),
+        [...peersOf(permission).map((to) => ({ to, ports: portsOf(permission) })), ...servicesOf(permission)].map(
+          (allowed) => ({ ...allowed, from: members(GroupId) }),
+        ),
       ),
     ),
     in: groups.flatMap(({ GroupId, IpPermissions = [] }) =>
@@ -119,8 +114,7 @@ export const doorsOf = (
 };
 
 /** Nothing else than TCP is spoken in the lab. */
-const isTcp = ({ IpProtocol }: IpPermission): boolean =>
-  IpProtocol === '-1' || IpProtocol === 'tcp';
+const isTcp = ({ IpProtocol }: IpPermission): boolean => IpProtocol === '-1' || IpProtocol === 'tcp';
 
 const portsOf = ({ IpProtocol, FromPort = 0, ToPort = 65_535 }: IpPermission): Allowed['ports'] =>
   IpProtocol === '-1' ? null : [FromPort, ToPort];

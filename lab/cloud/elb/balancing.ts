@@ -71,8 +71,7 @@ export const createBalancing = (parts: {
     const draining = registered.filter((each) => each.draining).map((each) => each.instanceId);
     return { ...group, targets: reachable, draining };
   };
-  const rules = (): readonly RuleSpec[] =>
-    listening.map(({ rule }) => rule).sort((a, b) => orderOf(a) - orderOf(b));
+  const rules = (): readonly RuleSpec[] => listening.map(({ rule }) => rule).sort((a, b) => orderOf(a) - orderOf(b));
   const apply = (): void =>
     balancer.configure({
       targetGroups: groups.map(withTargets),
@@ -101,8 +100,7 @@ export const createBalancing = (parts: {
       const leading = listening.filter(({ rule }) => names(rule, arn));
       return [...new Set(leading.map(({ loadBalancerArn }) => loadBalancerArn))];
     },
-    listeningOn: (port) =>
-      listening.find(({ rule }) => (rule.port ?? USERS_PORT) === port)?.loadBalancerArn,
+    listeningOn: (port) => listening.find(({ rule }) => (rule.port ?? USERS_PORT) === port)?.loadBalancerArn,
     usersGo: () =>
       rules()
         .filter(({ header, port }) => header === null && port === undefined)
@@ -160,9 +158,7 @@ const readRules = async (moto: Clients): Promise<readonly Listening[]> => {
   const { LoadBalancers = [] } = await moto.elb.send(new DescribeLoadBalancersCommand({}));
   const found: Listening[] = [];
   for (const { LoadBalancerArn = '' } of LoadBalancers) {
-    const { Listeners = [] } = await moto.elb.send(
-      new DescribeListenersCommand({ LoadBalancerArn }),
-    );
+    const { Listeners = [] } = await moto.elb.send(new DescribeListenersCommand({ LoadBalancerArn }));
     for (const { ListenerArn, Port } of Listeners) {
       const { Rules = [] } = await moto.elb.send(new DescribeRulesCommand({ ListenerArn }));
       const port = Port === undefined || Port === USERS_PORT ? {} : { port: Port };
@@ -207,7 +203,5 @@ const forwardsOf = (action: Action): RuleSpec['forward'] => {
       weight: isAlone ? 1 : (Weight ?? 1),
     }));
   }
-  return action.TargetGroupArn === undefined
-    ? []
-    : [{ targetGroupArn: action.TargetGroupArn, weight: 1 }];
+  return action.TargetGroupArn === undefined ? [] : [{ targetGroupArn: action.TargetGroupArn, weight: 1 }];
 };

@@ -1,8 +1,5 @@
 /** ELBv2 calls about load balancers, listeners and rules, where moto is not as ELBv2 is; it stores them. */
-import {
-  DescribeRulesCommand,
-  DescribeTargetGroupsCommand,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { DescribeRulesCommand, DescribeTargetGroupsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
@@ -46,9 +43,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
   const modifyListener: Handler = async (call) => {
     for (const arn of records(call.parameters, 'DefaultActions').flatMap(groupsOf)) {
       const request = new DescribeTargetGroupsCommand({ TargetGroupArns: [arn] });
-      const { TargetGroups = [] } = await moto.elb
-        .send(request)
-        .catch(() => ({ TargetGroups: [] }));
+      const { TargetGroups = [] } = await moto.elb.send(request).catch(() => ({ TargetGroups: [] }));
       if (TargetGroups.length > 0) continue;
       throw new AwsError('TargetGroupNotFound', `Target groups '${arn}' not found`);
     }
@@ -77,9 +72,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     const tree = parseXml(answer.body.toString());
     const response = record(tree, 'DescribeTargetGroupsResponse');
     const result = record(response, 'DescribeTargetGroupsResult');
-    const groups = records(record(result, 'TargetGroups'), 'member').map((group) =>
-      withBalancers(group, balancing),
-    );
+    const groups = records(record(result, 'TargetGroups'), 'member').map((group) => withBalancers(group, balancing));
     const body = { ...result, TargetGroups: members(groups) };
     const whole = { ...response, DescribeTargetGroupsResult: body };
     return { ...answer, body: Buffer.from(buildXml({ DescribeTargetGroupsResponse: whole })) };
@@ -128,8 +121,7 @@ const checkAction = (action: Parameters, balancing: Balancing): void => {
   }
   const oidc = record(action, 'AuthenticateOidcConfig');
   const hasSecret =
-    optionalText(oidc, 'ClientSecret') !== undefined ||
-    optionalText(oidc, 'UseExistingClientSecret') === 'true';
+    optionalText(oidc, 'ClientSecret') !== undefined || optionalText(oidc, 'UseExistingClientSecret') === 'true';
   if (optionalText(action, 'Type') === 'authenticate-oidc' && !hasSecret)
     throw new AwsError('ValidationError', 'A client secret must be specified');
 };

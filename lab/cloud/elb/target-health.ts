@@ -49,13 +49,8 @@ export const createHealthOf =
     if (state !== 'running' && state !== 'shutting-down') {
       return { state: 'unused', reason: 'Target.InvalidState' };
     }
-    const seen = balancer
-      .health()
-      .find((each) => each.targetGroupArn === arn && each.instanceId === instanceId);
-    if (
-      !seen ||
-      (seen.state !== 'initial' && seen.state !== 'healthy' && seen.state !== 'unhealthy')
-    ) {
+    const seen = balancer.health().find((each) => each.targetGroupArn === arn && each.instanceId === instanceId);
+    if (!seen || (seen.state !== 'initial' && seen.state !== 'healthy' && seen.state !== 'unhealthy')) {
       return { state: 'initial', reason: 'Elb.RegistrationInProgress' };
     }
     return { state: seen.state, reason: seen.reason };
@@ -67,9 +62,7 @@ export const targetHandlers = (parts: TargetHealthParts): Handlers => {
     const arn = text(call.parameters, 'TargetGroupArn');
     const port = await portOf(arn);
     const wanted = records(call.parameters, 'Targets');
-    const refused = wanted
-      .map((target) => text(target, 'Id'))
-      .filter((id) => instances.find(id)?.state !== 'running');
+    const refused = wanted.map((target) => text(target, 'Id')).filter((id) => instances.find(id)?.state !== 'running');
     if (refused.length > 0) {
       const message = `The following targets are not in a running state and cannot be registered: '${refused.join(', ')}'`;
       throw new AwsError('InvalidTarget', message);
@@ -96,9 +89,7 @@ export const targetHandlers = (parts: TargetHealthParts): Handlers => {
     const wanted = ids.length > 0 ? ids : registered.map((target) => target.instanceId);
     const descriptions = wanted.map((id) => {
       const target = registered.find((each) => each.instanceId === id);
-      const health: Health = target
-        ? healthOf(arn, target)
-        : { state: 'unused', reason: 'Target.NotRegistered' };
+      const health: Health = target ? healthOf(arn, target) : { state: 'unused', reason: 'Target.NotRegistered' };
       return describeTarget(id, target?.port ?? port, health);
     });
     return reply(call, { TargetHealthDescriptions: members(descriptions) });

@@ -3,12 +3,7 @@ import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import type { Clients } from '../gateway/clients.ts';
 
 /** @param resources ARNs of what it is about; none when absent */
-export type EmitEvent = (
-  source: string,
-  detailType: string,
-  detail: object,
-  resources?: readonly string[],
-) => void;
+export type EmitEvent = (source: string, detailType: string, detail: object, resources?: readonly string[]) => void;
 
 export const createEmit =
   (moto: Clients, afterwards: () => Promise<void>): EmitEvent =>

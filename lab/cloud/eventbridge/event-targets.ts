@@ -33,10 +33,7 @@ export interface EventTargets {
   deliver: (arn: string, message: object) => Promise<void>;
 }
 
-export const createEventTargets = (
-  raw: RawCalls,
-  { invoke, post, start }: Receivers,
-): EventTargets => {
+export const createEventTargets = (raw: RawCalls, { invoke, post, start }: Receivers): EventTargets => {
   const standIns = new Map<string, EventTarget>();
   const oneAtATime = createQueue();
 

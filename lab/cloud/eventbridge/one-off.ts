@@ -4,14 +4,7 @@ import { PLAN } from '../../parts.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
-import {
-  asRecord,
-  optionalText,
-  type Parameters,
-  record,
-  text,
-  texts,
-} from '../gateway/parameters.ts';
+import { asRecord, optionalText, type Parameters, record, text, texts } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 import type { Authority } from '../iam/authority.ts';
 import type { Lookup } from '../iam/touched.ts';
@@ -112,12 +105,10 @@ export const createOneOffs = ({ clients, authority, lookup, onFailure }: OneOffs
 
 /** aws/aws-sdk-js-v3 issue 4212. */
 const requireToken = (token: string | undefined): void => {
-  if (token === undefined)
-    throw new AwsError('ValidationException', 'ClientToken cannot be empty.');
+  if (token === undefined) throw new AwsError('ValidationException', 'ClientToken cannot be empty.');
 };
 
-const arnOf = (name: string): string =>
-  `arn:aws:scheduler:${PLAN.region}:${PLAN.account}:schedule/default/${name}`;
+const arnOf = (name: string): string => `arn:aws:scheduler:${PLAN.region}:${PLAN.account}:schedule/default/${name}`;
 
 const notFound = (name: string): AwsError =>
   new AwsError('ResourceNotFoundException', `Schedule ${name} does not exist.`, 404);

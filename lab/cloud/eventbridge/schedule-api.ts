@@ -12,10 +12,7 @@ export interface ScheduleDefinitions {
 }
 
 /** @param oneOffs answers for the schedules that are not defined here */
-export const createScheduleDefinitions = (
-  schedules: Schedules,
-  oneOffs: Handlers,
-): ScheduleDefinitions => {
+export const createScheduleDefinitions = (schedules: Schedules, oneOffs: Handlers): ScheduleDefinitions => {
   const definitions = new Map<string, Parameters>();
   const put: ScheduleDefinitions['put'] = (name, definition) => {
     if (definition['State'] === 'DISABLED') schedules.remove(name);

@@ -108,8 +108,5 @@ const inputOf = (spec: ScheduleSpec, scheduledMs: number): string => {
     'attempt-number': '1',
     'schedule-arn': `arn:aws:scheduler:${PLAN.region}:${PLAN.account}:schedule/default/${spec.name}`,
   };
-  return spec.input.replaceAll(
-    /<aws\.scheduler\.([a-z-]+)>/g,
-    (whole, name: string) => attributes[name] ?? whole,
-  );
+  return spec.input.replaceAll(/<aws\.scheduler\.([a-z-]+)>/g, (whole, name: string) => attributes[name] ?? whole);
 };

@@ -31,10 +31,7 @@ const PUBLISH = 'arn:aws:states:::sns:publish';
 /** Of `Publish`, in SNS's API reference. */
 const SUBJECT = /^[!-~][ -~]{0,98}$/;
 
-export const createStateMachines = (
-  raw: RawCalls,
-  refusalOf: (act: ServiceAct) => string | null,
-): StateMachines => {
+export const createStateMachines = (raw: RawCalls, refusalOf: (act: ServiceAct) => string | null): StateMachines => {
   const machines = new Map<string, { roleArn: string; parameters: Parameters }>();
   const mails: Mail[] = [];
   /** Newest first, as ListExecutions returns them. */

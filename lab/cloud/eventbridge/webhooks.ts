@@ -58,10 +58,7 @@ export const createWebhooks = (refusalOf: (act: ServiceAct) => string | null): W
       keys.set(arn, { [text(key, 'ApiKeyName')]: text(key, 'ApiKeyValue') });
       const more = record(record(properties, 'AuthParameters'), 'InvocationHttpParameters');
       const fields = records(more, 'BodyParameters');
-      added.set(
-        arn,
-        Object.fromEntries(fields.map((each) => [text(each, 'Key'), text(each, 'Value')])),
-      );
+      added.set(arn, Object.fromEntries(fields.map((each) => [text(each, 'Key'), text(each, 'Value')])));
     },
     add: (arn, properties) => {
       const url = text(properties, 'InvocationEndpoint');

@@ -8,27 +8,12 @@ import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { page } from '../gateway/page.ts';
-import {
-  flag,
-  optionalText,
-  type Parameters,
-  records,
-  text,
-  texts,
-} from '../gateway/parameters.ts';
+import { flag, optionalText, type Parameters, records, text, texts } from '../gateway/parameters.ts';
 import { type Call, type Reply, reply } from '../gateway/wire.ts';
 import { members } from '../gateway/xml.ts';
 import { parseTemplate, type Stack } from './stack.ts';
 import { changeSetOf, type Proposal, type Stacks } from './stacks.ts';
-import {
-  changeOf,
-  describeStack,
-  eventOf,
-  problemsOf,
-  resourceDetail,
-  resourceOf,
-  summaryOf,
-} from './views.ts';
+import { changeOf, describeStack, eventOf, problemsOf, resourceDetail, resourceOf, summaryOf } from './views.ts';
 
 /** AWS's limit for a template in the request itself. */
 const BODY_BYTES_MAX = 51_200;
@@ -172,9 +157,7 @@ const proposalOf = async (moto: Clients, parameters: Parameters): Promise<Propos
         .filter((each) => !flag(each, 'UsePreviousValue', false))
         .map((each) => [text(each, 'ParameterKey'), optionalText(each, 'ParameterValue') ?? '']),
     ),
-    kept: given
-      .filter((each) => flag(each, 'UsePreviousValue', false))
-      .map((each) => text(each, 'ParameterKey')),
+    kept: given.filter((each) => flag(each, 'UsePreviousValue', false)).map((each) => text(each, 'ParameterKey')),
     tags: records(parameters, 'Tags'),
     importsExisting: flag(parameters, 'ImportExistingResources', false),
   };

@@ -16,13 +16,8 @@ export const changesBetween = (
       const action = isImported(resource) ? 'Import' : 'Add';
       return [{ action, resource, before: null, isReplaced: false }];
     }
-    const isReplaced =
-      former.type !== resource.type ||
-      before.resolver.idOf(former) !== after.resolver.idOf(resource);
-    const isSame = isDeepStrictEqual(
-      before.resolver.propertiesOf(former),
-      after.resolver.propertiesOf(resource),
-    );
+    const isReplaced = former.type !== resource.type || before.resolver.idOf(former) !== after.resolver.idOf(resource);
+    const isSame = isDeepStrictEqual(before.resolver.propertiesOf(former), after.resolver.propertiesOf(resource));
     if (isSame && !isReplaced) return [];
     return [{ action: 'Modify', resource, before: former, isReplaced }];
   });
@@ -51,8 +46,7 @@ export const findConflicts = async (
     const { id, type } = resource;
     if (action !== 'Add' && !isReplaced) continue;
     if ((await kinds[type]?.exists?.(resource)) !== true) continue;
-    problems[id] =
-      `Resource of type '${type}' with identifier '${resolver.nameOf(resource)}' already exists.`;
+    problems[id] = `Resource of type '${type}' with identifier '${resolver.nameOf(resource)}' already exists.`;
   }
   return problems;
 };

@@ -4,15 +4,7 @@ import { reasonOf } from '../../command.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Resource } from './intrinsics.ts';
 import type { Act, Kind } from './kind.ts';
-import {
-  type Change,
-  type ChangeSet,
-  enter,
-  note,
-  policyOf,
-  type Stack,
-  type Version,
-} from './stack.ts';
+import { type Change, type ChangeSet, enter, note, policyOf, type Stack, type Version } from './stack.ts';
 
 type Verb = 'CREATE' | 'UPDATE' | 'DELETE';
 
@@ -89,11 +81,7 @@ const make = async (stack: Stack, version: Version, change: Change): Promise<boo
 };
 
 /** After all went well: what is no longer declared, and what was replaced. Nothing that fails here undoes anything. */
-const cleanUp = async (
-  stack: Stack,
-  former: Version,
-  changes: readonly Change[],
-): Promise<void> => {
+const cleanUp = async (stack: Stack, former: Version, changes: readonly Change[]): Promise<void> => {
   enter(stack, 'UPDATE_COMPLETE_CLEANUP_IN_PROGRESS');
   for (const { action, before, isReplaced } of changes) {
     if (before === null || (action !== 'Remove' && !isReplaced)) continue;
@@ -133,8 +121,7 @@ export const takeAway = async (stack: Stack): Promise<void> => {
   const { version } = stack;
   const failed: string[] = [];
   for (const resource of version?.resources.toReversed() ?? []) {
-    if (version === null || stack.resources.get(resource.id)?.status === 'DELETE_COMPLETE')
-      continue;
+    if (version === null || stack.resources.get(resource.id)?.status === 'DELETE_COMPLETE') continue;
     if (policyOf(version, resource.id, 'DeletionPolicy').startsWith('Retain')) {
       keep(stack, version, resource);
     } else if (!(await remove(stack, version, resource))) failed.push(resource.id);

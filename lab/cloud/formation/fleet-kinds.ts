@@ -43,8 +43,7 @@ const securityGroups = ({ ec2 }: Clients, { idOf, assign }: Resolver): Kind => (
     assign(resource, (await ec2.send(request)).GroupId ?? '');
   },
   update: cannotUpdate,
-  remove: async (resource) =>
-    void (await ec2.send(new DeleteSecurityGroupCommand({ GroupId: idOf(resource) }))),
+  remove: async (resource) => void (await ec2.send(new DeleteSecurityGroupCommand({ GroupId: idOf(resource) }))),
 });
 
 const ingressRules = ({ ec2 }: Clients): Kind => {
@@ -63,8 +62,7 @@ const ingressRules = ({ ec2 }: Clients): Kind => {
     create: async (_, properties) =>
       void (await ec2.send(new AuthorizeSecurityGroupIngressCommand(ruleOf(properties)))),
     update: cannotUpdate,
-    remove: async (_, properties) =>
-      void (await ec2.send(new RevokeSecurityGroupIngressCommand(ruleOf(properties)))),
+    remove: async (_, properties) => void (await ec2.send(new RevokeSecurityGroupIngressCommand(ruleOf(properties)))),
   };
 };
 
@@ -80,8 +78,7 @@ const targetGroups = ({ elb }: Clients, { idOf, assign }: Resolver): Kind => ({
     await elb.send(new ModifyTargetGroupAttributesCommand({ TargetGroupArn, Attributes }));
   },
   update: cannotUpdate,
-  remove: async (resource) =>
-    void (await elb.send(new DeleteTargetGroupCommand({ TargetGroupArn: idOf(resource) }))),
+  remove: async (resource) => void (await elb.send(new DeleteTargetGroupCommand({ TargetGroupArn: idOf(resource) }))),
 });
 
 const scalingGroups = ({ autoScaling }: Clients, { nameOf }: Resolver): Kind => ({

@@ -3,13 +3,7 @@ import { DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import { NAMESPACES, PLAN, type Zone } from '../../parts.ts';
 import type { Security } from '../ec2/security-groups.ts';
 import type { Clients } from '../gateway/clients.ts';
-import {
-  optionalNumber,
-  optionalText,
-  type Parameters,
-  record,
-  texts,
-} from '../gateway/parameters.ts';
+import { optionalNumber, optionalText, type Parameters, record, texts } from '../gateway/parameters.ts';
 import type { Authority } from '../iam/authority.ts';
 import { checkExecutionRole } from '../iam/execution-role.ts';
 import type { FunctionSpec, Lambda } from '../lambda/lambda.ts';
@@ -45,10 +39,7 @@ export const createFunctions = (
   { clients, lambda, authority, zoneOfSubnet, security }: FunctionParts,
 ): Kind => {
   const { nameOf } = resolver;
-  const namespaceOf = async (
-    resource: Resource,
-    properties: Parameters,
-  ): Promise<string | null> => {
+  const namespaceOf = async (resource: Resource, properties: Parameters): Promise<string | null> => {
     if (!usesNamespaces) return null;
     const config = record(properties, 'VpcConfig');
     if (Object.keys(config).length === 0) return NAMESPACES.controller;
@@ -78,11 +69,7 @@ export const createFunctions = (
 };
 
 /** A placeholder stands for the subnet of the zone in which the lab runs the function. */
-const subnetsOf = async (
-  { ec2 }: Clients,
-  properties: Parameters,
-  zone: Zone,
-): Promise<readonly string[]> => {
+const subnetsOf = async ({ ec2 }: Clients, properties: Parameters, zone: Zone): Promise<readonly string[]> => {
   const given = texts(record(properties, 'VpcConfig'), 'SubnetIds');
   if (given.length === 0) return [];
   const { Subnets = [] } = await ec2.send(new DescribeSubnetsCommand({}));
@@ -93,8 +80,7 @@ const subnetsOf = async (
 /** Subnets that the lab does not know: the first function in a VPC goes to zone a, the second to b. */
 const zoneByTurn = (resolver: Resolver, resource: Resource): Zone => {
   const inVpc = resolver.resources.filter(
-    ({ type, properties }) =>
-      type === 'AWS::Lambda::Function' && properties['VpcConfig'] !== undefined,
+    ({ type, properties }) => type === 'AWS::Lambda::Function' && properties['VpcConfig'] !== undefined,
   );
   return inVpc.findIndex(({ id }) => id === resource.id) % 2 === 0 ? 'a' : 'b';
 };
@@ -123,9 +109,7 @@ const functionSpec = (
     isInVpc: properties['VpcConfig'] !== undefined,
     memoryMb: optionalNumber(properties, 'MemorySize') ?? MEMORY_MB,
     timeoutS: timeoutOf(name, properties),
-    variables: Object.fromEntries(
-      Object.entries(variables).map(([key, value]) => [key, String(value)]),
-    ),
+    variables: Object.fromEntries(Object.entries(variables).map(([key, value]) => [key, String(value)])),
     role: optionalText(properties, 'Role') ?? null,
     reservedConcurrency: optionalNumber(properties, 'ReservedConcurrentExecutions') ?? null,
     retriesMax: optionalNumber(invoked, 'MaximumRetryAttempts') ?? RETRIES,

@@ -87,14 +87,12 @@ const ARN: Readonly<Record<string, (name: string) => string>> = {
   'AWS::CloudWatch::CompositeAlarm': (name) => arn('cloudwatch', `alarm:${name}`),
 };
 
-const arn = (service: string, rest: string): string =>
-  `arn:aws:${service}:${PLAN.region}:${PLAN.account}:${rest}`;
+const arn = (service: string, rest: string): string => `arn:aws:${service}:${PLAN.region}:${PLAN.account}:${rest}`;
 
 const aliasArn = ({ FunctionName, Name }: Parameters): string =>
   arn('lambda', `function:${String(FunctionName)}:${String(Name)}`);
 
-export const queueUrl = (name: string): string =>
-  `https://sqs.${PLAN.region}.amazonaws.com/${PLAN.account}/${name}`;
+export const queueUrl = (name: string): string => `https://sqs.${PLAN.region}.amazonaws.com/${PLAN.account}/${name}`;
 
 const pseudoOf = (stack: StackName): Readonly<Record<string, unknown>> => ({
   'AWS::Region': PLAN.region,
@@ -133,8 +131,7 @@ export const createResolver = (
     const stackId = stack.arn.split('/').at(-1)?.slice(0, 8);
     return resource.type === 'AWS::S3::Bucket' ? `${name}-${stackId}`.toLowerCase() : name;
   };
-  const arnOf = (resource: Resource): string =>
-    ARN[resource.type]?.(nameOf(resource)) ?? arn('unknown', resource.id);
+  const arnOf = (resource: Resource): string => ARN[resource.type]?.(nameOf(resource)) ?? arn('unknown', resource.id);
   const ref = (name: string): unknown => {
     if (name in pseudo) return pseudo[name];
     if (name in parameters) return parameters[name];
@@ -188,9 +185,7 @@ const createValues = (conditions: Parameters, { ref, attribute }: Names) => {
     });
   };
   const holds = (condition: unknown): boolean =>
-    typeof condition === 'string'
-      ? resolve(conditions[condition]) === true
-      : resolve(condition) === true;
+    typeof condition === 'string' ? resolve(conditions[condition]) === true : resolve(condition) === true;
   const functions: Readonly<Record<string, (value: unknown) => unknown>> = {
     Ref: (value) => ref(String(value)),
     'Fn::GetAtt': (value) => attribute([value].flat().join('.')),
@@ -227,12 +222,8 @@ const PURE: Readonly<Record<string, (values: readonly unknown[]) => unknown>> = 
 
 const items = (value: unknown): readonly unknown[] => (Array.isArray(value) ? value : []);
 
-const mapValues = <A, B>(
-  from: Readonly<Record<string, A>>,
-  change: (value: A) => B,
-): Record<string, B> =>
+const mapValues = <A, B>(from: Readonly<Record<string, A>>, change: (value: A) => B): Record<string, B> =>
   Object.fromEntries(Object.entries(from).map(([key, value]) => [key, change(value)]));
 
 /** `Condition` is also an ordinary key of IAM statements; there it holds an object. */
-const isIntrinsic = (key: string, value: unknown): boolean =>
-  key !== 'Condition' || typeof value === 'string';
+const isIntrinsic = (key: string, value: unknown): boolean => key !== 'Condition' || typeof value === 'string';

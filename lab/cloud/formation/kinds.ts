@@ -37,9 +37,7 @@ export interface KindOptions {
 export const createKinds = (resolver: Resolver, options: KindOptions, parts: KindParts): Kinds => {
   const { authority, ssm } = parts;
   const { nameOf, arnOf } = resolver;
-  const unread = resolver.resources.find(
-    ({ type }) => type.startsWith('AWS::IAM::') && type !== 'AWS::IAM::Role',
-  );
+  const unread = resolver.resources.find(({ type }) => type.startsWith('AWS::IAM::') && type !== 'AWS::IAM::Role');
   if (unread !== undefined) {
     throw new Error(`${unread.id}: the lab reads policies in roles, and no ${unread.type}`);
   }
@@ -50,8 +48,7 @@ export const createKinds = (resolver: Resolver, options: KindOptions, parts: Kin
     'AWS::CloudWatch::Alarm': alarm,
     'AWS::CloudWatch::CompositeAlarm': alarm,
     'AWS::IAM::Role': {
-      create: async (resource, properties) =>
-        await authority.addRole(resource.id, arnOf(resource), properties),
+      create: async (resource, properties) => await authority.addRole(resource.id, arnOf(resource), properties),
       remove: async (resource) => authority.forget(arnOf(resource)),
     },
     'AWS::Lambda::Permission': {

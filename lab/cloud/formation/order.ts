@@ -4,10 +4,7 @@ import { asRecord, isRecord } from '../gateway/parameters.ts';
 import type { Resource, Template } from './intrinsics.ts';
 
 /** One after the other, where CloudFormation creates side by side. @throws AwsError for a circle. */
-export const inOrder = (
-  template: Template,
-  resources: readonly Resource[],
-): readonly Resource[] => {
+export const inOrder = (template: Template, resources: readonly Resource[]): readonly Resource[] => {
   const byId = new Map(resources.map((resource) => [resource.id, resource]));
   const sorted = new Set<Resource>();
   const visit = (resource: Resource, path: readonly string[]): void => {
@@ -57,8 +54,6 @@ const namesIn = (value: unknown): readonly string[] => {
 
 const substitutedIn = (value: unknown): readonly string[] => {
   const [text, own] = Array.isArray(value) ? value : [value];
-  const names = [...String(text).matchAll(/\$\{([^!}][^.}]*)[^}]*\}/g)].map(
-    ([, name = '']) => name,
-  );
+  const names = [...String(text).matchAll(/\$\{([^!}][^.}]*)[^}]*\}/g)].map(([, name = '']) => name);
   return [...names.filter((name) => !(name in asRecord(own))), ...namesIn(own)];
 };

@@ -155,8 +155,5 @@ export const parseTemplate = (body: string): Template => {
 };
 
 /** `DeletionPolicy` or `UpdateReplacePolicy` of a resource. */
-export const policyOf = (
-  { template }: Version,
-  id: string,
-  which: 'DeletionPolicy' | 'UpdateReplacePolicy',
-): string => optionalText(asRecord(template.Resources?.[id]), which) ?? 'Delete';
+export const policyOf = ({ template }: Version, id: string, which: 'DeletionPolicy' | 'UpdateReplacePolicy'): string =>
+  optionalText(asRecord(template.Resources?.[id]), which) ?? 'Delete';

@@ -140,32 +140,22 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
 
 /** By name or ARN. @throws AwsError */
 export const changeSetOf = (stack: Stack, nameOrArn: string): ChangeSet => {
-  const found = [...stack.changeSets.values()].find(({ name, arn }) =>
-    [name, arn].includes(nameOrArn),
-  );
+  const found = [...stack.changeSets.values()].find(({ name, arn }) => [name, arn].includes(nameOrArn));
   if (found) return found;
   throw new AwsError('ChangeSetNotFound', `ChangeSet [${nameOrArn}] does not exist`, 404);
 };
 
 const checkUpdatable = ({ arn, status }: Stack): void => {
   if (UPDATABLE.includes(status)) return;
-  throw new AwsError(
-    'ValidationError',
-    `Stack:${arn} is in ${status} state and can not be updated.`,
-  );
+  throw new AwsError('ValidationError', `Stack:${arn} is in ${status} state and can not be updated.`);
 };
 
 /** Finds out what would change, and what is in the way. */
-const settle = async (
-  changeSet: ChangeSet,
-  before: Version | null,
-  importsExisting: boolean,
-): Promise<void> => {
+const settle = async (changeSet: ChangeSet, before: Version | null, importsExisting: boolean): Promise<void> => {
   const { version } = changeSet;
   const changes = changesBetween(before, version, () => false);
   const conflicts = await findConflicts(version, changes);
-  const isImported = ({ id }: { readonly id: string }): boolean =>
-    importsExisting && id in conflicts;
+  const isImported = ({ id }: { readonly id: string }): boolean => importsExisting && id in conflicts;
   changeSet.changes = changesBetween(before, version, isImported);
   changeSet.problems = importsExisting ? {} : conflicts;
   const isTaken = Object.keys(changeSet.problems).length > 0;

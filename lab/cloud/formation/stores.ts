@@ -41,8 +41,7 @@ export const createStores = (parts: StoresParts): Stores => ({
     'AWS::Events::EventBus': buses(parts, names),
     'AWS::Events::Rule': rules(parts, names),
     'AWS::Events::Connection': {
-      create: async (resource, properties) =>
-        parts.webhooks.connect(names.arnOf(resource), properties),
+      create: async (resource, properties) => parts.webhooks.connect(names.arnOf(resource), properties),
     },
     'AWS::Events::ApiDestination': {
       create: async (resource, properties) => parts.webhooks.add(names.arnOf(resource), properties),
@@ -52,8 +51,7 @@ export const createStores = (parts: StoresParts): Stores => ({
     },
     'AWS::SNS::Topic': topics(parts, names),
     'AWS::SNS::Subscription': {
-      create: async (_, properties) =>
-        await subscribe(parts.raw, text(properties, 'TopicArn'), properties),
+      create: async (_, properties) => await subscribe(parts.raw, text(properties, 'TopicArn'), properties),
       update: UNCHANGED,
     },
     'AWS::SQS::Queue': queues(parts, names),
@@ -87,8 +85,7 @@ const tables = ({ raw }: StoresParts, { nameOf, arnOf }: Names): Kind => {
     },
     update: tag,
     remove: async (resource) => void (await call('DeleteTable', { TableName: nameOf(resource) })),
-    exists: async (resource) =>
-      await succeeds(call('DescribeTable', { TableName: nameOf(resource) })),
+    exists: async (resource) => await succeeds(call('DescribeTable', { TableName: nameOf(resource) })),
   };
 };
 
@@ -113,23 +110,17 @@ const createTable = async (
 };
 
 const buckets = ({ moto: { s3 } }: StoresParts, { nameOf }: Names): Kind => ({
-  create: async (resource) =>
-    void (await s3.send(new CreateBucketCommand({ Bucket: nameOf(resource) }))),
+  create: async (resource) => void (await s3.send(new CreateBucketCommand({ Bucket: nameOf(resource) }))),
   update: UNCHANGED,
-  remove: async (resource) =>
-    void (await s3.send(new DeleteBucketCommand({ Bucket: nameOf(resource) }))),
-  exists: async (resource) =>
-    await succeeds(s3.send(new HeadBucketCommand({ Bucket: nameOf(resource) }))),
+  remove: async (resource) => void (await s3.send(new DeleteBucketCommand({ Bucket: nameOf(resource) }))),
+  exists: async (resource) => await succeeds(s3.send(new HeadBucketCommand({ Bucket: nameOf(resource) }))),
 });
 
 const buses = ({ moto: { events } }: StoresParts, { nameOf }: Names): Kind => ({
-  create: async (resource) =>
-    void (await events.send(new CreateEventBusCommand({ Name: nameOf(resource) }))),
+  create: async (resource) => void (await events.send(new CreateEventBusCommand({ Name: nameOf(resource) }))),
   update: UNCHANGED,
-  remove: async (resource) =>
-    void (await events.send(new DeleteEventBusCommand({ Name: nameOf(resource) }))),
-  exists: async (resource) =>
-    await succeeds(events.send(new DescribeEventBusCommand({ Name: nameOf(resource) }))),
+  remove: async (resource) => void (await events.send(new DeleteEventBusCommand({ Name: nameOf(resource) }))),
+  exists: async (resource) => await succeeds(events.send(new DescribeEventBusCommand({ Name: nameOf(resource) }))),
 });
 
 /** Only rules that match events; the lab's schedules are the Scheduler's. */
@@ -175,8 +166,7 @@ const topics = ({ raw }: StoresParts, { nameOf, arnOf }: Names): Kind => ({
     }
   },
   update: UNCHANGED,
-  remove: async (resource) =>
-    void (await raw.query('sns', 'DeleteTopic', { TopicArn: arnOf(resource) })),
+  remove: async (resource) => void (await raw.query('sns', 'DeleteTopic', { TopicArn: arnOf(resource) })),
 });
 
 const subscribe = async (raw: RawCalls, TopicArn: string, to: Parameters): Promise<void> => {
@@ -200,11 +190,9 @@ const logGroups = ({ raw }: StoresParts, { nameOf }: Names): Kind => {
   const call = async (action: string, parameters: object): Promise<Parameters> =>
     await raw.json('logs', `Logs_20140328.${action}`, parameters);
   return {
-    create: async (resource) =>
-      void (await call('CreateLogGroup', { logGroupName: nameOf(resource) })),
+    create: async (resource) => void (await call('CreateLogGroup', { logGroupName: nameOf(resource) })),
     update: UNCHANGED,
-    remove: async (resource) =>
-      void (await call('DeleteLogGroup', { logGroupName: nameOf(resource) })),
+    remove: async (resource) => void (await call('DeleteLogGroup', { logGroupName: nameOf(resource) })),
     exists: async (resource) => {
       const logGroupName = nameOf(resource);
       const found = await call('DescribeLogGroups', { logGroupNamePrefix: logGroupName });

@@ -26,8 +26,7 @@ export const describeStack = (stack: Stack): object => {
   };
 };
 
-const reasonOf = ({ reason }: StackEvent): object =>
-  reason === null ? {} : { ResourceStatusReason: reason };
+const reasonOf = ({ reason }: StackEvent): object => (reason === null ? {} : { ResourceStatusReason: reason });
 
 export const eventOf = (stack: Stack, event: StackEvent): object => ({
   StackId: stack.arn,

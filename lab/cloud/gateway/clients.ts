@@ -67,6 +67,4 @@ export const connect = (send: Send): Clients => {
 };
 
 const bytesOf = (body: string | Uint8Array): Buffer =>
-  typeof body === 'string'
-    ? Buffer.from(body)
-    : Buffer.from(body.buffer, body.byteOffset, body.byteLength);
+  typeof body === 'string' ? Buffer.from(body) : Buffer.from(body.buffer, body.byteOffset, body.byteLength);

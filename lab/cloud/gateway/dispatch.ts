@@ -1,13 +1,7 @@
 /** Routes a call: the lab's own behaviour where there is one, else moto. */
 import { AwsError } from './aws-error.ts';
 import { type Clients, connect, type Send } from './clients.ts';
-import {
-  createStaleReads,
-  type FaultRule,
-  type Faults,
-  internalError,
-  throttled,
-} from './faults.ts';
+import { createStaleReads, type FaultRule, type Faults, internalError, throttled } from './faults.ts';
 import { type Journal, shorten } from './journal.ts';
 import { asRecord, optionalNumber } from './parameters.ts';
 import { type Call, errorCode, errorReply, parseCall, type Reply } from './wire.ts';

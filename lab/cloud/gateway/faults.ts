@@ -70,8 +70,7 @@ export const createFaults = (random: () => number): Faults => {
 };
 
 /** DynamoDB's strongly consistent reads are never stale. */
-export const isRead = (call: Call): boolean =>
-  call.service !== 'dynamodb' && /^(Describe|Get|List)/.test(call.action);
+export const isRead = (call: Call): boolean => call.service !== 'dynamodb' && /^(Describe|Get|List)/.test(call.action);
 
 /** Throttling as each service words it. */
 export const throttled = (call: Call): AwsError => {
@@ -96,8 +95,7 @@ export const createStaleReads = (): {
   recall(call: Call, staleForMs: number): Reply | null;
 } => {
   const answers = new Map<string, { answer: Reply; atMs: number }>();
-  const keyOf = (call: Call): string =>
-    `${call.service} ${call.action} ${call.request.body.toString()}`;
+  const keyOf = (call: Call): string => `${call.service} ${call.action} ${call.request.body.toString()}`;
   return {
     remember: (call, answer) => {
       if (isRead(call) && answer.status === 200) {

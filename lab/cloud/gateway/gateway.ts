@@ -19,10 +19,7 @@ export interface Listen {
 const BODY_LENGTH_MAX = 8 * 1024 * 1024;
 
 /** @throws when the address cannot be bound. */
-export const startGateway = async (
-  listen: Listen,
-  dispatch: Pick<Dispatch, 'answer'>,
-): Promise<Gateway> => {
+export const startGateway = async (listen: Listen, dispatch: Pick<Dispatch, 'answer'>): Promise<Gateway> => {
   const server = createServer((incoming, outgoing) => {
     handle(incoming, outgoing, dispatch).catch(() => incoming.socket.destroy());
   });

@@ -13,8 +13,7 @@ export const page = <T>(
   parameters: Parameters,
   { sizeDefault, sizeMax }: PageLimits,
 ): { items: readonly T[]; next: string | undefined } => {
-  const asked =
-    optionalNumber(parameters, 'MaxRecords') ?? optionalNumber(parameters, 'MaxResults');
+  const asked = optionalNumber(parameters, 'MaxRecords') ?? optionalNumber(parameters, 'MaxResults');
   const size = Math.min(asked ?? sizeDefault, sizeMax);
   const from = Number(optionalText(parameters, 'NextToken') ?? 0);
   if (!Number.isInteger(from)) throw new AwsError('InvalidNextToken', 'The token is not valid.');

@@ -82,5 +82,4 @@ export const isRecord = (value: unknown): value is Parameters =>
 /** Empty when it is none. */
 export const asRecord = (value: unknown): Parameters => (isRecord(value) ? value : {});
 
-export const record = (parameters: Parameters, name: string): Parameters =>
-  asRecord(parameters[name]);
+export const record = (parameters: Parameters, name: string): Parameters => asRecord(parameters[name]);

@@ -10,11 +10,7 @@ export interface RawCalls {
   /** AWS JSON protocol. @throws when the service refuses. */
   json: (service: string, target: string, parameters: object) => Promise<Parameters>;
   /** AWS query protocol: the content of `<ActionResponse>`. @throws when the service refuses. */
-  query: (
-    service: string,
-    action: string,
-    parameters: Record<string, string>,
-  ) => Promise<Parameters>;
+  query: (service: string, action: string, parameters: Record<string, string>) => Promise<Parameters>;
 }
 
 export const createRawCalls = (send: Send): RawCalls => {

@@ -42,6 +42,4 @@ export const readObjectCall = ({ method, path, headers, body }: HttpRequest): Ob
 };
 
 const keysIn = (xml: string): readonly string[] =>
-  [asRecord(parseXml(xml)['Delete'])['Object']]
-    .flat()
-    .map((object) => text(asRecord(object), 'Key'));
+  [asRecord(parseXml(xml)['Delete'])['Object']].flat().map((object) => text(asRecord(object), 'Key'));

@@ -91,10 +91,7 @@ export const parseCall = (raw: HttpRequest): Call => {
   return { ...readAction(request, service), service, accessKeyId, request };
 };
 
-const readAction = (
-  request: HttpRequest,
-  service: string,
-): Pick<Call, 'action' | 'protocol' | 'parameters'> => {
+const readAction = (request: HttpRequest, service: string): Pick<Call, 'action' | 'protocol' | 'parameters'> => {
   if (service === 's3') return { protocol: 's3', ...readObjectCall(request) };
   const target = request.headers['x-amz-target'];
   const body = request.body.toString();

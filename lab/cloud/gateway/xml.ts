@@ -16,8 +16,7 @@ const builder = new XMLBuilder({ ignoreAttributes: false, attributeNamePrefix: A
 
 export const parseXml = (text: string): Parameters => asRecord(parser.parse(text));
 
-export const buildXml = (tree: object): string =>
-  `<?xml version="1.0" encoding="UTF-8"?>\n${builder.build(tree)}`;
+export const buildXml = (tree: object): string => `<?xml version="1.0" encoding="UTF-8"?>\n${builder.build(tree)}`;
 
 /** A list as the query protocol writes it. */
 export const members = (values: readonly unknown[]): object => ({ member: values });

@@ -91,8 +91,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
       }
       denials.set(id, statements);
     },
-    addPermission: (id, functionArn, properties) =>
-      void permissions.set(id, permissionOf(functionArn, properties)),
+    addPermission: (id, functionArn, properties) => void permissions.set(id, permissionOf(functionArn, properties)),
     forget: (idOrArn) => {
       for (const known of [roles, permissions, denials]) known.delete(idOrArn);
     },
@@ -114,9 +113,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
       if (role === undefined || !mayAssume(role, service, PLAN.account)) {
         return `${service} is not authorized to perform: sts:AssumeRole on resource: ${roleArn ?? 'no role'}`;
       }
-      const values = new Map(
-        Object.entries(tags).map(([tag, value]) => [`aws:resourcetag/${tag}`, [value]]),
-      );
+      const values = new Map(Object.entries(tags).map(([tag, value]) => [`aws:resourcetag/${tag}`, [value]]));
       const refused = refusal(role, [{ action, resource, values }]);
       if (refused === null) return null;
       const user = sessionArn(roleArn, service.split('.')[0] ?? service);
@@ -128,9 +125,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
       roles.set(role.arn, role);
     },
     invokeRefusal: ({ service, sourceArn, functionArn }) => {
-      const speaking = [...permissions.values()]
-        .flat()
-        .filter(({ services }) => services.includes(service));
+      const speaking = [...permissions.values()].flat().filter(({ services }) => services.includes(service));
       const values = new Map([
         ['aws:sourcearn', [sourceArn]],
         ['aws:sourceaccount', [PLAN.account]],
@@ -155,9 +150,7 @@ const roleNamed = (roles: ReadonlyMap<string, Role>, nameOrArn: string): Role =>
 };
 
 const names = (role: Role | undefined, action: string): boolean =>
-  role?.statements.some(({ actions }) =>
-    actions.some((pattern) => actionMatches(pattern, action)),
-  ) === true;
+  role?.statements.some(({ actions }) => actions.some((pattern) => actionMatches(pattern, action))) === true;
 
 const sessionArn = (roleArn: string | null, session: string): string =>
   `arn:aws:sts::${PLAN.account}:assumed-role/${roleArn?.split('/').at(-1) ?? 'none'}/${session}`;

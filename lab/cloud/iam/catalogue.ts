@@ -36,8 +36,7 @@ export const factsOf = async (action: string): Promise<ActionFacts> => {
   };
 };
 
-export const hasKey = ({ keys }: ActionFacts, key: string): boolean =>
-  keys.some((known) => matches(known, key));
+export const hasKey = ({ keys }: ActionFacts, key: string): boolean => keys.some((known) => matches(known, key));
 
 /** @throws Error for an ARN that AWS would not look for in this action: then the lab reads the call wrongly. */
 export const checkResource = (action: string, facts: ActionFacts, resource: string): void => {

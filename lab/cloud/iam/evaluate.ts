@@ -27,10 +27,7 @@ export const evaluate = (statements: readonly Statement[], request: Request): Ve
   return applying.length > 0 ? { kind: 'allowed', by: applying } : { kind: 'notAllowed' };
 };
 
-const applies = (
-  { actions, resources, conditions }: Statement,
-  { action, resource, values }: Request,
-): boolean =>
+const applies = ({ actions, resources, conditions }: Statement, { action, resource, values }: Request): boolean =>
   actions.some((pattern) => actionMatches(pattern, action)) &&
   resources.some((pattern) => resourceMatches(pattern, resource)) &&
   conditions.every((condition) => condition.holds(values));

@@ -33,18 +33,12 @@ export const iamHandlers = (authority: Authority): Handlers => ({
       return reply(call, { EvaluationResults: members(results), IsTruncated: false });
     },
     PutRolePolicy: async (call) => {
-      const [role, policy] = [
-        text(call.parameters, 'RoleName'),
-        text(call.parameters, 'PolicyName'),
-      ];
+      const [role, policy] = [text(call.parameters, 'RoleName'), text(call.parameters, 'PolicyName')];
       authority.setPolicy(role, policy, JSON.parse(text(call.parameters, 'PolicyDocument')));
       return reply(call, {});
     },
     DeleteRolePolicy: async (call) => {
-      const [role, policy] = [
-        text(call.parameters, 'RoleName'),
-        text(call.parameters, 'PolicyName'),
-      ];
+      const [role, policy] = [text(call.parameters, 'RoleName'), text(call.parameters, 'PolicyName')];
       authority.setPolicy(role, policy, { Statement: [] });
       return reply(call, {});
     },

@@ -24,9 +24,7 @@ export const createLookup = (
   balancingTags: async (arn) => {
     const request = new DescribeBalancingTagsCommand({ ResourceArns: [arn] });
     // What does not exist has no tags.
-    const { TagDescriptions = [] } = await moto.elb
-      .send(request)
-      .catch(() => ({ TagDescriptions: [] }));
+    const { TagDescriptions = [] } = await moto.elb.send(request).catch(() => ({ TagDescriptions: [] }));
     const tags = TagDescriptions.flatMap((description) => description.Tags ?? []);
     return Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value]));
   },

@@ -21,11 +21,7 @@ export interface Statement {
 const ELEMENTS = new Set(['Sid', 'Effect', 'Principal', 'Action', 'Resource', 'Condition']);
 
 /** @throws Error on an element, effect or operator that the lab does not know. */
-export const parsePolicy = (
-  owner: string,
-  policy: string,
-  document: unknown,
-): readonly Statement[] => {
+export const parsePolicy = (owner: string, policy: string, document: unknown): readonly Statement[] => {
   if (!isRecord(document)) throw new Error(`${owner}: a policy is not an object`);
   return [document['Statement']].flat().map((given, index) => {
     if (!isRecord(given)) throw new Error(`${owner}: a statement is not an object`);
@@ -33,11 +29,7 @@ export const parsePolicy = (
   });
 };
 
-const parseStatement = (
-  owner: string,
-  index: number,
-  given: Parameters,
-): Omit<Statement, 'owner' | 'policy'> => {
+const parseStatement = (owner: string, index: number, given: Parameters): Omit<Statement, 'owner' | 'policy'> => {
   const sid = optionalText(given, 'Sid') ?? `${index + 1}`;
   const where = `${owner}/${sid}`;
   const unknown = Object.keys(given).find((name) => !ELEMENTS.has(name));

@@ -22,11 +22,7 @@ export const actionOf = ({ service, action }: Call): string => {
  * @param functionArn whose credentials the call carries.
  * @throws Error for a call that AWS's reference or the lab does not know.
  */
-export const requestsOf = async (
-  call: Call,
-  functionArn: string,
-  lookup: Lookup,
-): Promise<readonly Request[]> => {
+export const requestsOf = async (call: Call, functionArn: string, lookup: Lookup): Promise<readonly Request[]> => {
   const action = actionOf(call);
   const facts = await factsOf(action);
   const touched: readonly Touched[] = facts.isWildcardOnly
@@ -62,9 +58,7 @@ const taggingBy = (action: string, parameters: Parameters): readonly Request[] =
   const listener = optionalText(parameters, 'ListenerArn') ?? '';
   const resource = `${listener.replace(':listener/', ':listener-rule/')}/*`;
   const creating = ['elasticloadbalancing:createaction', ['CreateRule']] as const;
-  return [
-    { action: 'elasticloadbalancing:AddTags', resource, values: new Map([...tags, creating]) },
-  ];
+  return [{ action: 'elasticloadbalancing:AddTags', resource, values: new Map([...tags, creating]) }];
 };
 
 /** A schedule acts in a role that its maker must be allowed to pass (Scheduler user guide, "Setting up the execution role"). */
@@ -76,17 +70,11 @@ const passingBy = (action: string, parameters: Parameters): readonly Request[] =
 };
 
 /** S3 asks the key service in the caller's name (S3 user guide, "Using server-side encryption with AWS KMS keys"). */
-const sealingBy = async (
-  action: string,
-  parameters: Parameters,
-  lookup: Lookup,
-): Promise<readonly Request[]> => {
+const sealingBy = async (action: string, parameters: Parameters, lookup: Lookup): Promise<readonly Request[]> => {
   const isPut = action === 's3:PutObject';
   if (!isPut && action !== 's3:GetObject') return [];
   const [bucket, key] = ['Bucket', 'Key'].map((name) => optionalText(parameters, name) ?? '');
-  const sealedWith = isPut
-    ? optionalText(parameters, 'SSEKMSKeyId')
-    : await lookup.objectKey(bucket ?? '', key ?? '');
+  const sealedWith = isPut ? optionalText(parameters, 'SSEKMSKeyId') : await lookup.objectKey(bucket ?? '', key ?? '');
   if (sealedWith === undefined || sealedWith === null || sealedWith === '') return [];
   const values = new Map([['kms:viaservice', [`s3.${PLAN.region}.amazonaws.com`]]]);
   return [{ action: isPut ? 'kms:GenerateDataKey' : 'kms:Decrypt', resource: sealedWith, values }];
@@ -96,9 +84,7 @@ type Told = readonly (readonly [key: string, values: readonly string[]])[];
 
 const tagKeys = (action: string, tag: string, value: string): Told => {
   const [service = ''] = action.split(':');
-  return ['aws', service].map(
-    (prefix) => [`${prefix}:resourcetag/${tag}`.toLowerCase(), [value]] as const,
-  );
+  return ['aws', service].map((prefix) => [`${prefix}:resourcetag/${tag}`.toLowerCase(), [value]] as const);
 };
 
 /** What the call itself tells; each event of PutEvents is judged by itself. */

@@ -23,8 +23,7 @@ export interface Lookup {
 
 type Reader = (parameters: Parameters, lookup: Lookup) => Promise<readonly Touched[]>;
 
-const arn = (service: string, rest: string): string =>
-  `arn:aws:${service}:${PLAN.region}:${PLAN.account}:${rest}`;
+const arn = (service: string, rest: string): string => `arn:aws:${service}:${PLAN.region}:${PLAN.account}:${rest}`;
 
 const bare = (name: string): Touched => ({ arn: name, tags: {} });
 
@@ -76,36 +75,24 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
       texts(parameters, 'AlarmNames').map((name) => bare(arn('cloudwatch', `alarm:${name}`))),
   },
   ec2: {
-    CreateTags: async (parameters, lookup) =>
-      await instances(texts(parameters, 'ResourceId'), lookup),
-    DeleteTags: async (parameters, lookup) =>
-      await instances(texts(parameters, 'ResourceId'), lookup),
-    DescribeInstanceAttribute: async (parameters, lookup) =>
-      await instances([text(parameters, 'InstanceId')], lookup),
-    TerminateInstances: async (parameters, lookup) =>
-      await instances(texts(parameters, 'InstanceId'), lookup),
+    CreateTags: async (parameters, lookup) => await instances(texts(parameters, 'ResourceId'), lookup),
+    DeleteTags: async (parameters, lookup) => await instances(texts(parameters, 'ResourceId'), lookup),
+    DescribeInstanceAttribute: async (parameters, lookup) => await instances([text(parameters, 'InstanceId')], lookup),
+    TerminateInstances: async (parameters, lookup) => await instances(texts(parameters, 'InstanceId'), lookup),
   },
   elasticloadbalancing: {
     '*': async (parameters, lookup) => {
       const arns = BALANCING.flatMap((name) => optionalText(parameters, name) ?? []);
-      return await Promise.all(
-        arns.map(async (each) => ({ arn: each, tags: await lookup.balancingTags(each) })),
-      );
+      return await Promise.all(arns.map(async (each) => ({ arn: each, tags: await lookup.balancingTags(each) })));
     },
   },
   events: {
-    DescribeConnection: async (parameters) => [
-      bare(arn('events', `connection/${text(parameters, 'Name')}`)),
-    ],
+    DescribeConnection: async (parameters) => [bare(arn('events', `connection/${text(parameters, 'Name')}`))],
     DescribeRule: rule('Name'),
     ListTargetsByRule: rule('Rule'),
     PutEvents: async (parameters) => {
-      const buses = records(parameters, 'Entries').map(
-        (entry) => optionalText(entry, 'EventBusName') ?? 'default',
-      );
-      return [...new Set(buses)].map((bus) =>
-        bare(bus.startsWith('arn:') ? bus : arn('events', `event-bus/${bus}`)),
-      );
+      const buses = records(parameters, 'Entries').map((entry) => optionalText(entry, 'EventBusName') ?? 'default');
+      return [...new Set(buses)].map((bus) => bare(bus.startsWith('arn:') ? bus : arn('events', `event-bus/${bus}`)));
     },
   },
   iam: { SimulatePrincipalPolicy: named('PolicySourceArn') },
@@ -117,14 +104,11 @@ const READERS: Readonly<Record<string, Readonly<Record<string, Reader>>>> = {
   },
   s3: {
     ListBucket: async (parameters) => [bare(bucketArn(parameters))],
-    DeleteObject: async (parameters) =>
-      texts(parameters, 'Keys').map((key) => bare(`${bucketArn(parameters)}/${key}`)),
+    DeleteObject: async (parameters) => texts(parameters, 'Keys').map((key) => bare(`${bucketArn(parameters)}/${key}`)),
     '*': async (parameters) => [bare(`${bucketArn(parameters)}/${text(parameters, 'Key')}`)],
   },
   scheduler: {
-    '*': async (parameters) => [
-      bare(arn('scheduler', `schedule/default/${text(parameters, 'Name')}`)),
-    ],
+    '*': async (parameters) => [bare(arn('scheduler', `schedule/default/${text(parameters, 'Name')}`))],
   },
   sns: { '*': named('TopicArn') },
   sqs: {
@@ -146,9 +130,7 @@ const bucketArn = (parameters: Parameters): string => `arn:aws:s3:::${text(param
 /** AWS's own documents belong to no account. */
 const documentArn = (name: string): string => {
   if (name.startsWith('arn:')) return name;
-  return name.startsWith('AWS-')
-    ? `arn:aws:ssm:${PLAN.region}::document/${name}`
-    : arn('ssm', `document/${name}`);
+  return name.startsWith('AWS-') ? `arn:aws:ssm:${PLAN.region}::document/${name}` : arn('ssm', `document/${name}`);
 };
 
 /** @throws Error when the lab does not know what such a call touches. */

@@ -57,10 +57,7 @@ const RUNTIME = fileURLToPath(new URL('./runtime.mjs', import.meta.url));
 /** The heap limits that Lambda's bootstrap gives Node: a tenth of the memory for two semi-spaces, the rest for the old space. */
 const heapFlagsOf = (memoryMb: number): readonly string[] => {
   const youngMb = Math.floor(memoryMb / 10);
-  return [
-    `--max-semi-space-size=${Math.floor(youngMb / 2)}`,
-    `--max-old-space-size=${memoryMb - youngMb}`,
-  ];
+  return [`--max-semi-space-size=${Math.floor(youngMb / 2)}`, `--max-old-space-size=${memoryMb - youngMb}`];
 };
 
 export const startEnvironment = (spec: EnvironmentSpec): Environment => {

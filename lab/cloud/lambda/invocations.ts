@@ -70,8 +70,7 @@ export const createInvocations = (parts: InvocationsParts): Invocations => {
       }
       const queue = spec.deadLetterArn;
       if (queue === null || !scheduleMay(spec, 'sqs:SendMessage', queue)) return;
-      const failed = (error: unknown): void =>
-        parts.onFailure(`dead letter of ${spec.name}`, error);
+      const failed = (error: unknown): void => parts.onFailure(`dead letter of ${spec.name}`, error);
       parts.deliver(queue, { input: event }).catch(failed);
     },
     byAlarm: byPolicy('lambda.alarms.cloudwatch.amazonaws.com'),

@@ -43,9 +43,7 @@ export const lambdaHandlers = ({ lambda, events, concurrencyMax }: LambdaApiPart
       PackageType: 'Zip',
       Architectures: ['arm64'],
       LastModified: new Date(modifiedAtMs).toISOString().replace('Z', '+0000'),
-      VpcConfig: spec.isInVpc
-        ? { SecurityGroupIds: spec.securityGroups, SubnetIds: spec.subnets }
-        : undefined,
+      VpcConfig: spec.isInVpc ? { SecurityGroupIds: spec.securityGroups, SubnetIds: spec.subnets } : undefined,
       Environment: { Variables: spec.variables },
     };
   };

@@ -29,8 +29,7 @@ export const createAsyncEvents = (parts: AsyncEventsParts): AsyncEvents => {
     const acceptedMs = Date.now();
     let throttleMs = THROTTLE_MS;
     for (let failures = 0; failures <= retriesMax; ) {
-      if (Date.now() - acceptedMs > eventAgeMaxMs)
-        return await giveUp(target, event, 'EventAgeExceeded');
+      if (Date.now() - acceptedMs > eventAgeMaxMs) return await giveUp(target, event, 'EventAgeExceeded');
       const result = await lambda.invoke(name, event).catch(() => 'throttled' as const);
       if (result === 'throttled') {
         await sleep(throttleMs);

@@ -98,8 +98,7 @@ interface Running extends LabFunction {
 /** What `LogType: Tail` returns. */
 const LOG_TAIL_LENGTH = 4096;
 
-export const lambdaArn = (name: string): string =>
-  `arn:aws:lambda:${PLAN.region}:${PLAN.account}:function:${name}`;
+export const lambdaArn = (name: string): string => `arn:aws:lambda:${PLAN.region}:${PLAN.account}:function:${name}`;
 
 /** The ARN as IAM and the function see it: with the alias, if the caller named one. */
 export const invokedArn = (nameOrArn: string): string =>
@@ -231,17 +230,12 @@ const outcomeOf = (answer: Answer): Pick<InvokeResult, 'payload' | 'functionErro
     : { payload: JSON.stringify(answer.error), functionError: 'Unhandled' };
 
 /** Lambda's reserved variables, the function's own, and the way to the lab instead of AWS. */
-const variablesOf = (
-  { spec, accessKeyId }: Running,
-  endpoints: Endpoints,
-): Record<string, string> => ({
+const variablesOf = ({ spec, accessKeyId }: Running, endpoints: Endpoints): Record<string, string> => ({
   ...spec.variables,
   AWS_REGION: PLAN.region,
   AWS_DEFAULT_REGION: PLAN.region,
   AWS_ENDPOINT_URL: endpoints.all,
-  ...(spec.isInVpc
-    ? { AWS_ENDPOINT_URL_DYNAMODB: endpoints.dynamodb, AWS_ENDPOINT_URL_S3: endpoints.s3 }
-    : {}),
+  ...(spec.isInVpc ? { AWS_ENDPOINT_URL_DYNAMODB: endpoints.dynamodb, AWS_ENDPOINT_URL_S3: endpoints.s3 } : {}),
   AWS_ACCESS_KEY_ID: accessKeyId,
   AWS_SECRET_ACCESS_KEY: 'lab',
   AWS_SESSION_TOKEN: 'lab',

@@ -16,9 +16,7 @@ const describe = (error) => ({
 const load = async (root, handler) => {
   const dot = handler.lastIndexOf('.');
   const path = join(root, handler.slice(0, dot));
-  const file = ['.js', '.mjs', '.cjs', '']
-    .map((end) => path + end)
-    .find((each) => existsSync(each));
+  const file = ['.js', '.mjs', '.cjs', ''].map((end) => path + end).find((each) => existsSync(each));
   if (!file) {
     throw Object.assign(new Error(`Cannot find module '${path}'`), {
       name: 'Runtime.ImportModuleError',

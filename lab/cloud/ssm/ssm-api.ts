@@ -2,14 +2,7 @@
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { page } from '../gateway/page.ts';
-import {
-  optionalNumber,
-  optionalText,
-  type Parameters,
-  record,
-  text,
-  texts,
-} from '../gateway/parameters.ts';
+import { optionalNumber, optionalText, type Parameters, record, text, texts } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 import { newCommandId } from './ssm.ts';
 import { agentHandlers, type SsmApiParts } from './ssm-agents-api.ts';
@@ -110,10 +103,7 @@ const describeDocument =
     throw new AwsError('InvalidDocument', `Document with name ${Name} does not exist.`);
   };
 
-const readLimits = (
-  parameters: Parameters,
-  hosts: number,
-): Pick<Order, 'deliveryMs' | 'errorsAllowed'> => {
+const readLimits = (parameters: Parameters, hosts: number): Pick<Order, 'deliveryMs' | 'errorsAllowed'> => {
   const timeoutS = optionalNumber(parameters, 'TimeoutSeconds') ?? TIMEOUT_S_DEFAULT;
   if (timeoutS < 30) throw new AwsError('ValidationException', 'TimeoutSeconds: at least 30.');
   const errorsAllowed = errorsAllowedOf(optionalText(parameters, 'MaxErrors'), hosts);

@@ -1,13 +1,7 @@
 /** A Run Command request, and its invocation on one host. */
 import type { SsmScript } from './ssm-document.ts';
 
-export type CommandState =
-  | 'Pending'
-  | 'InProgress'
-  | 'Success'
-  | 'Failed'
-  | 'TimedOut'
-  | 'Cancelled';
+export type CommandState = 'Pending' | 'InProgress' | 'Success' | 'Failed' | 'TimedOut' | 'Cancelled';
 
 export interface Invocation {
   readonly commandId: string;

@@ -127,11 +127,7 @@ const checkValue = (name: string, parameter: SsmParameter, value: string): void 
 const invalid = (why: string): AwsError => new AwsError('InvalidParameters', why);
 
 /** The document's steps as the agent of that age would run them. */
-export const scriptsOf = (
-  document: SsmDocument,
-  values: SsmValues,
-  agent: Agent,
-): readonly SsmScript[] => {
+export const scriptsOf = (document: SsmDocument, values: SsmValues, agent: Agent): readonly SsmScript[] => {
   const isVariable = (name: string): boolean =>
     agent === 'current' && document.parameters[name]?.isEnvironment === true;
   const textOf = (name: string, between: string): string =>
@@ -142,14 +138,10 @@ export const scriptsOf = (
       name in values ? textOf(name, whole === template ? '\n' : ',') : whole,
     );
   const variables = Object.entries(values).filter(([name]) => isVariable(name));
-  const environment = Object.fromEntries(
-    variables.map(([name, value]) => [`SSM_${name}`, value.join(',')]),
-  );
+  const environment = Object.fromEntries(variables.map(([name, value]) => [`SSM_${name}`, value.join(',')]));
   const secondsOf = (step: SsmStep): number =>
     Number(
-      step.timeoutSeconds.replaceAll(/\{\{\s*([\w-]+)\s*\}\}/g, (_, name: string) =>
-        (values[name] ?? []).join(''),
-      ),
+      step.timeoutSeconds.replaceAll(/\{\{\s*([\w-]+)\s*\}\}/g, (_, name: string) => (values[name] ?? []).join('')),
     );
   return document.steps.map((step) => ({
     script: fill(step.script),

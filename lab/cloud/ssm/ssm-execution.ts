@@ -25,11 +25,7 @@ type Execution = (order: Order, invocation: Invocation) => Promise<void>;
 export const createExecution = (parts: ExecutionParts): Execution => {
   const { hypervisor, settings, sleep, isReachable, isFailing, invocationsOf } = parts;
   /** @returns whether the condition came about before the command was cancelled or its delivery timed out */
-  const waitFor = async (
-    invocation: Invocation,
-    deliveryMs: number,
-    condition: () => boolean,
-  ): Promise<boolean> => {
+  const waitFor = async (invocation: Invocation, deliveryMs: number, condition: () => boolean): Promise<boolean> => {
     const until = invocation.requestedAtMs + deliveryMs;
     while (!condition()) {
       if (invocation.abort.signal.aborted) return false;

@@ -15,10 +15,7 @@ export const errorsAllowedOf = (maxErrors: string | undefined, hosts: number): n
 };
 
 /** The invocations that must be acknowledged before this one is sent. The waves have 1, 2, 4, ... hosts. */
-export const earlierWavesOf = (
-  invocation: Invocation,
-  command: readonly Invocation[],
-): readonly Invocation[] => {
+export const earlierWavesOf = (invocation: Invocation, command: readonly Invocation[]): readonly Invocation[] => {
   const wave = Math.floor(Math.log2(command.indexOf(invocation) + 1));
   return command.slice(0, 2 ** wave - 1);
 };

@@ -73,10 +73,7 @@ export const createSsm = ({ hypervisor, settings, sleep }: SsmParts): Ssm => {
 
 export const newCommandId = (): string => randomUUID();
 
-type Fresh = Omit<
-  Invocation,
-  'commandId' | 'instanceId' | 'document' | 'comment' | 'requestedAtMs'
->;
+type Fresh = Omit<Invocation, 'commandId' | 'instanceId' | 'document' | 'comment' | 'requestedAtMs'>;
 
 const fresh = (): Fresh => ({
   abort: new AbortController(),

@@ -1,9 +1,6 @@
 /** Common load balancer set-ups that make a new group hard to verify. Each one changes an existing world with a standby. */
 import { AttachLoadBalancerTargetGroupsCommand } from '@aws-sdk/client-auto-scaling';
-import {
-  AuthorizeSecurityGroupEgressCommand,
-  AuthorizeSecurityGroupIngressCommand,
-} from '@aws-sdk/client-ec2';
+import { AuthorizeSecurityGroupEgressCommand, AuthorizeSecurityGroupIngressCommand } from '@aws-sdk/client-ec2';
 import {
   type Action,
   CreateRuleCommand,
@@ -17,8 +14,7 @@ import type { Side, World } from './world.ts';
 import { attributesOf, createOtherRule, createTargetGroup } from './world-balancing.ts';
 import { tcp } from './world-security.ts';
 
-const sidesOf = (world: World): readonly Side[] =>
-  world.standby === null ? [world] : [world, world.standby];
+const sidesOf = (world: World): readonly Side[] => (world.standby === null ? [world] : [world, world.standby]);
 
 const STICKY = { stickinessS: 3_600 };
 const SECOND_RULE_PRIORITY = 200;
@@ -36,8 +32,7 @@ export const makeSticky = async (clients: Clients, world: World): Promise<void> 
     const second = await createTargetGroup(clients, { net: world, options: STICKY }, own);
     const attached = { AutoScalingGroupName: group, TargetGroupARNs: [second] };
     await clients.autoScaling.send(new AttachLoadBalancerTargetGroupsCommand(attached));
-    if (group === world.group)
-      await createOtherRule(clients, world.listenerArn, second, SECOND_RULE_PRIORITY);
+    if (group === world.group) await createOtherRule(clients, world.listenerArn, second, SECOND_RULE_PRIORITY);
   }
 };
 
@@ -58,11 +53,7 @@ export const checkManagementPort = async ({ ec2, elb }: Clients, world: World): 
   }
 };
 
-const setDefaultActions = async (
-  { elb }: Clients,
-  { listenerArn }: World,
-  DefaultActions: Action[],
-): Promise<void> => {
+const setDefaultActions = async ({ elb }: Clients, { listenerArn }: World, DefaultActions: Action[]): Promise<void> => {
   await elb.send(new ModifyListenerCommand({ ListenerArn: listenerArn, DefaultActions }));
 };
 

@@ -51,11 +51,7 @@ export const createTargetGroups = async (
 };
 
 /** One that was deleted stays attached to its Auto Scaling group, for ever. */
-export const attachDeleted = async (
-  clients: Clients,
-  AutoScalingGroupName: string,
-  means: Means,
-): Promise<void> => {
+export const attachDeleted = async (clients: Clients, AutoScalingGroupName: string, means: Means): Promise<void> => {
   const own = { Name: 'former', Port: PLAN.applicationPort };
   const TargetGroupArn = await createTargetGroup(clients, means, own);
   const attached = { AutoScalingGroupName, TargetGroupARNs: [TargetGroupArn] };
@@ -146,13 +142,9 @@ export const createOtherRule = async (
   );
 };
 
-export const attributesOf = ({
-  deregistrationDelayS,
-  stickinessS,
-}: WorldOptions): TargetGroupAttribute[] => {
+export const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions): TargetGroupAttribute[] => {
   const Key = 'deregistration_delay.timeout_seconds';
-  const draining =
-    deregistrationDelayS === undefined ? [] : [{ Key, Value: String(deregistrationDelayS) }];
+  const draining = deregistrationDelayS === undefined ? [] : [{ Key, Value: String(deregistrationDelayS) }];
   if (stickinessS === undefined) return draining;
   return [
     ...draining,

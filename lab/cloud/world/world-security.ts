@@ -35,10 +35,7 @@ export const createSecurityGroups = async (
   };
   // The probers may ask whatever the load balancer checks.
   const probed = new Set([PLAN.memberPort, memberPort, PLAN.applicationPort, ...checked]);
-  await letIn(nodes, [
-    ...tcp(nodes, memberPort),
-    ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked),
-  ]);
+  await letIn(nodes, [...tcp(nodes, memberPort), ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked)]);
   if (isUnprepared) return { nodes, balancer, observers };
   await letIn(nodes, tcp(observers, ...probed));
   await letIn(balancer, tcp(observers, 80));
@@ -51,9 +48,7 @@ export const createSecurityGroups = async (
     await toService({ ec2 }, 'dynamodb'),
     await toService({ ec2 }, 's3'),
   ];
-  await ec2.send(
-    new AuthorizeSecurityGroupEgressCommand({ GroupId: observers, IpPermissions: out }),
-  );
+  await ec2.send(new AuthorizeSecurityGroupEgressCommand({ GroupId: observers, IpPermissions: out }));
   return { nodes, balancer, observers };
 };
 
@@ -66,10 +61,7 @@ export const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[
   }));
 
 /** To AWS's own addresses of a service. */
-export const toService = async (
-  { ec2 }: Pick<Clients, 'ec2'>,
-  service: 'dynamodb' | 's3',
-): Promise<IpPermission> => {
+export const toService = async ({ ec2 }: Pick<Clients, 'ec2'>, service: 'dynamodb' | 's3'): Promise<IpPermission> => {
   const { PrefixLists = [] } = await ec2.send(new DescribeManagedPrefixListsCommand({}));
   const name = `com.amazonaws.${PLAN.region}.${service}`;
   const PrefixListId = PrefixLists.find((each) => each.PrefixListName === name)?.PrefixListId;

@@ -12,13 +12,7 @@ import { CreateBucketCommand } from '@aws-sdk/client-s3';
 import { type UserData, writeUserData } from '../../host/user-data.ts';
 import { PLAN, ZONES, type Zone } from '../../parts.ts';
 import type { Clients } from '../gateway/clients.ts';
-import {
-  attachDeleted,
-  createBalancer,
-  createTargetGroups,
-  FLEET,
-  type Means,
-} from './world-balancing.ts';
+import { attachDeleted, createBalancer, createTargetGroups, FLEET, type Means } from './world-balancing.ts';
 import type { Net, WorldOptions } from './world-options.ts';
 import { createSecurityGroups } from './world-security.ts';
 
@@ -58,8 +52,7 @@ export const createWorld = async (clients: Clients, options: WorldOptions = {}):
   const { targetGroupArn, adminGroupArn } = targets;
   const users = { name: FLEET, port: 80, targetGroupArn };
   const balancer = await createBalancer(clients, net, users);
-  const adminListenerArn =
-    adminGroupArn === null ? null : await createAdminBalancer(clients, net, adminGroupArn);
+  const adminListenerArn = adminGroupArn === null ? null : await createAdminBalancer(clients, net, adminGroupArn);
   const { standby, size = SIZE, hasVault = false } = options;
   if (hasVault) await clients.s3.send(new CreateBucketCommand({ Bucket: PLAN.vault.bucket }));
   // With another side beside it, a side looks for its own instances only.
@@ -73,11 +66,7 @@ export const createWorld = async (clients: Clients, options: WorldOptions = {}):
   return { ...world, standby: await createStandby(clients, means) };
 };
 
-const createAdminBalancer = async (
-  clients: Clients,
-  net: Net,
-  targetGroupArn: string,
-): Promise<string> => {
+const createAdminBalancer = async (clients: Clients, net: Net, targetGroupArn: string): Promise<string> => {
   const wanted = { name: `${FLEET}-admin`, port: PLAN.adminPort, targetGroupArn };
   return (await createBalancer(clients, net, wanted)).listenerArn;
 };
@@ -100,9 +89,7 @@ const createTemplate = async (
   { group, userData }: { readonly group: string; readonly userData: UserData },
 ): Promise<string> => {
   const LaunchTemplateData = templateData(userData, [securityGroups.nodes]);
-  const created = await ec2.send(
-    new CreateLaunchTemplateCommand({ LaunchTemplateName: group, LaunchTemplateData }),
-  );
+  const created = await ec2.send(new CreateLaunchTemplateCommand({ LaunchTemplateName: group, LaunchTemplateData }));
   return created.LaunchTemplate?.LaunchTemplateId ?? '';
 };
 
@@ -117,9 +104,7 @@ export const changeUserData = async (
   );
   const groups = LaunchTemplateVersions[0]?.LaunchTemplateData?.SecurityGroupIds ?? [];
   const LaunchTemplateData = templateData(userData, groups);
-  await ec2.send(
-    new CreateLaunchTemplateVersionCommand({ LaunchTemplateName, LaunchTemplateData }),
-  );
+  await ec2.send(new CreateLaunchTemplateVersionCommand({ LaunchTemplateName, LaunchTemplateData }));
 };
 
 const templateData = (userData: UserData, securityGroups: readonly string[]) => ({

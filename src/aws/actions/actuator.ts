@@ -52,26 +52,18 @@ export const createActuator = (given: ActuatorParts): Actuator => {
     const result =
       fleet === null
         ? failed(noSuchSide(parts.fleet, where))
-        : await ('target' in act
-            ? onNode({ ...parts, fleet }, act, deadline)
-            : onSide(parts, fleet, act, deadline));
+        : await ('target' in act ? onNode({ ...parts, fleet }, act, deadline) : onSide(parts, fleet, act, deadline));
     return { kind: act.kind, startedAtMs, finishedAtMs: parts.clock.nowMs(), ...result };
   };
   return {
     perform,
     ask: perform,
-    commandResults: async (command, signal) =>
-      await readCommandResults(parts.clients.once.ssm, command, signal),
+    commandResults: async (command, signal) => await readCommandResults(parts.clients.once.ssm, command, signal),
   };
 };
 
 /** @param there the fleet as it is on the act's side */
-const onSide = async (
-  parts: Means,
-  there: Fleet,
-  act: GroupAction,
-  signal: AbortSignal,
-): Promise<Result> => {
+const onSide = async (parts: Means, there: Fleet, act: GroupAction, signal: AbortSignal): Promise<Result> => {
   const { clients, settings, fleet } = parts;
   switch (act.kind) {
     case 'suspend':
@@ -111,11 +103,7 @@ const lead = async (
   }
 };
 
-const onNode = async (
-  parts: ActuatorParts,
-  act: MemberAction | HostQuery,
-  signal: AbortSignal,
-): Promise<Result> => {
+const onNode = async (parts: ActuatorParts, act: MemberAction | HostQuery, signal: AbortSignal): Promise<Result> => {
   switch (act.kind) {
     case 'deregister':
       return await deregister(parts, act.target.instanceId, signal);

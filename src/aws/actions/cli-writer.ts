@@ -46,10 +46,7 @@ export const createCliWriter = (parts: FleetParts): CliWriter => {
 const commandLine = (command: string, flags: Flags): string =>
   [
     `aws ${command}`,
-    ...Object.entries(flags).flatMap(([name, value]) => [
-      `--${name}`,
-      ...[value].flat().map(shellWord),
-    ]),
+    ...Object.entries(flags).flatMap(([name, value]) => [`--${name}`, ...[value].flat().map(shellWord)]),
   ].join(' ');
 
 /** @throws QuorateError when the action must not or cannot be taken by hand */
@@ -91,19 +88,13 @@ const deregister = async (
   return inputs.map(({ TargetGroupArn, Targets }) =>
     aws('elbv2 deregister-targets', {
       'target-group-arn': TargetGroupArn,
-      targets: Targets.map(
-        ({ Id, Port }) => `Id=${Id}${Port === undefined ? '' : `,Port=${Port}`}`,
-      ),
+      targets: Targets.map(({ Id, Port }) => `Id=${Id}${Port === undefined ? '' : `,Port=${Port}`}`),
     }),
   );
 };
 
 /** A host refuses to kill a process that has restarted since. The script then prints its answer, and terminates nothing. */
-const kill = (
-  parts: FleetParts,
-  aws: Aws,
-  act: Extract<Action, { kind: 'kill' }>,
-): readonly string[] => {
+const kill = (parts: FleetParts, aws: Aws, act: Extract<Action, { kind: 'kill' }>): readonly string[] => {
   const input = hostCommandOf(parts, act);
   const send = aws('ssm send-command', {
     'document-name': input.DocumentName ?? '',

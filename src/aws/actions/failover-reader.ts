@@ -27,7 +27,6 @@ export const createMoveReader = (parts: MoveReaderParts): FailoverReader | null 
       fleet.sessions === null
         ? { ok: true, value: null }
         : await readCourierReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
-    vault: async (signal) =>
-      await readVaultReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
+    vault: async (signal) => await readVaultReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
   };
 };

@@ -25,9 +25,7 @@ export const changeGroup = async (
       const command = new UpdateAutoScalingGroupCommand(input);
       return await mutate('autoscaling:UpdateAutoScalingGroup', abortSignal, async () => {
         await client.send(command, { abortSignal });
-        return done(
-          `${AutoScalingGroupName}: desired capacity ${DesiredCapacity}, at least ${MinSize}`,
-        );
+        return done(`${AutoScalingGroupName}: desired capacity ${DesiredCapacity}, at least ${MinSize}`);
       });
     }
     case 'suspend': {

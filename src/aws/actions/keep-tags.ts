@@ -23,10 +23,7 @@ export interface Found {
 }
 
 /** @returns `null`: there is no such instance. @throws CallFailed */
-export const findInstance = async (
-  ec2: EC2Client,
-  instanceId: InstanceId,
-): Promise<Found | null> => {
+export const findInstance = async (ec2: EC2Client, instanceId: InstanceId): Promise<Found | null> => {
   // As a filter: an id that EC2 does not know would be an error among others.
   const Filters = [{ Name: 'instance-id', Values: [instanceId] }];
   const sent = ec2.send(new DescribeInstancesCommand({ Filters }), {
@@ -35,8 +32,7 @@ export const findInstance = async (
   const { Reservations = [] } = await call('ec2:DescribeInstances', sent);
   const [instance] = Reservations.flatMap(({ Instances = [] }) => Instances);
   if (instance === undefined) return null;
-  const tagged = (key: string): string | undefined =>
-    (instance.Tags ?? []).find(({ Key }) => Key === key)?.Value;
+  const tagged = (key: string): string | undefined => (instance.Tags ?? []).find(({ Key }) => Key === key)?.Value;
   return {
     state: instance.State?.Name ?? 'unknown',
     fleet: tagged(FLEET_TAG) ?? null,

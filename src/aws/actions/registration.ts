@@ -1,21 +1,10 @@
 /** In and out of the load balancer, in every target group of the Auto Scaling group. */
-import {
-  DeregisterTargetsCommand,
-  RegisterTargetsCommand,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { DeregisterTargetsCommand, RegisterTargetsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readGroup } from '../inventory/group.ts';
 import { isGoneTargetGroup } from '../inventory/target-groups.ts';
 import { readTargetHealth, type TargetEntry } from '../inventory/target-health.ts';
-import {
-  done,
-  knowing,
-  meant,
-  mutate,
-  type Result,
-  skipped,
-  worstOf,
-} from '../sdk/action-result.ts';
+import { done, knowing, meant, mutate, type Result, skipped, worstOf } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
 interface TargetGroup {
@@ -42,8 +31,7 @@ export const deregistrationsOf = async (
   const groups = await readTargetGroups(parts, abortSignal);
   if (groups.length === 0) return withoutTargets(parts);
   const holding = groups.filter((group) => ownEntries(group, instanceId).length > 0);
-  if (holding.length === 0)
-    return { ...done('not registered in any target group'), wasUnregistered: true };
+  if (holding.length === 0) return { ...done('not registered in any target group'), wasUnregistered: true };
   const last = holding.find((group) => !servesWithout(group, instanceId));
   if (last !== undefined) {
     return skipped(`the last target that serves in ${nameOf(last.arn)}: it stays`);
@@ -72,11 +60,7 @@ export const deregister = async (
   });
 
 /** Back into the load balancer, on each target group's default port, as Auto Scaling does it. */
-export const register = async (
-  parts: FleetParts,
-  instanceId: InstanceId,
-  abortSignal: AbortSignal,
-): Promise<Result> =>
+export const register = async (parts: FleetParts, instanceId: InstanceId, abortSignal: AbortSignal): Promise<Result> =>
   await knowing(readArns(parts, abortSignal), async (arns) => {
     if (arns.length === 0) return withoutTargets(parts);
     const results = arns.map(async (arn) => {
@@ -93,16 +77,12 @@ export const register = async (
     return worstOf(await Promise.all(results));
   });
 
-const withoutTargets = ({ fleet }: FleetParts): Result =>
-  skipped(`group "${fleet.group}" has no target group`);
+const withoutTargets = ({ fleet }: FleetParts): Result => skipped(`group "${fleet.group}" has no target group`);
 
 const readArns = async ({ clients, fleet }: FleetParts, signal: AbortSignal) =>
   (await readGroup(clients.retried.autoScaling, fleet, signal)).targetGroupArns;
 
-const readTargetGroups = async (
-  parts: FleetParts,
-  signal: AbortSignal,
-): Promise<readonly TargetGroup[]> => {
+const readTargetGroups = async (parts: FleetParts, signal: AbortSignal): Promise<readonly TargetGroup[]> => {
   const arns = await readArns(parts, signal);
   const groups = arns.map(async (arn): Promise<TargetGroup> => {
     try {
@@ -117,8 +97,7 @@ const readTargetGroups = async (
 
 const ownEntries = (group: TargetGroup, instanceId: InstanceId): readonly TargetEntry[] =>
   group.entries.filter(
-    (entry) =>
-      entry.instanceId === instanceId && entry.state !== 'draining' && entry.state !== 'unused',
+    (entry) => entry.instanceId === instanceId && entry.state !== 'draining' && entry.state !== 'unused',
   );
 
 /**

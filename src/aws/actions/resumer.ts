@@ -53,11 +53,7 @@ export const changeProcesses = async (
 const TRIAL_MS = 300_000;
 
 /** Creates a schedule and deletes it again, for doctor. It names no existing group, so it could resume nothing. */
-export const trySchedule = async (
-  parts: FleetParts,
-  nowMs: number,
-  deadlineMs: number,
-): Promise<Result> => {
+export const trySchedule = async (parts: FleetParts, nowMs: number, deadlineMs: number): Promise<Result> => {
   const name = scheduleName(parts.settings.documents, parts.fleet.name, 'trial');
   const trial = { name, group: name, processes: ['HealthCheck'], untilMs: nowMs + TRIAL_MS };
   const created = await schedule(parts, trial, within(deadlineMs));

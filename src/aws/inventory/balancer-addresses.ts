@@ -33,11 +33,7 @@ export type BalancerAddresses = (
 ) => Promise<Balancers | null>;
 
 export const createBalancerAddresses = (clients: Clients, clock: Clock): BalancerAddresses => {
-  const read = keepAnswers(
-    clock,
-    AGES,
-    async (arns, signal) => await readAddresses(clients, arns, signal),
-  );
+  const read = keepAnswers(clock, AGES, async (arns, signal) => await readAddresses(clients, arns, signal));
   return async (targetGroupArns, abortSignal) => {
     try {
       return await read(targetGroupArns, abortSignal);

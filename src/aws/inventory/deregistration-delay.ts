@@ -19,15 +19,11 @@ export type DeregistrationDelay = (
   abortSignal: AbortSignal,
 ) => Promise<Pick<Inventory, 'deregistrationDelayMs'>>;
 
-export const createDeregistrationDelay = (
-  client: ElasticLoadBalancingV2Client,
-  clock: Clock,
-): DeregistrationDelay => {
+export const createDeregistrationDelay = (client: ElasticLoadBalancingV2Client, clock: Clock): DeregistrationDelay => {
   const read = keepAnswers(
     clock,
     AGES,
-    async (arns, signal) =>
-      await Promise.all(arns.map(async (arn) => await readDelayS(client, arn, signal))),
+    async (arns, signal) => await Promise.all(arns.map(async (arn) => await readDelayS(client, arn, signal))),
   );
   return async ({ members, targetGroupArns }, abortSignal) => {
     if (!members.some(({ lifecycle }) => lifecycle.startsWith('Terminating'))) return {};

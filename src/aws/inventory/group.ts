@@ -54,11 +54,8 @@ export interface Group {
 }
 
 /** @throws CallFailed, AnswerUnusable */
-export const readGroup = async (
-  client: AutoScalingClient,
-  fleet: Fleet,
-  abortSignal: AbortSignal,
-): Promise<Group> => groupOf(await describeGroup(client, fleet, abortSignal), fleet);
+export const readGroup = async (client: AutoScalingClient, fleet: Fleet, abortSignal: AbortSignal): Promise<Group> =>
+  groupOf(await describeGroup(client, fleet, abortSignal), fleet);
 
 /** @throws CallFailed, GroupGone */
 export const describeGroup = async (
@@ -126,10 +123,7 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
 };
 
 /** A default instance warm-up of -1 means that it was removed. */
-const warmupOf = ({
-  DefaultInstanceWarmup = -1,
-  HealthCheckGracePeriod = 0,
-}: AutoScalingGroup): number =>
+const warmupOf = ({ DefaultInstanceWarmup = -1, HealthCheckGracePeriod = 0 }: AutoScalingGroup): number =>
   DefaultInstanceWarmup >= 0 ? DefaultInstanceWarmup : HealthCheckGracePeriod;
 
 /** Then its desired capacity is no number of members, and a majority could not be told by it. */
@@ -139,9 +133,7 @@ const countsUnits = ({
   Instances = [],
 }: AutoScalingGroup): boolean => {
   const overrides = MixedInstancesPolicy?.LaunchTemplate?.Overrides ?? [];
-  const weights = [...overrides, ...Instances].map(
-    ({ WeightedCapacity = '1' }) => WeightedCapacity,
-  );
+  const weights = [...overrides, ...Instances].map(({ WeightedCapacity = '1' }) => WeightedCapacity);
   return DesiredCapacityType !== 'units' || weights.some((weight) => weight !== '1');
 };
 

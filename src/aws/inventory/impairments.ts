@@ -32,9 +32,7 @@ export const readImpairments = async (
   const ids = instances.map((instance) => instance.InstanceId ?? '');
   const found = await Promise.all([
     ...slicesOf(ids, IDS_MAX).map((slice) => readStatus(client, slice, abortSignal)),
-    ...slicesOf(spotRequestsOf(instances), IDS_MAX).map((slice) =>
-      readSpotNotices(client, slice, abortSignal),
-    ),
+    ...slicesOf(spotRequestsOf(instances), IDS_MAX).map((slice) => readSpotNotices(client, slice, abortSignal)),
   ]);
   const byInstance = new Map<InstanceId, readonly Impairment[]>();
   for (const [id, impairment] of found.flat()) {
@@ -43,22 +41,12 @@ export const readImpairments = async (
   return byInstance;
 };
 
-const readStatus = async (
-  client: EC2Client,
-  ids: readonly InstanceId[],
-  abortSignal: AbortSignal,
-): Promise<Found> => {
-  const pages = paginateDescribeInstanceStatus(
-    { client },
-    { InstanceIds: [...ids] },
-    { abortSignal },
-  );
+const readStatus = async (client: EC2Client, ids: readonly InstanceId[], abortSignal: AbortSignal): Promise<Found> => {
+  const pages = paginateDescribeInstanceStatus({ client }, { InstanceIds: [...ids] }, { abortSignal });
   const answers = await told('ec2:DescribeInstanceStatus', pages);
   return answers
     .flatMap((answer) => answer.InstanceStatuses ?? [])
-    .flatMap((status) =>
-      impairmentsOf(status).map((each) => [status.InstanceId ?? '', each] as const),
-    );
+    .flatMap((status) => impairmentsOf(status).map((each) => [status.InstanceId ?? '', each] as const));
 };
 
 const impairmentsOf = (status: InstanceStatus): readonly Impairment[] => [
@@ -74,10 +62,8 @@ const impairmentsOf = (status: InstanceStatus): readonly Impairment[] => [
 ];
 
 /** `initializing` and `insufficient-data` mean that AWS does not know. Words that AWS may add later are ignored. */
-const check = (
-  kind: 'systemStatus' | 'instanceStatus',
-  word: string | undefined,
-): readonly Impairment[] => (word === 'impaired' ? [{ kind, code: word, atMs: null }] : []);
+const check = (kind: 'systemStatus' | 'instanceStatus', word: string | undefined): readonly Impairment[] =>
+  word === 'impaired' ? [{ kind, code: word, atMs: null }] : [];
 
 /** Events that are over stay listed for a week, with a mark in front of their description. */
 const isAhead = ({ Description = '' }: InstanceStatusEvent): boolean =>
@@ -93,11 +79,7 @@ const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
 const NOTICE = /^marked-for-/;
 const NOTICE_MS = 120_000;
 
-const readSpotNotices = async (
-  client: EC2Client,
-  ids: readonly string[],
-  abortSignal: AbortSignal,
-): Promise<Found> => {
+const readSpotNotices = async (client: EC2Client, ids: readonly string[], abortSignal: AbortSignal): Promise<Found> => {
   const input = { SpotInstanceRequestIds: [...ids] };
   const pages = paginateDescribeSpotInstanceRequests({ client }, input, { abortSignal });
   const answers = await told('ec2:DescribeSpotInstanceRequests', pages);

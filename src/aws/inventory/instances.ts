@@ -1,10 +1,5 @@
 /** Instances as EC2 describes them. Found by filters alone: naming an id that EC2 has forgotten would have all the others refused. */
-import {
-  type EC2Client,
-  type Filter,
-  type Instance,
-  paginateDescribeInstances,
-} from '@aws-sdk/client-ec2';
+import { type EC2Client, type Filter, type Instance, paginateDescribeInstances } from '@aws-sdk/client-ec2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { pagesOf, slicesOf } from '../sdk/call.ts';
 

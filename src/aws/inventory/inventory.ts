@@ -18,14 +18,7 @@ import type { AwsClients } from '../sdk/clients.ts';
 import { readAgents } from './agents.ts';
 import { type BalancerAddresses, createBalancerAddresses } from './balancer-addresses.ts';
 import { createDeregistrationDelay, type DeregistrationDelay } from './deregistration-delay.ts';
-import {
-  AnswerUnusable,
-  FLEET_TAG,
-  GroupBeingDeleted,
-  GroupGone,
-  type GroupMember,
-  readGroup,
-} from './group.ts';
+import { AnswerUnusable, FLEET_TAG, GroupBeingDeleted, GroupGone, type GroupMember, readGroup } from './group.ts';
 import { type Impairments, readImpairments } from './impairments.ts';
 import { describeInstances, instancesById } from './instances.ts';
 import { keptBy } from './kept-tag.ts';
@@ -62,9 +55,7 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
         return { ok: true, value: found };
       } catch (error) {
         const why =
-          error instanceof QuorateError
-            ? error.message
-            : `the AWS inventory could not be read: ${String(error)}`;
+          error instanceof QuorateError ? error.message : `the AWS inventory could not be read: ${String(error)}`;
         return { ok: false, error: why, ...(error instanceof GroupGone && { isGone: true }) };
       }
     },
@@ -144,10 +135,7 @@ const readAll = async (
   ];
   const witnesses = { described: all, targets, agents, impairments, readAtMs };
   const entries = instancesOf(fleet, members, witnesses);
-  const unread = [
-    ...entries.unread,
-    ...(untagged === null ? missing.filter((id) => !described.has(id)) : []),
-  ];
+  const unread = [...entries.unread, ...(untagged === null ? missing.filter((id) => !described.has(id)) : [])];
   const outside = running.filter((id) => !detached.includes(id));
   return {
     readAtMs,
@@ -157,11 +145,7 @@ const readAll = async (
     min: group.min,
     suspended: group.suspended,
     ...(group.isCheckedByBalancer && { isCheckedByBalancer: true }),
-    otherActors: [
-      ...refreshing(refreshes),
-      ...group.suspendedBy,
-      ...deployment(group.tags, readAtMs),
-    ],
+    otherActors: [...refreshing(refreshes), ...group.suspendedBy, ...deployment(group.tags, readAtMs)],
     ...activeRefresh(refreshes, { group: fleet.group, region, warmupS: group.warmupS, readAtMs }),
     ...draining,
     departed: departedOf(ids, all),
@@ -190,10 +174,7 @@ const GROUP_TAG = 'aws:autoscaling:groupName';
 const DETACHED = { zone: '', lifecycle: 'Detached', isMarkedUnhealthy: false } as const;
 
 /** EC2 shows a terminated instance for about an hour, Auto Scaling only until it is gone. */
-const departedOf = (
-  ids: readonly InstanceId[],
-  described: ReadonlyMap<InstanceId, Instance>,
-): readonly InstanceId[] =>
+const departedOf = (ids: readonly InstanceId[], described: ReadonlyMap<InstanceId, Instance>): readonly InstanceId[] =>
   [...described]
     .filter(([id, instance]) => instance.State?.Name === 'terminated' && !ids.includes(id))
     .map(([id]) => id);

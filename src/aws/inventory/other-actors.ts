@@ -23,13 +23,7 @@ import { untilTag } from './until-tag.ts';
 export const DEPLOYING_TAG = 'quorate:deploying-until';
 
 /** Statuses of a refresh that changes instances, or is about to. The others are over. */
-const ACTIVE: ReadonlySet<string> = new Set([
-  'Pending',
-  'InProgress',
-  'Cancelling',
-  'RollbackInProgress',
-  'Baking',
-]);
+const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'InProgress', 'Cancelling', 'RollbackInProgress', 'Baking']);
 
 type Refreshes = Fallible<readonly InstanceRefresh[]>;
 
@@ -44,9 +38,7 @@ export const readRefreshes = async (
 ): Promise<Refreshes> => {
   const input = { AutoScalingGroupName: fleet.group, MaxRecords: REFRESHES_MAX };
   const command = new DescribeInstanceRefreshesCommand(input);
-  const answer = await readingOf(
-    call('autoscaling:DescribeInstanceRefreshes', client.send(command, { abortSignal })),
-  );
+  const answer = await readingOf(call('autoscaling:DescribeInstanceRefreshes', client.send(command, { abortSignal })));
   if (!answer.ok) return answer;
   const { InstanceRefreshes = [] } = answer.value;
   return { ok: true, value: InstanceRefreshes.filter(({ Status = '' }) => ACTIVE.has(Status)) };

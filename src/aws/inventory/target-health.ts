@@ -69,17 +69,12 @@ export const readTargets = async (
   });
   const all = (await Promise.all(groups)).flat();
   // Beside one that is used, an unchecked one says nothing: the admin port's, while a new side is verified.
-  const used = all.filter(
-    (entries) => entries.length === 0 || entries.some(({ isIdle }) => !isIdle),
-  );
+  const used = all.filter((entries) => entries.length === 0 || entries.some(({ isIdle }) => !isIdle));
   return used.length > 0 ? used : all;
 };
 
 /** @param groups one list of entries for each target group; no groups: `unknown`. */
-export const worstStateOf = (
-  instanceId: InstanceId,
-  groups: readonly (readonly TargetEntry[])[],
-): TargetState => {
+export const worstStateOf = (instanceId: InstanceId, groups: readonly (readonly TargetEntry[])[]): TargetState => {
   const states = groups.flatMap((entries): readonly TargetState[] => {
     const own = entries.filter((entry) => entry.instanceId === instanceId);
     return own.length === 0 ? ['unknown'] : own.map((entry) => entry.state);

@@ -1,8 +1,5 @@
 /** Finds which of the Auto Scaling groups with a fleet's tag receives traffic. */
-import {
-  type AutoScalingGroup,
-  paginateDescribeAutoScalingGroups,
-} from '@aws-sdk/client-auto-scaling';
+import { type AutoScalingGroup, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
 import { BY_TAG, type Fleet } from '../../config/fleet.ts';
 import type { Followed } from '../../core/group-by-tag.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
@@ -88,17 +85,11 @@ const readServingInstances = async (
       }),
   );
   const targets = (await Promise.all(entries)).flat();
-  return new Set(
-    targets.filter(({ state }) => RECEIVING.includes(state)).map(({ instanceId }) => instanceId),
-  );
+  return new Set(targets.filter(({ state }) => RECEIVING.includes(state)).map(({ instanceId }) => instanceId));
 };
 
 /** The fleet with its group's real name, for commands that have no state. @throws CallFailed, AnswerUnusable */
-export const withNamedGroup = async (
-  fleet: Fleet,
-  clients: Clients,
-  signal: AbortSignal,
-): Promise<Fleet> => {
+export const withNamedGroup = async (fleet: Fleet, clients: Clients, signal: AbortSignal): Promise<Fleet> => {
   if (fleet.group !== BY_TAG) return fleet;
   const chosen = await readTrafficGroup({ fleet, clients }, undefined, signal);
   if (!chosen.ok) throw new AnswerUnusable(chosen.error);

@@ -20,9 +20,7 @@ export const createReplicationChecker =
     if (settings.courier === '') {
       return { ok: false, error: 'the session replication function is not deployed: deploy again' };
     }
-    const nodes = members
-      .slice(0, MEMBERS_MAX)
-      .map(({ instanceId, address }) => ({ instanceId, address }));
+    const nodes = members.slice(0, MEMBERS_MAX).map(({ instanceId, address }) => ({ instanceId, address }));
     const request: CheckRequest = { fleet: fleet.name, check: { side, nodes } };
     const command = new InvokeCommand({
       FunctionName: settings.courier,

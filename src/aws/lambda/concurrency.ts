@@ -17,9 +17,7 @@ export const readConcurrency = async (
 const DEADLINE_MS = 2_000;
 
 /** For the CLI. `unknown`: the caller may not read the function, or Lambda did not answer. */
-export const readFunctionState = async (
-  name: string,
-): Promise<'enabled' | 'disabled' | 'absent' | 'unknown'> => {
+export const readFunctionState = async (name: string): Promise<'enabled' | 'disabled' | 'absent' | 'unknown'> => {
   const { options, destroy } = createConnections();
   try {
     const reserved = await readConcurrency(new LambdaClient(options(1)), name, within(DEADLINE_MS));

@@ -59,13 +59,10 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
       const { known, ...plain } = request;
       const asked = judges && known !== undefined ? request : plain;
       const replies = await Promise.all(
-        questionsOf(asked).map(
-          async (question) => await askJudge({ client, functionName }, question, deadline),
-        ),
+        questionsOf(asked).map(async (question) => await askJudge({ client, functionName }, question, deadline)),
       );
       const seen = replies.filter((reply) => !('failed' in reply));
-      if (seen.length > 0)
-        judges = seen.every((reply) => !('sights' in reply) || reply.judges === true);
+      if (seen.length > 0) judges = seen.every((reply) => !('sights' in reply) || reply.judges === true);
       return merge(functionName, replies, known ?? {});
     },
     preview: async (request, signal) => {
@@ -154,11 +151,7 @@ const plain = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instance
 type Reply = ProbeReply | JudgedReply;
 
 /** A prober that was set back to an older version refuses what it does not know: it is asked again as that one was. */
-const askJudge = async (
-  prober: ProberFunction,
-  question: ProbeRequest,
-  signal: AbortSignal,
-): Promise<Reply> => {
+const askJudge = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<Reply> => {
   const reply = await invoke(prober, question, signal);
   const { known, ...asBefore } = question;
   return known !== undefined && 'failed' in reply && reply.failed.startsWith(REFUSED)
@@ -166,19 +159,11 @@ const askJudge = async (
     : reply;
 };
 
-const invoke = async (
-  prober: ProberFunction,
-  question: ProbeRequest,
-  signal: AbortSignal,
-): Promise<Reply> => {
+const invoke = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<Reply> => {
   const answer = await answerOf(prober, question, signal);
   if (!answer.ok) return { failed: answer.error };
-  const reply: Fallible<Reply> = isJudged(answer.value)
-    ? readJudged(answer.value)
-    : readReply(answer.value);
-  return reply.ok
-    ? onlyAsked(question, reply.value)
-    : { failed: `its answer makes no sense: ${reply.error}` };
+  const reply: Fallible<Reply> = isJudged(answer.value) ? readJudged(answer.value) : readReply(answer.value);
+  return reply.ok ? onlyAsked(question, reply.value) : { failed: `its answer makes no sense: ${reply.error}` };
 };
 
 /** What it answered, unchecked, or why it gave no answer. */
@@ -216,8 +201,7 @@ const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Fallible<unkn
     : { ok: false, error: `it failed (${quoted(FunctionError)}): ${quoted(text)}` };
 };
 
-const isJudged = (value: unknown): boolean =>
-  typeof value === 'object' && value !== null && 'findings' in value;
+const isJudged = (value: unknown): boolean => typeof value === 'object' && value !== null && 'findings' in value;
 
 /** Drops instances that were not asked for. One that the prober leaves out is missing, not failed. */
 const onlyAsked = ({ nodes, questions }: ProbeRequest, reply: Reply): Reply => {
@@ -235,9 +219,7 @@ const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData
   slices
     .flatMap((unserved) => {
       if (unserved?.cause !== 'outsideOwner') return unserved ?? [];
-      const names = unserved.names.filter((name) =>
-        slices.every((each) => each?.names.includes(name) === true),
-      );
+      const names = unserved.names.filter((name) => slices.every((each) => each?.names.includes(name) === true));
       const share = unserved.share * (names.length / unserved.names.length);
       return names.length === 0 ? [] : { ...unserved, share, names };
     })
@@ -267,9 +249,7 @@ const merge = (
   const sights: ResponsesByMember = Object.fromEntries(
     counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
   );
-  const judged = counted.flatMap((round) =>
-    'findings' in round ? Object.entries(round.findings) : [],
-  );
+  const judged = counted.flatMap((round) => ('findings' in round ? Object.entries(round.findings) : []));
   // In the middle of a deploy some environments judge and some do not.
   return judged.length === 0
     ? { ...rest, sights }

@@ -1,7 +1,7 @@
 /** Calls the courier. A second one of the same job finds the first one's row and leaves it alone, so this may come twice. */
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import type { GroupAction } from '../../core/model/actions.ts';
-import { type GroupColor, oppositeGroup, type InstanceRef } from '../../core/model/observed/identity.ts';
+import { type GroupColor, type InstanceRef, oppositeGroup } from '../../core/model/observed/identity.ts';
 import type { CourierRequest, End } from '../../sessions/replication/event.ts';
 import { done, failed, mutate, type Result } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';

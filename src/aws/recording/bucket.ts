@@ -1,9 +1,5 @@
 /** The recordings bucket as the command line uses it: find, read, delete. No function does any of this. */
-import {
-  DescribeTableCommand,
-  DynamoDBClient,
-  ListTagsOfResourceCommand,
-} from '@aws-sdk/client-dynamodb';
+import { DescribeTableCommand, DynamoDBClient, ListTagsOfResourceCommand } from '@aws-sdk/client-dynamodb';
 import {
   DeleteBucketCommand,
   DeleteObjectsCommand,

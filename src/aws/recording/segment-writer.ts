@@ -8,10 +8,7 @@ import { RETRIED_ATTEMPTS } from '../sdk/connections.ts';
 /** A segment has some KB and takes about 50 ms. One that is late stays in the backlog for the next attempt. */
 const PUT_DEADLINE_MS = 4_000;
 
-export const createSegmentWriter = (
-  bucket: string,
-  clients: Pick<AwsClients, 'options'>,
-): SegmentWriter => {
+export const createSegmentWriter = (bucket: string, clients: Pick<AwsClients, 'options'>): SegmentWriter => {
   const s3 = new S3Client(clients.options(RETRIED_ATTEMPTS));
   return {
     put: async (name, bytes) => {

@@ -4,14 +4,7 @@ import type { Routing } from '../../core/model/observed/failover.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
 import { findObstacle } from './obstacles.ts';
 import { type OtherRule, readOtherRules } from './other-rules.ts';
-import {
-  type ByRules,
-  forwardedTo,
-  type KnownRules,
-  readRules,
-  readSideTargets,
-  sideOf,
-} from './routing.ts';
+import { type ByRules, forwardedTo, type KnownRules, readRules, readSideTargets, sideOf } from './routing.ts';
 import { describeTargets, type Pairs, pairsOf, type SideTargets } from './target-pairs.ts';
 
 export interface KnownRouting {
@@ -23,10 +16,7 @@ export interface KnownRouting {
 
 /** @throws CallFailed, AnswerUnusable */
 export const readKnown = async (parts: ByRules, signal: AbortSignal): Promise<KnownRouting> => {
-  const [rules, attached] = await Promise.all([
-    readRules(parts, signal),
-    readSideTargets(parts, signal),
-  ]);
+  const [rules, attached] = await Promise.all([readRules(parts, signal), readSideTargets(parts, signal)]);
   const sides = await describeTargets(parts.layout, attached, signal);
   const { targets } = sides;
   const balancers = sides.described.flatMap(({ LoadBalancerArns = [] }) => LoadBalancerArns);
@@ -57,8 +47,6 @@ export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<
 };
 
 /** The same on another side: the counterparts of what a rule leads to; another target group stays. */
-export const counterparts = (
-  rule: Pick<Rule, 'Actions'>,
-  side: GroupColor,
-  pairs: Pairs,
-): readonly string[] => [...new Set(forwardedTo(rule).map((arn) => pairs.get(arn)?.[side] ?? arn))];
+export const counterparts = (rule: Pick<Rule, 'Actions'>, side: GroupColor, pairs: Pairs): readonly string[] => [
+  ...new Set(forwardedTo(rule).map((arn) => pairs.get(arn)?.[side] ?? arn)),
+];

@@ -21,10 +21,7 @@ import type { RoutedBy } from './routing.ts';
 type Attached = Readonly<Record<GroupColor, boolean>>;
 
 /** @throws CallFailed */
-export const readClassicRouting = async (
-  parts: RoutedBy<'classic'>,
-  signal: AbortSignal,
-): Promise<Routing> => {
+export const readClassicRouting = async (parts: RoutedBy<'classic'>, signal: AbortSignal): Promise<Routing> => {
   const { blue, green } = await readAttached(parts, signal);
   if (!blue && !green) return { side: null, preview: null, isHalf: true };
   return { side: blue && green ? null : blue ? 'blue' : 'green', preview: null };
@@ -41,9 +38,7 @@ export const switchClassic = async (
     const other = oppositeGroup(side);
     const left = attached[other] ? await detach(parts, other, signal) : done('');
     if (left.outcome !== 'done') return left;
-    return attached[side]
-      ? done(`users go to the ${side} side already`)
-      : await attach(parts, side, signal);
+    return attached[side] ? done(`users go to the ${side} side already`) : await attach(parts, side, signal);
   });
 
 const readAttached = async (
@@ -81,11 +76,7 @@ const inputOf = ({ fleet, routing }: RoutedBy<'classic'>, side: GroupColor) => (
   LoadBalancerNames: [routing.balancer],
 });
 
-const detach = async (
-  parts: RoutedBy<'classic'>,
-  side: GroupColor,
-  abortSignal: AbortSignal,
-): Promise<Result> => {
+const detach = async (parts: RoutedBy<'classic'>, side: GroupColor, abortSignal: AbortSignal): Promise<Result> => {
   const command = new DetachLoadBalancersCommand(inputOf(parts, side));
   return await mutate('autoscaling:DetachLoadBalancers', abortSignal, async () => {
     await parts.clients.once.autoScaling.send(command, { abortSignal });
@@ -93,11 +84,7 @@ const detach = async (
   });
 };
 
-const attach = async (
-  parts: RoutedBy<'classic'>,
-  side: GroupColor,
-  abortSignal: AbortSignal,
-): Promise<Result> => {
+const attach = async (parts: RoutedBy<'classic'>, side: GroupColor, abortSignal: AbortSignal): Promise<Result> => {
   const command = new AttachLoadBalancersCommand(inputOf(parts, side));
   return await mutate('autoscaling:AttachLoadBalancers', abortSignal, async () => {
     await parts.clients.once.autoScaling.send(command, { abortSignal });

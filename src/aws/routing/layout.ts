@@ -19,15 +19,9 @@ import { keepAnswers } from '../sdk/response-cache.ts';
 /** Each rejects with `CallFailed`. */
 export interface Layout {
   /** Those that are there, as they are described. */
-  readonly targetGroups: (
-    arns: readonly string[],
-    signal: AbortSignal,
-  ) => Promise<readonly TargetGroup[]>;
+  readonly targetGroups: (arns: readonly string[], signal: AbortSignal) => Promise<readonly TargetGroup[]>;
   /** All listeners of some load balancers. */
-  readonly listeners: (
-    balancers: readonly string[],
-    signal: AbortSignal,
-  ) => Promise<readonly Listener[]>;
+  readonly listeners: (balancers: readonly string[], signal: AbortSignal) => Promise<readonly Listener[]>;
   /** Those of some rules and listeners that carry the fleet's tag. */
   readonly tagged: (arns: readonly string[], signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
@@ -41,20 +35,12 @@ export const createLayout = (
   fleet: string,
   clock: Pick<Clock, 'nowMs'>,
 ): Layout => ({
-  targetGroups: keepAnswers(
-    clock,
-    AGES,
-    async (arns, signal) => await readTargetGroups(client, arns, signal),
-  ),
+  targetGroups: keepAnswers(clock, AGES, async (arns, signal) => await readTargetGroups(client, arns, signal)),
   listeners: keepAnswers(clock, AGES, async (balancers, signal) => {
     const each = balancers.map(async (arn) => await readListeners(client, arn, signal));
     return (await Promise.all(each)).flat();
   }),
-  tagged: keepAnswers(
-    clock,
-    AGES,
-    async (arns, signal) => await readTagged(client, arns, { fleet, signal }),
-  ),
+  tagged: keepAnswers(clock, AGES, async (arns, signal) => await readTagged(client, arns, { fleet, signal })),
 });
 
 /** A role from before that right was needed sees its own listener alone. */

@@ -2,10 +2,7 @@
  * Where a listener of a Network Load Balancer sends a fleet's users: its default action, the only one it has. Unproven: tested
  * against the wire, never with a real one.
  */
-import {
-  DescribeListenersCommand,
-  ModifyListenerCommand,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { DescribeListenersCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Routing } from '../../core/model/observed/failover.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
@@ -18,10 +15,7 @@ import type { SideTargets } from './target-pairs.ts';
 type DefaultAction = Parameters<typeof forwardedTo>[0];
 
 /** @throws CallFailed, AnswerUnusable */
-export const readNetworkRouting = async (
-  parts: RoutedBy<'network'>,
-  signal: AbortSignal,
-): Promise<Routing> => {
+export const readNetworkRouting = async (parts: RoutedBy<'network'>, signal: AbortSignal): Promise<Routing> => {
   const [users, targets] = await readAll(parts, signal);
   return { side: sideOf(users, targets), preview: null };
 };

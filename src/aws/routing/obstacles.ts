@@ -2,10 +2,7 @@
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf } from '../../config/balancer-arn.ts';
 import type { VerificationObstacle } from '../../core/model/observed/failover.ts';
-import {
-  type VerificationRequest,
-  verificationRequestOf,
-} from '../../prober/verification-request.ts';
+import { type VerificationRequest, verificationRequestOf } from '../../prober/verification-request.ts';
 import { CallFailed } from '../sdk/call.ts';
 import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';
 import { limitsSource, tokenOf } from './rule-guards.ts';
@@ -33,8 +30,7 @@ export const placeForRule = (
 ): { readonly priority: number } | { readonly refusal: string } => {
   if (onlyPathOf(request).length === 0)
     return {
-      refusal:
-        'a rule cannot be limited to the path to verify: set routing.verify.path to letters, digits and /_-.~',
+      refusal: 'a rule cannot be limited to the path to verify: set routing.verify.path to letters, digits and /_-.~',
     };
   // Which rule protects the verification request's path cannot always be predicted, so any rule that authenticates counts.
   const ours = [...targets.blue, ...targets.green];
@@ -103,8 +99,7 @@ const findInterception = async (
 
 const onlyRefuses = ({ Actions = [] }: Rule): boolean =>
   Actions.every(
-    ({ Type, FixedResponseConfig }) =>
-      Type === 'redirect' || FixedResponseConfig?.StatusCode?.startsWith('4') === true,
+    ({ Type, FixedResponseConfig }) => Type === 'redirect' || FixedResponseConfig?.StatusCode?.startsWith('4') === true,
   );
 
 /** The default path of the request is `application.path`, which may exist only on a management port. */

@@ -47,10 +47,7 @@ export const readOtherRules = async (
   );
   const ours = [...targets.blue, ...targets.green];
   const found = [...rulesWith(listener, beside), ...elsewhere.flat()].filter(
-    ({ rule }) =>
-      rule !== users &&
-      !isPreview(rule, fleet) &&
-      forwardedTo(rule).some((arn) => ours.includes(arn)),
+    ({ rule }) => rule !== users && !isPreview(rule, fleet) && forwardedTo(rule).some((arn) => ours.includes(arn)),
   );
   const tagged = await layout.tagged(
     found.map(({ arn }) => arn),

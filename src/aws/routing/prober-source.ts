@@ -42,9 +42,7 @@ const readSource = async (
     call('ec2:DescribeSubnets', sent),
     layout.targetGroups(targetGroups, abortSignal),
   ]);
-  const blocks = Subnets.flatMap(({ VpcId, CidrBlock }) =>
-    VpcId === group?.VpcId ? (CidrBlock ?? []) : [],
-  );
+  const blocks = Subnets.flatMap(({ VpcId, CidrBlock }) => (VpcId === group?.VpcId ? (CidrBlock ?? []) : []));
   return blocks.length === SubnetIds.length ? enclosingBlock(blocks) : null;
 };
 

@@ -26,10 +26,7 @@ const RECORDS_MAX = 300;
 const LOOK_EVERY_MS = 1_000;
 
 /** @throws CallFailed, AnswerUnusable */
-export const readRecordRouting = async (
-  parts: RoutedBy<'record'>,
-  signal: AbortSignal,
-): Promise<Routing> => ({
+export const readRecordRouting = async (parts: RoutedBy<'record'>, signal: AbortSignal): Promise<Routing> => ({
   side: sideOf(await readRecords(parts, signal)),
   preview: null,
 });
@@ -61,20 +58,13 @@ export const switchRecords = async (
     });
   });
 
-const clientOf = async (
-  { options }: Pick<AwsClients, 'options'>,
-  maxAttempts: number,
-): Promise<Route53Client> => {
+const clientOf = async ({ options }: Pick<AwsClients, 'options'>, maxAttempts: number): Promise<Route53Client> => {
   const { Route53Client } = await loadRoute53();
   return new Route53Client(options(maxAttempts));
 };
 
 /** Whatever keeps it from being known, the change itself is made. */
-const isInSync = async (
-  clients: Pick<AwsClients, 'options'>,
-  Id: string,
-  signal: AbortSignal,
-): Promise<boolean> => {
+const isInSync = async (clients: Pick<AwsClients, 'options'>, Id: string, signal: AbortSignal): Promise<boolean> => {
   try {
     const { GetChangeCommand } = await loadRoute53();
     const client = await clientOf(clients, RETRIED_ATTEMPTS);
@@ -130,8 +120,7 @@ const readRecords = async (
 const problemOf = (records: readonly ResourceRecordSet[]): string | null => {
   if (records.some(({ Weight }) => Weight === undefined)) return 'has records without a weight';
   const isChecked = records.some(
-    ({ HealthCheckId, AliasTarget }) =>
-      HealthCheckId !== undefined || AliasTarget?.EvaluateTargetHealth === true,
+    ({ HealthCheckId, AliasTarget }) => HealthCheckId !== undefined || AliasTarget?.EvaluateTargetHealth === true,
   );
   return isChecked
     ? 'has a record with a health check, by which Route 53 would send users back by itself: take it off'

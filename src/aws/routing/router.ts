@@ -72,7 +72,6 @@ export const createRouter = ({ fleet, clients, clock, settings }: RouterParts): 
 
 /** What leads all connections alike cannot lead single calls; the new side's nodes are called instead (`verifyBy`). */
 const WITHOUT_PREVIEW: Pick<Router, 'preview' | 'endPreview'> = {
-  preview: async () =>
-    await Promise.resolve(failed('only an Application Load Balancer leads calls by a header')),
+  preview: async () => await Promise.resolve(failed('only an Application Load Balancer leads calls by a header')),
   endPreview: async () => await Promise.resolve(done('there is no rule for verifying')),
 };

@@ -46,11 +46,7 @@ const STICKY: Action = {
  * All users to one side; who else is asked on the way there (authentication) stays. What is led along goes first: when one of those
  * changes fails, users are still where they were, and the rest is led back.
  */
-export const switchTo = async (
-  parts: Parts,
-  side: GroupColor,
-  signal: AbortSignal,
-): Promise<Result> =>
+export const switchTo = async (parts: Parts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
   await leading(parts, side, signal, async ({ rules, others, pairs, wanted }) => {
     const { users, listener } = rules;
     const led = others
@@ -83,9 +79,7 @@ const lead = async (
   const changed = isNetworkListener(arn)
     ? to.map((TargetGroupArn) => ({ Type: 'forward' as const, TargetGroupArn }))
     : withForward(Actions, to);
-  const action = isDefault
-    ? 'elasticloadbalancing:ModifyListener'
-    : 'elasticloadbalancing:ModifyRule';
+  const action = isDefault ? 'elasticloadbalancing:ModifyListener' : 'elasticloadbalancing:ModifyRule';
   return await mutate(action, abortSignal, async () => {
     await (isDefault
       ? balancing.send(new ModifyListenerCommand({ ListenerArn: arn, DefaultActions: changed }), {
@@ -97,11 +91,7 @@ const lead = async (
 };
 
 /** Adds the verification rule before the rule that routes traffic. It matches only the probers' verification request. */
-export const preview = async (
-  parts: Parts,
-  side: GroupColor,
-  signal: AbortSignal,
-): Promise<Result> =>
+export const preview = async (parts: Parts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
   await leading(parts, side, signal, async (known) => {
     const { rules, wanted } = known;
     const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
@@ -149,10 +139,7 @@ const create = async (
 };
 
 export const endPreview = async (parts: Parts, signal: AbortSignal): Promise<Result> =>
-  await knowing(
-    readRules(parts, signal),
-    async ({ previews }) => await deleteAll(parts, previews, signal),
-  );
+  await knowing(readRules(parts, signal), async ({ previews }) => await deleteAll(parts, previews, signal));
 
 const deleteAll = async (
   { clients }: Parts,

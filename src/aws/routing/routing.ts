@@ -49,9 +49,7 @@ export const readRules = async (
 ): Promise<KnownRules> => {
   const listener = listenerOf(arn);
   const rules = await rulesOf(clients.retried.balancing, listener, abortSignal);
-  const users = rules.find((rule) =>
-    arn === listener ? rule.IsDefault === true : rule.RuleArn === arn,
-  );
+  const users = rules.find((rule) => (arn === listener ? rule.IsDefault === true : rule.RuleArn === arn));
   if (users === undefined) {
     throw new AnswerUnusable(
       `the load balancer has no ${arn === listener ? 'default action' : 'rule'} ${arn}: correct \`routing\` of fleet "${fleet.name}"`,
@@ -82,10 +80,7 @@ export const isPreview = ({ Conditions = [] }: Rule, { name }: Fleet): boolean =
   );
 
 /** @throws CallFailed, AnswerUnusable when the two sides cannot be distinguished */
-export const readSideTargets = async (
-  { fleet, clients }: RoutingParts,
-  signal: AbortSignal,
-): Promise<SideTargets> => {
+export const readSideTargets = async ({ fleet, clients }: RoutingParts, signal: AbortSignal): Promise<SideTargets> => {
   const of = async (side: GroupColor): Promise<readonly string[]> => {
     const there = fleetOn(fleet, side);
     if (there === null) return [];
@@ -122,16 +117,10 @@ export const forwardedTo = ({ Actions = [] }: Pick<Rule, 'Actions'>): readonly s
 
 /** Whether the rule authenticates users. */
 export const authenticates = ({ Actions = [] }: Rule): boolean =>
-  Actions.some(
-    ({ Type }) => Type?.startsWith('authenticate-') === true || Type === 'jwt-validation',
-  );
+  Actions.some(({ Type }) => Type?.startsWith('authenticate-') === true || Type === 'jwt-validation');
 
 /** A forward to all of `arns` alike, in one change; stickiness stays as it was. `idle` ones get no calls, and health checks. */
-export const forwardTo = (
-  arns: readonly string[],
-  before?: Action,
-  idle: readonly string[] = [],
-): Action => {
+export const forwardTo = (arns: readonly string[], before?: Action, idle: readonly string[] = []): Action => {
   const stickiness = before?.ForwardConfig?.TargetGroupStickinessConfig;
   return {
     Type: 'forward',

@@ -28,11 +28,7 @@ const mayHold = (condition: RuleCondition, { path, headers }: VerificationReques
     case 'path-pattern':
       return mayBeAmong(condition.PathPatternConfig ?? condition, pathname, '');
     case 'host-header':
-      return mayBeAmong(
-        condition.HostHeaderConfig ?? condition,
-        headers['host'] ?? ANY_ADDRESS,
-        'i',
-      );
+      return mayBeAmong(condition.HostHeaderConfig ?? condition, headers['host'] ?? ANY_ADDRESS, 'i');
     case 'http-request-method':
       return mayBeAmong(condition.HttpRequestMethodConfig ?? {}, 'GET', '');
     case 'http-header': {
@@ -54,8 +50,7 @@ const mayBeAmong = (
   { Values = [], RegexValues = [] }: Pick<RuleCondition, 'Values' | 'RegexValues'>,
   text: string,
   flags: '' | 'i',
-): boolean =>
-  RegexValues.length > 0 || Values.some((pattern) => toRegExp(pattern, flags).test(text));
+): boolean => RegexValues.length > 0 || Values.some((pattern) => toRegExp(pattern, flags).test(text));
 
 /** `*` matches any number of characters, and `?` exactly one. */
 const toRegExp = (pattern: string, flags: string): RegExp => {

@@ -30,8 +30,7 @@ export const describeTargets = async (
   const { blue, green } = targets;
   if (blue.length <= 1 && green.length <= 1) return { targets, described: [] };
   const described = await targetGroups([...blue, ...green], abortSignal);
-  const isThere = (arn: string): boolean =>
-    described.some(({ TargetGroupArn }) => TargetGroupArn === arn);
+  const isThere = (arn: string): boolean => described.some(({ TargetGroupArn }) => TargetGroupArn === arn);
   return { targets: { blue: blue.filter(isThere), green: green.filter(isThere) }, described };
 };
 
@@ -40,11 +39,7 @@ export const describeTargets = async (
  *
  * @throws AnswerUnusable when one has no counterpart, or more than one
  */
-export const pairsOf = (
-  fleet: Fleet,
-  { targets, described }: DescribedTargets,
-  used: readonly string[],
-): Pairs => {
+export const pairsOf = (fleet: Fleet, { targets, described }: DescribedTargets, used: readonly string[]): Pairs => {
   const { blue, green } = targets;
   const [onlyBlue, onlyGreen] = [blue[0], green[0]];
   if (onlyBlue === undefined || onlyGreen === undefined) return new Map();
@@ -71,11 +66,7 @@ export const pairsOf = (
 };
 
 /** Those with its protocol and port; of several, those with its health check as well. */
-const alikeOf = (
-  arn: string,
-  others: readonly string[],
-  described: readonly TargetGroup[],
-): readonly string[] => {
+const alikeOf = (arn: string, others: readonly string[], described: readonly TargetGroup[]): readonly string[] => {
   const withSame = (arns: readonly string[], kindOf: (group: TargetGroup) => string) => {
     const kinds = new Map(described.map((each) => [each.TargetGroupArn ?? '', kindOf(each)]));
     return arns.filter((each) => kinds.get(each) === kinds.get(arn));

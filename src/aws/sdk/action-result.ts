@@ -3,10 +3,7 @@ import type { ActionResult } from '../../core/model/actions.ts';
 import { CallFailed, call } from './call.ts';
 import type { Failure } from './failure.ts';
 
-export type Result = Pick<
-  ActionResult,
-  'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'
-> & {
+export type Result = Pick<ActionResult, 'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'> & {
   /** AWS's refusal, for callers that can interpret it. */
   readonly refusal?: Failure;
 };
@@ -30,11 +27,7 @@ const deferred = (detail: string): Result => ({ outcome: 'deferred', detail, com
  * - a refusal with a code: `failed`;
  * - no reply, or one that says nothing: `unknown`.
  */
-export const mutate = async (
-  action: string,
-  signal: AbortSignal,
-  send: () => Promise<Result>,
-): Promise<Result> => {
+export const mutate = async (action: string, signal: AbortSignal, send: () => Promise<Result>): Promise<Result> => {
   if (signal.aborted) return deferred(`${action} was not sent: out of time`);
   try {
     return await call(action, send());
@@ -49,10 +42,7 @@ export const mutate = async (
 };
 
 /** An act that rests on what is there now. Where that cannot be read, nothing is done, whatever the reason. */
-export const knowing = async <T>(
-  reading: Promise<T>,
-  act: (known: T) => Promise<Result>,
-): Promise<Result> => {
+export const knowing = async <T>(reading: Promise<T>, act: (known: T) => Promise<Result>): Promise<Result> => {
   let known: T;
   try {
     known = await reading;
@@ -71,11 +61,7 @@ export const gone = (result: Result, code: string, message: RegExp): Result =>
 /** A refusal because it is so already is what was wanted. Codes are compared without the suffix `Exception`. */
 export const meant = (result: Result, code: string, message: RegExp, is: string): Result => {
   const { refusal, ...plain } = result;
-  if (
-    refusal === undefined ||
-    refusal.code.replace(/Exception$/, '') !== code ||
-    !message.test(refusal.message)
-  ) {
+  if (refusal === undefined || refusal.code.replace(/Exception$/, '') !== code || !message.test(refusal.message)) {
     return plain;
   }
   return done(`${is} (${refusal.code}: ${refusal.message})`);
@@ -90,7 +76,5 @@ const WORST_FIRST: readonly Result['outcome'][] = ['unknown', 'failed', 'deferre
 /** The same act on several target groups is as certain as its worst part. */
 export const worstOf = (results: readonly Result[]): Result => {
   const worst = WORST_FIRST.map((outcome) => results.find((one) => one.outcome === outcome));
-  return (
-    worst.find((one) => one !== undefined) ?? done(results.map((one) => one.detail).join('; '))
-  );
+  return worst.find((one) => one !== undefined) ?? done(results.map((one) => one.detail).join('; '));
 };

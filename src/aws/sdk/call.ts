@@ -23,9 +23,7 @@ export const isAbsent = (error: unknown): boolean =>
 
 /** The caller has no credentials, or none that are in force: no later try helps. */
 export const isKeptOut = (error: unknown): boolean =>
-  error instanceof CallFailed
-    ? keptOut(error.failure) !== null
-    : error instanceof Error && isKeptOut(error.cause);
+  error instanceof CallFailed ? keptOut(error.failure) !== null : error instanceof Error && isKeptOut(error.cause);
 
 /**
  * @param action as IAM spells it, for example `ec2:DescribeInstances`.
@@ -50,10 +48,7 @@ export const readingOf = async <T>(answer: Promise<T>): Promise<Fallible<T>> => 
 };
 
 /** All pages of a listing. @throws CallFailed also when only some pages came: half a list is not a list. */
-export const pagesOf = async <T>(
-  action: string,
-  pages: AsyncIterable<T>,
-): Promise<readonly T[]> => {
+export const pagesOf = async <T>(action: string, pages: AsyncIterable<T>): Promise<readonly T[]> => {
   const all: T[] = [];
   try {
     for await (const page of pages) all.push(page);
@@ -71,6 +66,4 @@ export const within = (deadlineMs: number, signal?: AbortSignal): AbortSignal =>
 
 /** AWS limits how many names one question may carry. */
 export const slicesOf = <T>(items: readonly T[], size: number): readonly (readonly T[])[] =>
-  Array.from({ length: Math.ceil(items.length / size) }, (_, index) =>
-    items.slice(index * size, (index + 1) * size),
-  );
+  Array.from({ length: Math.ceil(items.length / size) }, (_, index) => items.slice(index * size, (index + 1) * size));

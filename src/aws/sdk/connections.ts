@@ -19,8 +19,7 @@ type Signing = Pick<DynamoDBClientConfig, 'region' | 'credentials'>;
 export const signing = (): Signing => {
   const name = missingProfile();
   if (name === null) return {};
-  const fail = async (): Promise<never> =>
-    await Promise.reject(Object.assign(new Error(name), { name: NO_PROFILE }));
+  const fail = async (): Promise<never> => await Promise.reject(Object.assign(new Error(name), { name: NO_PROFILE }));
   return { region: fail, credentials: fail };
 };
 

@@ -83,9 +83,7 @@ export const keptOut = ({ code, message }: Failure): string | null => {
     return `there is no AWS profile ${message}; \`aws configure list-profiles\` lists those that there are`;
   }
   // Of a session that is over the SDK says so under the same name as of one that never was.
-  return code === 'CredentialsProviderError' && message.includes('expired')
-    ? EXPIRED
-    : (KEPT_OUT[code] ?? null);
+  return code === 'CredentialsProviderError' && message.includes('expired') ? EXPIRED : (KEPT_OUT[code] ?? null);
 };
 
 /** What is not there, and where it may be. */
@@ -105,12 +103,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
   UnrecognizedClientException: 'are these the credentials of the account with the deployment?',
 };
 
-const DENIED = new Set([
-  'AccessDenied',
-  'AccessDeniedException',
-  'UnauthorizedOperation',
-  'NotAuthorized',
-]);
+const DENIED = new Set(['AccessDenied', 'AccessDeniedException', 'UnauthorizedOperation', 'NotAuthorized']);
 
 /** AWS's words when a policy on the resource itself says no: then no right of the caller's own helps. */
 const BY_RESOURCE = /explicit deny in a resource-based policy/;
@@ -192,5 +185,4 @@ const remedyOf = ({ code }: Failure): string => {
   return remedy === undefined ? '' : `; ${remedy}`;
 };
 
-export const isLate = ({ code }: Failure): boolean =>
-  ['TimeoutError', 'AbortError', 'ETIMEDOUT'].includes(code);
+export const isLate = ({ code }: Failure): boolean => ['TimeoutError', 'AbortError', 'ETIMEDOUT'].includes(code);

@@ -12,11 +12,7 @@ interface Ages {
 type Asked<T> = (names: readonly string[], abortSignal: AbortSignal) => Promise<T>;
 
 /** The same question, answered from memory where that will do. It fails as `ask` does when nothing usable is kept. */
-export const keepAnswers = <T>(
-  clock: Pick<Clock, 'nowMs'>,
-  { freshMs, usableMs }: Ages,
-  ask: Asked<T>,
-): Asked<T> => {
+export const keepAnswers = <T>(clock: Pick<Clock, 'nowMs'>, { freshMs, usableMs }: Ages, ask: Asked<T>): Asked<T> => {
   const kept = new Map<string, { readonly answer: T; readonly atMs: number }>();
   return async (names, abortSignal) => {
     const key = names.toSorted().join(' ');

@@ -1,9 +1,5 @@
 /** The result of a command that SSM accepted: each host's own last line, or SSM's reason why there is none. */
-import {
-  type CommandInvocation,
-  paginateListCommandInvocations,
-  type SSMClient,
-} from '@aws-sdk/client-ssm';
+import { type CommandInvocation, paginateListCommandInvocations, type SSMClient } from '@aws-sdk/client-ssm';
 import type { AskedHosts } from '../../controller/ports.ts';
 import type { CommandResult, CommandStatus } from '../../core/model/observed/commands.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
@@ -93,10 +89,7 @@ const ERROR_MARK = '----------ERROR-------';
 /** The documents print their result as the last line on stdout. The kill command prints it before its evidence too. */
 const lastLineOf = ({ CommandPlugins, StatusDetails, Status }: CommandInvocation): string => {
   const lines = (CommandPlugins ?? [])
-    .flatMap(
-      ({ Output }) =>
-        (Output ?? '').split(ERROR_MARK)[0]?.split(EVIDENCE_MARK)[0]?.split('\n') ?? [],
-    )
+    .flatMap(({ Output }) => (Output ?? '').split(ERROR_MARK)[0]?.split(EVIDENCE_MARK)[0]?.split('\n') ?? [])
     .map((line) => line.trim())
     .filter((line) => line !== '');
   return quoted(lines.at(-1) ?? StatusDetails ?? Status ?? 'no output');

@@ -4,7 +4,7 @@ import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { AnswerUnusable } from '../inventory/group.ts';
 import { memberParameters } from './member-parameters.ts';
-import { DELIVERY_S, runDocument, outputOf } from './run-document.ts';
+import { DELIVERY_S, outputOf, runDocument } from './run-document.ts';
 
 interface Held {
   readonly member: Fleet['member'];

@@ -33,23 +33,14 @@ const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
   return { document, hosts, parameters: numbered, words };
 };
 
-export const sendHostCommand = async (
-  parts: FleetParts,
-  act: HostAct,
-  abortSignal: AbortSignal,
-): Promise<Result> => {
+export const sendHostCommand = async (parts: FleetParts, act: HostAct, abortSignal: AbortSignal): Promise<Result> => {
   const order = numberedOrderOf(parts.fleet, act);
   const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
   const parameters = {
     ...order.parameters,
     ...(others.length > 0 && { OtherAddresses: others.join(',') }),
   };
-  return await sendCompatibly(
-    parts,
-    { ...order, parameters },
-    ['OtherAddresses', 'Reached'],
-    abortSignal,
-  );
+  return await sendCompatibly(parts, { ...order, parameters }, ['OtherAddresses', 'Reached'], abortSignal);
 };
 
 /** The answer is one word, and the last line of the command's output. */
@@ -91,16 +82,10 @@ const inputOf = (
   // By default SSM sends to no further host after one has failed, which would leave half a fence.
   MaxErrors: '100%',
   Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
-  Parameters: Object.fromEntries(
-    Object.entries(parameters).map(([name, value]) => [name, [`${value}`]]),
-  ),
+  Parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, [`${value}`]])),
 });
 
-const send = async (
-  parts: FleetParts,
-  order: NamedOrder,
-  abortSignal: AbortSignal,
-): Promise<Result> => {
+const send = async (parts: FleetParts, order: NamedOrder, abortSignal: AbortSignal): Promise<Result> => {
   const { clients } = parts;
   const command = new SendCommandCommand(inputOf(parts, order));
   const result = await mutate('ssm:SendCommand', abortSignal, async () => {

@@ -17,10 +17,7 @@ export const memberParameters = ({ service, port }: Fleet['member']): HostParame
  * For commands that must find the same process as the probers did. A port outside Hazelcast's range is ignored (I12).
  * @param reachedPort 0: `member.port`; `undefined`: the present process has not answered
  */
-export const reachedMemberParameters = (
-  member: Fleet['member'],
-  reachedPort: number | undefined,
-): HostParameters => {
+export const reachedMemberParameters = (member: Fleet['member'], reachedPort: number | undefined): HostParameters => {
   const port = reachedPort === 0 ? member.port : reachedPort;
   return port !== undefined && isMembersPort(member.port, port)
     ? { ...memberParameters(member), Port: port, Reached: 'yes' }

@@ -39,9 +39,7 @@ export const runDocument = async (
     // By default SSM sends to no further host after one has failed.
     MaxErrors: '100%',
     Comment: comment,
-    Parameters: Object.fromEntries(
-      Object.entries(parameters).map(([name, value]) => [name, [`${value}`]]),
-    ),
+    Parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, [`${value}`]])),
   });
   const sent = await call('ssm:SendCommand', client.send(command)).catch((error: unknown) => {
     if (!(error instanceof CallFailed) || error.failure.code !== 'InvalidDocument') throw error;

@@ -38,10 +38,7 @@ interface StoreParts {
   readonly clients: TableClients;
 }
 
-export const createDynamoStore = ({
-  table,
-  clients: { once, retried },
-}: StoreParts): StateStore => {
+export const createDynamoStore = ({ table, clients: { once, retried } }: StoreParts): StateStore => {
   const placeOf = (fleet: string) => ({ table, pk: `fleet#${fleet}` });
   const load: StateStore['load'] = async (fleet, signal) => {
     const read = readItem(retried.dynamo, placeOf(fleet), within(STORE_DEADLINE_MS, signal));
@@ -63,15 +60,11 @@ export const createDynamoStore = ({
     notes: createNotes(table, retried.dynamo),
     load,
     save: async (fleet, write, signal) =>
-      (await update(once, fleet, saveOf(write), signal))
-        ? { version: write.expectedVersion + 1 }
-        : 'conflict',
+      (await update(once, fleet, saveOf(write), signal)) ? { version: write.expectedVersion + 1 } : 'conflict',
     register: async (fleet, { id, sinceMs }, signal) =>
       await update(retried, fleet, { ...REGISTER, values: { id, sinceMs, one: 1 } }, signal),
     setPause: async (fleet, pause, signal, expectedVersion) =>
-      (await update(retried, fleet, pauseOf(pause, expectedVersion), signal))
-        ? undefined
-        : 'conflict',
+      (await update(retried, fleet, pauseOf(pause, expectedVersion), signal)) ? undefined : 'conflict',
     addOrder: async (fleet, order, signal) => {
       for (let tries = 0; tries < ORDER_TRIES; tries += 1) {
         const row = await load(fleet, signal);
@@ -87,8 +80,7 @@ export const createDynamoStore = ({
 type Change = Parameters<typeof changeItem>[2];
 
 /** As it was loaded; version 0: there was no row. */
-const isUnchanged = (version: number): string =>
-  version === 0 ? 'attribute_not_exists(#pk)' : '#version = :expected';
+const isUnchanged = (version: number): string => (version === 0 ? 'attribute_not_exists(#pk)' : '#version = :expected');
 
 const saveOf = ({ expectedVersion, state, lease }: StateWrite): Change => ({
   onlyIf: isUnchanged(expectedVersion),
@@ -142,8 +134,7 @@ const columnsOf = (item: Item): Record<keyof RowColumns, unknown> => ({
 });
 
 /** An attribute of another type is handed on as it is, and found wanting by `rowOf`: it is not "absent". */
-const textIn = (value: AttributeValue | undefined): unknown =>
-  value === undefined ? null : unpacked(value);
+const textIn = (value: AttributeValue | undefined): unknown => (value === undefined ? null : unpacked(value));
 
 const numberIn = (value: AttributeValue | undefined): unknown => {
   if (value === undefined) return null;

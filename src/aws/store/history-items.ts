@@ -29,9 +29,7 @@ export const createHistory = (table: string, dynamo: DynamoDBClient): History =>
     const first = Math.floor(fromMs / DAY_MS);
     const days = Array.from({ length: Math.floor(toMs / DAY_MS) - first + 1 }, (_, n) => first + n);
     const deadline = within(DEADLINE_MS, signal);
-    const read = days.map(
-      async (day) => await readItem(dynamo, { table, pk: keyOf(fleet, day) }, deadline),
-    );
+    const read = days.map(async (day) => await readItem(dynamo, { table, pk: keyOf(fleet, day) }, deadline));
     const items = await ofTable(table, Promise.all(read));
     return (
       items

@@ -17,8 +17,7 @@ export const createCourierJournal = (
   nowMs: () => number,
 ): Journal => {
   const { dynamo } = clients.retried;
-  const keyOf = (segment: string, item: number): string =>
-    `courier#${fleet}#${job}#${segment}#${item}`;
+  const keyOf = (segment: string, item: number): string => `courier#${fleet}#${job}#${segment}#${item}`;
   return {
     append: async (segment, item, bytes) => {
       const ttl = { N: `${Math.floor(nowMs() / 1_000) + KEPT_S}` };

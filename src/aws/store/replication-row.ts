@@ -39,10 +39,7 @@ export const createCourierRow = ({ table, fleet, clients }: CourierTable): Couri
     },
     // One attempt: a second would take its own first one for a faster courier.
     claim: async (own, before) => {
-      const isFree =
-        before === null
-          ? 'attribute_not_exists(#holder)'
-          : '#holder = :before AND #beat = :beatBefore';
+      const isFree = before === null ? 'attribute_not_exists(#holder)' : '#holder = :before AND #beat = :beatBefore';
       const written = await write(clients.once, own, isFree, before);
       return written.ok ? { ok: true, value: written.value !== 'refused' } : written;
     },
@@ -57,8 +54,7 @@ export const createCourierRow = ({ table, fleet, clients }: CourierTable): Couri
   };
 };
 
-const WRITE =
-  'SET #job = :job, #holder = :holder, #beat = :beat, #word = :word, #standing = :standing';
+const WRITE = 'SET #job = :job, #holder = :holder, #beat = :beat, #word = :word, #standing = :standing';
 
 const valuesOf = (own: Standing) => ({
   job: own.job,
@@ -73,9 +69,7 @@ const instructionIn = (item: Item): Instruction => ({
   endJob: Number(item['endJob']?.N ?? 0),
 });
 
-const rowIn = (
-  item: Item,
-): Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }> => {
+const rowIn = (item: Item): Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }> => {
   const instruction = instructionIn(item);
   const text = item['standing'];
   if (text === undefined) return { ok: true, value: { standing: null, instruction } };

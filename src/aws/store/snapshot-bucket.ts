@@ -46,8 +46,7 @@ export const createVault = (client: S3Client, fleet: string, place: VaultPlace):
   const prefix = prefixOf(fleet);
   return {
     list: async () => await list(client, Bucket, prefix),
-    get: async (name) =>
-      await get(client, new GetObjectCommand({ Bucket, Key: prefix + name }), key),
+    get: async (name) => await get(client, new GetObjectCommand({ Bucket, Key: prefix + name }), key),
     put: async (name, bytes) => {
       const command = new PutObjectCommand({
         Bucket,
@@ -66,11 +65,7 @@ export const createVault = (client: S3Client, fleet: string, place: VaultPlace):
   };
 };
 
-const get = async (
-  client: S3Client,
-  command: GetObjectCommand,
-  key: string,
-): Promise<StoredObject> => {
+const get = async (client: S3Client, command: GetObjectCommand, key: string): Promise<StoredObject> => {
   const abortSignal = within(OBJECT_DEADLINE_MS);
   const read = async () => {
     const { Body, SSEKMSKeyId } = await client.send(command, { abortSignal });
@@ -85,17 +80,11 @@ const get = async (
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
     const { message, failure } = error;
-    return failure.kind === 'refused'
-      ? { ok: false, error: message }
-      : { ok: false, error: message, isPassing: true };
+    return failure.kind === 'refused' ? { ok: false, error: message } : { ok: false, error: message, isPassing: true };
   }
 };
 
-const list = async (
-  client: S3Client,
-  Bucket: string,
-  Prefix: string,
-): Promise<Fallible<readonly VaultObject[]>> => {
+const list = async (client: S3Client, Bucket: string, Prefix: string): Promise<Fallible<readonly VaultObject[]>> => {
   const abortSignal = within(LIST_DEADLINE_MS);
   const pages = paginateListObjectsV2({ client }, { Bucket, Prefix }, { abortSignal });
   const listed = await readingOf(pagesOf('s3:ListBucket', pages));

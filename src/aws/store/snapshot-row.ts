@@ -19,15 +19,12 @@ const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
 export const readVaultReport = async (
   parts: CourierTable,
   signal: AbortSignal,
-): Promise<Fallible<SnapshotReport | null>> =>
-  await readReport(parts, keyOf(parts.fleet), VAULT, signal);
+): Promise<Fallible<SnapshotReport | null>> => await readReport(parts, keyOf(parts.fleet), VAULT, signal);
 
 export const createKeeperRow = ({ table, fleet, clients }: CourierTable): KeeperRow => {
   // One attempt: a second would take its own first one for another function.
   const write = async (change: Parameters<typeof changeItem>[2]) =>
-    await readingOf(
-      changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)),
-    );
+    await readingOf(changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)));
   return {
     claim: async (holder, nowMs, untilMs) => {
       const claimed = await write({

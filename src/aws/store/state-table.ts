@@ -8,10 +8,7 @@ const PREFIX = 'fleet#';
 const DEADLINE_MS = 3_000;
 
 /** Which fleets it has a row of: all of them can be paused while Lambda is down. @throws StoreUnavailable */
-export const readFleetNames = async (
-  TableName: string,
-  client: DynamoDBClient,
-): Promise<readonly string[]> => {
+export const readFleetNames = async (TableName: string, client: DynamoDBClient): Promise<readonly string[]> => {
   const input = { TableName, ProjectionExpression: 'pk' };
   const pages = paginateScan({ client }, input, { abortSignal: within(DEADLINE_MS) });
   const items = await ofTable(TableName, pagesOf('dynamodb:Scan', pages));

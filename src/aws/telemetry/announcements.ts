@@ -19,17 +19,13 @@ export const announcements = (report: TickReport): readonly QuorateEvent[] => {
   return [{ name: MOMENTS[phase], detail: detailOf(report, failover) }];
 };
 
-const detailOf = (
-  { fleet, atMs, mode, carried }: TickReport,
-  failover: Failover,
-): EventDetail<'UsersMoving'> => {
+const detailOf = ({ fleet, atMs, mode, carried }: TickReport, failover: Failover): EventDetail<'UsersMoving'> => {
   const { fence, from, to } = failover;
   const word = sessionsOf(carried, fence);
   const loggedOut = loggedOutBy(word, isRestoring(failover));
   // After a loss of quorum even a complete copy lacks the sessions that only the failed members held, and nothing counts those.
   const isUncertain =
-    doubtAboutCopy(failover, word) !== null ||
-    (loggedOut === 'nobody' && failover.begunBy === 'loss');
+    doubtAboutCopy(failover, word) !== null || (loggedOut === 'nobody' && failover.begunBy === 'loss');
   return {
     fleet,
     atMs,
@@ -43,26 +39,19 @@ const detailOf = (
 };
 
 /** What the courier says of this job; nothing else counts. */
-export const sessionsOf = (
-  carried: ReplicationReport | null,
-  fence: number,
-): ReplicationReport | null => (carried?.job === fence ? carried : null);
+export const sessionsOf = (carried: ReplicationReport | null, fence: number): ReplicationReport | null =>
+  carried?.job === fence ? carried : null;
 
 /**
  * Counts users whose session lives in the cluster; sessions that were about to expire are not counted. Users who logged in after the
  * vault's last generation are logged out, even if all of it was restored.
  */
-const loggedOutBy = (
-  word: ReplicationReport | null,
-  isVault: boolean,
-): EventDetail<'UsersMoving'>['loggedOut'] => {
+const loggedOutBy = (word: ReplicationReport | null, isVault: boolean): EventDetail<'UsersMoving'>['loggedOut'] => {
   if (!isVault && word !== null && word.passes > 0 && word.unreachable === 0) return 'nobody';
   return word !== null && word.moved > 0 ? 'some' : 'everybody';
 };
 
-export const counted = (
-  word: ReplicationReport | null,
-): EventDetail<'FailoverEnded'>['sessions'] => {
+export const counted = (word: ReplicationReport | null): EventDetail<'FailoverEnded'>['sessions'] => {
   if (word === null) return null;
   const { moved, expired, unreachable, conflicts } = word;
   return { moved, expired, unreachable, conflicts };

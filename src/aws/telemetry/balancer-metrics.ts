@@ -74,8 +74,7 @@ const SERIES = {
 const queriesOf = (sources: readonly Source[]): MetricDataQuery[] => {
   const balancers = [...new Set(sources.map(({ LoadBalancer }) => LoadBalancer))];
   return Object.entries(SERIES).flatMap(([series, [MetricName, Stat]]) => {
-    const owners =
-      series === 'balancerErrors' ? balancers.map((LoadBalancer) => ({ LoadBalancer })) : sources;
+    const owners = series === 'balancerErrors' ? balancers.map((LoadBalancer) => ({ LoadBalancer })) : sources;
     return owners.map((owner, index) => {
       const Dimensions = Object.entries(owner).map(([Name, Value]) => ({ Name, Value }));
       const Metric = { Namespace: 'AWS/ApplicationELB', MetricName, Dimensions };

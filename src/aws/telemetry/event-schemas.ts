@@ -39,8 +39,7 @@ const FAILOVER_ACTS: readonly Action['kind'][] = [
 
 const OUTCOMES = ['done', 'failed', 'deferred', 'unknown', 'skipped'] as const;
 
-const described = <T extends v.GenericSchema>(schema: T, text: string) =>
-  v.pipe(schema, v.description(text));
+const described = <T extends v.GenericSchema>(schema: T, text: string) => v.pipe(schema, v.description(text));
 
 const Ms = v.pipe(v.number(), v.description('milliseconds since the epoch, controller clock'));
 
@@ -130,10 +129,7 @@ export const EVENT_SCHEMAS = {
     instanceId: v.string(),
     address: v.string(),
     act: v.picklist(ACTS),
-    outcome: described(
-      v.picklist(OUTCOMES),
-      'deferred: asked again; unknown: the reply was lost, the next look tells',
-    ),
+    outcome: described(v.picklist(OUTCOMES), 'deferred: asked again; unknown: the reply was lost, the next look tells'),
     detail: v.string(),
   }),
   MemberEvicted: v.object({
@@ -157,10 +153,7 @@ export const EVENT_SCHEMAS = {
   FailoverStarted: v.object({
     ...every,
     ...failover,
-    begunBy: described(
-      v.picklist(['loss', 'order']),
-      'loss: the majority was lost; order: asked for',
-    ),
+    begunBy: described(v.picklist(['loss', 'order']), 'loss: the majority was lost; order: asked for'),
     because: v.string(),
     expected: described(v.string(), 'what is expected to be lost, told before anything is done'),
     size: described(v.number(), 'members that the new cluster shall have'),

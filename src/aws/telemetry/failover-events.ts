@@ -63,9 +63,7 @@ export const failoverActEvent = (
   const failover = report.failover ?? report.failoverBefore;
   if (failover === null) return null;
   const about =
-    'target' in act
-      ? { side: null, instanceId: act.target.instanceId }
-      : { side: act.side, instanceId: null };
+    'target' in act ? { side: null, instanceId: act.target.instanceId } : { side: act.side, instanceId: null };
   const { phase } = failover;
   return {
     name: 'FailoverStepped',

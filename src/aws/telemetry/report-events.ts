@@ -28,8 +28,7 @@ export const eventsOf = (report: TickReport, toldHolds: readonly string[]): read
 export const holdKeysOf = (report: TickReport): readonly string[] => blocksOf(report.plan).map(keyOf);
 
 /** What another invocation told, as the row says. */
-export const knownHoldsOf = ({ heldBefore = [] }: TickReport): readonly string[] =>
-  heldBefore.map(keyOf);
+export const knownHoldsOf = ({ heldBefore = [] }: TickReport): readonly string[] => heldBefore.map(keyOf);
 
 const everyOf = ({ fleet, atMs, mode }: TickReport) => ({ fleet, atMs, mode });
 
@@ -100,8 +99,7 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
     const detail = {
       ...everyOf(report),
       fence:
-        [...evictions, ...unfinishedRestarts(report)].find((each) => each.instanceId === instanceId)
-          ?.fence ?? null,
+        [...evictions, ...unfinishedRestarts(report)].find((each) => each.instanceId === instanceId)?.fence ?? null,
       instanceId,
       address: act.target.address,
       act: act.kind,
@@ -171,18 +169,10 @@ export type Every = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;
 
 /** As urgent as the worst of them: what it is to prove is that it wakes a person. */
 export const testEvent = (every: Every, by: string, sender: Sender): QuorateEvent =>
-  noticeOf(
-    every,
-    { moment: 'test', severity: 'critical' },
-    signed(writeTest(every.fleet, by, sender.flags), sender),
-  );
+  noticeOf(every, { moment: 'test', severity: 'critical' }, signed(writeTest(every.fleet, by, sender.flags), sender));
 
 export const adviceEvent = (every: Every, advice: Advice, sender: Sender): QuorateEvent =>
-  noticeOf(
-    every,
-    { moment: 'advice', severity: 'info' },
-    signed(writeAdvice(advice, sender.flags), sender),
-  );
+  noticeOf(every, { moment: 'advice', severity: 'info' }, signed(writeAdvice(advice, sender.flags), sender));
 
 /** A message that is about no incident. */
 const noticeOf = (

@@ -49,9 +49,8 @@ export const emptied = ({ dueAtMs }: Tally): Tally => ({ ...NOTHING, dueAtMs });
 /** Calls that were made, whatever came of them. A generation for the vault changes nothing. */
 export const actsStartedIn = ({ outcome }: TickReport): number =>
   outcome?.kind === 'acted'
-    ? outcome.outcomes.filter(
-        ({ kind, outcome: how }) => kind !== 'keep' && how !== 'skipped' && how !== 'deferred',
-      ).length
+    ? outcome.outcomes.filter(({ kind, outcome: how }) => kind !== 'keep' && how !== 'skipped' && how !== 'deferred')
+        .length
     : 0;
 
 /** Without its table (I6) Quorate can neither act nor notify, so the alarm `blind` has to. An empty group needs no judgement. */

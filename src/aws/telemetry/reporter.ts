@@ -3,14 +3,10 @@
  * short deadline. A failing channel is logged once, and once more when it works again.
  */
 import { PutMetricDataCommand } from '@aws-sdk/client-cloudwatch';
-import {
-  PutEventsCommand,
-  type PutEventsRequestEntry,
-  type PutEventsResultEntry,
-} from '@aws-sdk/client-eventbridge';
+import { PutEventsCommand, type PutEventsRequestEntry, type PutEventsResultEntry } from '@aws-sdk/client-eventbridge';
 import type { Fleet, Settings } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
-import type { Clock, History, TickReport, Reporter } from '../../controller/ports.ts';
+import type { Clock, History, Reporter, TickReport } from '../../controller/ports.ts';
 import type { Log } from '../../system/log.ts';
 import { printableIn } from '../../text/printable.ts';
 import { call, slicesOf, within } from '../sdk/call.ts';
@@ -26,14 +22,7 @@ import {
   type Sender,
   testEvent,
 } from './report-events.ts';
-import {
-  actsStartedIn,
-  EMPTY_TALLY,
-  emptied,
-  metricsOf,
-  type Tally,
-  tallied,
-} from './report-metrics.ts';
+import { actsStartedIn, EMPTY_TALLY, emptied, metricsOf, type Tally, tallied } from './report-metrics.ts';
 
 /** The calls run side by side and the next tick waits for them. */
 const SEND_DEADLINE_MS = 1_000;
@@ -70,13 +59,10 @@ export const createReporter = (parts: ReporterParts): Reporter => {
     report: async (report, signal) => {
       logTick(parts.log, report);
       const deadline = within(SEND_DEADLINE_MS, signal);
-      await Promise.all(
-        [events, metrics, incidents].map(async (send) => await send(report, deadline)),
-      );
+      await Promise.all([events, metrics, incidents].map(async (send) => await send(report, deadline)));
     },
     notify: async (by) => await sendOne(parts, (every, sender) => testEvent(every, by, sender)),
-    advise: async (advice) =>
-      await sendOne(parts, (every, sender) => adviceEvent(every, advice, sender)),
+    advise: async (advice) => await sendOne(parts, (every, sender) => adviceEvent(every, advice, sender)),
   };
 };
 
@@ -125,20 +111,14 @@ const createQueue = (channel: string, { clients, settings, clock, log }: Reporte
         const command = new PutEventsCommand({ Entries: [...slice] });
         const sent = clients.retried.events.send(command, { abortSignal });
         const results = (await call('events:PutEvents', sent)).Entries ?? [];
-        unsent = [
-          ...slice.filter((_, index) => mayPass(results[index])),
-          ...unsent.slice(slice.length),
-        ];
+        unsent = [...slice.filter((_, index) => mayPass(results[index])), ...unsent.slice(slice.length)];
         throwIfRefused(results);
       }
     });
   };
 };
 
-const entryOf = (
-  { eventBus }: Pick<Settings, 'eventBus'>,
-  { name, detail }: QuorateEvent,
-): PutEventsRequestEntry => ({
+const entryOf = ({ eventBus }: Pick<Settings, 'eventBus'>, { name, detail }: QuorateEvent): PutEventsRequestEntry => ({
   EventBusName: eventBus,
   Source: 'quorate',
   DetailType: name,
@@ -194,8 +174,7 @@ const createMetrics = ({ fleet, clients, clock, log }: ReporterParts): Send => {
   return async (report, abortSignal) => {
     tally = tallied(tally, report);
     const nowMs = clock.nowMs();
-    const isNews =
-      report.changes.length > 0 || actsStartedIn(report) > 0 || report.usersFail?.isNew === true;
+    const isNews = report.changes.length > 0 || actsStartedIn(report) > 0 || report.usersFail?.isNew === true;
     await attempt(isNews || nowMs - sentAtMs >= everyMs, async () => {
       const MetricData = metricsOf(report, tally, isFrugal);
       const command = new PutMetricDataCommand({ Namespace: 'Quorate', MetricData });

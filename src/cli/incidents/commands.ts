@@ -12,8 +12,7 @@ export const DEMOS = ['metaspace-zombie', 'quorum-loss'] as const;
 
 const SUBJECT = 'a time during the incident (2026-11-23T20:00:05Z), latest, or a recording file';
 
-const isTolerances = (name: string | undefined): name is ProfileName =>
-  PROFILE_NAMES.some((each) => each === name);
+const isTolerances = (name: string | undefined): name is ProfileName => PROFILE_NAMES.some((each) => each === name);
 
 const withSource = (command: Command): Command =>
   command
@@ -27,9 +26,7 @@ const optionsFor = async (
   subject: string | undefined,
   { recordings = '' }: Pick<ReportOptions, 'recordings'>,
 ): Promise<GlobalOptions> =>
-  namesFile(subject)
-    ? offlineOptionsOf()
-    : await optionsOf({ isStoreOnly: !recordings.startsWith('s3://') });
+  namesFile(subject) ? offlineOptionsOf() : await optionsOf({ isStoreOnly: !recordings.startsWith('s3://') });
 
 export const addIncidents = (program: Command, run: Run): void => {
   const { terminal, setExit } = run;
@@ -45,9 +42,7 @@ export const addIncidents = (program: Command, run: Run): void => {
     .option('--out <file>', 'default: named after the incident; stdout for markdown')
     .action(async (subject: string | undefined, own: Own) => {
       const { report } = await import('./report.ts');
-      setExit(
-        await report({ ...(await optionsFor(run, subject, own)), ...own, subject }, terminal),
-      );
+      setExit(await report({ ...(await optionsFor(run, subject, own)), ...own, subject }, terminal));
     });
   withSource(program.command('replay'))
     .description('run a recording through this version, and compare')
@@ -65,12 +60,7 @@ export const addIncidents = (program: Command, run: Run): void => {
       // For every other command, and with any other name, `--profile` is an AWS profile.
       if (tolerances !== undefined) program.setOptionValue('profile', undefined);
       const { replay } = await import('./replay.ts');
-      setExit(
-        await replay(
-          { ...(await optionsFor(run, subject, own)), ...own, subject, tolerances },
-          terminal,
-        ),
-      );
+      setExit(await replay({ ...(await optionsFor(run, subject, own)), ...own, subject, tolerances }, terminal));
     });
   program
     .command('demo')

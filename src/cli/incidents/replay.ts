@@ -33,9 +33,7 @@ export const replayLines = (result: Replay, terminal: Terminal): readonly string
   const { ticks, identical, unreadable, gaps, difference } = result;
   if (ticks === 0) return ['The recording holds no ticks, so nothing was compared.'];
   const notes = [
-    ...(unreadable > 0
-      ? [`${plural(unreadable, 'tick')} not checked: this version cannot read them.`]
-      : []),
+    ...(unreadable > 0 ? [`${plural(unreadable, 'tick')} not checked: this version cannot read them.`] : []),
     ...(gaps > 0 ? [`${plural(gaps, 'gap')} in the recording: ticks there were not checked.`] : []),
   ];
   if (difference === null) {

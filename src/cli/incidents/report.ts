@@ -78,9 +78,7 @@ export const save = async (path: string, content: string | Uint8Array): Promise<
 };
 
 export const summaryLines = (data: IncidentReport, terminal: Terminal): readonly string[] => {
-  const { title, startedAtMs, status, figures, impact, causes, changes, caveats } = printableIn(
-    data.summary,
-  );
+  const { title, startedAtMs, status, figures, impact, causes, changes, caveats } = printableIn(data.summary);
   const measured = figures.map(({ label, value }) => `${label.toLowerCase()} ${value}`);
   return [
     ...wrapped(title).map((line) => paint(terminal, 'bold', line)),

@@ -7,29 +7,13 @@ import type { StateStore } from '../../controller/ports.ts';
 import { COUNTS_LAG_MS, MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import { type Counts, type Scope, textOf } from '../../incidents/recording/format.ts';
-import {
-  RecordingRefused,
-  readRecording,
-  type Source,
-  UNPACKED_MAX_BYTES,
-} from '../../incidents/recording/read.ts';
+import { RecordingRefused, readRecording, type Source, UNPACKED_MAX_BYTES } from '../../incidents/recording/read.ts';
 import { headerOf } from '../../incidents/recording/recorder.ts';
-import {
-  DAY_MS,
-  RETENTION_DAYS,
-  type SegmentReader,
-  segmentsIn,
-} from '../../incidents/recording/segments.ts';
+import { DAY_MS, RETENTION_DAYS, type SegmentReader, segmentsIn } from '../../incidents/recording/segments.ts';
 import { countsIn } from '../../incidents/report/balancer-counts.ts';
 import { endOf } from '../../incidents/report/timeline.ts';
 import { createRecordingFolder } from '../../system/recording-folder.ts';
-import {
-  chooseFleetName,
-  type GlobalOptions,
-  openStore,
-  recordingsFolder,
-  WrongUsage,
-} from '../shared/options.ts';
+import { chooseFleetName, type GlobalOptions, openStore, recordingsFolder, WrongUsage } from '../shared/options.ts';
 import { namesFile, TIME } from './subject.ts';
 
 export interface SourceOptions extends GlobalOptions {
@@ -91,8 +75,7 @@ const scopeOf = async (options: SourceOptions, fleet: string, nowMs: number): Pr
     fromMs: fromMs || (incident?.sinceMs ?? nowMs) - MARGIN_MS,
     toMs: Math.min(nowMs, toMs || endMs + MARGIN_MS),
   };
-  if (scope.fromMs >= scope.toMs)
-    throw new WrongUsage('--from must be before --to, and in the past');
+  if (scope.fromMs >= scope.toMs) throw new WrongUsage('--from must be before --to, and in the past');
   if (scope.toMs - scope.fromMs > RETENTION_DAYS * DAY_MS) {
     throw new WrongUsage(`recordings expire after ${RETENTION_DAYS} days: choose a later --from`);
   }
@@ -106,19 +89,14 @@ const scopeOf = async (options: SourceOptions, fleet: string, nowMs: number): Pr
   };
 };
 
-const findIncident = async (
-  options: SourceOptions,
-  fleet: string,
-  nowMs: number,
-): Promise<Incident> => {
+const findIncident = async (options: SourceOptions, fleet: string, nowMs: number): Promise<Incident> => {
   const { subject = 'latest' } = options;
   const atMs = subject === 'latest' ? nowMs : timeOf('INCIDENT', subject);
   const { store, close } = await openStore(options.store, false);
   try {
     // A time without seconds may lie just before the incident that it means.
     const found = await lastStartedBefore(store, fleet, Math.min(nowMs, atMs + MARGIN_MS));
-    const isMeant =
-      found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + QUIET_MS);
+    const isMeant = found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + QUIET_MS);
     if (isMeant) return found;
     throw new StoreUnavailable(
       subject === 'latest'
@@ -133,11 +111,7 @@ const findIncident = async (
 /** The history has an item for each day, and one read of it has a deadline of seconds, so it is searched backwards a few days at a time. */
 const SEARCH_STEP_MS = 3 * DAY_MS;
 
-const lastStartedBefore = async (
-  store: StateStore,
-  fleet: string,
-  atMs: number,
-): Promise<Incident | undefined> => {
+const lastStartedBefore = async (store: StateStore, fleet: string, atMs: number): Promise<Incident | undefined> => {
   // The state has the incident that is under way, in a newer version than the history.
   const current = (await store.load(fleet)).state?.incident;
   if (current !== undefined && current.sinceMs <= atMs) return current;
@@ -149,11 +123,7 @@ const lastStartedBefore = async (
 };
 
 /** The stored segments of a period, followed by the scope. Without segments an incident still gives a report, from the history alone. */
-async function* stored(
-  options: SourceOptions,
-  fleet: string,
-  scope: Scope,
-): AsyncGenerator<Uint8Array> {
+async function* stored(options: SourceOptions, fleet: string, scope: Scope): AsyncGenerator<Uint8Array> {
   const { readers, close } = await openReaders(options);
   try {
     let isEmpty = true;

@@ -16,28 +16,17 @@ export const auditLines = (report: AuditReport, terminal: Terminal): readonly st
     `${paint(terminal, 'bold', fleet)}  ${paint(terminal, colour, isKnown ? summary : 'cannot tell')}`,
     ...findings.flatMap((finding) => ['', ...findingLines(finding, terminal)]),
     ...restartLines(findings),
-    ...(isKnown ? report.recommendations : []).flatMap((each) => [
-      '',
-      ...findingLines(each, terminal, 'advice'),
-    ]),
+    ...(isKnown ? report.recommendations : []).flatMap((each) => ['', ...findingLines(each, terminal, 'advice')]),
     ...(isKnown ? ['', ...caseLines(cases, terminal)] : []),
     ...(findings.length > 1 ? labelled('begin with', titleOf(first?.name ?? '')) : []),
-    ...(unread.length === 0
-      ? []
-      : ['', isKnown ? 'not checked, and left out of the worst cases:' : 'not checked:']),
+    ...(unread.length === 0 ? [] : ['', isKnown ? 'not checked, and left out of the worst cases:' : 'not checked:']),
     ...unread.flatMap(({ what, why }) => labelled('', `${what}: ${why}`, 2)),
   ];
 };
 
 const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[] => [
-  paint(
-    terminal,
-    'dim',
-    rowOf('in the worst case', 'detected', 'mitigated', 'recovered', 'unaided'),
-  ),
-  ...cases.map((each) =>
-    rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(timeOf)),
-  ),
+  paint(terminal, 'dim', rowOf('in the worst case', 'detected', 'mitigated', 'recovered', 'unaided')),
+  ...cases.map((each) => rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(timeOf))),
   ...labelled('unaided', 'time to mitigation when Quorate cannot act'),
   ...weakestLines(cases),
 ];
@@ -45,8 +34,7 @@ const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[
 const rowOf = (fault: string, ...times: readonly string[]): string =>
   `${fault.padEnd(34)}${times.map((time) => time.padStart(10)).join('')}`;
 
-const timeOf = (seconds: number | null): string =>
-  seconds === null ? 'never' : span(seconds * 1000);
+const timeOf = (seconds: number | null): string => (seconds === null ? 'never' : span(seconds * 1000));
 
 /** The longest stretch of the fault that lasts longest. */
 const weakestLines = (cases: readonly Case[]): readonly string[] => {

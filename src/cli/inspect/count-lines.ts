@@ -15,13 +15,7 @@ export const countLines = (summary: Summary | undefined, nowMs: number): readonl
   const { fromMs, requests, errors, responseMs } = last;
   const time = responseMs === null ? 'unknown' : `${count(responseMs)} ms`;
   return [
-    ...labelled(
-      'requests',
-      `${count(errors)} of ${plural(requests, 'request')} got a 5xx; mean response time ${time}`,
-    ),
-    ...labelled(
-      '',
-      `in the minute that ended ${span(nowMs - fromMs - MINUTE_MS)} ago (CloudWatch)`,
-    ),
+    ...labelled('requests', `${count(errors)} of ${plural(requests, 'request')} got a 5xx; mean response time ${time}`),
+    ...labelled('', `in the minute that ended ${span(nowMs - fromMs - MINUTE_MS)} ago (CloudWatch)`),
   ];
 };

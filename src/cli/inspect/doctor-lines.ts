@@ -1,13 +1,7 @@
 /** Doctor's results for people: one line for each capability, with the fixes below it. */
 
 import type { Refusal } from '../../api/reply.ts';
-import {
-  CAPABILITY_LABELS,
-  type Capability,
-  type Check,
-  type DoctorReport,
-  type Status,
-} from '../../doctor/report.ts';
+import { CAPABILITY_LABELS, type Capability, type Check, type DoctorReport, type Status } from '../../doctor/report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
@@ -31,10 +25,7 @@ const LABEL_WIDTH = 15;
 const STATUS_WIDTH = 13;
 const INDENT = LABEL_WIDTH + STATUS_WIDTH;
 
-export const doctorLines = (
-  results: readonly DoctorResult[],
-  terminal: Terminal,
-): readonly string[] =>
+export const doctorLines = (results: readonly DoctorResult[], terminal: Terminal): readonly string[] =>
   results.flatMap((result, index) => [
     ...(index === 0 ? [] : ['']),
     `${paint(terminal, 'bold', result.fleet)}  doctor${'because' in result ? '' : `, mode ${result.mode}`}`,
@@ -45,9 +36,7 @@ export const resultLines = (result: DoctorResult, terminal: Terminal): readonly 
   'because' in result
     ? statusLines('doctor', 'not-checked', result.because, terminal)
     : [
-        ...result.capabilities.flatMap((each) =>
-          capabilityLines(CAPABILITY_LABELS[each.name], each, terminal),
-        ),
+        ...result.capabilities.flatMap((each) => capabilityLines(CAPABILITY_LABELS[each.name], each, terminal)),
         ...(result.file === undefined
           ? []
           : capabilityLines('fleets file', { ...result.file, checks: [result.file] }, terminal)),
@@ -64,8 +53,7 @@ const capabilityLines = (
   { status, checks }: Pick<Capability, 'status' | 'checks'>,
   terminal: Terminal,
 ): readonly string[] => {
-  const having = (wanted: Status): readonly Check[] =>
-    checks.filter((check) => check.status === wanted);
+  const having = (wanted: Status): readonly Check[] => checks.filter((check) => check.status === wanted);
   const summary = having('ok')
     .map(({ detail }) => detail)
     .join('; ');
@@ -79,17 +67,10 @@ const capabilityLines = (
   ];
 };
 
-const statusLines = (
-  label: string,
-  status: Status,
-  text: string,
-  terminal: Terminal,
-): readonly string[] => {
+const statusLines = (label: string, status: Status, text: string, terminal: Terminal): readonly string[] => {
   const [word, colour] = STATUSES[status];
   const start = `${label.padEnd(LABEL_WIDTH)}${paint(terminal, colour, word)}${' '.repeat(STATUS_WIDTH - word.length)}`;
-  return labelled('', text, INDENT).map((line, index) =>
-    index === 0 ? `${start}${line.slice(INDENT)}` : line,
-  );
+  return labelled('', text, INDENT).map((line, index) => (index === 0 ? `${start}${line.slice(INDENT)}` : line));
 };
 
 const belowLabel = (word: string, text: string): readonly string[] =>
@@ -102,11 +83,7 @@ const fixLines = ({ fix, commands = [] }: Check): readonly string[] => [
 ];
 
 /** The last result in one sentence, for `status`. */
-export const lastDoctorLines = (
-  last: DoctorReport,
-  nowMs: number,
-  flags: string,
-): readonly string[] => {
+export const lastDoctorLines = (last: DoctorReport, nowMs: number, flags: string): readonly string[] => {
   const command = `npx --no-install quorate doctor ${flags}`;
   const parts = (['failed', 'not-checked', 'ok'] as const).flatMap((status) => {
     const labels = last.capabilities

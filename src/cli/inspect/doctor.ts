@@ -73,11 +73,7 @@ export const askDoctor = async (
   return { fleet: request.fleet, verdict: 'unknown', why, because: byHand(message) };
 };
 
-const invoke = async (
-  stage: string,
-  request: DoctorRequest,
-  signal: AbortSignal | undefined,
-): Promise<unknown> => {
+const invoke = async (stage: string, request: DoctorRequest, signal: AbortSignal | undefined): Promise<unknown> => {
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS });
   const name = `quorate-${stage}-doctor`;

@@ -11,9 +11,7 @@ export const EvictionReport = v.pipe(
   ExplainReport,
   v.transform((report) => {
     const nodes = report.nodes.map((node) => {
-      const holds = node.holds.filter(
-        ({ override }) => override?.name !== 'evict' && override?.name !== 'replace',
-      );
+      const holds = node.holds.filter(({ override }) => override?.name !== 'evict' && override?.name !== 'replace');
       return { ...node, holds };
     });
     const isHeld = nodes.some(({ holds }) => holds.length > 0);
@@ -37,17 +35,11 @@ export const evictionLines = (
         : paint(terminal, 'yellow', 'would be refused'),
     ),
     ...(holds.length === 0
-      ? labelled(
-          'to run it',
-          `npx --no-install quorate evict ${instanceId} ${flags} --reason "..."`,
-        )
+      ? labelled('to run it', `npx --no-install quorate evict ${instanceId} ${flags} --reason "..."`)
       : heldLines('blocked by', holds, atMs)),
     ...labelled('by itself', next),
     ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),
     ...labelled('would lose', expectedLoss ?? 'unknown'),
-    ...labelled(
-      'the node',
-      `${condition}${suspected === undefined ? '' : `, ${suspected}`}: ${because}`,
-    ),
+    ...labelled('the node', `${condition}${suspected === undefined ? '' : `, ${suspected}`}: ${because}`),
   ]),
 ];

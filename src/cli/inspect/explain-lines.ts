@@ -10,22 +10,12 @@ import { caveatLines, headLines, heldLines, NEVER_EVICTED } from './report-lines
 const LOST: readonly string[] = ['QuorumLost', 'Down'];
 
 /** @param flags what a command needs to mean this fleet */
-export const explainLines = (
-  report: ExplainReport,
-  terminal: Terminal,
-  flags: string,
-): readonly string[] => [
+export const explainLines = (report: ExplainReport, terminal: Terminal, flags: string): readonly string[] => [
   ...headLines(report, terminal),
   ...(LOST.includes(report.cluster.condition)
-    ? labelled(
-        'you',
-        `npx --no-install quorate failover --dry-run ${flags}: evicting a member does not help`,
-      )
+    ? labelled('you', `npx --no-install quorate failover --dry-run ${flags}: evicting a member does not help`)
     : []),
-  ...report.nodes.flatMap((node, index) => [
-    ...(index === 0 ? [] : ['']),
-    ...nodeLines(node, report.atMs, terminal),
-  ]),
+  ...report.nodes.flatMap((node, index) => [...(index === 0 ? [] : ['']), ...nodeLines(node, report.atMs, terminal)]),
   ...caveatLines(report.caveats, terminal),
 ];
 
@@ -33,8 +23,7 @@ const nodeLines = (node: NodeReport, nowMs: number, terminal: Terminal): readonl
   const { instanceId, address, condition, meaning, because, sinceMs, streaks, lists } = node;
   const lasting = sinceMs === null ? '' : ` for ${span(nowMs - sinceMs)}`;
   const how = node.suspected === undefined ? lasting : `, ${node.suspected}`;
-  const isQuiet =
-    NEVER_EVICTED.includes(condition) || (node.holds.length === 0 && streaks.length === 0);
+  const isQuiet = NEVER_EVICTED.includes(condition) || (node.holds.length === 0 && streaks.length === 0);
   return [
     `${paint(terminal, 'bold', instanceId)}  ${address}  ${paintCondition(terminal, condition)}${how}`,
     ...labelled('next', node.next),
@@ -43,10 +32,7 @@ const nodeLines = (node: NodeReport, nowMs: number, terminal: Terminal): readonl
     ...node.evidence.flatMap(evidenceLines),
     ...streaks.flatMap((streak) => labelled('tolerance', streakWords(streak, nowMs))),
     ...labelled('lists', lists === null ? 'no usable member list' : lists.join(', ')),
-    ...labelled(
-      'listed by',
-      node.listedBy.length === 0 ? 'no other member' : node.listedBy.join(', '),
-    ),
+    ...labelled('listed by', node.listedBy.length === 0 ? 'no other member' : node.listedBy.join(', ')),
     ...labelled('AWS', node.aws.join(', ')),
     ...(isQuiet ? [] : heldLines('blocked by', node.holds, nowMs)),
   ];

@@ -16,8 +16,7 @@ export const withChecks = async (
   terminal: Terminal,
 ): Promise<CheckedReport> => {
   const hasStandby = report.path === 'move' || report.against.length > 0;
-  if (!hasStandby || options.local === true || report.cluster.condition !== 'Quorate')
-    return report;
+  if (!hasStandby || options.local === true || report.cluster.condition !== 'Quorate') return report;
   const asked = askDoctor(options, { fleet: report.fleet, trigger: 'dry-run' }, terminal);
   const doctor = await withProgress("doctor's checks", asked, terminal);
   return { ...report, doctor, ...(doctor.verdict === 'unhealthy' && { verdict: 'unhealthy' }) };
@@ -25,11 +24,7 @@ export const withChecks = async (
 
 const WARNING = 'The command would be accepted, but the failover may not work: a check FAILED.';
 
-export const checkedFailoverLines = (
-  report: CheckedReport,
-  terminal: Terminal,
-  flags: string,
-): readonly string[] => {
+export const checkedFailoverLines = (report: CheckedReport, terminal: Terminal, flags: string): readonly string[] => {
   const { doctor, answer } = report;
   const isMisleading = doctor?.verdict === 'unhealthy' && answer.status === 'accepted';
   return [

@@ -12,11 +12,7 @@ const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
 };
 
 /** Nothing was ordered: what would be said to an order, and how one is given. */
-const answerWords = (
-  { kind, answer }: FailoverReport,
-  terminal: Terminal,
-  flags: string,
-): string => {
+const answerWords = ({ kind, answer }: FailoverReport, terminal: Terminal, flags: string): string => {
   switch (answer.status) {
     case 'accepted': {
       const command = `npx --no-install quorate failover ${flags}${kind === 'move' ? ' --planned' : ''} --reason "..."`;
@@ -33,9 +29,7 @@ const answerWords = (
 const OTHER_MAPS_MAX = 10;
 
 const mapLines = (maps: readonly MapSize[]): readonly string[] => {
-  const others = maps
-    .filter(({ isNamed }) => !isNamed)
-    .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
+  const others = maps.filter(({ isNamed }) => !isNamed).toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
   const more = others.length - OTHER_MAPS_MAX;
   return [
     ...maps.filter(({ isNamed }) => isNamed).map((map) => `${describeMapSize(map)}: copied`),
@@ -45,11 +39,7 @@ const mapLines = (maps: readonly MapSize[]): readonly string[] => {
 };
 
 /** @param flags what a command needs to mean this fleet */
-export const failoverLines = (
-  report: FailoverReport,
-  terminal: Terminal,
-  flags: string,
-): readonly string[] => {
+export const failoverLines = (report: FailoverReport, terminal: Terminal, flags: string): readonly string[] => {
   const { atMs, path, because, expected, steps, against, caveats } = report;
   return [
     ...headLines(report, terminal),

@@ -77,10 +77,7 @@ const feltWords = (feltMs: number): string =>
 
 const memberWords = (member: Affected): string => {
   const { instanceId, because, sinceMs, dueAtMs } = member;
-  const due =
-    dueAtMs === undefined
-      ? ''
-      : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
+  const due = dueAtMs === undefined ? '' : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
   return `${instanceId} ${conditionOf(member)}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${outcomeWords(member)}${due}`;
 };
 
@@ -98,9 +95,7 @@ const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {
     case 'recovered':
       return `recovered by itself ${after}`;
     case 'evicted':
-      return askedBy === undefined
-        ? `evicted by Quorate ${after}`
-        : `evicted ${after}, asked for by ${askedBy}`;
+      return askedBy === undefined ? `evicted by Quorate ${after}` : `evicted ${after}, asked for by ${askedBy}`;
     case 'taken':
       return `removed externally ${after}: Auto Scaling, a person or a program`;
     default:

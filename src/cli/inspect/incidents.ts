@@ -17,9 +17,7 @@ export const readIncidents = async (
   const known = (await history?.recall(fleet, sinceMs - DAY_MS, nowMs)) ?? [];
   const last = state?.incident;
   const others = known.filter((each) => each.sinceMs !== last?.sinceMs);
-  return [...others, ...(last === undefined ? [] : [last])].filter(
-    ({ endedMs }) => (endedMs ?? nowMs) >= sinceMs,
-  );
+  return [...others, ...(last === undefined ? [] : [last])].filter(({ endedMs }) => (endedMs ?? nowMs) >= sinceMs);
 };
 
 /** What became of members that would have been evicted, had the fleet not been in shadow mode. */

@@ -9,10 +9,7 @@ export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly 
   if (steps.length === 0) return head;
   return [
     ...head,
-    ...labelled(
-      '',
-      `Paste this within ${span(validUntilMs - nowMs)}. It stops at the first error.`,
-    ),
+    ...labelled('', `Paste this within ${span(validUntilMs - nowMs)}. It stops at the first error.`),
     '',
     "AWS_PAGER= bash -e <<'EOF'",
     ...steps.flatMap(({ what, commands }) => [`# ${what}`, ...commands.flatMap(continued)]),

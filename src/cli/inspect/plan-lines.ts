@@ -33,46 +33,29 @@ const troubleLines = (
   return [
     `${instanceId}  ${address}  ${paintCondition(terminal, condition)}${how}`,
     ...labelled('because', because),
-    ...(more.length === 0 || NEVER_EVICTED.includes(condition)
-      ? []
-      : heldLines('blocked by', more, atMs)),
+    ...(more.length === 0 || NEVER_EVICTED.includes(condition) ? [] : heldLines('blocked by', more, atMs)),
   ];
 };
 
 const stepLines = ({ acts, reason, lastLook, holds }: Step, nowMs: number): readonly string[] => {
   if (acts.length === 0) {
     const held = holds.length === 0 ? [] : heldLines('blocked by', holds, nowMs);
-    return [
-      ...labelled('would do', holds.length === 0 ? `nothing: ${reason}` : 'nothing'),
-      ...held,
-    ];
+    return [...labelled('would do', holds.length === 0 ? `nothing: ${reason}` : 'nothing'), ...held];
   }
   return [
     ...listed('would do', acts.map(stepWords)),
     ...labelled('because', reason),
-    ...(lastLook
-      ? labelled('before', 'a final check: if the member is healthy again, no action is taken')
-      : []),
+    ...(lastLook ? labelled('before', 'a final check: if the member is healthy again, no action is taken') : []),
   ];
 };
 
-const stepWords = ({
-  kind,
-  instanceId,
-  address,
-  side,
-  ifSilentAtMs,
-}: Step['acts'][number]): string => {
+const stepWords = ({ kind, instanceId, address, side, ifSilentAtMs }: Step['acts'][number]): string => {
   const what = instanceId === null ? (side ?? '') : `${instanceId} (${address ?? ''})`;
   return `${kind} ${what}${ifSilentAtMs === undefined ? '' : ' if it stays silent'}`.trim();
 };
 
 /** New fleets are in shadow so that people can compare. */
-const unheldLines = (
-  { acts, holds }: Step,
-  mode: PlanReport['mode'],
-  nowMs: number,
-): readonly string[] => {
+const unheldLines = ({ acts, holds }: Step, mode: PlanReport['mode'], nowMs: number): readonly string[] => {
   const label = mode === 'shadow' ? 'act mode' : 'unpaused';
   if (acts.length === 0) {
     return holds.length === 0 ? labelled(label, 'nothing either') : heldLines(label, holds, nowMs);

@@ -12,10 +12,7 @@ const COLOURS: Readonly<Record<Round, Colour>> = {
   unseen: 'yellow',
 };
 
-export const probeLines = (
-  { fleet, nodes, blind }: ProbeReport,
-  terminal: Terminal,
-): readonly string[] => [
+export const probeLines = ({ fleet, nodes, blind }: ProbeReport, terminal: Terminal): readonly string[] => [
   `${paint(terminal, 'bold', fleet)}  one round, ${nodes.length} ${nodes.length === 1 ? 'node' : 'nodes'}`,
   ...nodes.flatMap(({ instanceId, address, round, evidence }) => [
     '',
@@ -33,9 +30,7 @@ const UNREAD = 'cannot be read';
 
 const observerLines = ({ observer, says, answers }: Evidence): readonly string[] => [
   `  ${observer}: ${says === 'unseen' && answers.length > 0 ? UNREAD : says}`,
-  ...answers.flatMap(({ probe, answer }) =>
-    labelled(`    ${ASKED[probe] ?? probe}`, answer, INDENT),
-  ),
+  ...answers.flatMap(({ probe, answer }) => labelled(`    ${ASKED[probe] ?? probe}`, answer, INDENT)),
 ];
 
 const INDENT = 26;

@@ -22,19 +22,11 @@ export const plan = async (options: BackendOptions, terminal: Terminal): Promise
   await show(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
 
 /** @param instanceId absent: all nodes */
-export const explain = async (
-  options: BackendOptions,
-  terminal: Terminal,
-  instanceId?: string,
-): Promise<Exit> =>
+export const explain = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'explain', instanceId }, [ExplainReport, explainLines]);
 
 /** @param instanceId absent: all nodes */
-export const probe = async (
-  options: BackendOptions,
-  terminal: Terminal,
-  instanceId?: string,
-): Promise<Exit> =>
+export const probe = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
 
 /** Shows what a failover would do, and doctor's checks of it; nothing is ordered. */
@@ -55,19 +47,11 @@ export const failover = async (
 };
 
 /** Shows what would be said to an order to evict this node; nothing is ordered. */
-export const eviction = async (
-  options: BackendOptions,
-  terminal: Terminal,
-  instanceId: string,
-): Promise<Exit> =>
+export const eviction = async (options: BackendOptions, terminal: Terminal, instanceId: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
 
 /** Shows what would be said to a command to restart this member; nothing is ordered. */
-export const restart = async (
-  options: BackendOptions,
-  terminal: Terminal,
-  instanceId: string,
-): Promise<Exit> =>
+export const restart = async (options: BackendOptions, terminal: Terminal, instanceId: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'restart', instanceId }, [RestartReport, restartLines]);
 
 /** A query, before its fleet is known. */

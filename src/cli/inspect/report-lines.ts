@@ -12,9 +12,7 @@ interface Head {
 }
 
 export const headLines = ({ fleet, cluster }: Head, terminal: Terminal): readonly string[] =>
-  wrapped(
-    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.condition)}: ${cluster.because}`,
-  );
+  wrapped(`${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.condition)}: ${cluster.because}`);
 
 /** Conditions of nodes that are left alone, whatever any rail says. */
 export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unknown'];
@@ -22,11 +20,7 @@ export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unk
 type Held = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
 
 /** One below the other; the label stands beside the first. */
-export const heldLines = (
-  label: string,
-  holds: readonly Held[],
-  nowMs: number,
-): readonly string[] => {
+export const heldLines = (label: string, holds: readonly Held[], nowMs: number): readonly string[] => {
   const words = holds.map(({ rail, reason, untilMs }) => {
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
     return `${ruleName(rail)}: ${reason}${left}`;
@@ -39,9 +33,4 @@ export const heldLines = (
 export const caveatLines = (caveats: readonly string[], terminal: Terminal): readonly string[] =>
   caveats.length === 0
     ? []
-    : [
-        '',
-        ...caveats
-          .flatMap((caveat) => labelled('note', caveat))
-          .map((line) => paint(terminal, 'yellow', line)),
-      ];
+    : ['', ...caveats.flatMap((caveat) => labelled('note', caveat)).map((line) => paint(terminal, 'yellow', line))];

@@ -11,26 +11,19 @@ export const restartLines = (
   flags: string,
 ): readonly string[] => {
   if (plan === null) {
-    const words =
-      answer.status === 'refused' ? `would be refused: ${answer.detail}` : answer.detail;
+    const words = answer.status === 'refused' ? `would be refused: ${answer.detail}` : answer.detail;
     return [...headLines(head, terminal), ...labelled('command', words)];
   }
   const end = plan.isGraceful ? 'stop its member gracefully' : 'kill its member';
   return [
     ...headLines(head, terminal),
     ...labelled('command', paint(terminal, 'green', 'would be accepted')),
-    ...labelled(
-      'to run it',
-      `npx --no-install quorate restart ${instanceId} ${flags} --reason "..."`,
-    ),
+    ...labelled('to run it', `npx --no-install quorate restart ${instanceId} ${flags} --reason "..."`),
     ...labelled(
       'would do',
       `deregister ${instanceId}, ${end}, and start it again; replace the instance if the member does not come back`,
     ),
     ...labelled('would lose', plan.expectedLoss),
-    ...labelled(
-      'note',
-      'Not checked: whether a unit or container can start the member again. doctor checks that.',
-    ),
+    ...labelled('note', 'Not checked: whether a unit or container can start the member again. doctor checks that.'),
   ];
 };

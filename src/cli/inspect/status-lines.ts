@@ -12,16 +12,11 @@ import type { Eviction, EvictionStep, Fence } from '../../core/model/stored/evic
 import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
 import type { NodeCondition } from '../../core/model/stored/group.ts';
 import { operationsOf } from '../../core/operations.ts';
-import {
-  describeDepartures,
-  describeLoss,
-  describeOutage,
-  describeUnserved,
-} from '../../text/impact.ts';
+import { describeDepartures, describeLoss, describeOutage, describeUnserved } from '../../text/impact.ts';
 import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
 import { describeAside, describeTolerance, describeVault } from '../../text/tick.ts';
-import { adviceWords, RETIRE, advisoryOf } from '../../views/advisory.ts';
+import { adviceWords, advisoryOf, RETIRE } from '../../views/advisory.ts';
 import type { OrderStory } from '../../views/commands.ts';
 import { isStale, type Status } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
@@ -87,11 +82,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
 };
 
 /** How it is, what Quorate does, and what to do: a person who is paged needs no more. */
-const firstLines = (
-  told: Status & { readonly state: State },
-  flags: string,
-  terminal: Terminal,
-): readonly string[] => {
+const firstLines = (told: Status & { readonly state: State }, flags: string, terminal: Terminal): readonly string[] => {
   const { state, fleet, nowMs } = told;
   const situation = advisoryOf(told);
   const age = span(nowMs - activeGroupState(state).lastTickMs);
@@ -123,10 +114,7 @@ const lasting = ({ state, nowMs }: Status): string =>
 const followingLines = ({ following }: State): readonly string[] =>
   following === undefined
     ? []
-    : labelled(
-        'group',
-        [`${following.group}, selected by tag`, following.doubt ?? []].flat().join('; '),
-      );
+    : labelled('group', [`${following.group}, selected by tag`, following.doubt ?? []].flat().join('; '));
 
 const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const { summary } = state;
@@ -136,20 +124,14 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const others = [...new Set(holds.map(({ rail }) => rail))].filter((rail) => rail !== main?.rail);
   const held = seats.filter(({ instanceId }) => instanceId !== null).length;
   return [
-    ...labelled(
-      'because',
-      summary?.because ?? `${held} of ${seats.length} member slots are filled`,
-    ),
+    ...labelled('because', summary?.because ?? `${held} of ${seats.length} member slots are filled`),
     ...(main === undefined ? [] : heldLines('blocked by', [main], nowMs)),
     ...optional('', others.length === 0 ? null : `also by ${others.join(', ')}: see explain`),
   ];
 };
 
 /** Of several fleets one line each. */
-export const overviewLines = (
-  fleets: readonly (Status | Unreadable)[],
-  terminal: Terminal,
-): readonly string[] => {
+export const overviewLines = (fleets: readonly (Status | Unreadable)[], terminal: Terminal): readonly string[] => {
   const width = Math.max(...fleets.map(({ fleet }) => fleet.length)) + 2;
   return fleets.flatMap((told) => {
     const name = told.fleet.padEnd(width);
@@ -171,8 +153,7 @@ export interface Unreadable {
 const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly string[] => {
   const nodes = Object.entries(activeGroupState(state).nodes).toSorted(
     ([a, one], [b, other]) =>
-      WORST_FIRST.indexOf(one.condition) - WORST_FIRST.indexOf(other.condition) ||
-      a.localeCompare(b),
+      WORST_FIRST.indexOf(one.condition) - WORST_FIRST.indexOf(other.condition) || a.localeCompare(b),
   );
   if (nodes.length === 0) return ['no nodes'];
   const header = `${'node'.padEnd(21)}${'address'.padEnd(17)}${'condition'.padEnd(13)}since`;
@@ -182,11 +163,7 @@ const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly st
     const suspect = state.summary?.suspects.find((each) => each.instanceId === instanceId);
     return suspect === undefined
       ? `${place}${word}${' '.repeat(13 - condition.length)}${span(nowMs - conditionSinceMs)}`
-      : labelled(
-          place,
-          `${word}, ${describeTolerance(suspect, activeGroupState(state).lastTickMs)}`,
-          place.length,
-        );
+      : labelled(place, `${word}, ${describeTolerance(suspect, activeGroupState(state).lastTickMs)}`, place.length);
   });
   return [paint(terminal, 'dim', header), ...rows];
 };
@@ -198,19 +175,14 @@ const operationLines = (state: State, nowMs: number): readonly string[] => {
     const { kind, record } = operation;
     if (kind === 'eviction') return evictionLines(record, nowMs);
     if (kind === 'failover') return failoverLines(record, nowMs);
-    const age =
-      kind === 'restart' || kind === 'replacement' ? `, ${span(nowMs - record.startedAtMs)}` : '';
+    const age = kind === 'restart' || kind === 'replacement' ? `, ${span(nowMs - record.startedAtMs)}` : '';
     return labelled('in flight', `${describeOperation(operation)}${age}`);
   });
 };
 
 const earlyDrainLines = (state: State, nowMs: number): readonly string[] =>
   state.aside
-    .filter(
-      (each) =>
-        each.isEarly === true &&
-        ![...state.evictions, ...unfinishedRestarts(state)].some(isSame(each)),
-    )
+    .filter((each) => each.isEarly === true && ![...state.evictions, ...unfinishedRestarts(state)].some(isSame(each)))
     .flatMap((each) => labelled('drain', describeAside(each, nowMs)));
 
 const endedRestartLines = ({ restarts = [] }: State, nowMs: number): readonly string[] =>
@@ -241,22 +213,13 @@ const failoverLines = (failover: Failover, nowMs: number): readonly string[] => 
   ];
 };
 
-const retainedLines = (
-  { retained, summary }: State,
-  flags: string,
-  nowMs: number,
-): readonly string[] => {
+const retainedLines = ({ retained, summary }: State, flags: string, nowMs: number): readonly string[] => {
   if (retained === undefined) return [];
   const { side, sinceMs, retiring } = retained;
   if (retiring !== undefined) return labelled('old group', `${side} is being retired`);
   return [
-    ...labelled(
-      'old group',
-      `${side} is still running, ${span(nowMs - sinceMs)} after the failover`,
-    ),
-    ...(impactOf(summary, 'unrouted') === undefined
-      ? labelled('', adviceWords({ you: RETIRE }, flags))
-      : []),
+    ...labelled('old group', `${side} is still running, ${span(nowMs - sinceMs)} after the failover`),
+    ...(impactOf(summary, 'unrouted') === undefined ? labelled('', adviceWords({ you: RETIRE }, flags)) : []),
   ];
 };
 

@@ -10,14 +10,7 @@ import { severityOf, statusReport, statusVerdict } from '../../views/status-repo
 import { type Verdict, worstOf } from '../../views/verdict.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { labelled } from '../shared/layout.ts';
-import {
-  commandLine,
-  flagsOf,
-  fleetNames,
-  type GlobalOptions,
-  type OpenStore,
-  openStore,
-} from '../shared/options.ts';
+import { commandLine, flagsOf, fleetNames, type GlobalOptions, type OpenStore, openStore } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { EXIT, type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
 import { readIncidents, scoreOf, type Told } from './incidents.ts';
@@ -28,9 +21,7 @@ const DEADLINE_MS = 5_000;
 export const status = async (options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
   const names = await fleetNames(options);
   const [fleet = '', ...others] = names;
-  return others.length === 0
-    ? await one(fleet, options, terminal)
-    : await all(names, options, terminal);
+  return others.length === 0 ? await one(fleet, options, terminal) : await all(names, options, terminal);
 };
 
 const targetLines = ({ target }: GlobalOptions): readonly string[] =>
@@ -40,14 +31,10 @@ const one = async (fleet: string, options: GlobalOptions, terminal: Terminal): P
   try {
     const [told] = await load([fleet], options, terminal, withScore);
     if (told === undefined || 'error' in told) throw new StateUnreadable(told?.error);
-    if (terminal.isJson === true)
-      tellAnswer({ ...reportOf(told), deployment: options.target }, terminal);
+    if (terminal.isJson === true) tellAnswer({ ...reportOf(told), deployment: options.target }, terminal);
     else {
       const flags = flagsOf(fleet, options);
-      tellAnswer(told, terminal, (shown) => [
-        ...statusLines(shown, flags, terminal),
-        ...targetLines(options),
-      ]);
+      tellAnswer(told, terminal, (shown) => [...statusLines(shown, flags, terminal), ...targetLines(options)]);
     }
     return exitOf(statusVerdict(told));
   } catch (error) {
@@ -82,26 +69,17 @@ const reportOf = (told: Told) => ({
 });
 
 /** One line for each, the worst first. */
-const all = async (
-  names: readonly string[],
-  options: GlobalOptions,
-  terminal: Terminal,
-): Promise<Exit> => {
+const all = async (names: readonly string[], options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
   const told = await load(names, options, terminal);
   const fleets = told.toSorted((a, b) => rankOf(a) - rankOf(b));
   const verdict = worstOf(fleets.map(verdictOf));
   if (terminal.isJson === true) {
     const reports = fleets.map((each) =>
-      'error' in each
-        ? { fleet: each.fleet, verdict: 'unknown', because: each.error }
-        : reportOf(each),
+      'error' in each ? { fleet: each.fleet, verdict: 'unknown', because: each.error } : reportOf(each),
     );
     tellAnswer({ verdict, fleets: reports, deployment: options.target }, terminal);
   } else {
-    tellAnswer(fleets, terminal, (shown) => [
-      ...overviewLines(shown, terminal),
-      ...targetLines(options),
-    ]);
+    tellAnswer(fleets, terminal, (shown) => [...overviewLines(shown, terminal), ...targetLines(options)]);
   }
   return exitOf(verdict);
 };
@@ -117,16 +95,12 @@ const withDoctor = async (told: Told, store: OpenStore['store']): Promise<Told> 
   }
 };
 
-const verdictOf = (told: Status | Unreadable): Verdict =>
-  'error' in told ? 'unknown' : statusVerdict(told);
+const verdictOf = (told: Status | Unreadable): Verdict => ('error' in told ? 'unknown' : statusVerdict(told));
 
 const rankOf = (told: Status | Unreadable): number => severityOf('error' in told ? null : told);
 
 /** The table outlives its stack, and would go on describing a controller that no longer exists. @throws StoreUnavailable */
-const assertDeployed = async (
-  fleets: readonly (Status | Unreadable)[],
-  options: GlobalOptions,
-): Promise<void> => {
+const assertDeployed = async (fleets: readonly (Status | Unreadable)[], options: GlobalOptions): Promise<void> => {
   const stack = `quorate-${options.stage}`;
   const isRunning = fleets.some((each) => 'lease' in each && isLive(each.lease, each.nowMs));
   if (isRunning || options.store !== `dynamodb:${stack}-state`) return;

@@ -6,10 +6,7 @@ import type { Access } from '../shared/target.ts';
 import type { Exit, Session } from '../shared/terminal.ts';
 import { type Asked, type OrderOptions, order } from './send-command.ts';
 
-export const LOCAL = [
-  '--local',
-  'run on this machine instead of in Lambda; it must reach the nodes',
-] as const;
+export const LOCAL = ['--local', 'run on this machine instead of in Lambda; it must reach the nodes'] as const;
 
 export interface Run {
   readonly terminal: Session;
@@ -31,10 +28,7 @@ const orderCommand = (program: Command, name: string, description: string): Comm
     .option(...LOCAL);
 
 const REASON = ['--reason <text>', 'reason, shown to your team'] as const;
-const REASON_UNLESS_DRY = [
-  REASON[0],
-  'reason, shown to your team; required unless --dry-run',
-] as const;
+const REASON_UNLESS_DRY = [REASON[0], 'reason, shown to your team; required unless --dry-run'] as const;
 
 type Own = Omit<OrderOptions, keyof GlobalOptions | 'reason'> & { readonly reason?: string };
 
@@ -46,8 +40,7 @@ interface Dry extends Own {
 export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   /** @throws WrongUsage */
   const place = async (asked: Asked, { reason, ...own }: Own): Promise<void> => {
-    if (reason === undefined)
-      throw new WrongUsage('--reason is required unless --dry-run is given');
+    if (reason === undefined) throw new WrongUsage('--reason is required unless --dry-run is given');
     setExit(await order(asked, { ...(await optionsOf()), ...own, reason }, terminal));
   };
   orderCommand(program, 'evict', 'kill a member, even a healthy one, and replace its instance')
@@ -61,9 +54,7 @@ export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Ru
   orderCommand(program, 'replace', 'replace an instance gracefully, launching a spare first')
     .argument('<node>', 'instance id')
     .requiredOption(...REASON)
-    .action(
-      async (instanceId: string, own: Own) => await place({ kind: 'replace', instanceId }, own),
-    );
+    .action(async (instanceId: string, own: Own) => await place({ kind: 'replace', instanceId }, own));
   orderCommand(program, 'restart', 'restart a member on its host, gracefully if it is healthy')
     .argument('<node>', 'instance id')
     .option('--dry-run', 'show whether a safety rule would block it; change nothing')

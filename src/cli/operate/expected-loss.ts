@@ -25,17 +25,10 @@ export const expectedLoss = async (
     if (isOfMember) {
       const query = { kind: 'explain', fleet, instanceId: instanceId ?? undefined } as const;
       const reply = reportIn(await backend.ask(query), ExplainReport);
-      return printable(
-        reply.ok ? (reply.report.nodes[0]?.expectedLoss ?? 'unknown') : unknown(reply),
-      );
+      return printable(reply.ok ? (reply.report.nodes[0]?.expectedLoss ?? 'unknown') : unknown(reply));
     }
-    const reply = reportIn(
-      await backend.ask({ kind: 'failover', fleet, order: kind }),
-      FailoverReport,
-    );
-    return printable(
-      reply.ok ? `${reply.report.expected} (${WAYS[reply.report.path]})` : unknown(reply),
-    );
+    const reply = reportIn(await backend.ask({ kind: 'failover', fleet, order: kind }), FailoverReport);
+    return printable(reply.ok ? `${reply.report.expected} (${WAYS[reply.report.path]})` : unknown(reply));
   } finally {
     backend.close();
   }

@@ -2,12 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Refusal, refusal } from '../../api/reply.ts';
 import { RETAINED_GROUP } from '../../core/model/observed/commands.ts';
-import {
-  type FailoverStory,
-  type Flight,
-  type OrderStory,
-  OrdersReport,
-} from '../../views/commands.ts';
+import { type FailoverStory, type Flight, type OrderStory, OrdersReport } from '../../views/commands.ts';
 import { reportIn } from '../shared/backend.ts';
 import type { Backend } from '../shared/deployed.ts';
 import type { Session } from '../shared/terminal.ts';
@@ -51,10 +46,7 @@ export const follow = async (
     if (!reply.ok && failures >= FAILURES_MAX) return reply;
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
   }
-  return refusal(
-    'unknown',
-    'stopped waiting: the action continues, see npx --no-install quorate status',
-  );
+  return refusal('unknown', 'stopped waiting: the action continues, see npx --no-install quorate status');
 };
 
 /** A function of an earlier version names the newest eviction only. */
@@ -94,21 +86,13 @@ const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | 
   }
   if (order.status === 'refused') return refusal('refused', order.detail);
   if (lastTickMs !== null && nowMs - lastTickMs > STALE_MS) {
-    return refusal(
-      'unknown',
-      'the fleet is no longer monitored: see npx --no-install quorate status',
-    );
+    return refusal('unknown', 'the fleet is no longer monitored: see npx --no-install quorate status');
   }
   const isUnderWay =
     order.instanceId === null
       ? failover?.orderId === requestId
-      : [...evictionsIn(report), ...report.restarts, retirement].some(
-          (each) => each?.instanceId === order.instanceId,
-        );
+      : [...evictionsIn(report), ...report.restarts, retirement].some((each) => each?.instanceId === order.instanceId);
   return order.status === 'waiting' || order.instanceId === RETAINED_GROUP || isUnderWay
     ? null
-    : refusal(
-        'unknown',
-        'the action is no longer in progress: see npx --no-install quorate explain',
-      );
+    : refusal('unknown', 'the action is no longer in progress: see npx --no-install quorate explain');
 };

@@ -3,13 +3,7 @@ import { EC2Client } from '@aws-sdk/client-ec2';
 import * as v from 'valibot';
 import { type Refusal, refusal } from '../../api/reply.ts';
 import { InstanceName } from '../../api/text-fields.ts';
-import {
-  type Found,
-  findInstance,
-  keepInstance,
-  releaseInstance,
-  TAG_VALUE_MAX,
-} from '../../aws/actions/keep-tags.ts';
+import { type Found, findInstance, keepInstance, releaseInstance, TAG_VALUE_MAX } from '../../aws/actions/keep-tags.ts';
 import { createConnections, RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { QuorateError } from '../../controller/errors.ts';
@@ -37,11 +31,7 @@ interface Wanted {
   readonly reason: string;
 }
 
-export const keep = async (
-  instanceId: string,
-  options: KeepOptions,
-  terminal: Terminal,
-): Promise<Exit> => {
+export const keep = async (instanceId: string, options: KeepOptions, terminal: Terminal): Promise<Exit> => {
   const isEnd = options.end === true;
   const lead = isEnd ? 'STILL KEPT' : 'NOT KEPT';
   try {
@@ -61,8 +51,7 @@ export const keep = async (
     return EXIT.fine;
   } catch (error) {
     if (error instanceof WrongUsage) return refuse(refusal('wrong', error.message), lead, terminal);
-    if (error instanceof QuorateError)
-      return refuse(refusal('unknown', error.message), lead, terminal);
+    if (error instanceof QuorateError) return refuse(refusal('unknown', error.message), lead, terminal);
     throw error;
   }
 };
@@ -74,18 +63,14 @@ const refuse = (reply: Refusal, lead: string, terminal: Terminal): Exit =>
 /** @throws WrongUsage */
 const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal): Wanted => {
   if (reason.trim() === '') {
-    throw new WrongUsage(
-      '--reason is required: it tells your team why an unhealthy member is left alone',
-    );
+    throw new WrongUsage('--reason is required: it tells your team why an unhealthy member is left alone');
   }
   const forMs = parseDuration(text);
   if (forMs === null || forMs === 0) {
     throw new WrongUsage(`--for is a duration such as 30m or 2h, not ${text}`);
   }
   if (forMs > (parseDuration(LONGEST) ?? 0)) {
-    throw new WrongUsage(
-      `--for is at most ${LONGEST}, not ${text}: run keep again when it expires`,
-    );
+    throw new WrongUsage(`--for is at most ${LONGEST}, not ${text}: run keep again when it expires`);
   }
   const told = `${caller()}: ${reasonOf(reason)}`;
   return { untilMs: nowMs() + forMs, reason: printable(told, TAG_VALUE_MAX) };
@@ -118,11 +103,8 @@ const change = async (
 const againstIt = (found: Found | null, fleet: string | undefined): string | null => {
   if (found === null) return 'is not an instance in this account and region';
   if (found.state === 'terminated' || found.state === 'shutting-down') return `is ${found.state}`;
-  if (found.fleet === null)
-    return 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it';
-  return fleet === undefined || fleet === found.fleet
-    ? null
-    : `belongs to fleet ${found.fleet}, not ${fleet}`;
+  if (found.fleet === null) return 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it';
+  return fleet === undefined || fleet === found.fleet ? null : `belongs to fleet ${found.fleet}, not ${fleet}`;
 };
 
 const wordsOf = (

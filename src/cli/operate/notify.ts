@@ -23,9 +23,7 @@ export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Ru
     .option(...LOCAL)
     .action(async ({ test, ...own }: { test?: boolean; local?: boolean }) => {
       if (test !== true) {
-        throw new WrongUsage(
-          'nobody was told: incidents are notified automatically; use --test to send a test',
-        );
+        throw new WrongUsage('nobody was told: incidents are notified automatically; use --test to send a test');
       }
       setExit(await notify({ ...(await optionsOf()), ...own }, terminal));
     });
@@ -36,14 +34,9 @@ const notify = async (options: BackendOptions, terminal: Terminal): Promise<Exit
   const backend = await openBackend(options, terminal);
   try {
     const command = { kind: 'notify', fleet, by: caller(), requestId: randomUUID() } as const;
-    const reply = commandReplyIn(
-      await backend.order(command, { untilMs: terminal.nowMs() + ANSWER_MS }),
-    );
+    const reply = commandReplyIn(await backend.order(command, { untilMs: terminal.nowMs() + ANSWER_MS }));
     if (!reply.ok) return tellRefusal(reply, terminal);
-    tellAnswer(reply, terminal, ({ answer, message }) => [
-      ...wrapped(`${answer}: ${message}.`),
-      ...wrapped(MISSING),
-    ]);
+    tellAnswer(reply, terminal, ({ answer, message }) => [...wrapped(`${answer}: ${message}.`), ...wrapped(MISSING)]);
     return EXIT.fine;
   } finally {
     backend.close();

@@ -73,10 +73,7 @@ export const createPauseClient = (options: GlobalOptions, terminal: Terminal): P
 const NONSENSE = refusal('unknown', 'unexpected response from the function');
 
 /** @returns a `detour`, with its reason, if the function failed and the row may be written all the same */
-const askFunction = async (
-  name: string,
-  event: PauseEvent,
-): Promise<PauseReply | { readonly detour: string }> => {
+const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply | { readonly detour: string }> => {
   // Loading takes half a second, which other commands need not wait for.
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const { invoke, close } = createFunctionCaller(PATIENCE);

@@ -23,9 +23,7 @@ export const addPauses = (program: Command, run: Run): void => {
     .option('--for <duration>', 'expires after this time, for example 2h')
     .option(...ALL)
     .configureOutput(beginningWith('NOT PAUSED'))
-    .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) =>
-      setExit(await pause(optionsOf, own, terminal)),
-    );
+    .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) => setExit(await pause(optionsOf, own, terminal)));
   program
     .command('resume')
     .description("lift your pause; asks before lifting other people's")

@@ -6,11 +6,7 @@ import { wrapped } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 
 /** Commands stay on one line each, so that they can be copied. */
-export const elbWarning = (
-  fleet: string,
-  side: GroupColor,
-  options: GlobalOptions,
-): readonly string[] => {
+export const elbWarning = (fleet: string, side: GroupColor, options: GlobalOptions): readonly string[] => {
   const flags = `--auto-scaling-group-name ${groupOf(fleet, side, options)} --scaling-processes HealthCheck ReplaceUnhealthy`;
   return [
     ...wrapped(

@@ -15,16 +15,7 @@ import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import type { Run } from './action-commands.ts';
 import { createPauseClient } from './pause-client.ts';
 import { elbWarning } from './pause-warning.ts';
-import {
-  describe,
-  endOf,
-  fleetsOf,
-  pauser,
-  reasonOf,
-  refusedFor,
-  type Which,
-  worst,
-} from './pausing.ts';
+import { describe, endOf, fleetsOf, pauser, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
 
 export interface PauseOptions extends Which {
   readonly reason: string;
@@ -51,8 +42,7 @@ export const pause = async (
       const reply = await desk.change({ kind: 'pause', fleet, ...wanted });
       if (reply.ok) tellPaused({ fleet, reply, wanted, where }, options, terminal);
       if (reply.ok && reply.elbHealthChecksOn !== undefined) {
-        for (const line of elbWarning(fleet, reply.elbHealthChecksOn, options))
-          terminal.error(line);
+        for (const line of elbWarning(fleet, reply.elbHealthChecksOn, options)) terminal.error(line);
       }
       exits.push(reply.ok ? EXIT.fine : notPaused(refusedFor(reply, fleet, options), terminal));
     }
@@ -62,9 +52,7 @@ export const pause = async (
     }
     return worst(exits);
   } catch (error) {
-    return error instanceof ConfigInvalid
-      ? notRead(error, terminal)
-      : notPaused(refusalOf(error), terminal);
+    return error instanceof ConfigInvalid ? notRead(error, terminal) : notPaused(refusalOf(error), terminal);
   }
 };
 
@@ -88,8 +76,7 @@ const refusalOf = (error: unknown): Refusal =>
     ? refusal('wrong', error.message)
     : refusal('unknown', error instanceof Error ? error.message : String(error));
 
-const NO_FILE =
-  'NOT PAUSED: to pause without a fleets file, pass --stage, --region, and --fleet or --all';
+const NO_FILE = 'NOT PAUSED: to pause without a fleets file, pass --stage, --region, and --fleet or --all';
 
 /** Which fleet is meant stands in a file that is wrong. */
 const notRead = (error: ConfigInvalid, terminal: Terminal): Exit => {
@@ -122,15 +109,10 @@ interface Told {
   readonly where: string;
 }
 
-const tellPaused = (
-  { fleet, reply, wanted, where }: Told,
-  options: PauseOptions,
-  terminal: Terminal,
-): void =>
+const tellPaused = ({ fleet, reply, wanted, where }: Told, options: PauseOptions, terminal: Terminal): void =>
   tellAnswer({ fleet, pause: reply.pause }, terminal, () => {
     const nowMs = terminal.nowMs();
-    const isOwn = ({ by, reason }: Pause): boolean =>
-      by === ownerOf(wanted.by).by && reason === wanted.reason;
+    const isOwn = ({ by, reason }: Pause): boolean => by === ownerOf(wanted.by).by && reason === wanted.reason;
     const pauses = pausesInForce(reply.pause, nowMs);
     const own = pauses.find(isOwn);
     const end = options.for === undefined ? 'until resumed' : `for ${options.for}`;
@@ -142,8 +124,6 @@ const tellPaused = (
     return [
       words,
       ...others.map((each) => `it is also paused ${describe(each, nowMs)}`),
-      ...(options.for === undefined
-        ? [`to resume: npx --no-install quorate resume ${flagsOf(fleet, options)}`]
-        : []),
+      ...(options.for === undefined ? [`to resume: npx --no-install quorate resume ${flagsOf(fleet, options)}`] : []),
     ].flatMap((each) => wrapped(each));
   });

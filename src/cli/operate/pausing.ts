@@ -31,9 +31,7 @@ export const fleetsOf = async (options: Which, desk: PauseClient): Promise<Fleet
 
 /** Where all fleets are meant, a call that failed says of itself nothing of the one that it was for. */
 export const refusedFor = (reply: Refusal, fleet: string, { all }: Which): Refusal =>
-  all === true && reply.why === 'unknown'
-    ? { ...reply, message: `fleet ${fleet}: ${reply.message}` }
-    : reply;
+  all === true && reply.why === 'unknown' ? { ...reply, message: `fleet ${fleet}: ${reply.message}` } : reply;
 
 export const worst = (exits: readonly Exit[]): Exit =>
   exits.reduce((one, other) => (other > one ? other : one), EXIT.fine);

@@ -73,8 +73,7 @@ export const createStopwatch = (watched: Watched): Stopwatch => {
         if (step !== undefined && !startedAtMs.has(name)) startedAtMs.set(name, step.startedAtMs);
       }
       if (drainingAtMs !== undefined || targetGroupArns.length === 0) return;
-      if ((await Promise.all(targetGroupArns.map(isDraining))).every(Boolean))
-        drainingAtMs = nowMs();
+      if ((await Promise.all(targetGroupArns.map(isDraining))).every(Boolean)) drainingAtMs = nowMs();
     },
     times: () => {
       const [earlier, side] = [before, last].map((state) => state && activeGroupState(state));

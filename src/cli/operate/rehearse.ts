@@ -20,24 +20,12 @@ import type { Affected } from '../../core/model/stored/history.ts';
 import { isStale, type Status, statusOf } from '../../views/status.ts';
 import { tellAnswer } from '../shared/answer.ts';
 import { span, wrapped } from '../shared/layout.ts';
-import {
-  chooseFleet,
-  flagsOf,
-  type GlobalOptions,
-  openStore,
-  WrongUsage,
-} from '../shared/options.ts';
+import { chooseFleet, flagsOf, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { inTarget } from '../shared/target.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
-import {
-  createStopwatch,
-  LAB_TIMES,
-  type Stopwatch,
-  type Times,
-  timesLines,
-} from './rehearsal-times.ts';
+import { createStopwatch, LAB_TIMES, type Stopwatch, type Times, timesLines } from './rehearsal-times.ts';
 import { confirm } from './send-command.ts';
 
 export interface RehearseOptions extends GlobalOptions {
@@ -73,11 +61,7 @@ export const rehearse = async (options: RehearseOptions, terminal: Session): Pro
   try {
     const end = await play({ fleet, store, options, terminal }, Math.ceil(forMs / 1_000));
     if ('why' in end) return tellRefusal(end, terminal, '');
-    tellAnswer(end, terminal, (shown) => [
-      ...wrapped(endWords(shown)),
-      '',
-      ...timesLines(shown.measured),
-    ]);
+    tellAnswer(end, terminal, (shown) => [...wrapped(endWords(shown)), '', ...timesLines(shown.measured)]);
     return EXIT.fine;
   } finally {
     close();
@@ -99,13 +83,7 @@ interface Cured {
   readonly assumedInLab: Times;
 }
 
-const endWords = ({
-  instanceId,
-  evictedAfterMs,
-  wholeAfterMs,
-  feltMs,
-  isRestarted,
-}: Cured): string =>
+const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs, isRestarted }: Cured): string =>
   `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and ${isRestarted ? 'restarted' : 'replaced'} after ${span(wholeAfterMs)}`;
 
 const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => {
@@ -167,22 +145,14 @@ const remedyFor = ({ policy }: Fleet, { state }: Status, victim: InstanceId): st
   policy.restart === true && restartOf(state ?? {}, victim) === undefined ? 'restart' : 'replace';
 
 /** The label is worth less than the rehearsal, so a caller who may not set the tag goes on without it. */
-const markRehearsed = async (
-  ec2: EC2Client,
-  victim: InstanceId,
-  seconds: number,
-  terminal: Session,
-): Promise<void> => {
+const markRehearsed = async (ec2: EC2Client, victim: InstanceId, seconds: number, terminal: Session): Promise<void> => {
   const Value = new Date(terminal.nowMs() + (DELIVERY_S + seconds) * 1_000).toISOString();
   const command = new CreateTagsCommand({
     Resources: [victim],
     Tags: [{ Key: REHEARSED_TAG, Value }],
   });
   const tagged = await readingOf(call('ec2:CreateTags', ec2.send(command)));
-  if (!tagged.ok)
-    terminal.error(
-      `warning: the incident will not be labelled as a rehearsal: ${byHand(tagged.error)}`,
-    );
+  if (!tagged.ok) terminal.error(`warning: the incident will not be labelled as a rehearsal: ${byHand(tagged.error)}`);
 };
 
 /** The fleet with the group that is monitored now, which is another one after a failover or a deployment. */
@@ -192,10 +162,8 @@ const activeFleet = (fleet: Fleet, { state }: Status): Fleet =>
 /** Whether Quorate would cure it now; else the rehearsal would only hurt. */
 const whyNot = (status: Status): string | null => {
   const { state, pause } = status;
-  if (state === null || isStale(status))
-    return 'the fleet is not monitored, so nothing would remediate the fault';
-  if (state.summary?.mode !== 'act')
-    return 'the fleet is in shadow mode, so nothing would remediate the fault';
+  if (state === null || isStale(status)) return 'the fleet is not monitored, so nothing would remediate the fault';
+  if (state.summary?.mode !== 'act') return 'the fleet is in shadow mode, so nothing would remediate the fault';
   if (pause !== null) return 'the fleet is paused: npx --no-install quorate resume';
   const { doubt = null } = state.following ?? {};
   if (doubt !== null) return doubt;
@@ -214,11 +182,7 @@ const workingIn = ({ state }: Status, listed: ReadonlySet<InstanceId>): readonly
     .map(([id]) => id)
     .toSorted();
 
-const follow = async (
-  stand: Stand,
-  instanceId: InstanceId,
-  stopwatch: Stopwatch,
-): Promise<Cured | Refusal> => {
+const follow = async (stand: Stand, instanceId: InstanceId, stopwatch: Stopwatch): Promise<Cured | Refusal> => {
   const { fleet, terminal } = stand;
   const { signal } = terminal;
   const beganMs = terminal.nowMs();
@@ -237,8 +201,7 @@ const follow = async (
       const { fate, fateAtMs, sinceMs } = member;
       const { quietSinceMs, feltMs } = incident;
       if (fate === 'recovered') {
-        const why =
-          'the member resumed before Quorate evicted it; see npx --no-install quorate history';
+        const why = 'the member resumed before Quorate evicted it; see npx --no-install quorate history';
         return refusal('refused', `NOT CURED: ${why}`);
       }
       tell(progressOf(state ?? INITIAL_STATE, member));
@@ -268,8 +231,7 @@ const follow = async (
 const progressOf = (state: State, { instanceId, fate, restart }: Affected): string => {
   if (fate !== 'evicted') return 'Quorate has detected the fault';
   if (restart === 'rejoined') return `${instanceId} has rejoined the cluster`;
-  const isComingBack =
-    isRestarting(state, instanceId) || state.summary?.restarting?.includes(instanceId) === true;
+  const isComingBack = isRestarting(state, instanceId) || state.summary?.restarting?.includes(instanceId) === true;
   return `${instanceId} is evicted; waiting for its ${isComingBack ? 'restart' : 'replacement'}`;
 };
 

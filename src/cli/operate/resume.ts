@@ -30,8 +30,7 @@ export const resume = async (options: ResumeOptions, terminal: Session): Promise
   return worst(exits);
 };
 
-const notResumed = (reply: Refusal, terminal: Terminal): Exit =>
-  tellRefusal(reply, terminal, 'not resumed: ');
+const notResumed = (reply: Refusal, terminal: Terminal): Exit => tellRefusal(reply, terminal, 'not resumed: ');
 
 /** Lifts the caller's own pause, and in CI those of CI. Any other pause needs a confirmation. */
 const resumeOne = async (
@@ -76,11 +75,7 @@ const resumeOne = async (
 };
 
 /** @returns `yes`, or why not */
-const mayLift = async (
-  fleet: string,
-  { yes }: ResumeOptions,
-  terminal: Session,
-): Promise<string> => {
+const mayLift = async (fleet: string, { yes }: ResumeOptions, terminal: Session): Promise<string> => {
   if (yes === true) return 'yes';
   if (terminal.ask === null || terminal.isJson === true) {
     return `fleet ${fleet} stays paused: --yes lifts every pause, --yes --reason "..." the one with that reason`;
@@ -95,10 +90,7 @@ interface Resumed {
   readonly wasPaused: boolean;
 }
 
-const tellResumed = (
-  { fleet, reply: { pause: left }, wasPaused }: Resumed,
-  terminal: Terminal,
-): void =>
+const tellResumed = ({ fleet, reply: { pause: left }, wasPaused }: Resumed, terminal: Terminal): void =>
   tellAnswer({ fleet, pause: left }, terminal, () =>
     wrapped(
       left === null

@@ -45,8 +45,7 @@ const MEANS: Readonly<Record<Asked['kind'], string>> = {
     'terminates the group that was kept running after the last failover. Sessions that only its members hold are lost',
 };
 
-const verbOf = ({ kind, instanceId }: Asked): string =>
-  instanceId === null ? WORDS[kind] : `${kind} ${instanceId}`;
+const verbOf = ({ kind, instanceId }: Asked): string => (instanceId === null ? WORDS[kind] : `${kind} ${instanceId}`);
 
 const WORDS: Readonly<Record<'failover' | 'move' | 'abort' | 'retire', string>> = {
   failover: 'fail over',
@@ -55,11 +54,7 @@ const WORDS: Readonly<Record<'failover' | 'move' | 'abort' | 'retire', string>> 
   retire: 'retire the previous group',
 };
 
-export const order = async (
-  asked: Asked,
-  options: OrderOptions,
-  terminal: Session,
-): Promise<Exit> => {
+export const order = async (asked: Asked, options: OrderOptions, terminal: Session): Promise<Exit> => {
   const { reason, requestId = randomUUID() } = options;
   const fleet = chooseFleetName(options);
   const { instanceId } = asked;
@@ -88,15 +83,12 @@ export const order = async (
     // A loop on this machine runs until the eviction is over, because no function may be there to finish it.
     const isOurs = options.local === true && options.wait;
     const untilMs = isOurs ? Number.MAX_SAFE_INTEGER : Date.now() + DECIDE_MS;
-    const reply = commandReplyIn(
-      await backend.order(command, { untilMs, signal: terminal.signal }),
-    );
+    const reply = commandReplyIn(await backend.order(command, { untilMs, signal: terminal.signal }));
     if (!reply.ok) return tellRefusal(reply, terminal);
     const { answer, message } = reply;
     if (answer === 'done' || !options.wait) {
       const exit = tellEnd({ ok: true, answer, requestId, message }, terminal);
-      if (answer === 'accepted')
-        terminal.error(`progress: npx --no-install quorate status ${flagsOf(fleet, options)}`);
+      if (answer === 'accepted') terminal.error(`progress: npx --no-install quorate status ${flagsOf(fleet, options)}`);
       return exit;
     }
     terminal.error(`accepted: ${message}`);
@@ -107,18 +99,14 @@ export const order = async (
   }
 };
 
-const commandOf = (
-  asked: Asked,
-  every: Readonly<Record<'fleet' | 'reason' | 'by' | 'requestId', string>>,
-): Command => (asked.instanceId === null ? { kind: asked.kind, ...every } : { ...asked, ...every });
+const commandOf = (asked: Asked, every: Readonly<Record<'fleet' | 'reason' | 'by' | 'requestId', string>>): Command =>
+  asked.instanceId === null ? { kind: asked.kind, ...every } : { ...asked, ...every };
 
 /** @throws WrongUsage */
 const check = (schema: v.GenericSchema<string, string>, value: string): void => {
   const parsed = v.safeParse(schema, value);
   if (!parsed.success) {
-    throw new WrongUsage(
-      `needs ${parsed.issues[0].message}, not ${JSON.stringify(printable(value, 100))}`,
-    );
+    throw new WrongUsage(`needs ${parsed.issues[0].message}, not ${JSON.stringify(printable(value, 100))}`);
   }
 };
 
@@ -147,8 +135,6 @@ export const confirm = async (
 type End = { readonly answer: string; readonly requestId: string; readonly message: string };
 
 const tellEnd = (end: End & { readonly ok: true }, terminal: Terminal): Exit => {
-  tellAnswer(end, terminal, ({ answer, message }) => [
-    `${paint(terminal, 'green', answer)}: ${message}`,
-  ]);
+  tellAnswer(end, terminal, ({ answer, message }) => [`${paint(terminal, 'green', answer)}: ${message}`]);
   return EXIT.fine;
 };

@@ -9,13 +9,7 @@ import { createLog } from '../../system/log.ts';
 import { createRecordingFolder } from '../../system/recording-folder.ts';
 import { composeRecorder } from '../../wiring/controller.ts';
 import { deployedParts, localDeps, watcherId } from '../shared/local.ts';
-import {
-  chooseFleet,
-  type GlobalOptions,
-  openStore,
-  recordingsFolder,
-  troubleWith,
-} from '../shared/options.ts';
+import { chooseFleet, type GlobalOptions, openStore, recordingsFolder, troubleWith } from '../shared/options.ts';
 import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 

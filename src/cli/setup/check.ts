@@ -32,11 +32,7 @@ export const check = (file: string, terminal: Terminal): Exit => {
   }
 };
 
-const fleetsLines = (
-  file: string,
-  fleets: readonly Fleet[],
-  terminal: Terminal,
-): readonly string[] => {
+const fleetsLines = (file: string, fleets: readonly Fleet[], terminal: Terminal): readonly string[] => {
   const count = fleets.length === 1 ? '1 fleet' : `${fleets.length} fleets`;
   return [
     `${paint(terminal, 'green', `${file} is fine`)}: ${count}`,
@@ -72,9 +68,7 @@ const remedyWords = ({ deregisterAfterMs, restart }: Policy): string =>
   [
     ...(deregisterAfterMs === undefined
       ? []
-      : [
-          `deregister after ${deregisterAfterMs === 0 ? 'one failed probe' : formatDuration(deregisterAfterMs)}`,
-        ]),
+      : [`deregister after ${deregisterAfterMs === 0 ? 'one failed probe' : formatDuration(deregisterAfterMs)}`]),
     'kill',
     restart === true ? 'restart, and replace if that fails' : 'replace',
   ].join(', ');
@@ -83,11 +77,7 @@ const remedyWords = ({ deregisterAfterMs, restart }: Policy): string =>
 const PLACEHOLDER = /-0{7}/;
 
 /** Nothing where the file says nothing of it: Quorate may run on a machine, or be told by `--param`. */
-const deployLines = (
-  deploy: Deployment,
-  fleets: readonly Fleet[],
-  terminal: Terminal,
-): readonly string[] => {
+const deployLines = (deploy: Deployment, fleets: readonly Fleet[], terminal: Terminal): readonly string[] => {
   const { region, stage = 'prod', subnets = [], securityGroup, vpc, email = [] } = deploy;
   if (Object.keys(deploy).length === 0) return [];
   const group = vpc === undefined ? securityGroup : `a new security group in ${vpc}`;
@@ -112,8 +102,7 @@ const actsWords = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
 /** What is carried over when users are moved, and who is told. */
 const besideWords = ({ standby, sessions, announce }: Fleet): readonly string[] => {
   const vault = sessions?.vault ?? null;
-  const left =
-    standby === null ? 'there is no standby' : 'users who are moved to the standby are logged out';
+  const left = standby === null ? 'there is no standby' : 'users who are moved to the standby are logged out';
   return [
     `  sessions     ${sessions === null ? `not carried: ${left}` : `carried: ${sessions.maps.join(', ')}`}`,
     `  vault        ${vault === null ? 'none' : `${vault.bucket}, every ${formatDuration(vault.everyMs)}, used until ${formatDuration(vault.maxAgeMs)} old`}`,

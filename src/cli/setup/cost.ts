@@ -36,9 +36,7 @@ const reckon = (file: string, options: CostOptions, terminal: Terminal): Exit =>
   const { template, region } = options;
   const prices = PRICES[region];
   if (prices === undefined) {
-    throw new WrongUsage(
-      `there are prices for ${Object.keys(PRICES).join(' and ')}, not for ${region}`,
-    );
+    throw new WrongUsage(`there are prices for ${Object.keys(PRICES).join(' and ')}, not for ${region}`);
   }
   const nodes = Number(options.nodes);
   if (!/^[1-9][0-9]*$/.test(options.nodes) || nodes > NODES_MAX) {
@@ -49,10 +47,7 @@ const reckon = (file: string, options: CostOptions, terminal: Terminal): Exit =>
   const unknown = known.filter(({ name }) => deployed.alarms[name] === undefined);
   if (unknown.length > 0) {
     const names = unknown.map(({ name }) => name).join(', ');
-    throw fileInvalid(
-      template,
-      `was packaged without ${names}; run npx --no-install quorate package`,
-    );
+    throw fileInvalid(template, `was packaged without ${names}; run npx --no-install quorate package`);
   }
   const fleets = known.map((fleet) => {
     const lines = fleetCost({ fleet, nodes, deployed, prices });
@@ -106,10 +101,7 @@ const costLines = (answer: Answer, terminal: Terminal): readonly string[] => {
 };
 
 const sumLines = (lines: readonly CostLine[], usd: number): readonly string[] => [
-  ...lines.map(
-    ({ what, arithmetic, usd: part }) =>
-      `  ${what.padEnd(WHAT_WIDTH)} ${dollars(part)}  = ${arithmetic}`,
-  ),
+  ...lines.map(({ what, arithmetic, usd: part }) => `  ${what.padEnd(WHAT_WIDTH)} ${dollars(part)}  = ${arithmetic}`),
   `  ${'together'.padEnd(WHAT_WIDTH)} ${dollars(usd)}`,
 ];
 

@@ -23,21 +23,15 @@ const PARAMS: Readonly<Record<string, readonly [shape: RegExp, example: string]>
 const readParam = (pair: string, before: readonly string[] = []): readonly string[] => {
   const [name = '', ...value] = pair.split('=');
   const [shape, example] = PARAMS[name] ?? [];
-  if (shape === undefined)
-    throw new InvalidArgumentError(`There are ${Object.keys(PARAMS).join(', ')}.`);
-  if (!shape.test(value.join('=')))
-    throw new InvalidArgumentError(`Write it as ${name}=${example}.`);
+  if (shape === undefined) throw new InvalidArgumentError(`There are ${Object.keys(PARAMS).join(', ')}.`);
+  if (!shape.test(value.join('='))) throw new InvalidArgumentError(`Write it as ${name}=${example}.`);
   return [...before, pair];
 };
 
 const withPackage = (command: Command): Command =>
   command
     .option('--out <folder>', 'output folder', FOLDER)
-    .option(
-      '--param <name=value>',
-      'override a setting, such as subnetA=subnet-...; repeatable',
-      readParam,
-    )
+    .option('--param <name=value>', 'override a setting, such as subnetA=subnet-...; repeatable', readParam)
     .option('--verbose', 'show the output of the Serverless Framework');
 
 export const addDeploying = (program: Command, run: Run): void => {

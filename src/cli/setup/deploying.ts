@@ -60,9 +60,7 @@ const argumentsOf = ({ stage, region, param }: PackageOptions): readonly string[
 /** The subnets and groups of a fleets file exist only in its own region. @throws WrongUsage */
 const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: Deployment): void => {
   if (region === undefined || region === (deploy.region ?? region)) return;
-  throw new WrongUsage(
-    `${fleets} is for region ${deploy.region}, not ${region}: leave out --region`,
-  );
+  throw new WrongUsage(`${fleets} is for region ${deploy.region}, not ${region}: leave out --region`);
 };
 
 /** @throws ConfigInvalid, QuorateError */
@@ -108,15 +106,10 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   if (options.dryRun === true) {
     const comparing = compareWithDeployed(argumentsOf(options), running(options, terminal));
     const changes = await withProgress('CloudFormation', comparing, terminal);
-    tellAnswer({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) =>
-      dryRunLines(shown, stage),
-    );
+    tellAnswer({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) => dryRunLines(shown, stage));
     return EXIT.fine;
   }
-  const deploying = framework(
-    ['deploy', '--verbose', ...argumentsOf(options)],
-    running(options, terminal),
-  );
+  const deploying = framework(['deploy', '--verbose', ...argumentsOf(options)], running(options, terminal));
   const output = await withProgress('the deployment', deploying, terminal);
   const told = async (): Promise<string> =>
     await framework(['info', '--verbose', ...argumentsOf(options)], running(options, terminal));
@@ -145,16 +138,10 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
  * A running controller keeps the previous code and fleets file until a successor takes over, and the schedule sends that only once a
  * minute. @returns whether all successors were started now
  */
-const startControllers = async (
-  stage: string,
-  fleets: readonly string[],
-  nowMs: number,
-): Promise<boolean> => {
+const startControllers = async (stage: string, fleets: readonly string[], nowMs: number): Promise<boolean> => {
   const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: START_MS });
   const scheduledAt = new Date(nowMs).toISOString();
-  const started = fleets.map(
-    async (fleet) => await caller.start(`quorate-${stage}-schedule`, { fleet, scheduledAt }),
-  );
+  const started = fleets.map(async (fleet) => await caller.start(`quorate-${stage}-schedule`, { fleet, scheduledAt }));
   return (await readingOf(Promise.all(started)).finally(caller.close)).ok;
 };
 
@@ -193,9 +180,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   }
   const table = `${name}-state`;
   const after = await readingOf(readStatuses(options, terminal.nowMs()));
-  const left = (after.ok ? after.value : before).flatMap(({ fleet, status }) =>
-    leftovers(fleet, status.state),
-  );
+  const left = (after.ok ? after.value : before).flatMap(({ fleet, status }) => leftovers(fleet, status.state));
   if (options.state === true) await deleteState(table);
   const kept = options.state === true ? null : table;
   tellAnswer({ ok: true, stage: options.stage, kept, left }, terminal, (shown) => [

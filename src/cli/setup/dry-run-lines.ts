@@ -7,8 +7,7 @@ const SIGNS = { add: '+', modify: '~', remove: '-' } as const;
 const section = (title: string, lines: readonly string[]): readonly string[] =>
   lines.length === 0 ? [`${title}: no change`] : [`${title}:`, ...lines.map((line) => `  ${line}`)];
 
-const settingLine = ({ name, from, to }: SettingChange): string =>
-  `${name}: ${from ?? '(none)'} -> ${to ?? '(none)'}`;
+const settingLine = ({ name, from, to }: SettingChange): string => `${name}: ${from ?? '(none)'} -> ${to ?? '(none)'}`;
 
 export const dryRunLines = (
   { isNew, modes, permissions, resources, tags }: DryRun,
@@ -18,9 +17,7 @@ export const dryRunLines = (
   ...section('Modes', modes.map(settingLine)),
   ...section(
     'Permissions',
-    permissions.map(
-      ({ action, holder, permission }) => `${SIGNS[action]} ${holder}: ${permission}`,
-    ),
+    permissions.map(({ action, holder, permission }) => `${SIGNS[action]} ${holder}: ${permission}`),
   ),
   ...section(
     'Resources',

@@ -34,9 +34,7 @@ export const leftovers = (fleet: Fleet, state: State | null): readonly string[] 
     quoted(fleetOn(withFollowed(fleet, following?.group), side)?.group ?? 'GROUP');
   return [
     ...new Set(
-      operationsOf(state).map(
-        ({ kind }) => `${OPERATION_NAMES[kind]} was not completed: check the instances`,
-      ),
+      operationsOf(state).map(({ kind }) => `${OPERATION_NAMES[kind]} was not completed: check the instances`),
     ),
     ...suspensionsOf(state).map(
       ({ side, processes }) =>

@@ -8,8 +8,7 @@ export const tellAnswer = <T>(
   terminal: Terminal,
   linesOf: (answer: T) => readonly string[] = () => [],
 ): void => {
-  const lines =
-    terminal.isJson === true ? printableJson(answer).split('\n') : linesOf(printableIn(answer));
+  const lines = terminal.isJson === true ? printableJson(answer).split('\n') : linesOf(printableIn(answer));
   for (const line of lines) terminal.out(line);
 };
 

@@ -12,14 +12,9 @@ export interface BackendOptions extends GlobalOptions {
   readonly local?: boolean;
 }
 
-export const openBackend = async (
-  options: BackendOptions,
-  terminal: Terminal,
-): Promise<Backend> => {
+export const openBackend = async (options: BackendOptions, terminal: Terminal): Promise<Backend> => {
   const isLocal = options.local === true;
-  const { ask, order, close } = isLocal
-    ? await local(options, terminal)
-    : await deployed(options.stage);
+  const { ask, order, close } = isLocal ? await local(options, terminal) : await deployed(options.stage);
   const asked = isLocal ? 'AWS and the members' : `the functions of stage ${options.stage}`;
   return {
     ask: async (query) => await withProgress(asked, ask(query), terminal),
@@ -35,10 +30,7 @@ export const reportIn = <T>(
   reply: unknown,
   schema: v.GenericSchema<unknown, T>,
 ): { readonly ok: true; readonly report: T } | Refusal => {
-  const parsed = v.safeParse(
-    v.union([Refusal, v.object({ ok: v.literal(true), report: schema })]),
-    reply,
-  );
+  const parsed = v.safeParse(v.union([Refusal, v.object({ ok: v.literal(true), report: schema })]), reply);
   return parsed.success ? parsed.output : refusal('unknown', NONSENSE);
 };
 

@@ -35,9 +35,7 @@ export const deployed = async (stage: string): Promise<Backend> => {
         return await callers.look.invoke(query, asked);
       } catch (error) {
         const told = await unreached(query, error);
-        const remedy = isSilent(error)
-          ? ': try again; npx --no-install quorate status works without Lambda'
-          : '';
+        const remedy = isSilent(error) ? ': try again; npx --no-install quorate status works without Lambda' : '';
         return { ...told, message: `${told.message}${remedy}` };
       }
     },

@@ -9,10 +9,7 @@ const WIDE =
 
 /** In columns; colours take none. */
 const widthOf = (text: string): number =>
-  Array.from(stripVTControlCharacters(text)).reduce(
-    (sum, each) => sum + (WIDE.test(each) ? 2 : 1),
-    0,
-  );
+  Array.from(stripVTControlCharacters(text)).reduce((sum, each) => sum + (WIDE.test(each) ? 2 : 1), 0);
 
 /** `label      text that goes on for more than a line`, its further lines below the text. */
 export const labelled = (label: string, text: string, indent = 11): readonly string[] =>

@@ -28,9 +28,7 @@ interface LocalParts {
 }
 
 /** A courier runs in the VPC, also for local commands. A local state store holds no courier rows. */
-export const deployedParts = (
-  options: GlobalOptions,
-): Pick<LocalParts, 'courier' | 'table' | 'target'> => {
+export const deployedParts = (options: GlobalOptions): Pick<LocalParts, 'courier' | 'table' | 'target'> => {
   const { stage, store, target } = options;
   return {
     courier: `quorate-${stage}-courier`,
@@ -71,8 +69,7 @@ export const local = async (options: GlobalOptions, terminal: Terminal): Promise
   const watchable = [{ name, policy, sessions, deps }];
   return {
     ask: async (query) => await answerQuery(query, watchable),
-    order: async (command, context) =>
-      await carryOut(command, watchable, { ...context, id: watcherId() }),
+    order: async (command, context) => await carryOut(command, watchable, { ...context, id: watcherId() }),
     close: () => {
       close();
       clients.destroy();

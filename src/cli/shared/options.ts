@@ -80,10 +80,7 @@ export const recordingsFolder = ({ store }: Pick<GlobalOptions, 'store'>): strin
   store.startsWith('file:') ? `${store.slice('file:'.length)}.recordings` : '.quorate-recordings';
 
 /** Why the row of a fleet cannot be read; `null`: it can be. */
-export const troubleWith = async (
-  { store }: Pick<OpenStore, 'store'>,
-  fleet: string,
-): Promise<Error | null> => {
+export const troubleWith = async ({ store }: Pick<OpenStore, 'store'>, fleet: string): Promise<Error | null> => {
   try {
     await store.load(fleet);
     return null;
@@ -110,8 +107,7 @@ export const commandLine = (command: string, options: GlobalOptions): string =>
 const shellWord = (text: string): string =>
   /^[\w@%+=:,./-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`;
 
-export const readAllFleets = (file: string): readonly Fleet[] =>
-  readFleetsFile(file, { anyNumber: true });
+export const readAllFleets = (file: string): readonly Fleet[] => readFleetsFile(file, { anyNumber: true });
 
 /**
  * The fleet meant by `--fleet`, or the only one in the fleets file.

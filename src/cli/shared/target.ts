@@ -30,10 +30,7 @@ export interface Access {
  * The options of every command that calls AWS: resolved, and checked against the credentials.
  * @throws ConfigInvalid, WrongUsage, AccountUnconfirmed
  */
-export const resolveTarget = async (
-  given: GivenOptions,
-  access: Access = {},
-): Promise<GlobalOptions> => {
+export const resolveTarget = async (given: GivenOptions, access: Access = {}): Promise<GlobalOptions> => {
   const options = resolveOptions(given);
   return { ...options, target: await identifyTarget(options, access) };
 };
@@ -58,8 +55,7 @@ export const resolveOptions = (given: GivenOptions): GlobalOptions => {
   const stage = given.stage ?? place?.stage ?? 'prod';
   const region = given.region ?? place?.region;
   followAwsCli(given.profile, undefined, region);
-  const isOfFile =
-    place !== null && stage === (place.stage ?? 'prod') && region === (place.region ?? region);
+  const isOfFile = place !== null && stage === (place.stage ?? 'prod') && region === (place.region ?? region);
   const account = accountIn(given) ?? (isOfFile ? place.account : undefined);
   return {
     ...given,
@@ -88,8 +84,7 @@ const placeOf = (file: string, isPinned: boolean): Place | null => {
   } catch (error) {
     if (!(error instanceof ConfigInvalid)) throw error;
     if (isPinned) return null;
-    const message =
-      'cannot tell which deployment is meant: fix the file, or pass both --stage and --region';
+    const message = 'cannot tell which deployment is meant: fix the file, or pass both --stage and --region';
     throw new ConfigInvalid([...error.problems, { file, line: null, path: null, message }]);
   }
 };
@@ -130,10 +125,8 @@ export const identifyTarget = async (
 /** For `init`, which has no fleets file yet. @throws WrongUsage, AccountUnconfirmed */
 export const assertAccount = async (given: GivenOptions): Promise<void> => {
   const account = accountIn(given);
-  if (account !== undefined)
-    await identifyTarget({ given, account, fleets: DEFAULT_FLEETS, stage: '', store: '' });
+  if (account !== undefined) await identifyTarget({ given, account, fleets: DEFAULT_FLEETS, stage: '', store: '' });
 };
 
 /** For the end of a sentence: ` (account ..., region ..., stage ...)`. */
-export const inTarget = (target: Target | null): string =>
-  target === null ? '' : ` (${describeTarget(target)})`;
+export const inTarget = (target: Target | null): string => (target === null ? '' : ` (${describeTarget(target)})`);

@@ -39,8 +39,7 @@ const pairsIn = (part: unknown, depth: number): readonly Pair[] => {
   const fields = v.safeParse(Fields, part);
   if (!fields.success) return [];
   const { name, value } = fields.output;
-  const named: readonly Pair[] =
-    typeof name === 'string' && typeof value === 'string' ? [[name, value]] : [];
+  const named: readonly Pair[] = typeof name === 'string' && typeof value === 'string' ? [[name, value]] : [];
   const own = Object.entries(fields.output).flatMap(([key, field]): readonly Pair[] =>
     typeof field === 'string' ? [[key, field]] : pairsIn(field, depth - 1),
   );

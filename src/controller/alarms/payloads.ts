@@ -126,14 +126,7 @@ const TopicAlarm = v.pipe(
     AlarmContributorAttributes: v.optional(v.unknown()),
   }),
   v.transform(
-    ({
-      AlarmName,
-      AlarmArn: arn,
-      AWSAccountId,
-      NewStateValue,
-      StateChangeTime,
-      ...more
-    }): WakeUp => ({
+    ({ AlarmName, AlarmArn: arn, AWSAccountId, NewStateValue, StateChangeTime, ...more }): WakeUp => ({
       what: `alarm ${quoted(AlarmName)}`,
       quiet: quietState(NewStateValue),
       atMs: StateChangeTime,

@@ -7,7 +7,7 @@ import { activeGroupState, type State } from '../../core/model/state.ts';
 import { StateUnreadable, StoreUnavailable } from '../errors.ts';
 import { loadRow, type Watchable } from '../evaluate-once.ts';
 import { isLive } from '../lease.ts';
-import { type Watched, runLoop } from '../loop.ts';
+import { runLoop, type Watched } from '../loop.ts';
 import type { Clock } from '../ports.ts';
 import { readWakeUp, type Signs, type WakeUp } from './payloads.ts';
 
@@ -71,10 +71,7 @@ export const wake = async (event: unknown, context: WakeContext): Promise<Woken>
   };
 };
 
-const refusalForOrigin = (
-  { accounts, regions }: WakeUp,
-  { account, region }: WakeContext,
-): string | null => {
+const refusalForOrigin = ({ accounts, regions }: WakeUp, { account, region }: WakeContext): string | null => {
   if (accounts.some((each) => each !== account)) return 'comes from another account';
   return regions.some((each) => each !== region) ? 'comes from another region' : null;
 };
@@ -93,8 +90,7 @@ const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found>
   // An alarm that names a fleet must not depend on the rows of the others.
   const asked = named.length > 0 ? { ...signs, groups: [] } : signs;
   const knowing = await fleetsThatKnow(asked, others);
-  if (!knowing.ok)
-    return { unknown: `it cannot be told which fleet it is about: ${knowing.error}` };
+  if (!knowing.ok) return { unknown: `it cannot be told which fleet it is about: ${knowing.error}` };
   const fleets = [...named, ...knowing.value];
   if (fleets.length > 0) return { fleets };
   const known = context.fleets.map(({ name }) => name).join(', ');
@@ -113,9 +109,7 @@ const fleetsThatKnow = async (
     instanceIds.some((id) => activeGroupState(state).nodes[id] !== undefined) ||
     groups.some((group) => group === state.following?.group);
   try {
-    const rows = await Promise.all(
-      fleets.map(async (fleet) => ({ fleet, row: await loadRow(fleet) })),
-    );
+    const rows = await Promise.all(fleets.map(async (fleet) => ({ fleet, row: await loadRow(fleet) })));
     const knowing = rows.filter(({ row: { state } }) => state !== null && knows(state));
     return { ok: true, value: knowing.map(({ fleet }) => fleet) };
   } catch (error) {
@@ -123,10 +117,7 @@ const fleetsThatKnow = async (
   }
 };
 
-const watchUnlessWatched = async (
-  fleet: Alarmable,
-  { id, untilMs, clock }: WakeContext,
-): Promise<Watched | string> => {
+const watchUnlessWatched = async (fleet: Alarmable, { id, untilMs, clock }: WakeContext): Promise<Watched | string> => {
   try {
     const { lease } = await loadRow(fleet);
     if (isLive(lease, clock.nowMs())) return `already watching: ${lease.holder}`;
@@ -169,11 +160,7 @@ const fleetsNamed = (
 };
 
 /** The longest name that fits: `quorate-prod-api-1-silent` is about `api-1` if there is one, else about `api`. */
-const fleetOfAlarm = (
-  alarm: string,
-  known: readonly Alarmable[],
-  prefix: string,
-): string | null => {
+const fleetOfAlarm = (alarm: string, known: readonly Alarmable[], prefix: string): string | null => {
   const [longest] = known
     .map(({ name }) => name)
     .filter((name) => `${alarm}-`.startsWith(`${prefix}-${name}-`))

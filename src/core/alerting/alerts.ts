@@ -8,9 +8,7 @@ import { failureOf, NO_QUORUM_CONDITIONS } from './incident.ts';
 import type { Message } from './message.ts';
 
 /** A reason for a message. */
-export interface Concern
-  extends Pick<Message, 'topic'>,
-    Partial<Pick<Message, 'victims' | 'holds'>> {
+export interface Concern extends Pick<Message, 'topic'>, Partial<Pick<Message, 'victims' | 'holds'>> {
   /** Each key gets one message in an incident. */
   readonly key: string;
   /** The keys of other concerns that this message reports as well. */
@@ -91,8 +89,7 @@ export const lostQuorum = (state: State): Concern => {
 };
 
 /** The last-copy rule (I13) and the remedy check (I14) leave the decision to a person. */
-export const protectsData = ({ rail }: { readonly rail: string }): boolean =>
-  rail === 'I13' || rail === 'I14';
+export const protectsData = ({ rail }: { readonly rail: string }): boolean => rail === 'I13' || rail === 'I14';
 
 /**
  * The one block that a message or a status names. Without quorum it is the failover that counts, and not the eviction of single members.
@@ -231,7 +228,5 @@ const lostSessions = ({ incident }: State, { topics }: NotificationState): reado
   if (loss?.isPending !== true || (loss.extent === 'unknown' && !loss.isUnseen)) return [];
   const isProbable = loss.extent !== 'unknown';
   const key = isProbable ? 'sessions' : 'unseen loss';
-  return topics.includes(key)
-    ? []
-    : [{ topic: 'sessions', key, needsPerson: isProbable, news: key }];
+  return topics.includes(key) ? [] : [{ topic: 'sessions', key, needsPerson: isProbable, news: key }];
 };

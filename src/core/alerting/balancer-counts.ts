@@ -31,7 +31,5 @@ const ERRORS_MIN = 10;
 
 /** Over 5 % of the requests got a 5xx in each of the last two minutes. */
 export const hasManyErrors = (counts: readonly BalancerCounts[]): boolean =>
-  counts
-    .slice(-2)
-    .filter(({ requests, errors }) => errors >= ERRORS_MIN && errors > ERROR_SHARE * requests)
-    .length === 2;
+  counts.slice(-2).filter(({ requests, errors }) => errors >= ERRORS_MIN && errors > ERROR_SHARE * requests).length ===
+  2;

@@ -45,8 +45,7 @@ export const dataAccountOf = (tick: Tick): DataAccount => {
   const { before, state, cluster, observation } = tick;
   const side = activeGroupState(state);
   const fresh = { summary: {}, holders: holdersOf(side), isUnchecked: false };
-  if (state.active !== before.active)
-    return { ...fresh, loss: lossBySwitch(tick, before.failover) };
+  if (state.active !== before.active) return { ...fresh, loss: lossBySwitch(tick, before.failover) };
   if (isScaledToZero(observation)) return { ...fresh, loss: null };
   const known = before.summary?.holders ?? holdersOf(activeGroupState(before));
   const present = known.filter(({ goneAtMs }) => goneAtMs === undefined).length;
@@ -67,8 +66,7 @@ export const dataAccountOf = (tick: Tick): DataAccount => {
     loss: ownerlessData(tick) ?? (isNew ? estimate : null),
     isUnchecked:
       holders.length === 0 ||
-      gone.length >
-        (backupsOf(activeGroupState(before)).members.length > 0 ? ASSUMED_BACKUPS : 0) ||
+      gone.length > (backupsOf(activeGroupState(before)).members.length > 0 ? ASSUMED_BACKUPS : 0) ||
       (!clusterHasQuorum(cluster) && holders.some(({ uuid }) => uuid === '')),
   };
 };
@@ -118,9 +116,7 @@ const withDeparture = (tick: Tick, holder: Holder, of: number): Holder => {
       ({ sinceMs, faultSinceMs }) => (faultSinceMs ?? nowMs) - sinceMs >= SILENT_MS,
     );
   const isUnseen =
-    nowMs - activeGroupState(before).lastTickMs > UNWATCHED_MS &&
-    !isAbrupt &&
-    (node?.failingSinceMs ?? null) === null;
+    nowMs - activeGroupState(before).lastTickMs > UNWATCHED_MS && !isAbrupt && (node?.failingSinceMs ?? null) === null;
   // Backups are not made again while a member fails, nor are they while the members say so.
   const riskSinceMs = before.summary?.isOutOfSync === true ? 0 : (was?.failingSinceMs ?? nowMs);
   return {
@@ -148,9 +144,7 @@ const isInSync = ({ state }: Tick, gone: readonly Holder[]): boolean => {
     const { listedSinceMs = null, failingSinceMs = null } = side.nodes[instanceId] ?? {};
     return listedSinceMs !== null && failingSinceMs !== null;
   };
-  return (
-    side.resync === null && backupsOf(side).askingSinceMs === null && !gone.some(isStillListed)
-  );
+  return side.resync === null && backupsOf(side).askingSinceMs === null && !gone.some(isStillListed);
 };
 
 /** The chance that a partition's owner and its backup are both among the members that are gone. */
@@ -177,8 +171,7 @@ const lossAmong = (holders: readonly Holder[]): Estimate | null => {
   const wereTogether = last.some(
     ({ goneAtMs = 0 }, at) => goneAtMs - (last[at - ASSUMED_BACKUPS]?.goneAtMs ?? 0) <= TOGETHER_MS,
   );
-  if (last.length <= ASSUMED_BACKUPS || !(wereTogether || last.some(({ isAbrupt }) => isAbrupt)))
-    return null;
+  if (last.length <= ASSUMED_BACKUPS || !(wereTogether || last.some(({ isAbrupt }) => isAbrupt))) return null;
   const all = Math.max(last.length + 1, ...last.map(({ of = 0 }) => of));
   const detail = `about ${lostPercent(last.length, all)} % with one backup, because ${last.length} of ${all} members left before backups were in sync again`;
   return { extent: 'some', detail };

@@ -10,12 +10,7 @@ import { instanceIn } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
-import {
-  type ProbeResult,
-  failingApplications,
-  passedSelfTest,
-  type UnservedData,
-} from '../model/observed/probes.ts';
+import { failingApplications, type ProbeResult, passedSelfTest, type UnservedData } from '../model/observed/probes.ts';
 import { activeGroupState } from '../model/state.ts';
 import { hasRecentFailures } from '../model/stored/group.ts';
 
@@ -36,8 +31,7 @@ export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | u
     .flatMap(({ unserved }) => unserved ?? [])
     .filter(
       ({ cause, names }) =>
-        cause !== 'outsideOwner' ||
-        names.some((name) => nodes.every(({ address }) => address !== name)),
+        cause !== 'outsideOwner' || names.some((name) => nodes.every(({ address }) => address !== name)),
     )
     .toSorted((a, b) => b.share - a.share)[0];
 
@@ -55,9 +49,7 @@ export const failingShareOf = (situation: Assessment, inventory: Inventory): num
   // No request waits for a member that every target has dropped.
   const owners = new Set(targets.flatMap(({ instanceId }) => ownersOf(situation, instanceId)));
   const waiting = new Map(
-    [...members]
-      .filter(([at]) => owners.has(at))
-      .map(([at, id]) => [at, ownerShare(situation, id)]),
+    [...members].filter(([at]) => owners.has(at)).map(([at, id]) => [at, ownerShare(situation, id)]),
   );
   const unserved = unservedIn(situation)?.share ?? 0;
   const applications = failingApplications(observation.rounds);
@@ -89,8 +81,7 @@ const routedTargets = (situation: Assessment, { instances }: Inventory): readonl
     aside.some((each) => each.instanceId === instanceId && each.isOut) ||
     evictions.some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
   const present = instances.filter((each) => !isOut(each));
-  const inState = (state: Instance['target']): readonly Instance[] =>
-    present.filter(({ target }) => target === state);
+  const inState = (state: Instance['target']): readonly Instance[] => present.filter(({ target }) => target === state);
   if (inState('healthy').length > 0) return inState('healthy');
   if (inState('unhealthy').length > 0) return inState('unhealthy');
   return present.filter((each) => !isLeaving(each) && targetShare(situation, each.instanceId) < 1);
@@ -114,8 +105,7 @@ const byProbers = (
 const targetShare = (situation: Assessment, instanceId: InstanceId): number => {
   const { nodes, core } = activeGroupState(situation.state);
   const { lastView = null, listedSinceMs = null, coreUuid = null } = nodes[instanceId] ?? {};
-  const isIsland =
-    coreUuid !== null && lastView?.length === 1 && listedSinceMs === null && core.length > 1;
+  const isIsland = coreUuid !== null && lastView?.length === 1 && listedSinceMs === null && core.length > 1;
   return isIsland
     ? 1
     : byProbers(situation, instanceId, ({ judgement }) =>
@@ -136,10 +126,7 @@ const ownerShare = (situation: Assessment, instanceId: InstanceId): number =>
   });
 
 /** Where no member list can be read, every instance that has served is taken for a member. */
-const ownersOf = (
-  { state, observation }: Assessment,
-  instanceId: InstanceId,
-): readonly Address[] => {
+const ownersOf = ({ state, observation }: Assessment, instanceId: InstanceId): readonly Address[] => {
   const { nodes } = activeGroupState(state);
   return (
     nodes[instanceId]?.lastView ??

@@ -92,19 +92,12 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   // An impact that cannot be seen has not ended.
   const unseen = isSeen ? [] : known.filter(({ kind }) => kind !== 'blind');
   const impacts = [...found.map(datedBy(known, outage, nowMs)), ...forms, ...unseen];
-  const isNewlyUnrouted = impacts.some(
-    ({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs,
-  );
+  const isNewlyUnrouted = impacts.some(({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs);
   const dueAtMs = routingDueAtMs(situation, due, isNewlyUnrouted);
-  const draining = [...new Set(idsOf([...situation.nodes, ...situation.state.evictions]))].filter(
-    (id) => {
-      const instance = instanceIn(observation, id);
-      return (
-        (instance !== undefined && isDraining(instance)) ||
-        before.summary?.draining?.includes(id) === true
-      );
-    },
-  );
+  const draining = [...new Set(idsOf([...situation.nodes, ...situation.state.evictions]))].filter((id) => {
+    const instance = instanceIn(observation, id);
+    return (instance !== undefined && isDraining(instance)) || before.summary?.draining?.includes(id) === true;
+  });
   const unserved = unservedIn(situation);
   return {
     ...(impacts.length > 0 && { impacts }),
@@ -240,9 +233,7 @@ const inService = ({ instances }: Inventory): readonly Instance[] =>
 
 /** Probers that reach nothing are not blind when there is no cluster to reach. */
 const isBlind = ({ cluster, state }: Assessment, inventory: Inventory): boolean =>
-  cluster.condition === 'Blind' &&
-  activeGroupState(state).seats.length > 0 &&
-  inService(inventory).length > 0;
+  cluster.condition === 'Blind' && activeGroupState(state).seats.length > 0 && inService(inventory).length > 0;
 
 /**
  * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
@@ -262,10 +253,7 @@ const lostQuorum = (situation: Assessment): readonly Found[] => {
     !activeGroupState(state).seats.some(isSlotFilledFrom(cluster.core)) &&
     nodes.some(({ condition }) => condition === 'Dead');
   const isLost =
-    cluster.core.length < required ||
-    cluster.condition === 'Split' ||
-    isOnlyNew ||
-    listsAreSplit(situation);
+    cluster.core.length < required || cluster.condition === 'Split' || isOnlyNew || listsAreSplit(situation);
   return isLost ? [{ kind: 'quorum', instanceIds: [] }] : [];
 };
 
@@ -291,8 +279,7 @@ const listsAreSplit = ({ state, nodes }: Assessment): boolean => {
 };
 
 /** The process that runs now has been in the majority partition. */
-const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean =>
-  uuid !== '' && uuid === coreUuid;
+const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean => uuid !== '' && uuid === coreUuid;
 
 /** A member that its peers have dropped, such as one that restarts, delays no request. */
 const hurtsCluster = (situation: Assessment, node: Diagnosis): boolean => {
@@ -326,24 +313,17 @@ const hurtsCluster = (situation: Assessment, node: Diagnosis): boolean => {
  * until the heartbeat timeout. Peer checks tell this from a fault of one prober. They rotate and pause during a stall,
  * so the impact lasts for as long as members answer only one prober.
  */
-const networkCut = (
-  { nodes, state }: Assessment,
-  known: readonly Impact[],
-): readonly InstanceId[] => {
+const networkCut = ({ nodes, state }: Assessment, known: readonly Impact[]): readonly InstanceId[] => {
   const { cuts, nodes: memory } = activeGroupState(state);
   const apart = idsOf(nodes).filter(
     (id) => Object.values(memory[id]?.streaks ?? {}).filter(({ reached }) => !reached).length === 1,
   );
   const isCut = nodes.some(
     ({ instanceId, condition }) =>
-      condition === 'Unreachable' &&
-      apart.includes(instanceId) &&
-      cuts.some(({ to }) => to === instanceId),
+      condition === 'Unreachable' && apart.includes(instanceId) && cuts.some(({ to }) => to === instanceId),
   );
   // A member that fails on and off misses peer checks too.
-  const isFlapping = Object.values(memory).some(
-    (node) => node.listedSinceMs !== null && hasRecentFailures(node),
-  );
+  const isFlapping = Object.values(memory).some((node) => node.listedSinceMs !== null && hasRecentFailures(node));
   if (isFlapping) return [];
   const severed = idsOf(nodes.filter(({ condition }) => condition === 'Severed'));
   return [...(isCut || known.some(({ kind }) => kind === 'network') ? apart : []), ...severed];
@@ -360,14 +340,9 @@ const routedAround = ({ state, observation }: Assessment): readonly Found[] => {
 
 /** The counts are minutes late, so they may describe an outage that the probers have seen. */
 const countedErrors = ({ summary, incident }: State): readonly Found[] =>
-  (incident?.feltMs ?? 0) === 0 && hasManyErrors(summary?.counts ?? [])
-    ? [{ kind: 'errors', instanceIds: [] }]
-    : [];
+  (incident?.feltMs ?? 0) === 0 && hasManyErrors(summary?.counts ?? []) ? [{ kind: 'errors', instanceIds: [] }] : [];
 
-const missingBackups = (
-  { cluster, state, observation }: Assessment,
-  known: readonly Impact[],
-): readonly Found[] => {
+const missingBackups = ({ cluster, state, observation }: Assessment, known: readonly Impact[]): readonly Found[] => {
   const reports = cluster.core
     .flatMap((id) => findingsOf(id, observation.rounds))
     .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
@@ -381,19 +356,12 @@ const missingBackups = (
 /** An instance runs within a minute of its launch. */
 const LAUNCH_MS = 60_000;
 
-const failedLaunches = (
-  { policy, nodes, state, cluster }: Assessment,
-  inventory: Inventory,
-): readonly Found[] => {
+const failedLaunches = ({ policy, nodes, state, cluster }: Assessment, inventory: Inventory): readonly Found[] => {
   const side = activeGroupState(state);
   const instanceIds = idsOf(
-    nodes.filter(
-      ({ instanceId, condition }) =>
-        condition === 'Dead' && side.nodes[instanceId]?.hasWorked === false,
-    ),
+    nodes.filter(({ instanceId, condition }) => condition === 'Dead' && side.nodes[instanceId]?.hasWorked === false),
   );
-  const isStartingFromZero =
-    side.seats.length === 0 && cluster.core.length === 0 && inventory.desired > 0;
+  const isStartingFromZero = side.seats.length === 0 && cluster.core.length === 0 && inventory.desired > 0;
   if (!isStartingFromZero) return instanceIds.length > 0 ? [{ kind: 'launch', instanceIds }] : [];
   // Auto Scaling may launch nothing, or replace each instance before its grace ends.
   const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side.boots) + LAUNCH_MS;
@@ -414,10 +382,7 @@ const unrouted = (
 ): readonly Found[] => {
   if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
   const routing = observation.move?.routing;
-  const routedTo =
-    routing?.ok === true
-      ? routing.value.side
-      : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
+  const routedTo = routing?.ok === true ? routing.value.side : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
   const standby = oppositeGroup(state.active);
   const isOnStandby = routedTo === standby;
   // Targets behind a weight of 0 are still checked, and an empty group has none: then only the routing shows the outage.

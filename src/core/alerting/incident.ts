@@ -1,13 +1,8 @@
 /** Updates the record of the current incident in each tick. The record is for reporting; no action depends on it. */
 
 import { requestsFailingSince } from '../diagnosis/request-failures.ts';
-import type { Diagnosed, Assessment } from '../model/actions.ts';
-import {
-  type ClusterDiagnosis,
-  clusterHasQuorum,
-  isEvictable,
-  isSlotFilledFrom,
-} from '../model/diagnosis.ts';
+import type { Assessment, Diagnosed } from '../model/actions.ts';
+import { type ClusterDiagnosis, clusterHasQuorum, isEvictable, isSlotFilledFrom } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
@@ -53,10 +48,7 @@ export const incidentAfter = (
   // The outage may be over before the incident opens, as after a kill that the host decided on.
   const earlierMs = Math.max(0, (outage?.seenAtMs ?? 0) - sinceMs);
   // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
-  const isCalm =
-    cluster.condition === 'Quorate' ||
-    isFullyRecovered(tick, tick.state) ||
-    isScaledToZero(observation);
+  const isCalm = cluster.condition === 'Quorate' || isFullyRecovered(tick, tick.state) || isScaledToZero(observation);
   const isRecovered = !isTrouble && isCalm && !isFeltNow;
   const quietSinceMs = isRecovered ? (known?.quietSinceMs ?? nowMs) : null;
   const isOver = quietSinceMs !== null && nowMs - quietSinceMs >= QUIET_MS;
@@ -84,18 +76,13 @@ export const incidentAfter = (
 
 const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
 
-const withData = (
-  tick: TickRecord,
-  incident: Incident,
-  { holders, loss, isUnchecked }: DataAccount,
-): Incident => {
+const withData = (tick: TickRecord, incident: Incident, { holders, loss, isUnchecked }: DataAccount): Incident => {
   const { state, before, observation } = tick;
   const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
   const bySplit = lossBySplit(tick, incident);
   const found = loss ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
   // Session replication knows better than the membership what the new group has.
-  const isNews =
-    found !== null && (state.active !== before.active || rank(found) >= rank(incident.loss));
+  const isNews = found !== null && (state.active !== before.active || rank(found) >= rank(incident.loss));
   return {
     ...incident,
     holders,
@@ -109,10 +96,8 @@ const withData = (
  * it does not take the place of the page that says how to end it.
  */
 const lossBySplit = (tick: TickRecord, { cluster, members }: Incident): Estimate | null => {
-  const hasEnded =
-    (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
-  if (hasEnded)
-    return { extent: 'some', detail: 'members that were separated from each other served users' };
+  const hasEnded = (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
+  if (hasEnded) return { extent: 'some', detail: 'members that were separated from each other served users' };
   return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
     ? { extent: 'unknown', detail: 'writes to a separated member may not have been merged' }
     : null;
@@ -132,17 +117,10 @@ const evictsServingIsland = ({ state, before }: TickRecord): boolean =>
 export const failureOf = (failover: Failover | null): string | null =>
   failover?.phase === 'undo' && failover.isStandbyFit !== true ? failover.undoneFor : null;
 
-export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
-  'Blind',
-  'Unknown',
-  'Forming',
-];
+export const UNCERTAIN_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Blind', 'Unknown', 'Forming'];
 
 /** Every member slot is filled by a healthy cluster member, and no remediation is in progress. Draining is ignored. */
-export const isFullyRecovered = (
-  { cluster, nodes }: Pick<Diagnosed, 'cluster' | 'nodes'>,
-  state: State,
-): boolean => {
+export const isFullyRecovered = ({ cluster, nodes }: Pick<Diagnosed, 'cluster' | 'nodes'>, state: State): boolean => {
   const { seats } = activeGroupState(state);
   const isHealthy = (id: string | null): boolean =>
     nodes.some(({ instanceId, suspicion }) => instanceId === id && suspicion === null);
@@ -161,11 +139,7 @@ const WORST_FIRST: readonly string[] = ['Down', 'QuorumLost', 'Split', 'Degraded
 const rankOf = (condition: string): number =>
   WORST_FIRST.includes(condition) ? WORST_FIRST.indexOf(condition) : WORST_FIRST.length;
 
-export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = [
-  'Down',
-  'QuorumLost',
-  'Split',
-];
+export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
 
 /** Without any member slot, no cluster has formed yet, so none can be lost. */
 const isLost = ({ cluster, state }: TickRecord): boolean =>
@@ -201,11 +175,7 @@ const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affe
   const { nowMs } = observation;
   const remediations = remediationsOf(state);
   const added = nodes
-    .filter(
-      (node) =>
-        isEvictable(node, nowMs) ||
-        remediations.some(({ instanceId }) => instanceId === node.instanceId),
-    )
+    .filter((node) => isEvictable(node, nowMs) || remediations.some(({ instanceId }) => instanceId === node.instanceId))
     .filter((node) => !known.some(isSame(node)))
     .map(({ instanceId, condition, because, suspicion }): Affected => {
       const sinceMs = suspicion?.sinceMs ?? nowMs;
@@ -217,9 +187,7 @@ const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affe
       return { ...about, sinceMs, fate: 'sick', fateAtMs: sinceMs };
     });
   const marked = (member: Affected): Affected =>
-    instanceIn(observation, member.instanceId)?.isRehearsed === true
-      ? { ...member, isRehearsal: true }
-      : member;
+    instanceIn(observation, member.instanceId)?.isRehearsed === true ? { ...member, isRehearsal: true } : member;
   return [...known, ...added].map((each) => withMemberOutcome(tick, marked(each)));
 };
 
@@ -237,17 +205,14 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   const restart = restartOf(state, member.instanceId);
   if (restart !== undefined && restart.startedAtMs >= member.sinceMs) {
     const askedBy = member.askedBy ?? requesterOf(tick, restart.orderId);
-    if (askedBy !== undefined && member.askedBy === undefined)
-      return withMemberOutcome(tick, { ...member, askedBy });
+    if (askedBy !== undefined && member.askedBy === undefined) return withMemberOutcome(tick, { ...member, askedBy });
     // A member that has rejoined and is evicted again in the same incident was not remediated by its restart.
     const isUndone = member.restart === 'failed' || evictionsOf(state).some(isSame(member));
     const end = isUndone ? 'failed' : restart.phase;
-    if (!isUnfinished(restart) && member.restart !== end)
-      return withMemberOutcome(tick, { ...member, restart: end });
+    if (!isUnfinished(restart) && member.restart !== end) return withMemberOutcome(tick, { ...member, restart: end });
   }
   if (member.fate === 'evicted' || member.fate === 'taken' || !inventory.ok) return member;
-  const turned = (fate: string): Affected =>
-    fate === member.fate ? member : { ...member, fate, fateAtMs: nowMs };
+  const turned = (fate: string): Affected => (fate === member.fate ? member : { ...member, fate, fateAtMs: nowMs });
   const eviction = evictionsOf(state).find(isSame(member));
   if (eviction !== undefined && eviction.confirmedAtMs !== null) {
     const askedBy = requesterOf(tick, eviction.orderId);
@@ -255,9 +220,7 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   }
   const instance = instanceIn(observation, member.instanceId);
   const isGone =
-    instance === undefined
-      ? activeGroupState(learnt).nodes[member.instanceId] === undefined
-      : isLeaving(instance);
+    instance === undefined ? activeGroupState(learnt).nodes[member.instanceId] === undefined : isLeaving(instance);
   // During a failover, Quorate itself removes the unhealthy members and their group.
   if (isGone) return turned((state.failover ?? before.failover) === null ? 'taken' : 'evicted');
   const node = nodes.find(isSame(member));
@@ -266,20 +229,14 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   return isWorking && !isRetiring ? turned('recovered') : turned('sick');
 };
 
-const requesterOf = (
-  { state, observation }: TickRecord,
-  orderId: string | null,
-): string | undefined => {
+const requesterOf = ({ state, observation }: TickRecord, orderId: string | null): string | undefined => {
   const by = state.orders.find(({ id }) => id === orderId)?.by;
   const why = observation.orders.find(({ id }) => id === orderId)?.reason;
   return by === undefined || why === undefined ? by : `${by}: ${why}`;
 };
 
 /** In shadow mode, records when each member would have been evicted. It runs the real planner, so the two agree. */
-const withShadowEvictionTimes = (
-  tick: TickRecord,
-  members: readonly Affected[],
-): readonly Affected[] => {
+const withShadowEvictionTimes = (tick: TickRecord, members: readonly Affected[]): readonly Affected[] => {
   const { policy, learnt, observation } = tick;
   const isNew = members.some(({ fate, dueAtMs }) => fate === 'sick' && dueAtMs === undefined);
   if (policy.mode !== 'shadow' || !isNew) return members;
@@ -292,16 +249,11 @@ const withShadowEvictionTimes = (
     act.kind === 'kill' || act.kind === 'fence' ? [act.target] : [],
   );
   return members.map((each) =>
-    each.dueAtMs === undefined && victims.some(isSame(each))
-      ? { ...each, dueAtMs: observation.nowMs }
-      : each,
+    each.dueAtMs === undefined && victims.some(isSame(each)) ? { ...each, dueAtMs: observation.nowMs } : each,
   );
 };
 
-const failoverIn = (
-  { state, before }: TickRecord,
-  known: Incident | null,
-): Pick<Incident, 'failover'> => {
+const failoverIn = ({ state, before }: TickRecord, known: Incident | null): Pick<Incident, 'failover'> => {
   const { failover } = state;
   if (failover !== null) {
     const { path, to, because } = failover;

@@ -16,15 +16,7 @@ import type { NotificationState } from '../model/stored/history.ts';
 import type { Policy } from '../policy.ts';
 import { isLeftToAutoScaling } from '../remediation/reversible/protection.ts';
 import type { StepResult } from '../step.ts';
-import {
-  alertsOf,
-  type Concern,
-  hasOutagePaged,
-  lostQuorum,
-  mainBlock,
-  PAGED,
-  protectsData,
-} from './alerts.ts';
+import { alertsOf, type Concern, hasOutagePaged, lostQuorum, mainBlock, PAGED, protectsData } from './alerts.ts';
 import { impactOf, isScaledToZero } from './impact.ts';
 import { isFullyRecovered, NO_QUORUM_CONDITIONS, UNCERTAIN_CONDITIONS } from './incident.ts';
 import type { Message } from './message.ts';
@@ -79,8 +71,7 @@ const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling 
   const isOver = isWell && nowMs - (wellSinceMs ?? nowMs) >= WELL_MS;
   // Trouble that ends before its first message needs no closing message.
   if (isWell && known.atMs === null) return { state, message: null };
-  const concern =
-    concerns.find(({ key }) => !known.topics.includes(key)) ?? concerns.find(isRepeated) ?? null;
+  const concern = concerns.find(({ key }) => !known.topics.includes(key)) ?? concerns.find(isRepeated) ?? null;
   const isOutageOver = nowMs - (outage?.seenAtMs ?? -Infinity) >= GAP_MS;
   const moment = isOver ? 'over' : momentOf(tick, known, concern, isOutageOver);
   const told = { ...known, heldSinceMs, wellSinceMs };
@@ -154,14 +145,7 @@ const added = (known: readonly string[], more: readonly string[]): readonly stri
   [...new Set([...known, ...more])].slice(-KEPT_MAX);
 
 /** These describe an outage or its aftermath. Any other concern pages by itself once the outage is over. */
-const ABOUT_OUTAGES: readonly Message['topic'][] = [
-  'lost',
-  'held',
-  'member',
-  'users',
-  'network',
-  'left',
-];
+const ABOUT_OUTAGES: readonly Message['topic'][] = ['lost', 'held', 'member', 'users', 'network', 'left'];
 
 const momentOf = (
   { policy, observation: { nowMs } }: Tick,
@@ -173,15 +157,13 @@ const momentOf = (
   const { atMs, topics } = told;
   const { key, needsPerson, news } = concern;
   const isOther = isOutageOver && !ABOUT_OUTAGES.includes(concern.topic);
-  const mayPage =
-    !hasOutagePaged(told) || isOther || (news !== undefined && !topics.includes(news));
+  const mayPage = !hasOutagePaged(told) || isOther || (news !== undefined && !topics.includes(news));
   if (atMs === null || !topics.includes(key)) return needsPerson && mayPage ? 'person' : 'begun';
   const isUrgent = isRepeated(concern) && policy.mode === 'act';
   return isUrgent && nowMs - atMs >= REMIND_MS ? 'reminder' : null;
 };
 
-const isRepeated = ({ needsPerson, topic }: Concern): boolean =>
-  needsPerson && !TOLD_ONCE.includes(topic);
+const isRepeated = ({ needsPerson, topic }: Concern): boolean => needsPerson && !TOLD_ONCE.includes(topic);
 
 /** A member that is missing, or memory that will be full in hours, is no reason to wake a person twice. */
 export const TOLD_ONCE: readonly Message['topic'][] = [
@@ -195,8 +177,7 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
 ];
 
 /** In shadow mode what would be done counts. */
-const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): PlanAndState =>
-  unheld ?? { plan, state };
+const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): PlanAndState => unheld ?? { plan, state };
 
 interface Lasted extends Pick<NotificationState, 'sinceMs'> {
   readonly heldForMs: number;
@@ -221,20 +202,14 @@ const concernOf = (tick: Tick, state: State, { heldForMs, sinceMs }: Lasted): Co
 
 /** Told once, whatever else there is to tell. */
 const leftToAutoScaling = ({ still }: State): Concern | null =>
-  still !== null && isLeftToAutoScaling(still)
-    ? { topic: 'left', key: 'left', needsPerson: true }
-    : null;
+  still !== null && isLeftToAutoScaling(still) ? { topic: 'left', key: 'left', needsPerson: true } : null;
 
 const partlyServed = (state: State): Concern | null =>
-  isPartlyServed(activeGroupState(state))
-    ? { topic: 'short', key: 'partly served', needsPerson: true }
-    : null;
+  isPartlyServed(activeGroupState(state)) ? { topic: 'short', key: 'partly served', needsPerson: true } : null;
 
 /** Only people can mend a release. */
 const fillingOf = (nodes: Tick['stepped']['nodes']): Concern | null => {
-  const victims = nodes.flatMap(({ instanceId, shortage }) =>
-    shortage === undefined ? [] : [instanceId],
-  );
+  const victims = nodes.flatMap(({ instanceId, shortage }) => (shortage === undefined ? [] : [instanceId]));
   const [first] = victims;
   if (first === undefined) return null;
   return nodes.some(({ shortage }) => shortage?.isShared === true)
@@ -258,10 +233,7 @@ const heldBy = (
   const isLost = NO_QUORUM_CONDITIONS.includes(cluster.condition);
   // Without a majority it is the failover that counts, and what holds single members is no news.
   const ofFleet = isLost ? lasting.filter(({ instanceId }) => instanceId === null) : [];
-  const holds =
-    ofFleet.length > 0
-      ? lasting.filter((each) => ofFleet.includes(each) || protectsData(each))
-      : lasting;
+  const holds = ofFleet.length > 0 ? lasting.filter((each) => ofFleet.includes(each) || protectsData(each)) : lasting;
   const [first] = holds;
   if (first === undefined) return null;
   // A member that no other one lists costs users nothing, and may have been stopped for the weekend.
@@ -270,9 +242,7 @@ const heldBy = (
     protectsData(first) ||
     // After a traffic switch, only an operator can fail back.
     first.rail === 'I10' ||
-    nodes.some(
-      ({ condition, isLeftToPeople = false }) => isLeftToPeople || HURTS.includes(condition),
-    );
+    nodes.some(({ condition, isLeftToPeople = false }) => isLeftToPeople || HURTS.includes(condition));
   // A failover that begins by itself may have to wait until the standby can be read.
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
@@ -309,16 +279,13 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
     )
     // A host may be off before its peers have dropped its member. Fencing that address is part of an ordinary departure.
     .filter(
-      ({ instanceId, condition }) =>
-        condition !== 'Ghost' || state.summary?.draining?.includes(instanceId) !== true,
+      ({ instanceId, condition }) => condition !== 'Ghost' || state.summary?.draining?.includes(instanceId) !== true,
     )
     .map(({ instanceId }) => instanceId);
-  if (victims.length > 0)
-    return { topic: 'eviction', key: 'eviction', needsPerson: false, victims };
+  if (victims.length > 0) return { topic: 'eviction', key: 'eviction', needsPerson: false, victims };
   // The message about an eviction has announced its restart.
   const restarted = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
-  if (restarted.length > 0)
-    return { topic: 'restart', key: 'eviction', needsPerson: false, victims: restarted };
+  if (restarted.length > 0) return { topic: 'restart', key: 'eviction', needsPerson: false, victims: restarted };
   return retirement === null
     ? null
     : {
@@ -331,8 +298,7 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
 
 /** A cut between two members is no reason to replace one, and fails calls. */
 const isMended = ({ stepped }: Tick, state: State): boolean =>
-  isFullyRecovered(stepped, state) &&
-  stepped.nodes.every(({ condition }) => condition !== 'Severed');
+  isFullyRecovered(stepped, state) && stepped.nodes.every(({ condition }) => condition !== 'Severed');
 
 /** What Quorate can do nothing about. */
 const unmended = (tick: Tick, state: State, sinceMs: number): Concern | null => {

@@ -44,10 +44,7 @@ export const outageAfter = (
   if (share === 0 && !isConfirmed) return breakMs < WINDOW_MS ? known : undefined;
   const wasFailing = breakMs <= sinceLastTickMs;
   const same = wasFailing || breakMs < GAP_MS ? known : undefined;
-  const passedMs = Math.max(
-    0,
-    Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS),
-  );
+  const passedMs = Math.max(0, Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS));
   // An outage that has paged must not make the next one page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : known?.affected;
   const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));

@@ -27,8 +27,7 @@ const REMINDERS: readonly Reminder[] = [
     topic: 'paused',
     firstMs: 30 * MINUTE_MS,
     everyMs: 4 * HOUR_MS,
-    applies: ({ policy, observation }) =>
-      policy.mode === 'act' && observation.pause?.untilMs === null,
+    applies: ({ policy, observation }) => policy.mode === 'act' && observation.pause?.untilMs === null,
   },
   {
     topic: 'retained',
@@ -36,9 +35,7 @@ const REMINDERS: readonly Reminder[] = [
     everyMs: 4 * HOUR_MS,
     // While the traffic does not reach the active group, the retained one may have it.
     applies: (_, { retained, summary }) =>
-      retained !== undefined &&
-      retained.retiring === undefined &&
-      impactOf(summary, 'unrouted') === undefined,
+      retained !== undefined && retained.retiring === undefined && impactOf(summary, 'unrouted') === undefined,
   },
   {
     // Each message of an incident mentions the suspension. This reminder covers a suspension that outlasts them.

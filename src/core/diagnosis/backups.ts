@@ -44,8 +44,7 @@ export const backupsAfter = (
   observation: Observation,
 ): Pick<GroupState, 'backups' | 'resync'> => {
   const { nowMs, startedAtMs } = observation;
-  const isGap =
-    before.cluster === 'Blind' || Math.abs(startedAtMs - before.lastTickMs) > policy.blindGapMs;
+  const isGap = before.cluster === 'Blind' || Math.abs(startedAtMs - before.lastTickMs) > policy.blindGapMs;
   const known = { ...backupsOf(before), ...(isGap && { watchedSinceMs: nowMs }) };
   const resync = resyncAfter(before, now, observation);
   // Without a healthy member, no member list counts.
@@ -68,10 +67,7 @@ const UNKNOWN: Backups = {
 export const backupsOf = ({ backups = UNKNOWN }: GroupState): Backups => backups;
 
 /** The node at an address. EC2 reuses addresses, so the newest one counts. */
-export const nodeAt = (
-  nodes: GroupState['nodes'],
-  address: Address,
-): readonly [InstanceId, MemberState] | undefined =>
+export const nodeAt = (nodes: GroupState['nodes'], address: Address): readonly [InstanceId, MemberState] | undefined =>
   Object.entries(nodes)
     .filter(([, node]) => node.address === address)
     .sort(([, a], [, b]) => b.firstSeenMs - a.firstSeenMs)[0];
@@ -99,9 +95,7 @@ const withChanges = (
   // A member outside the group that returns to its address is another process, and only its absence shows that.
   // Members that were missing together have missed the writes of the rest, so their copies no longer count either.
   const members = backups.members.map((each) =>
-    (each.sinceMs === 0 || missing.length > 1) && missing.includes(each)
-      ? { ...each, sinceMs: UNTRUSTED }
-      : each,
+    (each.sinceMs === 0 || missing.length > 1) && missing.includes(each) ? { ...each, sinceMs: UNTRUSTED } : each,
   );
   const known = new Set(members.map(({ address }) => address));
   // A partition with none of the known members is another cluster, as when an island is briefly all that answers.
@@ -114,8 +108,7 @@ const withChanges = (
   const joined = listed
     .filter(({ address }) => isSameCluster && !known.has(address))
     .map((each) => (mayBringData(each) ? { ...each, sinceMs: UNTRUSTED } : each));
-  if (joined.length > 0)
-    return { ...backups, members: [...members, ...joined], askingSinceMs: nowMs, safeRounds: 0 };
+  if (joined.length > 0) return { ...backups, members: [...members, ...joined], askingSinceMs: nowMs, safeRounds: 0 };
   const isChanged = members.length === 0 || missing.length > 0;
   return isChanged ? { ...backups, members, askingSinceMs: askingSinceMs ?? nowMs } : backups;
 };
@@ -128,39 +121,29 @@ const withAnswers = (
   if (backups.askingSinceMs === null) return backups;
   const members = Object.entries(nodes).filter(([, { listedSinceMs }]) => listedSinceMs !== null);
   // A single member reports "in sync" although it has no backup at all.
-  if (listed.size < 2 || members.some(([id]) => !core.includes(id)))
-    return { ...backups, safeRounds: 0 };
+  if (listed.size < 2 || members.some(([id]) => !core.includes(id))) return { ...backups, safeRounds: 0 };
   const changedAtMs = Math.max(
     backups.askingSinceMs,
     resync?.sinceMs ?? 0,
     ...members.map(([, node]) => Math.max(node.listedSinceMs ?? 0, node.uuidSinceMs)),
   );
-  const answers = core
-    .flatMap((id) => findingsOf(id, rounds))
-    .flatMap(({ copies }) => copies ?? []);
+  const answers = core.flatMap((id) => findingsOf(id, rounds)).flatMap(({ copies }) => copies ?? []);
   if (answers.some(({ areMade, isUntold }) => !areMade && isUntold !== true))
     return { ...backups, askingSinceMs: nowMs, safeRounds: 0 };
-  const stableSinceMs = Math.max(
-    changedAtMs,
-    ...members.map(([, node]) => node.worksSinceMs ?? nowMs),
-  );
+  const stableSinceMs = Math.max(changedAtMs, ...members.map(([, node]) => node.worksSinceMs ?? nowMs));
   if (nowMs - stableSinceMs >= ASSUMED_IN_SYNC_MS) return { ...backups, safeRounds: SAFE_ROUNDS };
   const isSafe = areBackupsInSync(core, rounds, nowMs - changedAtMs) === true;
   return { ...backups, safeRounds: isSafe ? backups.safeRounds + 1 : 0 };
 };
 
 /** When two members left together, they may have had the only copies of some partitions. The others being in sync does not change that. */
-const confirmed = (
-  backups: Backups,
-  listed: readonly Member[],
-  nodes: GroupState['nodes'],
-): Backups => {
+const confirmed = (backups: Backups, listed: readonly Member[], nodes: GroupState['nodes']): Backups => {
   const [lost, ...more] = missingFrom(listed, backups.members);
   const isAlone = lost !== undefined && lost.sinceMs !== UNTRUSTED && more.length === 0;
   const alone = isAlone ? nodeAt(nodes, lost.address) : undefined;
-  const covered = [
-    ...new Set([...backups.covered, ...(alone === undefined ? [] : [alone[0]])]),
-  ].filter((id) => nodes[id]?.listedSinceMs === null);
+  const covered = [...new Set([...backups.covered, ...(alone === undefined ? [] : [alone[0]])])].filter(
+    (id) => nodes[id]?.listedSinceMs === null,
+  );
   return { ...backups, members: listed, covered, askingSinceMs: null, safeRounds: 0 };
 };
 
@@ -172,8 +155,7 @@ const resyncAfter = (
 ): Resync | null => {
   const hasLeft = ({ coreUuid, listedSinceMs, address }: MemberState): boolean =>
     coreUuid !== null && listedSinceMs !== null && !listed.has(address);
-  if (core.length > 0 && Object.values(nodes).some(hasLeft))
-    return { sinceMs: nowMs, safeRounds: 0 };
+  if (core.length > 0 && Object.values(nodes).some(hasLeft)) return { sinceMs: nowMs, safeRounds: 0 };
   if (resync === null) return null;
   const safe = areBackupsInSync(core, rounds, nowMs - resync.sinceMs);
   if (safe === null) return resync;
@@ -185,11 +167,7 @@ const resyncAfter = (
  * Whether every healthy member reports its backups in sync; `null`: no member was asked.
  * @param maxAgeMs an older measurement was taken before the change
  */
-const areBackupsInSync = (
-  core: readonly InstanceId[],
-  rounds: readonly Round[],
-  maxAgeMs: number,
-): boolean | null => {
+const areBackupsInSync = (core: readonly InstanceId[], rounds: readonly Round[], maxAgeMs: number): boolean | null => {
   const answers = core.map((id) => {
     const reports = findingsOf(id, rounds).flatMap(({ copies }) => copies ?? []);
     if (reports.length === 0) return null;
@@ -205,8 +183,7 @@ const areBackupsInSync = (
  */
 export const isAskingForBackups = ({ nodes, resync, backups }: GroupState): boolean => {
   const all = Object.values(nodes);
-  if (all.some(({ streaks }) => Object.values(streaks).some(({ stall }) => stall !== undefined)))
-    return false;
+  if (all.some(({ streaks }) => Object.values(streaks).some(({ stall }) => stall !== undefined))) return false;
   const members = all.filter(({ listedSinceMs }) => listedSinceMs !== null);
   const canConfirm =
     members.some(({ view }) => (view?.length ?? 0) > 1) &&

@@ -17,12 +17,7 @@ import {
 } from '../model/diagnosis.ts';
 import type { Observation } from '../model/observation.ts';
 import { type Address, type InstanceId, isSame } from '../model/observed/identity.ts';
-import {
-  type Instance,
-  type Inventory,
-  isDetached,
-  isInOwnStandby,
-} from '../model/observed/inventory.ts';
+import { type Instance, type Inventory, isDetached, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { passedSelfTest, type Round } from '../model/observed/probes.ts';
 import type { State } from '../model/state.ts';
@@ -62,11 +57,8 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
   }
   const healthyCount = seats.filter(isSlotFilledFrom(core));
   const count = `${healthyCount.length} of ${seats.length} members healthy (quorum: ${quorumOf(seats.length)})`;
-  if (healthyCount.length < quorumOf(seats.length))
-    return diagnoseWithoutQuorum(parts, healthyCount.length, count);
-  const unhealthy = nodes.filter(
-    ({ condition }) => !isHealthyCondition(condition) && condition !== 'Starting',
-  );
+  if (healthyCount.length < quorumOf(seats.length)) return diagnoseWithoutQuorum(parts, healthyCount.length, count);
+  const unhealthy = nodes.filter(({ condition }) => !isHealthyCondition(condition) && condition !== 'Starting');
   const complete = seats.every(({ instanceId }) =>
     isHealthyCondition(nodes.find((node) => node.instanceId === instanceId)?.condition),
   );
@@ -75,17 +67,11 @@ export const clusterOf = (parts: ClusterInputs): ClusterDiagnosis => {
   return { condition: unhealthy.length === 0 && complete ? 'Quorate' : 'Degraded', because, core };
 };
 
-const diagnoseWithoutQuorum = (
-  parts: ClusterInputs,
-  healthyCount: number,
-  count: string,
-): ClusterDiagnosis => {
+const diagnoseWithoutQuorum = (parts: ClusterInputs, healthyCount: number, count: string): ClusterDiagnosis => {
   const { observation, nodes, core, seats, loss, patienceMs } = parts;
   const { nowMs } = observation;
   const needed = quorumOf(seats.length);
-  const slotMembers = seats.map(({ instanceId }) =>
-    nodes.find((node) => node.instanceId === instanceId),
-  );
+  const slotMembers = seats.map(({ instanceId }) => nodes.find((node) => node.instanceId === instanceId));
   const isWithinGrace = loss === null || nowMs - loss.sinceMs < patienceMs;
   // Members that have joined but are not stable yet also count: Auto Scaling may have replaced all others at once.
   const joined = core.filter((id) => seats.every(({ instanceId }) => instanceId !== id));
@@ -93,8 +79,7 @@ const diagnoseWithoutQuorum = (
   const starting = isWithinGrace ? booting.length + joined.length : 0;
   const apart = slotMembers.filter((node) => node?.condition === 'Island').length;
   const doubtful = seats.filter(
-    ({ instanceId }, at) =>
-      instanceId !== null && !core.includes(instanceId) && mayRecover(slotMembers[at], nowMs),
+    ({ instanceId }, at) => instanceId !== null && !core.includes(instanceId) && mayRecover(slotMembers[at], nowMs),
   ).length;
   // While a member is healthy, its list shows who else is there.
   const unprobed =
@@ -103,8 +88,7 @@ const diagnoseWithoutQuorum = (
           (instanceId) => !seats.some(isSame({ instanceId })),
         )
       : [];
-  const unclear =
-    doubtful + unprobed.length + undiagnosedNewMembers(observation, nodes, seats).length;
+  const unclear = doubtful + unprobed.length + undiagnosedNewMembers(observation, nodes, seats).length;
   if (healthyCount + apart >= needed) {
     const because = `${count}; ${apart} more ${apart === 1 ? 'runs' : 'run'} in separate partitions`;
     return { condition: 'Split', because, core };
@@ -117,9 +101,7 @@ const diagnoseWithoutQuorum = (
     };
   }
   // A member that is within its tolerance may answer again, so the cluster is not down yet.
-  const isDown =
-    core.length === 0 &&
-    slotMembers.every((node) => !node || toleratedSuspicion(node, nowMs) === null);
+  const isDown = core.length === 0 && slotMembers.every((node) => !node || toleratedSuspicion(node, nowMs) === null);
   const condition = isDown ? 'Down' : 'QuorumLost';
   const stalled = stalledMembers(parts);
   if (stalled > 0) {
@@ -144,9 +126,7 @@ const stalledMembers = ({ nodes, known, core, seats }: ClusterInputs): number =>
   const lists = (one: Diagnosis, other: Diagnosis): boolean =>
     known[one.instanceId]?.view?.includes(other.address) === true;
   const together = responsive.filter(
-    (node) =>
-      responsive.filter((other) => lists(node, other) && lists(other, node)).length >=
-      quorumOf(seats.length),
+    (node) => responsive.filter((other) => lists(node, other) && lists(other, node)).length >= quorumOf(seats.length),
   );
   const isEvictionCase = seats.length <= 2 && core.length > 0;
   return isEvictionCase ? 0 : together.filter(({ condition }) => condition === 'Stuck').length;
@@ -164,9 +144,7 @@ export const withOutsiders = (
 ): ClusterDiagnosis => {
   const outsiders = [
     ...outside.filter((id) => readAtMs - (nodes[id]?.missingSinceMs ?? readAtMs) >= GONE_AFTER_MS),
-    ...instances
-      .filter((each) => isDetached(each) && listed.has(each.address))
-      .map(({ instanceId }) => instanceId),
+    ...instances.filter((each) => isDetached(each) && listed.has(each.address)).map(({ instanceId }) => instanceId),
   ].map((id) => `, and ${id} is a member outside the group: stop its service, or attach it again`);
   return { ...cluster, because: [cluster.because, ...outsiders].join('') };
 };
@@ -216,9 +194,7 @@ export const memberSlotsAfter = (
     .filter((instance) => !isLeaving(instance) && !isStopped(instance))
     .map(({ instanceId }) => instanceId);
   const kept = seats.map(({ seat, instanceId }): MemberSlot => {
-    const stays =
-      instanceId !== null &&
-      (staying.includes(instanceId) || isMissing(nodes[instanceId], inventory));
+    const stays = instanceId !== null && (staying.includes(instanceId) || isMissing(nodes[instanceId], inventory));
     return { seat, instanceId: stays ? instanceId : null };
   });
   const joiners = staying
@@ -229,9 +205,7 @@ export const memberSlotsAfter = (
     })
     .sort();
   // Until it has stopped, an instance in Standby is a member in addition to the desired capacity.
-  const standing = inventory.instances.filter(
-    (instance) => isInOwnStandby(instance) && !isStopped(instance),
-  ).length;
+  const standing = inventory.instances.filter((instance) => isInOwnStandby(instance) && !isStopped(instance)).length;
   return withoutSurplusSlots(joiners.reduce(assignSlot, kept), inventory.desired + standing);
 };
 
@@ -244,10 +218,7 @@ const isMissing = (node: MemberState | undefined, { readAtMs }: Inventory): bool
   readAtMs - node.missingSinceMs < GONE_AFTER_MS &&
   node.condition !== 'Ghost';
 
-const assignSlot = (
-  seats: readonly MemberSlot[],
-  instanceId: InstanceId,
-): readonly MemberSlot[] => {
+const assignSlot = (seats: readonly MemberSlot[], instanceId: InstanceId): readonly MemberSlot[] => {
   const vacant = seats.find((seat) => seat.instanceId === null);
   if (vacant !== undefined) {
     return seats.map((seat) => (seat === vacant ? { ...seat, instanceId } : seat));
@@ -256,10 +227,7 @@ const assignSlot = (
   return [...seats, { seat: highest + 1, instanceId }];
 };
 
-const withoutSurplusSlots = (
-  seats: readonly MemberSlot[],
-  wanted: number,
-): readonly MemberSlot[] => {
+const withoutSurplusSlots = (seats: readonly MemberSlot[], wanted: number): readonly MemberSlot[] => {
   const surplus = Math.max(0, seats.length - wanted);
   const vacant = seats.filter(({ instanceId }) => instanceId === null).slice(-surplus);
   return surplus === 0 ? seats : seats.filter((seat) => !vacant.includes(seat));
@@ -273,9 +241,7 @@ interface ObservedCluster {
 }
 
 type QuorumLossFields = Pick<GroupState, 'loss' | 'lostMs'>;
-type PreviousState = QuorumLossFields &
-  Pick<GroupState, 'lastTickMs' | 'cluster'> &
-  Pick<State, 'failover'>;
+type PreviousState = QuorumLossFields & Pick<GroupState, 'lastTickMs' | 'cluster'> & Pick<State, 'failover'>;
 
 /**
  * Tracks how long quorum has been lost. Time in which no prober can see the cluster does not count. Members that answer
@@ -347,8 +313,5 @@ export const operatorClusterState = (rounds: readonly Round[]): string | null =>
     }
   }
   const states = [...reported.values()];
-  return (
-    states.find((each) => 2 * states.filter((state) => state === each).length > states.length) ??
-    null
-  );
+  return states.find((each) => 2 * states.filter((state) => state === each).length > states.length) ?? null;
 };

@@ -6,12 +6,7 @@
 import type { Diagnosed } from '../model/actions.ts';
 import type { GroupDiagnosis } from '../model/diagnosis.ts';
 import type { Observation } from '../model/observation.ts';
-import {
-  type Address,
-  type InstanceId,
-  isSame,
-  oppositeGroup,
-} from '../model/observed/identity.ts';
+import { type Address, type InstanceId, isSame, oppositeGroup } from '../model/observed/identity.ts';
 import { type Instance, type Inventory, isDetached } from '../model/observed/inventory.ts';
 import { isRestarting } from '../model/restarts.ts';
 import { activeGroupState, type State, withGroupState } from '../model/state.ts';
@@ -31,27 +26,12 @@ import { diagnoseGhost, ghostsOf, missingNodes } from './gone.ts';
 import { bootsAfter, graceOf } from './grace.ts';
 import { rechecksAfter } from './late-responses.ts';
 import { isReplyDue, lateAfter } from './latency.ts';
-import {
-  type ClusterContext,
-  type Core,
-  diagnoseNode,
-  islandSince,
-  type ProbedNode,
-} from './member.ts';
-import {
-  findMajorityPartition,
-  isMemberListConfirmed,
-  listsAfter,
-  withEc2Addresses,
-} from './membership.ts';
+import { type ClusterContext, type Core, diagnoseNode, islandSince, type ProbedNode } from './member.ts';
+import { findMajorityPartition, isMemberListConfirmed, listsAfter, withEc2Addresses } from './membership.ts';
 import { neighbourAfter } from './neighbour.ts';
 import { cutsAfter, withoutLinksOf } from './peers.ts';
 import { answeredAfter, judgementFor, NO_ANSWERS, type Process, processIn } from './process.ts';
-import {
-  applicationFailureAfter,
-  onlyMemberFailingRequests,
-  requestFailuresAfter,
-} from './request-failures.ts';
+import { applicationFailureAfter, onlyMemberFailingRequests, requestFailuresAfter } from './request-failures.ts';
 import { canaryRejectedSince, findingsOf, unansweredIn, type Verdict, verdictOf } from './round.ts';
 import { runTimers, STOPPED_TIMERS, type Timers } from './timers.ts';
 
@@ -60,12 +40,7 @@ type Operations = Pick<State, 'retirement' | 'evictions' | 'failover' | 'asked' 
 
 /** Diagnoses the active group. */
 export const diagnose = (policy: Policy, state: State, observation: Observation): Diagnosed => {
-  const { nodes, cluster, memory } = diagnoseGroup(
-    policy,
-    activeGroupState(state),
-    state,
-    observation,
-  );
+  const { nodes, cluster, memory } = diagnoseGroup(policy, activeGroupState(state), state, observation);
   return {
     policy,
     observation,
@@ -89,15 +64,8 @@ const diagnoseGroup = (
   if (!observation.inventory.ok) return withoutInventory(policy, state, observation);
   const inventory = observation.inventory.value;
   const { nowMs } = observation;
-  const seen = inventory.instances.map((instance) =>
-    judgeInstance(policy, state, observation, instance),
-  );
-  const members = findMajorityPartition(
-    withoutNewCluster(seen, operations),
-    state,
-    inventory,
-    rounds,
-  );
+  const seen = inventory.instances.map((instance) => judgeInstance(policy, state, observation, instance));
+  const members = findMajorityPartition(withoutNewCluster(seen, operations), state, inventory, rounds);
   const { core, listed } = members;
   const unserved = onlyMemberFailingRequests(core, rounds);
   const judged = seen.map((each) => ({
@@ -153,34 +121,25 @@ const diagnoseGroup = (
 };
 
 /** Restarted members that have not found a survivor are an empty cluster of their own, however many they are. Their lists do not count. */
-const withoutNewCluster = (
-  seen: readonly ProbedNode[],
-  operations: Operations,
-): readonly ProbedNode[] => {
-  const isNew = ({ instance }: ProbedNode): boolean =>
-    isRestarting(operations, instance.instanceId);
+const withoutNewCluster = (seen: readonly ProbedNode[], operations: Operations): readonly ProbedNode[] => {
+  const isNew = ({ instance }: ProbedNode): boolean => isRestarting(operations, instance.instanceId);
   const survivors = seen.filter(
     (each) =>
       !isNew(each) &&
       each.instance.ec2State === 'running' &&
       each.memory.coreUuid === each.memory.uuid &&
       !operations.evictions.some(isSame(each.instance)) &&
-      each.verdict.byObserver.some(
-        (it) => it.says === 'works' || (it.says === 'fails' && it.isRefused !== true),
-      ),
+      each.verdict.byObserver.some((it) => it.says === 'works' || (it.says === 'fails' && it.isRefused !== true)),
   );
   const isApart = (each: ProbedNode): boolean =>
-    isNew(each) &&
-    survivors.some(({ instance }) => each.memory.view?.includes(instance.address) === false);
+    isNew(each) && survivors.some(({ instance }) => each.memory.view?.includes(instance.address) === false);
   return seen.map((each) =>
     isApart(each) ? { ...each, memory: { ...each.memory, view: null, lastView: null } } : each,
   );
 };
 
 const isSlowOrStalled = ({ memory, verdict }: ProbedNode): boolean =>
-  verdict.verdict === 'works'
-    ? memory.late !== undefined
-    : verdict.verdict === 'fails' && verdict.evidence === 'stuck';
+  verdict.verdict === 'works' ? memory.late !== undefined : verdict.verdict === 'fails' && verdict.evidence === 'stuck';
 
 /** Returns the diagnosis of each member, and the state to store for it. */
 const diagnoseNodes = (
@@ -226,11 +185,7 @@ const memberIdentities = (
 };
 
 /** Without an inventory no member is diagnosed, but the timers and member lists of known members are still updated. */
-const withoutInventory = (
-  policy: Policy,
-  state: GroupState,
-  observation: Observation,
-): GroupDiagnosis => {
+const withoutInventory = (policy: Policy, state: GroupState, observation: Observation): GroupDiagnosis => {
   const { seats, loss } = state;
   const patienceMs = policy.startupGraceMs;
   const cluster = clusterOf({
@@ -256,8 +211,7 @@ const withoutInventory = (
       nodes: Object.fromEntries(nodes),
       ...requestFailuresAfter(state, observation, { nodes: [], cluster, listed: new Set() }),
       cluster: cluster.condition,
-      clusterSinceMs:
-        cluster.condition === state.cluster ? state.clusterSinceMs : observation.nowMs,
+      clusterSinceMs: cluster.condition === state.cluster ? state.clusterSinceMs : observation.nowMs,
     },
   };
 };
@@ -282,12 +236,7 @@ const evaluateRound = (
   const isBlindGap = gapMs > policy.blindGapMs;
   const process = processIn(before, observation, { gapMs, isBlindGap });
   const as = judgementFor(nodes[instanceId], process.answered);
-  const verdict = verdictOf(
-    instanceId,
-    rounds,
-    as,
-    isReplyDue(policy, nodes[instanceId] ?? {}, observation.nowMs),
-  );
+  const verdict = verdictOf(instanceId, rounds, as, isReplyDue(policy, nodes[instanceId] ?? {}, observation.nowMs));
   const { uuidSinceMs } = process;
   const known = { ...before, ...(isBlindGap ? STOPPED_TIMERS : {}), uuidSinceMs };
   return {
@@ -297,12 +246,7 @@ const evaluateRound = (
   };
 };
 
-const judgeInstance = (
-  policy: Policy,
-  state: GroupState,
-  observation: Observation,
-  instance: Instance,
-): ProbedNode => {
+const judgeInstance = (policy: Policy, state: GroupState, observation: Observation, instance: Instance): ProbedNode => {
   const known = state.nodes[instance.instanceId];
   const {
     late: wasLate,
@@ -311,12 +255,7 @@ const judgeInstance = (
   } = known?.address === instance.address ? known : newNodeMemory(instance, observation);
   const { instanceId, tagged } = instance;
   const peers = Object.keys(state.nodes).filter((id) => id !== instanceId);
-  const late = lateAfter(
-    policy,
-    { instanceId, ...(wasLate && { late: wasLate }) },
-    peers,
-    observation,
-  );
+  const late = lateAfter(policy, { instanceId, ...(wasLate && { late: wasLate }) }, peers, observation);
   const { verdict, process, timers } = evaluateRound(policy, state, observation, {
     ...before,
     instanceId,
@@ -324,9 +263,7 @@ const judgeInstance = (
   // The late answers of a process that has ended say nothing about the one that is starting.
   const ofProcess = process.uuidSinceMs === observation.nowMs ? undefined : asked;
   const rechecks = rechecksAfter(policy, ofProcess, instanceId, observation);
-  const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap(
-    (finding) => finding.listedAs ?? [],
-  );
+  const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap((finding) => finding.listedAs ?? []);
   return {
     instance,
     memory: {
@@ -404,8 +341,7 @@ const newNodeMemory = (instance: Instance, observation: Observation): MemberStat
 /** A healthy member that was detached from the group does not degrade the cluster. */
 const isHealthyAndDetached = (judged: readonly ProbedNode[], id: InstanceId): boolean =>
   judged.some(
-    ({ instance, verdict }) =>
-      instance.instanceId === id && isDetached(instance) && verdict.verdict === 'works',
+    ({ instance, verdict }) => instance.instanceId === id && isDetached(instance) && verdict.verdict === 'works',
   );
 
 /**
@@ -428,22 +364,14 @@ const nextNodeMemory = (
   listedSinceMs: listed.has(instance.address) ? (memory.listedSinceMs ?? nowMs) : null,
 });
 
-const withCondition = (
-  memory: MemberState,
-  condition: NodeCondition,
-  nowMs: number,
-): MemberState => ({
+const withCondition = (memory: MemberState, condition: NodeCondition, nowMs: number): MemberState => ({
   ...memory,
   condition,
   conditionSinceMs: condition === memory.condition ? memory.conditionSinceMs : nowMs,
 });
 
 /** Diagnoses the standby group. @returns `null` while that group cannot be read */
-export const diagnoseOtherSide = (
-  policy: Policy,
-  state: State,
-  observation: Observation,
-): GroupDiagnosis | null => {
+export const diagnoseOtherSide = (policy: Policy, state: State, observation: Observation): GroupDiagnosis | null => {
   const other = observation.move?.other ?? null;
   if (other === null || !other.inventory.ok) return null;
   const memory = state.sides[oppositeGroup(state.active)];

@@ -22,10 +22,7 @@ export interface RequiredFailoverReads {
   readonly preview: boolean;
 }
 
-export const failoverReadsFor = (
-  state: State,
-  orders: readonly OperatorCommand[],
-): RequiredFailoverReads => {
+export const failoverReadsFor = (state: State, orders: readonly OperatorCommand[]): RequiredFailoverReads => {
   const { failover, orders: decided } = state;
   const { loss, lastTickMs } = activeGroupState(state);
   const isLost = loss !== null;
@@ -37,8 +34,7 @@ export const failoverReadsFor = (
       isLost ||
       isRoutingDue ||
       orders.some((each) => isPendingFailoverCommand(each, decided)),
-    preview:
-      failover !== null && failover.path === 'move' && PREVIEW_PHASES.includes(failover.phase),
+    preview: failover !== null && failover.path === 'move' && PREVIEW_PHASES.includes(failover.phase),
   };
 };
 
@@ -46,10 +42,8 @@ export const failoverReadsFor = (
 const PREVIEW_PHASES: readonly FailoverPhase[] = [...PREPARING_PHASES, 'switch'];
 
 /** An operator has requested a failover or switchover, and the command is not decided yet. */
-const isPendingFailoverCommand = (
-  { id, instanceId }: OperatorCommand,
-  decided: State['orders'],
-): boolean => instanceId === null && decided.every((each) => each.id !== id);
+const isPendingFailoverCommand = ({ id, instanceId }: OperatorCommand, decided: State['orders']): boolean =>
+  instanceId === null && decided.every((each) => each.id !== id);
 
 /**
  * The rotation of checks advances once a second, the shortest usual tick interval. All probers of one round get the
@@ -67,11 +61,7 @@ const LINKS_MAX = 20;
  */
 const WATCHED_LINKS_MEMBERS_MAX = 6;
 
-export const questionsFor = (
-  state: GroupState,
-  inventory: Fallible<Inventory>,
-  nowMs: number,
-): ExtraProbes => {
+export const questionsFor = (state: GroupState, inventory: Fallible<Inventory>, nowMs: number): ExtraProbes => {
   const turn = Math.floor(nowMs / TURN_MS);
   const core = membersOf(state, inventory);
   return {
@@ -119,21 +109,14 @@ const membersOf = (state: GroupState, inventory: Fallible<Inventory>): readonly 
  * Peers are always asked in a fleet of two, and when another member is failing or missing, so that the next eviction
  * does not rest on Quorate's own probes alone.
  */
-const peerChecksForSuspects = (
-  state: GroupState,
-  core: readonly InstanceRef[],
-): ExtraProbes['crossings'] => {
-  const failing = Object.entries(state.nodes).filter(
-    ([, { streaks }]) => Object.keys(streaks).length > 0,
-  );
+const peerChecksForSuspects = (state: GroupState, core: readonly InstanceRef[]): ExtraProbes['crossings'] => {
+  const failing = Object.entries(state.nodes).filter(([, { streaks }]) => Object.keys(streaks).length > 0);
   const vacant = state.seats.filter(({ instanceId }) => instanceId === null);
   const isAsked = state.seats.length === 2 || failing.length + vacant.length > 1;
   return failing.flatMap(([instanceId, { address, streaks, missingSinceMs }]) => {
     const seen = Object.values(streaks);
     const isDoubtful = isAsked || seen.length === 1 || seen.some(({ reached }) => !reached);
-    return isDoubtful && missingSinceMs === null
-      ? peerChecksFor(core, { instanceId, address })
-      : [];
+    return isDoubtful && missingSinceMs === null ? peerChecksFor(core, { instanceId, address }) : [];
   });
 };
 
@@ -151,9 +134,7 @@ const rotatingLinkChecks = (
 ): ExtraProbes['crossings'] => {
   const isSuspected = symptomsSinceMs !== null || cuts.length > 0;
   if (!isSuspected && core.length > WATCHED_LINKS_MEMBERS_MAX) return [];
-  const links = core.flatMap((via) =>
-    core.filter((to) => to.instanceId !== via.instanceId).map((to) => ({ via, to })),
-  );
+  const links = core.flatMap((via) => core.filter((to) => to.instanceId !== via.instanceId).map((to) => ({ via, to })));
   const count = isSuspected ? LINKS_MAX : LINKS_AT_ONCE;
   if (links.length <= count) return links;
   const first = (turn * count) % links.length;
@@ -177,8 +158,6 @@ const openFenceCommands = (fences: State['fences']): readonly OpenCommand[] => {
   const ids = [...new Set(asked.flatMap(({ commandId }) => commandId ?? []))];
   return ids.map((commandId) => ({
     commandId,
-    instanceIds: asked
-      .filter((host) => host.commandId === commandId)
-      .map((host) => host.instanceId),
+    instanceIds: asked.filter((host) => host.commandId === commandId).map((host) => host.instanceId),
   }));
 };

@@ -27,8 +27,7 @@ export const finalCheckVerdict = (
     if (unreadableListReason(instanceId, rounds) !== null) return 'unclear';
     const own = known?.address ?? '';
     const isFailingOutside =
-      failingApplications(rounds).includes(instanceId) &&
-      others.every((id) => nodes[id]?.view?.includes(own) !== true);
+      failingApplications(rounds).includes(instanceId) && others.every((id) => nodes[id]?.view?.includes(own) !== true);
     return listsOneOf(instanceId, rounds, addresses) && !isFailingOutside ? 'works' : 'fails';
   }
   const passesOurProbes = known?.failingSinceMs === null;
@@ -41,12 +40,7 @@ export const finalCheckVerdict = (
 };
 
 /** Whether any prober saw the member list one of these addresses. */
-const listsOneOf = (
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-  addresses: readonly string[],
-): boolean =>
+const listsOneOf = (instanceId: InstanceId, rounds: readonly Round[], addresses: readonly string[]): boolean =>
   findingsOf(instanceId, rounds).some(
-    ({ members }) =>
-      members !== null && addressesOf(members).some((each) => addresses.includes(each)),
+    ({ members }) => members !== null && addressesOf(members).some((each) => addresses.includes(each)),
   );

@@ -28,8 +28,7 @@ export const ghostsOf = (
   return Object.entries(nodes).flatMap(([instanceId, memory]) => {
     const isListed = memory.hasWorked && listed.has(memory.address);
     if (!isListed || isReused(inventory, { ...memory, instanceId })) return [];
-    const isTerminated =
-      present.get(instanceId)?.ec2State === 'terminated' || inventory.departed.includes(instanceId);
+    const isTerminated = present.get(instanceId)?.ec2State === 'terminated' || inventory.departed.includes(instanceId);
     const isMissing =
       !present.has(instanceId) &&
       inventory.unread?.includes(instanceId) !== true &&
@@ -40,11 +39,7 @@ export const ghostsOf = (
   });
 };
 
-export const diagnoseGhost = (
-  policy: Policy,
-  { instanceId, memory }: Ghost,
-  nowMs: number,
-): Diagnosis => {
+export const diagnoseGhost = (policy: Policy, { instanceId, memory }: Ghost, nowMs: number): Diagnosis => {
   // The member has affected the cluster since it stopped answering, which is before EC2 reported it as gone.
   const goneSinceMs = memory.condition === 'Ghost' ? memory.conditionSinceMs : nowMs;
   const sinceMs = memory.failingSinceMs ?? goneSinceMs;
@@ -64,10 +59,8 @@ export const diagnoseGhost = (
 };
 
 /** Members whose instance EC2 runs, but that the group does not list. They are not probed, and may be healthy. */
-export const unprobedMembers = (
-  nodes: GroupState['nodes'],
-  { outside = [] }: Inventory,
-): readonly InstanceId[] => outside.filter((id) => nodes[id]?.hasWorked === true);
+export const unprobedMembers = (nodes: GroupState['nodes'], { outside = [] }: Inventory): readonly InstanceId[] =>
+  outside.filter((id) => nodes[id]?.hasWorked === true);
 
 /**
  * The instances that are missing from the inventory but still remembered, with their member slots. A reading may be

@@ -22,8 +22,7 @@ const MIN_GRACE_MS = 60_000;
 /** The learned grace period is at most three times the configured one. */
 const MAX_GRACE_FACTOR = 3;
 
-const withBoot = (boots: readonly number[], bootMs: number): readonly number[] =>
-  [...boots, bootMs].slice(-BOOTS_KEPT);
+const withBoot = (boots: readonly number[], bootMs: number): readonly number[] => [...boots, bootMs].slice(-BOOTS_KEPT);
 
 /** @returns the time in ms from launch until a member that was never healthy counts as failed */
 export const graceOf = ({ startupGraceMs }: Policy, boots: readonly number[]): number => {
@@ -68,19 +67,10 @@ const wasBootObserved = (
   { startupGraceMs }: Policy,
   { firstSeenMs, worksSinceMs }: MemberState,
   launchedAtMs: number,
-): boolean =>
-  worksSinceMs !== null &&
-  firstSeenMs < worksSinceMs &&
-  firstSeenMs - launchedAtMs < startupGraceMs;
+): boolean => worksSinceMs !== null && firstSeenMs < worksSinceMs && firstSeenMs - launchedAtMs < startupGraceMs;
 
 /** The instance is being replaced because it did not become healthy in time. */
-const wasEvictedWhileBooting = (
-  instance: Instance,
-  state: Pick<State, 'evictions'>,
-  nodes: Nodes,
-): boolean =>
-  evictionsOf(state).some(
-    ({ instanceId, begunBy }) => instanceId === instance.instanceId && begunBy === 'tolerance',
-  ) &&
+const wasEvictedWhileBooting = (instance: Instance, state: Pick<State, 'evictions'>, nodes: Nodes): boolean =>
+  evictionsOf(state).some(({ instanceId, begunBy }) => instanceId === instance.instanceId && begunBy === 'tolerance') &&
   isLeaving(instance) &&
   nodes[instance.instanceId]?.hasWorked === false;

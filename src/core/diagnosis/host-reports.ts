@@ -35,18 +35,13 @@ export const withHostReports = (situation: Diagnosed): Diagnosed => {
   const asked = [...known, ...added].map((before) => {
     const host = withAnswer(before, observation.commands, observation.nowMs);
     const node = nodes.find(isSame(host));
-    return node === undefined
-      ? host
-      : withKillRefusal(situation, withOutageTracked(situation, host, node));
+    return node === undefined ? host : withKillRefusal(situation, withOutageTracked(situation, host, node));
   });
   return { ...situation, state: { ...state, asked } };
 };
 
 /** A new instance that is still booting has no outage, unless an instance refresh waits for it. */
-const isInOutage = (
-  { state }: Diagnosed,
-  { instanceId, suspicion, condition }: Diagnosis,
-): boolean =>
+const isInOutage = ({ state }: Diagnosed, { instanceId, suspicion, condition }: Diagnosis): boolean =>
   suspicion !== null &&
   (condition === 'Dead' ||
     activeGroupState(state).nodes[instanceId]?.hasWorked === true ||
@@ -65,11 +60,7 @@ const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({
 
 const SERVICE_STATES: readonly string[] = ['running', 'starting', 'failed', 'inactive'];
 
-const withAnswer = (
-  host: HostRecord,
-  results: readonly CommandResult[],
-  nowMs: number,
-): HostRecord => {
+const withAnswer = (host: HostRecord, results: readonly CommandResult[], nowMs: number): HostRecord => {
   const result = results.find(({ commandId }) => commandId === host.commandId);
   if (result === undefined || result.status === 'pending') return host;
   const detail = result.status === 'succeeded' ? result.detail : '';
@@ -80,11 +71,7 @@ const withAnswer = (
   const age = / age=(\d{1,9})\b/.exec(detail)?.[1];
   const startedAtMs = age === undefined ? null : nowMs - 1_000 * Number(age);
   const report = { askedAtMs: host.askedAtMs, service, startedAtMs };
-  return withReport(
-    answered,
-    more.includes('stopping') ? { ...report, isStopping: true } : report,
-    nowMs,
-  );
+  return withReport(answered, more.includes('stopping') ? { ...report, isStopping: true } : report, nowMs);
 };
 
 /**
@@ -134,12 +121,10 @@ const withOutageTracked = (situation: Diagnosed, host: HostRecord, node: Diagnos
   if (worksSinceMs !== null && node.condition !== 'Starting') {
     const { outage: _outage, report: _report, killDeadlineMs, ...healthy } = host;
     const mayBeKilled =
-      killDeadlineMs !== undefined &&
-      situation.observation.nowMs < killDeadlineMs + DETECTION_DELAY_MS;
+      killDeadlineMs !== undefined && situation.observation.nowMs < killDeadlineMs + DETECTION_DELAY_MS;
     return mayBeKilled ? { ...healthy, killDeadlineMs } : healthy;
   }
-  const outage =
-    host.outage ?? (isInOutage(situation, node) ? newOutage(situation, node) : undefined);
+  const outage = host.outage ?? (isInOutage(situation, node) ? newOutage(situation, node) : undefined);
   return outage === undefined ? host : { ...host, outage: outageAfter(situation, outage, node) };
 };
 
@@ -177,9 +162,7 @@ const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Out
   const isUnderOperatorControl = isPaused(observation) || operatorClusterState(rounds) !== null;
   // An operator may reboot a member that has been unhealthy for minutes. Its grace counts from then.
   const hasJustGone =
-    hostOf(state, node.instanceId)?.outage?.mayRestart === false &&
-    outage.port === 'open' &&
-    port !== 'open';
+    hostOf(state, node.instanceId)?.outage?.mayRestart === false && outage.port === 'open' && port !== 'open';
   // The timers restart after a gap in observation.
   const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
@@ -187,8 +170,7 @@ const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Out
     port,
     mayRestart: outage.mayRestart || looksGone(situation, node, port),
     wasUnreachable: outage.wasUnreachable || port === 'unreachable',
-    changedAtMs:
-      isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
+    changedAtMs: isChanged || isUnderOperatorControl ? nowMs : Math.max(outage.changedAtMs, seenSinceMs),
     graceFromMs: isUnderOperatorControl || hasJustGone ? nowMs : outage.graceFromMs,
     ...(hasFailingMaster(situation, node) && { masterFailedAtMs: nowMs }),
   };
@@ -200,10 +182,7 @@ const hasFailingMaster = (situation: Diagnosed, node: Diagnosis): boolean => {
   const masters = cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]);
   return nodes
     .filter(({ address }) => address !== node.address && masters.includes(address))
-    .some(
-      ({ instanceId, suspicion }) =>
-        suspicion !== null || findingsOf(instanceId, observation.rounds).length === 0,
-    );
+    .some(({ instanceId, suspicion }) => suspicion !== null || findingsOf(instanceId, observation.rounds).length === 0);
 };
 
 /** @returns `null` when no prober saw the node */
@@ -219,21 +198,14 @@ const looksGone = ({ state, cluster }: Diagnosed, node: Diagnosis, port: string)
   const memory = activeGroupState(state).nodes[node.instanceId];
   if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
   if (memory.listedSinceMs !== null) return false;
-  return (
-    port === 'unreachable' || (cluster.core.length > 0 && node.suspicion?.evidence === 'fault')
-  );
+  return port === 'unreachable' || (cluster.core.length > 0 && node.suspicion?.evidence === 'fault');
 };
 
 /** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */
-export const restartGraceOf = (
-  { policy, state }: Diagnosed,
-  { instanceId }: Pick<Diagnosis, 'instanceId'>,
-): number => {
+export const restartGraceOf = ({ policy, state }: Diagnosed, { instanceId }: Pick<Diagnosis, 'instanceId'>): number => {
   const { boots, nodes } = activeGroupState(state);
   const learntMs = graceOf(policy, boots);
-  return nodes[instanceId]?.hasWorked === false
-    ? learntMs
-    : Math.max(policy.startupGraceMs, learntMs);
+  return nodes[instanceId]?.hasWorked === false ? learntMs : Math.max(policy.startupGraceMs, learntMs);
 };
 
 /**

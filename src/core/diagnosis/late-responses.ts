@@ -26,8 +26,7 @@ export const rechecksAfter = (
   instanceId: InstanceId,
   { rechecks = [], nowMs }: Observation,
 ): Rechecks => {
-  const isCurrent =
-    before !== undefined && nowMs - before.seenAtMs <= Math.max(WINDOW_MS, blindGapMs);
+  const isCurrent = before !== undefined && nowMs - before.seenAtMs <= Math.max(WINDOW_MS, blindGapMs);
   const known = isCurrent ? before : undefined;
   // A prober that does not reach the host says nothing about the process.
   const results = findingsOf(instanceId, rechecks)
@@ -46,5 +45,4 @@ const isAnswer = ({ judgement, cluster }: ProbeResult): boolean =>
 
 /** The member has answered most of its recent rechecks. */
 export const answersLate = ({ rechecks }: Pick<MemberState, 'rechecks'>): boolean =>
-  rechecks !== undefined &&
-  2 * rechecks.answers.replaceAll('0', '').length > rechecks.answers.length;
+  rechecks !== undefined && 2 * rechecks.answers.replaceAll('0', '').length > rechecks.answers.length;

@@ -37,8 +37,7 @@ export const lateAfter = (
   const tookMs = Math.round(Math.min(...replies.map(({ slowestMs }) => slowestMs)));
   if (tookMs < LATE_MS) return known && { ...known, crawlingSinceMs: null };
   const isSeverelySlow =
-    replies.every(({ fastestMs }) => fastestMs > SEVERE_LATENCY_MS) &&
-    peersAnswerInTime(policy, peers, observation);
+    replies.every(({ fastestMs }) => fastestMs > SEVERE_LATENCY_MS) && peersAnswerInTime(policy, peers, observation);
   const crawlingSinceMs = isSeverelySlow ? (known?.crawlingSinceMs ?? nowMs) : null;
   return { sinceMs: known?.sinceMs ?? nowMs, seenAtMs: nowMs, tookMs, crawlingSinceMs };
 };
@@ -53,8 +52,7 @@ const peersAnswerInTime = (
     findings.some(({ latency }) => latency !== undefined) &&
     findings.every(
       ({ judgement, latency }) =>
-        !(judgement.says === 'fails' && judgement.evidence === 'stuck') &&
-        (latency?.slowestMs ?? 0) <= probeDeadlineMs,
+        !(judgement.says === 'fails' && judgement.evidence === 'stuck') && (latency?.slowestMs ?? 0) <= probeDeadlineMs,
     )
   );
 };
@@ -69,9 +67,7 @@ export const severeLatencySuspicionOf = ({ late }: MemberState): Suspicion | nul
   if (late?.crawlingSinceMs == null) return null;
   const ripeAtMs = late.crawlingSinceMs + SEVERE_LATENCY_TOLERANCE_MS;
   const cause = `takes ${seconds(late.tookMs)} for every read while its peers answer in time`;
-  return late.seenAtMs < ripeAtMs
-    ? null
-    : { evidence: 'stuck', sinceMs: late.crawlingSinceMs, ripeAtMs, cause };
+  return late.seenAtMs < ripeAtMs ? null : { evidence: 'stuck', sinceMs: late.crawlingSinceMs, ripeAtMs, cause };
 };
 
 /**

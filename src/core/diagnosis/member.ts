@@ -10,12 +10,7 @@
 import { type Diagnosis, quorumOf, type Suspicion } from '../model/diagnosis.ts';
 import { isDeregistered, type Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
-import {
-  type Impairment,
-  type Instance,
-  isDetached,
-  isInForeignStandby,
-} from '../model/observed/inventory.ts';
+import { type Impairment, type Instance, isDetached, isInForeignStandby } from '../model/observed/inventory.ts';
 import { isDraining, isLeaving } from '../model/observed/lifecycle.ts';
 import { failingApplications, type Round } from '../model/observed/probes.ts';
 import type { State } from '../model/state.ts';
@@ -27,14 +22,7 @@ import { answersLate } from './late-responses.ts';
 import { severeLatencySuspicionOf, slownessOf } from './latency.ts';
 import { type NodeAssessment, neighbourRemark, unlessInstanceIsShared } from './neighbour.ts';
 import { disconnectedPeers, peerVerdict, unreachedSince } from './peers.ts';
-import {
-  findingsOf,
-  listRemedy,
-  observersOf,
-  remarkOf,
-  selfRemedy,
-  type Verdict,
-} from './round.ts';
+import { findingsOf, listRemedy, observersOf, remarkOf, selfRemedy, type Verdict } from './round.ts';
 import { isOtherProcess, lastedWholeTolerance, suspicionOf, type Timers } from './timers.ts';
 
 /** One instance with the results of this probe round, before it is given a condition. */
@@ -177,10 +165,7 @@ const isOutOfMemory = ({ instance, memory }: ProbedNode, context: ClusterContext
 /**
  * The suspicion against a member that passes its probes: it runs outside the majority partition, or no peer reaches it.
  */
-const suspicionOfHealthyMember = (
-  { instance, memory }: ProbedNode,
-  context: ClusterContext,
-): Suspicion | null => {
+const suspicionOfHealthyMember = ({ instance, memory }: ProbedNode, context: ClusterContext): Suspicion | null => {
   const { policy, observation } = context;
   if (memory.strayingSinceMs !== null) {
     const sinceMs = memory.strayingSinceMs;
@@ -279,8 +264,7 @@ const conditionOfWorking = (judged: ProbedNode, context: ClusterContext): NodeAs
     const shortage = shortageOf(memory, nowMs);
     if (found.condition === 'Healthy' && shortage !== null) {
       const { of, inMs } = shortage;
-      const cause =
-        of === 'heap' ? 'the last release, and at what the cluster holds' : 'the last release';
+      const cause = of === 'heap' ? 'the last release, and at what the cluster holds' : 'the last release';
       const others = context.isEachFilling ? `, as most members do: look at ${cause}` : '';
       const isShared = context.isEachFilling;
       return {
@@ -325,11 +309,10 @@ const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAss
   if (unreachedSince(instanceId, context, nowMs) !== null) {
     return assessed('Zombie', 'answers probes, but no peer can reach it');
   }
-  const cut = disconnectedPeers(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter(
-    (id) => context.core.includes(id),
+  const cut = disconnectedPeers(instanceId, context.cuts, nowMs - policy.faultToleranceMs).filter((id) =>
+    context.core.includes(id),
   );
-  if (cut.length > 0)
-    return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
+  if (cut.length > 0) return assessed('Severed', `responds, but its link to ${cut.join(', ')} is cut`);
   const [impairment] = impairments;
   if (impairment === undefined && hasApplicationFailedTooLong(judged, nowMs)) {
     return impaired(APPLICATION_FAILURE_REASON);
@@ -348,13 +331,9 @@ const APPLICATION_FAILURE_TOLERANCE_MS = 300_000;
 const APPLICATION_FAILURE_REASON = 'its application has failed for 5 min, while the others serve';
 
 /** Only time in which the member was continuously observed to be healthy counts. */
-const hasApplicationFailedTooLong = (
-  { memory: { unservedSinceMs }, timers }: ProbedNode,
-  nowMs: number,
-): boolean =>
+const hasApplicationFailedTooLong = ({ memory: { unservedSinceMs }, timers }: ProbedNode, nowMs: number): boolean =>
   unservedSinceMs != null &&
-  nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >=
-    APPLICATION_FAILURE_TOLERANCE_MS;
+  nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >= APPLICATION_FAILURE_TOLERANCE_MS;
 
 export const describeImpairment = ({ kind, code, atMs }: Impairment, nowMs: number): string => {
   const words = {
@@ -406,8 +385,7 @@ export const islandSince = (
     !core.includes(instance.instanceId) &&
     // A member that lists part of the majority partition belongs to it, even if its list is inconsistent, unless the
     // partition does not list the member and the member's application fails.
-    (!list.some((address) => addresses.includes(address)) ||
-      failingOutside.includes(instance.instanceId)) &&
+    (!list.some((address) => addresses.includes(address)) || failingOutside.includes(instance.instanceId)) &&
     !isJoining(policy, member, nowMs);
   return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
 };
@@ -418,11 +396,8 @@ const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAs
   const { instance, memory, verdict, timers } = judged;
   const { policy, observation, core, listed } = context;
   if (verdict.verdict !== 'fails') return assessed('Unknown', 'is not failing');
-  const stall = verdict.byObserver.find(
-    (each) => each.says === 'fails' && each.evidence === 'stuck',
-  );
-  const { cause, evidence } =
-    stall?.says === 'fails' ? stall : isLate(judged, context) ? LATE : verdict;
+  const stall = verdict.byObserver.find((each) => each.says === 'fails' && each.evidence === 'stuck');
+  const { cause, evidence } = stall?.says === 'fails' ? stall : isLate(judged, context) ? LATE : verdict;
   const isListed = listed.has(instance.address);
   const isYoung = observation.nowMs - instance.launchedAtMs < policy.startupGraceMs;
   const isStalledAlone = evidence === 'stuck' && core.length === 0;
@@ -457,9 +432,7 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
   const { instance, memory, timers } = judged;
   const { policy, core, listed, troubled, cuts } = context;
   const { inventory, rounds, nowMs } = context.observation;
-  const fullStreaks = Object.entries(timers.streaks).filter(([, each]) =>
-    lastedWholeTolerance(policy, each),
-  );
+  const fullStreaks = Object.entries(timers.streaks).filter(([, each]) => lastedWholeTolerance(policy, each));
   const satisfied = probersWithGoodAnswers(judged, policy);
   if (satisfied.length > 0) return `but ${satisfied.join(' and ')} gets good answers`;
   if (fullStreaks.filter(([, { reached }]) => reached).length >= 2) return null;
@@ -467,13 +440,10 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
   // The host has read this from the JVM's own counters. It counts even if a peer still gets an occasional answer.
   if (isOutOfMemory(judged, context)) return null;
   const peers = peerVerdict(instance.instanceId, rounds, core);
-  if (peers === 'reached')
-    return 'but its peers reach it: only the network path from the probers is cut';
+  if (peers === 'reached') return 'but its peers reach it: only the network path from the probers is cut';
   // A peer that reached the member a moment ago may have become unhealthy itself. Waiting lets other peers be asked.
   const lastMs = Math.max(
-    ...cuts.flatMap(({ via, to, sinceMs }) =>
-      to === instance.instanceId && core.includes(via) ? [sinceMs] : [],
-    ),
+    ...cuts.flatMap(({ via, to, sinceMs }) => (to === instance.instanceId && core.includes(via) ? [sinceMs] : [])),
   );
   if (peers === 'unreached' && nowMs - lastMs >= policy.silenceToleranceMs / 2) return null;
   // Peers cannot be asked about a member that they have dropped, nor the load balancer about a deregistered one. The drop is their verdict.
@@ -487,18 +457,13 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
   // check counts only if two probers also report the failure.
   // Auto Scaling deregisters an unhealthy target at once, so its own Unhealthy mark counts as well.
   const isReportedUnhealthy =
-    instance.target === 'unhealthy' ||
-    instance.isMarkedUnhealthy === true ||
-    (isDropped && isBeyondBalancer);
+    instance.target === 'unhealthy' || instance.isMarkedUnhealthy === true || (isDropped && isBeyondBalancer);
   if (isReportedUnhealthy && (fullStreaks.length >= 2 || troubled.length === 0)) return null;
   return 'but no second source confirms it';
 };
 
 /** The probers that get good answers, except those that have just reported failures for a whole tolerance. */
-const probersWithGoodAnswers = (
-  { verdict, timers }: ProbedNode,
-  policy: Policy,
-): readonly string[] =>
+const probersWithGoodAnswers = ({ verdict, timers }: ProbedNode, policy: Policy): readonly string[] =>
   observersOf(verdict.byObserver, 'works').filter((observer) => {
     const streak = timers.streaks[observer];
     return streak === undefined || !lastedWholeTolerance(policy, streak);
@@ -508,13 +473,11 @@ const probersWithGoodAnswers = (
 const isHostSilent = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { instance, verdict, timers } = judged;
   if (instance.agentOnline === false || isDown(instance)) return true;
-  const isUnreached =
-    verdict.verdict === 'fails' && Object.values(timers.streaks).every(({ reached }) => !reached);
+  const isUnreached = verdict.verdict === 'fails' && Object.values(timers.streaks).every(({ reached }) => !reached);
   return isUnreached && disagreementOf(judged, context) === null;
 };
 
-const isDown = ({ ec2State }: Instance): boolean =>
-  ec2State !== 'running' && ec2State !== 'pending';
+const isDown = ({ ec2State }: Instance): boolean => ec2State !== 'running' && ec2State !== 'pending';
 
 /**
  * The condition of a member whose answers cannot be read. The cause may be on Quorate's side, so the member is `Dead`
@@ -553,7 +516,5 @@ const isApplicationFailureLocal = (
   const failing = failingApplications(rounds);
   if (core.some((id) => !failing.includes(id))) return true;
   const answers = findingsOf(instanceId, rounds).map(({ application }) => application);
-  return answers.every(
-    (answer) => answer.answer === 'wrong' && ['refused', 'closed'].includes(answer.cause),
-  );
+  return answers.every((answer) => answer.answer === 'wrong' && ['refused', 'closed'].includes(answer.cause));
 };

@@ -11,23 +11,11 @@
 import type { Observation } from '../model/observation.ts';
 import type { Address, InstanceId } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
-import {
-  type ProbeResult,
-  failingApplications,
-  passedSelfTest,
-  type Round,
-} from '../model/observed/probes.ts';
+import { failingApplications, type ProbeResult, passedSelfTest, type Round } from '../model/observed/probes.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 import type { Core, ProbedNode } from './member.ts';
 import { sharedAddresses } from './neighbour.ts';
-import {
-  addressesOf,
-  findingsOf,
-  roundList,
-  sameAddresses,
-  unreadableListReason,
-  type Verdict,
-} from './round.ts';
+import { addressesOf, findingsOf, roundList, sameAddresses, unreadableListReason, type Verdict } from './round.ts';
 
 /** Returns the majority partition, and what its members list. */
 export const findMajorityPartition = (
@@ -57,9 +45,7 @@ const coreMembers = (judged: readonly ProbedNode[], state: GroupState): readonly
   const [oldestId] = state.core;
   const previousOldest = oldestId === undefined ? null : (state.nodes[oldestId]?.address ?? null);
   const ofGroup = new Set(
-    [...judged.map(({ instance }) => instance), ...Object.values(state.nodes)].map(
-      ({ address }) => address,
-    ),
+    [...judged.map(({ instance }) => instance), ...Object.values(state.nodes)].map(({ address }) => address),
   );
   const core = majorityPartitionOf(listings, previousOldest, (address) => !ofGroup.has(address));
   const order = listings.find(({ address }) => address === core[0])?.lists ?? [];
@@ -135,8 +121,7 @@ export const majorityPartitionOf = (
  */
 const allListsAgree = (listings: readonly Listing[]): boolean => {
   const [first] = listings;
-  if (first === undefined || !listings.every(({ lists }) => sameAddresses(lists, first.lists)))
-    return false;
+  if (first === undefined || !listings.every(({ lists }) => sameAddresses(lists, first.lists))) return false;
   const listed = new Set(first.lists);
   const addresses = new Set(listings.map(({ address }) => address));
   return addresses.size === listings.length && listings.every(({ address }) => listed.has(address));
@@ -179,8 +164,7 @@ const components = (listings: readonly Listing[], mutual: Mutual): Listing[][] =
 };
 
 const shrinkToClique = (part: readonly Listing[], mutual: Mutual): readonly Listing[] => {
-  const isMutual = (one: Listing, other: Listing): boolean =>
-    mutual.get(one.address)?.has(other.address) === true;
+  const isMutual = (one: Listing, other: Listing): boolean => mutual.get(one.address)?.has(other.address) === true;
   const listed = new Map(part.map((each) => [each, new Set(each.lists)]));
   // Among equally connected members, one that omits a peer that lists it is dropped first.
   const isOmitted = (one: Listing, by: Listing): boolean =>
@@ -221,8 +205,7 @@ const weakestFirst = (a: Linked, b: Linked): number =>
 const containsAddress = (part: readonly Listing[], address: Address | null): boolean =>
   part.some((each) => each.address === address);
 
-const lowestUuid = (part: readonly Listing[]): string =>
-  part.map(({ uuid }) => uuid).sort(compareText)[0] ?? '';
+const lowestUuid = (part: readonly Listing[]): string => part.map(({ uuid }) => uuid).sort(compareText)[0] ?? '';
 
 const compareText = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);
 
@@ -247,10 +230,7 @@ export const listsAfter = (
 };
 
 /** Whether the member's confirmed list equals the last list that it reported. */
-export const isMemberListConfirmed = ({
-  lastView,
-  view,
-}: Pick<MemberState, 'lastView' | 'view'>): boolean =>
+export const isMemberListConfirmed = ({ lastView, view }: Pick<MemberState, 'lastView' | 'view'>): boolean =>
   lastView !== null && view !== null && sameAddresses(lastView, view);
 
 type IdentitiesById = Readonly<Record<InstanceId, Pick<MemberState, 'address' | 'uuid'>>>;
@@ -261,10 +241,7 @@ type IdentitiesById = Readonly<Record<InstanceId, Pick<MemberState, 'address' | 
  * Each member then reports its own UUID, and the lists are translated by UUID. A UUID that two members claim counts for
  * neither, and a claim never selects the target of an action (I12).
  */
-export const withEc2Addresses = (
-  rounds: readonly Round[],
-  nodes: IdentitiesById,
-): readonly Round[] => {
+export const withEc2Addresses = (rounds: readonly Round[], nodes: IdentitiesById): readonly Round[] => {
   const findings = rounds.filter(passedSelfTest).flatMap((round) => Object.values(round.findings));
   const needsTranslation =
     findings.some(({ self }) => self !== undefined) || isAnyListedAtUnknownAddress(findings, nodes);
@@ -283,9 +260,7 @@ export const withEc2Addresses = (
     passedSelfTest(round)
       ? {
           ...round,
-          findings: Object.fromEntries(
-            Object.entries(round.findings).map(([id, finding]) => [id, translate(finding)]),
-          ),
+          findings: Object.fromEntries(Object.entries(round.findings).map(([id, finding]) => [id, translate(finding)])),
         }
       : round,
   );
@@ -295,28 +270,20 @@ export const withEc2Addresses = (
  * Whether a known UUID is listed at an address that no instance has. A member that is listed under another address
  * normally reports that itself, but cannot once it hangs.
  */
-const isAnyListedAtUnknownAddress = (
-  findings: readonly ProbeResult[],
-  nodes: IdentitiesById,
-): boolean => {
+const isAnyListedAtUnknownAddress = (findings: readonly ProbeResult[], nodes: IdentitiesById): boolean => {
   const hosts = Object.values(nodes);
   const uuids = new Set(hosts.map(({ uuid }) => uuid).filter((uuid) => uuid !== ''));
   const addresses = new Set(hosts.map(({ address }) => address));
   // The members nearly always share one list object, so it is checked only once.
   const lists = new Set(findings.map(({ members }) => members));
-  return [...lists].some((members) =>
-    members?.some(({ uuid, address }) => uuids.has(uuid) && !addresses.has(address)),
-  );
+  return [...lists].some((members) => members?.some(({ uuid, address }) => uuids.has(uuid) && !addresses.has(address)));
 };
 
 /**
  * Uses the UUID that each member reports now, or else its last known UUID: a hung member is still on the other members'
  * lists.
  */
-const addressesByUuid = (
-  rounds: readonly Round[],
-  nodes: IdentitiesById,
-): ReadonlyMap<string, Address> => {
+const addressesByUuid = (rounds: readonly Round[], nodes: IdentitiesById): ReadonlyMap<string, Address> => {
   const claims = Object.entries(nodes).flatMap(([id, { address, uuid }]) => {
     const reported = findingsOf(id, rounds).flatMap((finding) => ownUuidOf(finding, address) ?? []);
     return [...new Set(reported.length > 0 ? reported : [uuid])].map((name) => ({ name, address }));
@@ -324,9 +291,7 @@ const addressesByUuid = (
   const byUuid = new Map<string, Address | null>();
   for (const { name, address } of claims) byUuid.set(name, byUuid.has(name) ? null : address);
   return new Map(
-    [...byUuid].flatMap(([name, address]) =>
-      name === '' || address === null ? [] : [[name, address] as const],
-    ),
+    [...byUuid].flatMap(([name, address]) => (name === '' || address === null ? [] : [[name, address] as const])),
   );
 };
 

@@ -19,17 +19,12 @@ import { findingsOf } from './round.ts';
 const RESTART_MS = 30_000;
 
 /** The addresses at which the majority partition lists more than one member. */
-export const sharedAddresses = (
-  core: readonly InstanceId[],
-  rounds: readonly Round[],
-): ReadonlySet<Address> => {
+export const sharedAddresses = (core: readonly InstanceId[], rounds: readonly Round[]): ReadonlySet<Address> => {
   // The members nearly always share one list object, so it is checked only once.
   const lists = new Set(core.flatMap((id) => findingsOf(id, rounds).map(({ members }) => members)));
   return new Set(
     [...lists].flatMap((members) =>
-      (members ?? [])
-        .filter(({ hasNeighbour }) => hasNeighbour === true)
-        .map((each) => each.address),
+      (members ?? []).filter(({ hasNeighbour }) => hasNeighbour === true).map((each) => each.address),
     ),
   );
 };
@@ -69,10 +64,7 @@ export type NodeAssessment = Pick<
 >;
 
 /** A failure on an instance with several members is left to operators. */
-export const unlessInstanceIsShared = (
-  found: NodeAssessment,
-  { neighbour }: Neighbour,
-): NodeAssessment =>
+export const unlessInstanceIsShared = (found: NodeAssessment, { neighbour }: Neighbour): NodeAssessment =>
   neighbour == null || !EVICTABLE.includes(found.condition)
     ? found
     : {
@@ -82,6 +74,4 @@ export const unlessInstanceIsShared = (
       };
 
 export const neighbourRemark = ({ neighbour }: Neighbour): string =>
-  neighbour == null
-    ? ''
-    : `, but the other member at its address is not probed: ${ONE_MEMBER_PER_INSTANCE}`;
+  neighbour == null ? '' : `, but the other member at its address is not probed: ${ONE_MEMBER_PER_INSTANCE}`;

@@ -51,11 +51,8 @@ export const cutsAfter = (
   nowMs: number,
 ): readonly BrokenLink[] => {
   const links = peerLinksOf(rounds);
-  const wasChecked = (cut: BrokenLink): boolean =>
-    links.some(({ via, to }) => via === cut.via && to === cut.to);
-  const kept = before.filter(
-    (cut) => !wasChecked(cut) && nowMs - cut.seenAtMs < LINK_RESULT_TTL_MS,
-  );
+  const wasChecked = (cut: BrokenLink): boolean => links.some(({ via, to }) => via === cut.via && to === cut.to);
+  const kept = before.filter((cut) => !wasChecked(cut) && nowMs - cut.seenAtMs < LINK_RESULT_TTL_MS);
   const seen = links
     .filter(({ open }) => !open)
     .map(({ via, to }): BrokenLink => {
@@ -89,9 +86,7 @@ export const withoutLinksOf = (
 
 /** A prober cannot reach the member either, which indicates a network partition rather than one broken link. */
 const isUnreachableByProber = (id: InstanceId, rounds: readonly Round[]): boolean =>
-  rounds
-    .filter(passedSelfTest)
-    .some(({ findings }) => findings[id]?.judgement.says === 'unreached');
+  rounds.filter(passedSelfTest).some(({ findings }) => findings[id]?.judgement.says === 'unreached');
 
 /** The peers whose link to or from the member has been broken since `sinceBeforeMs` or earlier. */
 export const disconnectedPeers = (
@@ -100,9 +95,7 @@ export const disconnectedPeers = (
   sinceBeforeMs: number,
 ): readonly InstanceId[] => {
   const old = cuts.filter(({ sinceMs }) => sinceMs <= sinceBeforeMs);
-  const others = old.flatMap(({ via, to }) =>
-    to === instanceId ? [via] : via === instanceId ? [to] : [],
-  );
+  const others = old.flatMap(({ via, to }) => (to === instanceId ? [via] : via === instanceId ? [to] : []));
   return [...new Set(others)].sort();
 };
 

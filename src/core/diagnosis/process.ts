@@ -13,8 +13,8 @@ import type { InstanceId } from '../model/observed/identity.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import {
   type Answered,
-  type ProbeResult,
   type MemberProbeHistory,
+  type ProbeResult,
   passedSelfTest,
   type Round,
   type ViewMember,
@@ -58,8 +58,7 @@ export const processIn = (
   const isServing = findings.some(({ application }) => application.answer === 'ok');
   // Without a UUID, it is unknown after a gap whether this is the same process. A member that serves requests gets the
   // benefit of the doubt.
-  const isDoubtful =
-    name === null && ((hasUuid && isBlindGap) || (gapMs > RESTART_MS && isServing));
+  const isDoubtful = name === null && ((hasUuid && isBlindGap) || (gapMs > RESTART_MS && isServing));
   const isDropped = !hasUuid && before.listedSinceMs === null && lists.length > 0;
   const isOther = isRefused || isDoubtful || isDropped || (hasUuid && uuid !== before.uuid);
   return {
@@ -71,11 +70,7 @@ export const processIn = (
 };
 
 /** The probes that the process has answered correctly, including this round. */
-export const answeredAfter = (
-  { answered }: Process,
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-): Answered => {
+export const answeredAfter = ({ answered }: Process, instanceId: InstanceId, rounds: readonly Round[]): Answered => {
   const findings = findingsOf(instanceId, rounds);
   // After a refused connection it is unknown which process gave the other answers in that round.
   if (findings.some(isRefusal)) return NO_ANSWERS;
@@ -92,9 +87,7 @@ export const judgementFor = (
 ): 'ifNew' | undefined => {
   const had = before === undefined ? NO_ANSWERS : answeredOf(before);
   const has: Readonly<Record<string, unknown>> = now;
-  return Object.entries(had).some(([way, isWell]) => isWell && has[way] !== isWell)
-    ? 'ifNew'
-    : undefined;
+  return Object.entries(had).some(([way, isWell]) => isWell && has[way] !== isWell) ? 'ifNew' : undefined;
 };
 
 const mergeAnswered = (all: Answered, more: Answered): Answered => ({
@@ -106,35 +99,22 @@ const mergeAnswered = (all: Answered, more: Answered): Answered => ({
 export const isRefusal = ({ judgement }: ProbeResult): boolean =>
   judgement.says === 'fails' && judgement.isRefused === true;
 
-const listsOfOthers = (
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-): readonly (readonly ViewMember[])[] =>
+const listsOfOthers = (instanceId: InstanceId, rounds: readonly Round[]): readonly (readonly ViewMember[])[] =>
   rounds
     .filter(passedSelfTest)
     .flatMap(({ findings }) =>
-      Object.entries(findings).flatMap(([id, { members }]) =>
-        id === instanceId || members === null ? [] : [members],
-      ),
+      Object.entries(findings).flatMap(([id, { members }]) => (id === instanceId || members === null ? [] : [members])),
     );
 
 /** The UUID that all these lists give for the address; `null`: they disagree, or none has one. */
-const agreedUuidIn = (
-  lists: readonly (readonly ViewMember[])[],
-  address: string,
-): string | null => {
-  const names = lists.flatMap((members) =>
-    members.filter((each) => each.address === address).map(({ uuid }) => uuid),
-  );
+const agreedUuidIn = (lists: readonly (readonly ViewMember[])[], address: string): string | null => {
+  const names = lists.flatMap((members) => members.filter((each) => each.address === address).map(({ uuid }) => uuid));
   const [name] = names;
   return name !== undefined && name !== '' && names.every((each) => each === name) ? name : null;
 };
 
 /** State stored by an older version records only whether the member was ever healthy. */
-export const answeredOf = ({
-  answered,
-  hasWorked,
-}: Pick<MemberState, 'answered' | 'hasWorked'>): Answered =>
+export const answeredOf = ({ answered, hasWorked }: Pick<MemberState, 'answered' | 'hasWorked'>): Answered =>
   answered ?? { health: hasWorked, view: hasWorked };
 
 export const knownOf = (

@@ -1,10 +1,6 @@
 /** Whether a loss of quorum is certain, and whether evictions alone can repair it. */
 import type { Diagnosed } from '../model/actions.ts';
-import {
-  BLOCKING_CONDITIONS,
-  clusterHasQuorum,
-  MIN_MEMBERS_FOR_QUORUM,
-} from '../model/diagnosis.ts';
+import { BLOCKING_CONDITIONS, clusterHasQuorum, MIN_MEMBERS_FOR_QUORUM } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import type { Instance } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
@@ -20,8 +16,7 @@ export const canServeWithoutMember = ({ state, cluster, observation }: Diagnosed
     return instance !== undefined && !isLeaving(instance);
   });
   return (
-    serving.length > 0 &&
-    (clusterHasQuorum(cluster) || activeGroupState(state).seats.length < MIN_MEMBERS_FOR_QUORUM)
+    serving.length > 0 && (clusterHasQuorum(cluster) || activeGroupState(state).seats.length < MIN_MEMBERS_FOR_QUORUM)
   );
 };
 
@@ -51,9 +46,7 @@ export const onlyZoneSeen = (state: State, { inventory, rounds }: Observation): 
   if (!isSingleProber && healthy.some(isReached)) return null;
   const seen = isSingleProber ? running.filter(isReached) : healthy;
   const [zone = null, ...more] = new Set(seen.map((each) => each.zone));
-  const hasUnseenZone = running.some(
-    (each) => each.zone !== zone && (isSingleProber || !isReached(each)),
-  );
+  const hasUnseenZone = running.some((each) => each.zone !== zone && (isSingleProber || !isReached(each)));
   return more.length === 0 && hasUnseenZone ? zone : null;
 };
 
@@ -76,18 +69,11 @@ export const isRepairable = ({
     return !failing.includes(id) && sinceMs !== null && nowMs - sinceMs >= policy.faultToleranceMs;
   });
   const hasNoHarmfulMember = nodes.every(
-    ({ condition: each, instanceId }) =>
-      core.includes(instanceId) || !BLOCKING_CONDITIONS.includes(each),
+    ({ condition: each, instanceId }) => core.includes(instanceId) || !BLOCKING_CONDITIONS.includes(each),
   );
-  const isInTime =
-    loss !== null && nowMs - loss.sinceMs < graceOf(policy, boots) + policy.launchDeadlineMs;
+  const isInTime = loss !== null && nowMs - loss.sinceMs < graceOf(policy, boots) + policy.launchDeadlineMs;
   const isNoZoneIsolated = onlyZoneSeen(state, observation) === null;
   return (
-    condition === 'QuorumLost' &&
-    core.length > 0 &&
-    isServing &&
-    hasNoHarmfulMember &&
-    isInTime &&
-    isNoZoneIsolated
+    condition === 'QuorumLost' && core.length > 0 && isServing && hasNoHarmfulMember && isInTime && isNoZoneIsolated
   );
 };

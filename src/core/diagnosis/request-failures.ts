@@ -39,8 +39,7 @@ export const requestFailuresAfter = (
 ): RequestFailureFields => {
   // A member that no peer lists does not affect the cluster, so it cannot explain the failures.
   const isExplained = nodes.some(
-    ({ suspicion, condition, address }) =>
-      listed.has(address) && (suspicion !== null || condition === 'Starting'),
+    ({ suspicion, condition, address }) => listed.has(address) && (suspicion !== null || condition === 'Starting'),
   );
   const hasQuorum = cluster.condition === 'Quorate' || cluster.condition === 'Degraded';
   if (isExplained || !hasQuorum || !inventory.ok)
@@ -72,21 +71,15 @@ export const isPartlyServed = ({
   symptomsSinceMs,
   lastTickMs,
 }: RequestFailureFields & Pick<GroupState, 'lastTickMs'>): boolean =>
-  usersFail === null &&
-  symptomsSinceMs !== null &&
-  lastTickMs - symptomsSinceMs >= PARTIAL_FAILURE_TOLERANCE_MS;
+  usersFail === null && symptomsSinceMs !== null && lastTickMs - symptomsSinceMs >= PARTIAL_FAILURE_TOLERANCE_MS;
 
 /** Traffic is still routed to a member whose application fails, or the load balancer has no healthy target. */
-export const isFailureUserVisible = (
-  failing: readonly string[],
-  { instances }: Inventory,
-): boolean => {
+export const isFailureUserVisible = (failing: readonly string[], { instances }: Inventory): boolean => {
   const judged = instances.filter(({ target }) => target === 'healthy' || target === 'unhealthy');
   return (
     (judged.length > 0 && judged.every(({ target }) => target === 'unhealthy')) ||
     instances.some(
-      ({ instanceId, target }) =>
-        failing.includes(instanceId) && (target === 'healthy' || target === 'unknown'),
+      ({ instanceId, target }) => failing.includes(instanceId) && (target === 'healthy' || target === 'unknown'),
     )
   );
 };

@@ -73,14 +73,12 @@ export const verdictOf = (
     judgement.says === 'fails' &&
     judgement.evidence === 'stuck' &&
     (hasRepliedLate || (isReplyDue && judgement.isOverdue !== true));
-  const byObserver = rounds
-    .filter(passedSelfTest)
-    .flatMap(({ observer, findings }): ObserverVerdict[] => {
-      const finding = findings[instanceId];
-      if (finding === undefined) return [];
-      const judgement = judgementIn(finding);
-      return [isLate(judgement) ? { observer, says: 'works' } : { observer, ...judgement }];
-    });
+  const byObserver = rounds.filter(passedSelfTest).flatMap(({ observer, findings }): ObserverVerdict[] => {
+    const finding = findings[instanceId];
+    if (finding === undefined) return [];
+    const judgement = judgementIn(finding);
+    return [isLate(judgement) ? { observer, says: 'works' } : { observer, ...judgement }];
+  });
   if (byObserver.length === 0) return { verdict: 'unseen', byObserver: [] };
   const failing = byObserver.filter((observed) => observed.says === 'fails');
   const [worst] = STRONGEST_EVIDENCE_FIRST.flatMap((evidence) =>
@@ -102,37 +100,25 @@ export const verdictOf = (
 };
 
 /** The names of the probers that gave this verdict. */
-export const observersOf = (
-  byObserver: readonly ObserverVerdict[],
-  says: ObserverVerdict['says'],
-): readonly string[] =>
+export const observersOf = (byObserver: readonly ObserverVerdict[], says: ObserverVerdict['says']): readonly string[] =>
   byObserver.filter((observed) => observed.says === says).map((v) => v.observer);
 
 /** Why a healthy member's list cannot be read, with the remedy; `null`: it can be read. */
-export const unreadableListReason = (
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-): string | null => {
+export const unreadableListReason = (instanceId: InstanceId, rounds: readonly Round[]): string | null => {
   const findings = findingsOf(instanceId, rounds);
   const [why] = findings.flatMap(({ noList }) => noList ?? []);
   return why === undefined || findings.some(({ members }) => members !== null) ? null : why;
 };
 
 /** The member list that a member reported in this round; `null`: no prober got one, or the probers got different lists. */
-export const roundList = (
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-): readonly ViewMember[] | null => {
-  const lists = findingsOf(instanceId, rounds).flatMap(({ members }) =>
-    members === null ? [] : [members],
-  );
+export const roundList = (instanceId: InstanceId, rounds: readonly Round[]): readonly ViewMember[] | null => {
+  const lists = findingsOf(instanceId, rounds).flatMap(({ members }) => (members === null ? [] : [members]));
   const [first] = lists;
   if (first === undefined) return null;
   return lists.every((list) => sameAddresses(addressesOf(list), addressesOf(first))) ? first : null;
 };
 
-export const addressesOf = (list: readonly ViewMember[]): readonly Address[] =>
-  list.map(({ address }) => address);
+export const addressesOf = (list: readonly ViewMember[]): readonly Address[] => list.map(({ address }) => address);
 
 export const sameAddresses = (a: readonly Address[], b: readonly Address[]): boolean =>
   a.length === b.length && a.every((address, index) => address === b[index]);
@@ -148,11 +134,7 @@ export const unansweredIn = (instanceId: InstanceId, rounds: readonly Round[]): 
  *
  * @returns `null` while any member accepts the connection, or the canary is not used
  */
-export const canaryRejectedSince = (
-  before: number | null,
-  rounds: readonly Round[],
-  nowMs: number,
-): number | null => {
+export const canaryRejectedSince = (before: number | null, rounds: readonly Round[], nowMs: number): number | null => {
   const answering = rounds
     .filter(passedSelfTest)
     .flatMap(({ findings }) => Object.values(findings))
@@ -191,11 +173,7 @@ export const listRemedy = (instanceId: InstanceId, rounds: readonly Round[]): st
 
 /** A remark for operators about a member that is nevertheless healthy. */
 export const remarkOf = (instanceId: InstanceId, rounds: readonly Round[]): string => {
-  const working = findingsOf(instanceId, rounds).filter(
-    ({ judgement }) => judgement.says === 'works',
-  );
+  const working = findingsOf(instanceId, rounds).filter(({ judgement }) => judgement.says === 'works');
   const [remark] = working.flatMap((finding) => finding.remark ?? []);
-  return remark === undefined || working.some((finding) => finding.remark === undefined)
-    ? ''
-    : `, ${remark}`;
+  return remark === undefined || working.some((finding) => finding.remark === undefined) ? '' : `, ${remark}`;
 };

@@ -37,8 +37,7 @@ export const withSilences = (before: State, diagnosed: Diagnosed): Diagnosed => 
     all.slice(at + 1).every(({ lastedMs }) => lastedMs < each.lastedMs),
   );
   const silences = {
-    watchedSinceMs:
-      known === undefined || nowMs - lastTickMs > GAP_MS ? nowMs : known.watchedSinceMs,
+    watchedSinceMs: known === undefined || nowMs - lastTickMs > GAP_MS ? nowMs : known.watchedSinceMs,
     longest: longest.filter((_, at) => at < ENTRIES_MAX - 1 || at === longest.length - 1),
     recent: within(known?.recent, RECENT_MS).slice(-ENTRIES_MAX),
   };

@@ -15,10 +15,7 @@ import type { FailureDebt, MemberState, Streak } from '../model/stored/group.ts'
 import type { Policy } from '../policy.ts';
 import { type ObserverVerdict, observersOf, type Verdict } from './round.ts';
 
-type PreviousTimers = Pick<
-  MemberState,
-  'streaks' | 'owed' | 'failingSinceMs' | 'hasWorked' | 'uuidSinceMs'
->;
+type PreviousTimers = Pick<MemberState, 'streaks' | 'owed' | 'failingSinceMs' | 'hasWorked' | 'uuidSinceMs'>;
 
 /**
  * For each prober, the recent failures (`owed`) of a member that now answers correctly (docs/adr/0011). A JVM in
@@ -40,9 +37,7 @@ const recentFailuresAfter = (
     // While the prober sees failures or cannot reach the member, its streak keeps the count.
     if (observed?.says === 'unreached' || observed?.says === 'fails') return [];
     const streak = verdict === 'works' ? before.streaks[observer] : undefined;
-    const known =
-      before.owed[observer] ??
-      (streak === undefined ? undefined : failuresOf(policy, streak, atMs));
+    const known = before.owed[observer] ?? (streak === undefined ? undefined : failuresOf(policy, streak, atMs));
     const left = known === undefined ? null : decayedTo(known, atMs);
     const isSameProcess = left !== null && before.uuidSinceMs < left.sinceMs;
     return isSameProcess ? [[observer, left] as const] : [];
@@ -122,12 +117,7 @@ export const STOPPED_TIMERS: Timers = {
 };
 
 /** @param atMs when the round's first probe was sent */
-export const runTimers = (
-  policy: Policy,
-  before: KnownTimers,
-  verdict: Verdict,
-  atMs: number,
-): Timers => {
+export const runTimers = (policy: Policy, before: KnownTimers, verdict: Verdict, atMs: number): Timers => {
   const owed = recentFailuresAfter(policy, before, verdict, atMs);
   switch (verdict.verdict) {
     case 'unseen':
@@ -158,8 +148,7 @@ const failingTimers = (
   const seen = new Map(byObserver.map((each) => [each.observer, each]));
   // Recent failures replace the streak that they come from.
   const resumed = Object.entries(before.owed).map(
-    ([observer, each]) =>
-      [observer, resumedStreak(each, seen.get(observer), { uuidSinceMs, atMs })] as const,
+    ([observer, each]) => [observer, resumedStreak(each, seen.get(observer), { uuidSinceMs, atMs })] as const,
   );
   const known = { ...before.streaks, ...Object.fromEntries(resumed) };
   const observers = new Set([...Object.keys(known), ...seen.keys()]);
@@ -200,9 +189,7 @@ const streakAfter = (
     // The member answers again, though wrongly. The earlier silence may have been our own network, and does not count.
     const isReachableAgain = before?.reached === false && evidence !== 'silence';
     const known =
-      before === undefined || isReachableAgain
-        ? { ...NO_ANSWER_YET, sinceMs: atMs }
-        : withStallCredit(before, atMs);
+      before === undefined || isReachableAgain ? { ...NO_ANSWER_YET, sinceMs: atMs } : withStallCredit(before, atMs);
     const failed = failureTimeAfter(policy, known, observed, atMs);
     return {
       ...(evidence === 'stuck'
@@ -316,15 +303,8 @@ export const lastedWholeTolerance = (policy: Policy, streak: Streak): boolean =>
 type Expiry = Pick<Suspicion, 'evidence' | 'ripeAtMs'>;
 
 /** The earliest tolerance to expire for one prober. */
-const expiryOf = (
-  policy: Policy,
-  { sinceMs, faultSinceMs, stuckSinceMs, stall }: Streak,
-): Expiry => {
-  const until = (
-    evidence: Expiry['evidence'],
-    fromMs: number | null,
-    toleranceMs: number,
-  ): Expiry => ({
+const expiryOf = (policy: Policy, { sinceMs, faultSinceMs, stuckSinceMs, stall }: Streak): Expiry => {
+  const until = (evidence: Expiry['evidence'], fromMs: number | null, toleranceMs: number): Expiry => ({
     evidence,
     ripeAtMs: (fromMs ?? Infinity) + toleranceMs,
   });
@@ -339,5 +319,4 @@ const expiryOf = (
   );
 };
 
-const earlierOf = (one: Expiry, other: Expiry): Expiry =>
-  other.ripeAtMs < one.ripeAtMs ? other : one;
+const earlierOf = (one: Expiry, other: Expiry): Expiry => (other.ripeAtMs < one.ripeAtMs ? other : one);

@@ -23,15 +23,10 @@ const SILENT_HINT =
 const STATUS_HINT = 'check path, host and status in routing.verify';
 
 /** What one round of verification requests shows. A prober that gets no response does not outvote one that does. */
-export const judgeRequests = (
-  { obstacle }: Routing,
-  previews: readonly Preview[],
-): BalancerCheck => {
-  if (obstacle !== undefined && obstacle.cause !== 'path')
-    return { result: 'direct', reason: obstacle.reason };
+export const judgeRequests = ({ obstacle }: Routing, previews: readonly Preview[]): BalancerCheck => {
+  if (obstacle !== undefined && obstacle.cause !== 'path') return { result: 'direct', reason: obstacle.reason };
   const excuseOf = ({ status = 0, detail }: Preview): string | null => {
-    if (REFUSING_STATUSES.includes(status))
-      return `the verification request is refused (${detail}): ${REFUSED_HINT}`;
+    if (REFUSING_STATUSES.includes(status)) return `the verification request is refused (${detail}): ${REFUSED_HINT}`;
     return obstacle !== undefined && isRedirectOrClientError(status) ? obstacle.reason : null;
   };
   const wrong = previews.filter(({ answer }) => answer === 'wrong');
@@ -60,8 +55,7 @@ export const reasonForNoRule = ({ observation }: PlanContext, { refused }: Failo
   return refused?.preview === undefined ? null : describeRefusedRule(refused.preview);
 };
 
-const describeRefusedRule = (detail: string): string =>
-  `the verification rule cannot be created: ${detail}`;
+const describeRefusedRule = (detail: string): string => `the verification rule cannot be created: ${detail}`;
 
 /** What the load balancer shows of the new group in this tick. */
 export const checkThroughBalancer = (tick: PlanContext, failover: Failover): BalancerCheck => {
@@ -81,9 +75,7 @@ export const checkThroughBalancer = (tick: PlanContext, failover: Failover): Bal
   // Before a planned switchover the old group is healthy, so a 5xx is no reason to look past the load balancer.
   const error = previews.find(({ status = 0 }) => failover.isPlanned && status >= 500);
   const check: BalancerCheck =
-    error === undefined
-      ? judgeRequests(routing.value, previews)
-      : { result: 'failed', reason: error.detail };
+    error === undefined ? judgeRequests(routing.value, previews) : { result: 'failed', reason: error.detail };
   const prefix = 'the new group does not answer through the load balancer';
   return check.result === 'failed' ? { ...check, reason: `${prefix}: ${check.reason}` } : check;
 };
@@ -96,18 +88,13 @@ export const checkThroughBalancer = (tick: PlanContext, failover: Failover): Bal
 export const addPreviewRule = (tick: PlanContext, failover: Failover): readonly GroupAction[] => {
   const { routing } = tick.observation.move ?? {};
   const isMissing = routing?.ok === true && routing.value.preview !== failover.to;
-  return tick.policy.verifyBy === 'balancer' &&
-    isMissing &&
-    reasonForNoRule(tick, failover) === null
+  return tick.policy.verifyBy === 'balancer' && isMissing && reasonForNoRule(tick, failover) === null
     ? [{ kind: 'preview', side: failover.to }]
     : [];
 };
 
 /** Records that the verification rule or the switch was refused. Throttled and lost calls have other outcomes, and are retried. */
-export const withRoutingOutcome = (
-  failover: Failover,
-  { kind, outcome, detail }: ActionOutcome,
-): Failover => {
+export const withRoutingOutcome = (failover: Failover, { kind, outcome, detail }: ActionOutcome): Failover => {
   // A rollback that routes traffic back must keep trying.
   const isForward = kind === 'preview' || (kind === 'switch' && failover.phase === 'switch');
   return isForward && outcome === 'failed'

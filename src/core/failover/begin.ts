@@ -4,14 +4,14 @@ import { HOST_ANSWER_MS, isNewProcess, reportCountsFromMs } from '../diagnosis/h
 import { lostSinceMs, onlyZoneSeen } from '../diagnosis/quorum-loss.ts';
 import { isOtherProcess } from '../diagnosis/timers.ts';
 import {
+  type Assessment,
   blockedBy,
   blockedPlan,
   idlePlan,
   type Member,
   type PlanAndState,
-  type SafetyBlock,
-  type Assessment,
   type PlanContext,
+  type SafetyBlock,
   withOverride,
 } from '../model/actions.ts';
 import {
@@ -53,16 +53,12 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   if (stall.length > 0) return blockedPlan(tick, state, stall);
   const { servedAtMs = -Infinity } = activeGroupState(state).loss ?? {};
   // The last serving member gets the same failure tolerance as the members that failed before it.
-  const lostAtMs = areMissingMembersGone(tick)
-    ? (activeGroupState(state).loss?.sinceMs ?? sinceMs)
-    : sinceMs;
-  const fromMs =
-    way.path === 'repair' ? lostAtMs : Math.max(lostAtMs, servedAtMs + policy.silenceToleranceMs);
+  const lostAtMs = areMissingMembersGone(tick) ? (activeGroupState(state).loss?.sinceMs ?? sinceMs) : sinceMs;
+  const fromMs = way.path === 'repair' ? lostAtMs : Math.max(lostAtMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
   // While Quorate's own restarts can restore quorum, it neither announces nor suggests another path.
   const restarts = unfinishedRestarts(state).length > 0 ? blocksWhileRestarting(tick) : [];
-  const wait = (block: SafetyBlock): PlanAndState =>
-    blockedPlan(tick, state, restarts.length > 0 ? restarts : [block]);
+  const wait = (block: SafetyBlock): PlanAndState => blockedPlan(tick, state, restarts.length > 0 ? restarts : [block]);
   if (observation.nowMs < confirmedAtMs) return wait(awaitingConfirmationBlock(way, confirmedAtMs));
   // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
   if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick)) return wait(UNCONFIRMED_BLOCK);
@@ -96,10 +92,7 @@ const areMissingMembersGone = ({ state, cluster }: PlanContext): boolean =>
 export const withServing = (tick: PlanContext): PlanContext => {
   const { state, cluster, observation } = tick;
   const { loss, seats } = activeGroupState(state);
-  const isServing =
-    seats.length < MIN_MEMBERS_FOR_QUORUM
-      ? cluster.core.length > 0
-      : tick.facts.cluster.isRepairable;
+  const isServing = seats.length < MIN_MEMBERS_FOR_QUORUM ? cluster.core.length > 0 : tick.facts.cluster.isRepairable;
   if (loss === null || !isServing) return tick;
   const served = { loss: { ...loss, servedAtMs: observation.nowMs } };
   return { ...tick, state: withGroupState(state, state.active, served) };
@@ -114,15 +107,10 @@ const blocksWhileStalled = (tick: PlanContext, way: RecoveryPath): readonly Safe
   if (cluster.isStalled !== true) return [];
   const stalled = nodes.filter(({ condition }) => condition === 'Stuck');
   const [futile] = stalled.flatMap((node) => failedRemedy(tick, node) ?? []);
-  const who =
-    cluster.core.length === 0
-      ? 'all members respond and all are waiting'
-      : 'members respond but are waiting';
-  const why =
-    futile ?? `${who}: look at a shared dependency, such as a database, or for a deadlock`;
+  const who = cluster.core.length === 0 ? 'all members respond and all are waiting' : 'members respond but are waiting';
+  const why = futile ?? `${who}: look at a shared dependency, such as a database, or for a deadlock`;
   const rail = futile === undefined ? 'I13' : 'I14';
-  if (policy.failover !== 'act' || way.path !== 'move')
-    return [blockedBy(rail, why), ...way.against];
+  if (policy.failover !== 'act' || way.path !== 'move') return [blockedBy(rail, why), ...way.against];
   const sinceMs = Math.max(
     activeGroupState(state).loss?.sinceMs ?? 0,
     Math.min(...stalled.map(({ suspicion }) => suspicion?.sinceMs ?? observation.nowMs)),
@@ -150,9 +138,7 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Plan
   const { instances, unread = [] } = inventory.value;
   const isAlive = ({ instanceId, target }: Instance): boolean =>
     target === 'healthy' ||
-    nodes.some(
-      (node) => node.instanceId === instanceId && !NOT_SERVING_CONDITIONS.includes(node.condition),
-    );
+    nodes.some((node) => node.instanceId === instanceId && !NOT_SERVING_CONDITIONS.includes(node.condition));
   const isReplaced = instances.some(
     (each) => !seats.some(isSame(each)) && standingOf(each) !== 'gone' && isAlive(each),
   );
@@ -167,9 +153,7 @@ const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: Plan
     const instance = instances.find(({ instanceId }) => instanceId === id);
     if (instance?.ec2State !== 'running') return true;
     if (state.aside.find(isSame(instance))?.isKilled === true) return true;
-    return (
-      UNHEALTHY_TARGET_STATES.includes(instance.target) && !deregistered.some(isSame(instance))
-    );
+    return UNHEALTHY_TARGET_STATES.includes(instance.target) && !deregistered.some(isSame(instance));
   });
 };
 
@@ -181,22 +165,13 @@ const isEmptiedByQuorate = (state: State, seat: number): boolean => {
   return kill !== undefined && seats.some(({ instanceId }) => instanceId !== null);
 };
 
-const NOT_SERVING_CONDITIONS: readonly Diagnosis['condition'][] = [
-  'Dead',
-  'Zombie',
-  'Stuck',
-  'Ghost',
-  'Starting',
-];
+const NOT_SERVING_CONDITIONS: readonly Diagnosis['condition'][] = ['Dead', 'Zombie', 'Stuck', 'Ghost', 'Starting'];
 
 /** `unknown` is left out: it means that the load balancer has no information about the target. */
 const UNHEALTHY_TARGET_STATES: readonly TargetState[] = ['unhealthy', 'draining', 'unused'];
 
 /** Announces the recovery path and its expected data loss while the loss of quorum is being confirmed. */
-const awaitingConfirmationBlock = (
-  { path, expected }: RecoveryPath,
-  untilMs: number,
-): SafetyBlock => {
+const awaitingConfirmationBlock = ({ path, expected }: RecoveryPath, untilMs: number): SafetyBlock => {
   const reason = `quorum lost; a ${PATH_NAMES[path]} is needed unless it recovers (expected loss: ${expected})`;
   return blockedBy('I2', reason, null, untilMs);
 };
@@ -231,23 +206,15 @@ const approvalRequiredBlock = ({ path, expected }: RecoveryPath): SafetyBlock =>
 const blocksWhileRestarting = (tick: PlanContext): readonly SafetyBlock[] => {
   const { state, cluster, nodes } = tick;
   const { seats } = activeGroupState(state);
-  const expected = nodes
-    .filter((node) => seats.some(isSame(node)))
-    .flatMap((node) => expectedBack(tick, node) ?? []);
-  if (
-    expected.length + seats.filter(isSlotFilledFrom(cluster.core)).length <
-    quorumOf(seats.length)
-  )
-    return [];
+  const expected = nodes.filter((node) => seats.some(isSame(node))).flatMap((node) => expectedBack(tick, node) ?? []);
+  if (expected.length + seats.filter(isSlotFilledFrom(cluster.core)).length < quorumOf(seats.length)) return [];
   const stopped = expected.filter(({ untilMs }) => untilMs === null);
   if (stopped.length > 0) {
     const reason = `the services of ${stopped.length} members were stopped on their hosts. Start them, or fail over`;
     return [withOverride(blockedBy('I5', reason), 'failover')];
   }
   const untilMs = Math.min(...expected.map((each) => each.untilMs ?? Infinity));
-  return expected.length === 0
-    ? []
-    : [blockedBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
+  return expected.length === 0 ? [] : [blockedBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
 };
 
 /** Until when a member is expected back; `untilMs: null` if an operator has stopped it. @returns `null` when it is not expected back */
@@ -269,13 +236,8 @@ const expectedBack = (tick: PlanContext, node: Member): Pick<SafetyBlock, 'until
   return isAwaited ? { untilMs } : null;
 };
 
-const blocksDuringBackoff = (
-  { failoverAfterMs }: State,
-  { nowMs }: Observation,
-): readonly SafetyBlock[] =>
-  nowMs >= failoverAfterMs
-    ? []
-    : [blockedBy('I9', 'the last failover was rolled back', null, failoverAfterMs)];
+const blocksDuringBackoff = ({ failoverAfterMs }: State, { nowMs }: Observation): readonly SafetyBlock[] =>
+  nowMs >= failoverAfterMs ? [] : [blockedBy('I9', 'the last failover was rolled back', null, failoverAfterMs)];
 
 export interface RecoveryPath {
   readonly path: 'repair' | 'move' | 'rebuild';
@@ -290,8 +252,7 @@ export const chooseRecoveryPath = (situation: Assessment, kind: 'loss' | 'order'
   const { policy, cluster, observation } = situation;
   const isSeen = observation.inventory.ok;
   const isLost = activeGroupState(situation.state).loss !== null;
-  const expected =
-    kind === 'loss' || isLost ? expectedLoss(situation, kind) : lossWithQuorum(situation);
+  const expected = kind === 'loss' || isLost ? expectedLoss(situation, kind) : lossWithQuorum(situation);
   if (kind === 'loss' && situation.facts.cluster.isRepairable) {
     return { path: 'repair', because: REPAIRABLE, expected: NO_LOSS, against: [] };
   }
@@ -311,8 +272,7 @@ const lossWithQuorum = (situation: Assessment): string => {
   if (!policy.standby) return NO_LOSS;
   if (!policy.sessions) return NO_MAPS;
   const atRisk = nodes.filter(
-    (node) =>
-      BLOCKING_CONDITIONS.includes(node.condition) && lastCopyRisk(situation, node.facts) !== null,
+    (node) => BLOCKING_CONDITIONS.includes(node.condition) && lastCopyRisk(situation, node.facts) !== null,
   );
   return atRisk.length === 0
     ? NO_LOSS
@@ -329,8 +289,7 @@ const PATH_NAMES: Readonly<Record<RecoveryPath['path'], string>> = {
 const NO_LOSS = 'no sessions';
 const EVERY_STALLED_SESSION = 'every session: the stalled members that hold them are killed';
 const UNKNOWN_LOSS = 'unknown: the nodes could not be read';
-const REPAIRABLE =
-  'the remaining members are healthy and nothing blocks them: the missing members are replaced';
+const REPAIRABLE = 'the remaining members are healthy and nothing blocks them: the missing members are replaced';
 
 const blocksUsingStandby = (
   { policy, state, observation }: Assessment,

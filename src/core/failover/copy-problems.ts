@@ -37,14 +37,10 @@ export const isOldGroupServing = ({ observation, nodes }: PlanContext): boolean 
     .some(({ application }) => application.answer === 'ok');
 
 /** After a loss of quorum, the worker has not reported progress although it was started again. `prefer: data` waits on. */
-export const isReplicationAbandoned = (
-  tick: PlanContext,
-  { begunBy, courier, phase }: Failover,
-): boolean => {
+export const isReplicationAbandoned = (tick: PlanContext, { begunBy, courier, phase }: Failover): boolean => {
   const { policy } = tick;
   const { nowMs } = tick.observation;
-  if (begunBy !== 'loss' || policy.prefer === 'data' || courier?.silence === undefined)
-    return false;
+  if (begunBy !== 'loss' || policy.prefer === 'data' || courier?.silence === undefined) return false;
   const { sinceMs, retries } = courier.silence;
   // A request that AWS refused leaves `heardAtMs` at 0, and has started no worker.
   const isOverdue = courier.heardAtMs > 0 && nowMs - courier.heardAtMs >= RETRY_PATIENCE_MS;
@@ -83,22 +79,18 @@ const describeDifferences = ({ conflicts, readBack }: ReplicationReport): string
     ...(wrong > 0 ? [`${wrong} of ${equal + wrong} read back are different or missing`] : []),
     ...(conflicts > 0 ? [`${conflicts} could not be updated (conflicts)`] : []),
   ];
-  return counts.length === 0
-    ? null
-    : `sessions in the new group differ from the old group's: ${counts.join(', ')}`;
+  return counts.length === 0 ? null : `sessions in the new group differ from the old group's: ${counts.join(', ')}`;
 };
 
 /** Says that a complete pass found nothing, unless the cluster is known to hold no entries at all. */
 const describeEmptyCopy = (report: ReplicationReport): string | null => {
   const { passes, moved, expired, conflicts, unreachable, maps } = report;
   if (passes === 0 || moved + expired + conflicts + unreachable > 0) return null;
-  const why =
-    maps === undefined ? "the cluster's maps could not be listed" : describeWrongMapNames(maps);
+  const why = maps === undefined ? "the cluster's maps could not be listed" : describeWrongMapNames(maps);
   return why === null ? null : `no session was copied: ${why}`;
 };
 
-export const EMPTY_MAPS_REMEDY =
-  'Correct sessions.maps and deploy, or repeat the command with --allow-empty-maps';
+export const EMPTY_MAPS_REMEDY = 'Correct sessions.maps and deploy, or repeat the command with --allow-empty-maps';
 
 /** Why a planned switchover must be rolled back; `null` if its copy has no known problem. */
 export const reasonToStopSwitchover = (tick: PlanContext, failover: Failover): string | null => {
@@ -109,17 +101,12 @@ export const reasonToStopSwitchover = (tick: PlanContext, failover: Failover): s
   return `${copyProblem}. ${isEmpty ? EMPTY_MAPS_REMEDY : DIFFERENCES_REMEDY}`;
 };
 
-const DIFFERENCES_REMEDY =
-  'Check whether the standby evicts, expires or changes sessions by itself, then try again';
+const DIFFERENCES_REMEDY = 'Check whether the standby evicts, expires or changes sessions by itself, then try again';
 
 /** Why the counts cannot tell which users keep their session; `null` if they can. */
-export const doubtAboutCopy = (
-  failover: Failover,
-  report: ReplicationReport | null,
-): string | null => {
+export const doubtAboutCopy = (failover: Failover, report: ReplicationReport | null): string | null => {
   if (failover.copyProblem !== undefined) return failover.copyProblem;
-  if (report === null)
-    return isReplicationRequested(failover) ? 'session replication has not reported' : null;
+  if (report === null) return isReplicationRequested(failover) ? 'session replication has not reported' : null;
   return failover.undoes === null && !isRestoring(failover) ? describeEmptyCopy(report) : null;
 };
 

@@ -6,13 +6,13 @@
 
 import { unprobedMembers } from '../diagnosis/gone.ts';
 import {
+  type Assessment,
   blockedBy,
   blockedPlan,
   type GroupAction,
   type PlanAndState,
-  type SafetyBlock,
-  type Assessment,
   type PlanContext,
+  type SafetyBlock,
   withOverride,
 } from '../model/actions.ts';
 import { clusterHasQuorum, type GroupDiagnosis, quorumOf } from '../model/diagnosis.ts';
@@ -36,10 +36,7 @@ import {
 import { isLate, nextPhase, planFailoverActions, planUndo } from './transitions.ts';
 
 const OLD_GROUP_KEPT_BLOCK = withOverride(
-  blockedBy(
-    'I10',
-    'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back',
-  ),
+  blockedBy('I10', 'the new group has lost quorum, so the old group, which has quorum, is kept. Abort to switch back'),
   'abort',
 );
 
@@ -58,14 +55,10 @@ const hasLostQuorumAgain = ({ policy, state, observation }: PlanContext): boolea
 const unhealthyNewTargets = (tick: PlanContext, { to, size }: Failover): readonly TargetState[] | null => {
   const group = inventoryOf(tick, to);
   if (!group.ok) return null;
-  const states = group.value.instances
-    .filter((each) => !isLeaving(each))
-    .map(({ target }) => target);
+  const states = group.value.instances.filter((each) => !isLeaving(each)).map(({ target }) => target);
   // Behind a Classic Load Balancer or a DNS record, the group may have no target group that reports anything.
   const isFit = (state: TargetState): boolean =>
-    tick.policy.verifyBy === 'balancer'
-      ? state === 'healthy'
-      : state !== 'unhealthy' && state !== 'initial';
+    tick.policy.verifyBy === 'balancer' ? state === 'healthy' : state !== 'unhealthy' && state !== 'initial';
   // The group may have been scaled in since the switch.
   const needed = quorumOf(Math.min(size, group.value.desired));
   return states.filter(isFit).length >= needed ? null : states;
@@ -93,24 +86,19 @@ export const drain = (tick: PlanContext, failover: Failover, seen: GroupDiagnosi
   }
   const unfit = unhealthyNewTargets(tick, failover);
   const unhealthy = hasLostQuorumAgain(tick) ? null : unfit;
-  const needsOperator =
-    unhealthy?.includes('unhealthy') === true || isLate(tick, failover, policy.verifyDeadlineMs);
+  const needsOperator = unhealthy?.includes('unhealthy') === true || isLate(tick, failover, policy.verifyDeadlineMs);
   if (isOver && unhealthy !== null && needsOperator) {
     return blockedPlan(tick, { ...tick.state, failover }, [unhealthyTargetsBlock(unhealthy)]);
   }
   if (!isOver || unhealthy !== null) {
     return isReplicationRequested(failover)
-      ? planFailoverActions(
-          ...ensureReplication(tick, failover),
-          'copying the last writes from the old group',
-        )
+      ? planFailoverActions(...ensureReplication(tick, failover), 'copying the last writes from the old group')
       : planFailoverActions(tick, failover, [], '');
   }
   if (!isReplicationRequested(failover) || isReplicationOver(observation, failover)) {
     const old = inventoryOf(tick, failover.from);
     const isDeleted = !old.ok && old.isGone === true;
-    const isWayBack =
-      unfit !== null && seen?.nodes.some(({ isResponsive }) => isResponsive) === true;
+    const isWayBack = unfit !== null && seen?.nodes.some(({ isResponsive }) => isResponsive) === true;
     return isDeleted || (!isWayBack && mayRetireGroup(tick, failover, seen))
       ? nextPhase(tick, failover, 'retire')
       : retain(tick, failover);
@@ -125,11 +113,7 @@ export const drain = (tick: PlanContext, failover: Failover, seen: GroupDiagnosi
  *
  * @param old the old group; `null` while it cannot be read
  */
-export const mayRetireGroup = (
-  situation: Assessment,
-  failover: Failover,
-  old: GroupDiagnosis | null,
-): boolean => {
+export const mayRetireGroup = (situation: Assessment, failover: Failover, old: GroupDiagnosis | null): boolean => {
   if (isCopyVerified(situation, failover)) return true;
   if (old === null) return false;
   if (!situation.policy.sessions)
@@ -141,16 +125,11 @@ export const mayRetireGroup = (
     const { refusedAtMs = 0, uuidSinceMs = 0 } = old.memory.nodes[instanceId] ?? {};
     const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
     // Nor is a new launch time alone, which an instance also gets when it resumes from hibernation.
-    const startedAfterMs = Math.min(
-      uuidSinceMs,
-      Math.max(refusedAtMs, instance?.launchedAtMs ?? 0),
-    );
+    const startedAfterMs = Math.min(uuidSinceMs, Math.max(refusedAtMs, instance?.launchedAtMs ?? 0));
     // Only in a move back has a group that started during the failover served users.
     return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
   };
-  return old.nodes.every(
-    ({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId),
-  );
+  return old.nodes.every(({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId));
 };
 
 /** The failover ends, and the old group keeps running. */
@@ -170,9 +149,7 @@ export const retire = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, state, observation } = tick;
   const old = inventoryOf(tick, failover.from);
   const { left, acts } = restore(tick, failover);
-  const holds = old.ok
-    ? old.value.instances.flatMap((each) => blocksKept(old, each.instanceId))
-    : [];
+  const holds = old.ok ? old.value.instances.flatMap((each) => blocksKept(old, each.instanceId)) : [];
   if (holds.length > 0) {
     // The removal deadline does not run out while the removal is blocked.
     const isHeld = isLate(tick, failover, SCALE_IN_WAIT_MS);
@@ -182,9 +159,7 @@ export const retire = (tick: PlanContext, failover: Failover): PlanAndState => {
       ? planFailoverActions(tick, waiting, acts, 'rolling back its changes')
       : blockedPlan(tick, { ...state, failover: waiting }, holds);
   }
-  const isEmpty = old.ok
-    ? old.value.desired === 0 && old.value.instances.every(isEnded)
-    : old.isGone === true;
+  const isEmpty = old.ok ? old.value.desired === 0 && old.value.instances.every(isEnded) : old.isGone === true;
   const isOver = isEmpty || isLate(tick, failover, policy.goDeadlineMs);
   const scaleIn = { kind: 'scale', side: failover.from, min: 0, desired: 0 } as const;
   const isRunning = old.ok && old.value.desired > 0;
@@ -220,8 +195,6 @@ export const terminateLeftoverInstances = (
   inventory.instances
     .filter(
       (each) =>
-        !isLeaving(each) &&
-        each.launchedAtMs < untilMs &&
-        harmProblems(inventory, each.instanceId).length === 0,
+        !isLeaving(each) && each.launchedAtMs < untilMs && harmProblems(inventory, each.instanceId).length === 0,
     )
     .map((each) => ({ kind: 'dismiss', side, node: targetOf(each) }));

@@ -26,34 +26,15 @@ import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
 import { type Instance, isDetached } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { type State, withGroupState } from '../model/state.ts';
-import {
-  type Failover,
-  type FailoverPhase,
-  type ForwardPhase,
-  isEnding,
-} from '../model/stored/failover.ts';
-import {
-  withDeregisteredMembers,
-  withKilledMembers,
-} from '../remediation/reversible/registrations.ts';
+import { type Failover, type FailoverPhase, type ForwardPhase, isEnding } from '../model/stored/failover.ts';
+import { withDeregisteredMembers, withKilledMembers } from '../remediation/reversible/registrations.ts';
 import { mayStallSurvivors } from '../safety/stale-member.ts';
 import { seconds } from '../seconds.ts';
 import { addPreviewRule, fatalRefusal } from './balancer-check.ts';
-import {
-  isOldGroupServing,
-  isReplicationAbandoned,
-  reasonToStopSwitchover,
-  withCopyProblem,
-} from './copy-problems.ts';
+import { isOldGroupServing, isReplicationAbandoned, reasonToStopSwitchover, withCopyProblem } from './copy-problems.ts';
 import { drain, retire, terminateLeftoverInstances } from './old-group.ts';
 import { dropUnreachableUndo, withChange } from './rollback.ts';
-import {
-  ensureReplication,
-  hasReplicationCaughtUp,
-  isReplicationRequested,
-  reportOf,
-  withReport,
-} from './sessions.ts';
+import { ensureReplication, hasReplicationCaughtUp, isReplicationRequested, reportOf, withReport } from './sessions.ts';
 import {
   beginFailback,
   beginUndo,
@@ -85,18 +66,12 @@ export const planStandbyFailover = (given: PlanContext, known: Failover): PlanAn
   const { holds } = tick;
   if (holds.length > 0) {
     const { lastTickMs } = before.sides[other];
-    return blockedPlan(
-      tick,
-      { ...state, failover: withoutBlockedTime(tick, current, lastTickMs) },
-      holds,
-    );
+    return blockedPlan(tick, { ...state, failover: withoutBlockedTime(tick, current, lastTickMs) }, holds);
   }
   const routed = afterSwitch(tick, current);
   if ('plan' in routed) return routed;
   const kept = isEnding(routed) ? dropUnreachableUndo(tick, routed) : routed;
-  return kept === routed
-    ? advancePhases(tick, kept, seen)
-    : planFailoverActions(tick, kept, [], '');
+  return kept === routed ? advancePhases(tick, kept, seen) : planFailoverActions(tick, kept, [], '');
 };
 
 /** Events announce these phases before any of their actions runs. */
@@ -123,9 +98,7 @@ const advancePhases = (tick: PlanContext, failover: Failover, seen: GroupDiagnos
 
 /** After a completed phase, the next tick runs immediately. */
 const checkAgainNow = ({ observation: { nowMs } }: PlanContext, planned: PlanAndState): PlanAndState =>
-  planned.plan.kind === 'watch'
-    ? { ...planned, plan: { ...planned.plan, nextCheckAtMs: nowMs } }
-    : planned;
+  planned.plan.kind === 'watch' ? { ...planned, plan: { ...planned.plan, nextCheckAtMs: nowMs } } : planned;
 
 /** Time during which a safety rule blocks the failover does not count toward any deadline. */
 const withoutBlockedTime = (
@@ -173,9 +146,7 @@ const completeSwitch = (tick: PlanContext, { refused: _over, ...switched }: Fail
   ]);
   const there = withGroupsSwapped(state);
   const abortedFor = failover.phase === 'undo' ? failover.abortedFor : null;
-  return abortedFor === null
-    ? nextPhase(tick, next, 'drain', there)
-    : beginFailback(tick, next, abortedFor, there);
+  return abortedFor === null ? nextPhase(tick, next, 'drain', there) : beginFailback(tick, next, abortedFor, there);
 };
 
 /**
@@ -220,8 +191,7 @@ const launch = (tick: PlanContext, failover: Failover): PlanAndState => {
   // Instances above the desired capacity that the group has kept are also left from an earlier failover.
   if (staying.length > standby.value.desired) {
     const kept = terminateLeftoverInstances(to, standby.value, failover.phaseSinceMs);
-    if (kept.length > 0)
-      return planFailoverActions(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
+    if (kept.length > 0) return planFailoverActions(...killUnhealthyEarly(tick, failover, kept), LEFT_OVER);
   }
   const running = staying.filter(({ ec2State }) => ec2State === 'running').length;
   if ((running < size || leaving.length > 0) && isLate(tick, failover, policy.launchDeadlineMs)) {
@@ -245,9 +215,7 @@ const launch = (tick: PlanContext, failover: Failover): PlanAndState => {
 const LEFT_OVER = 'terminating instances left from an earlier failover';
 
 const shortageOf = ([first]: readonly Instance[]): string =>
-  first === undefined
-    ? 'is there capacity?'
-    : `${first.instanceId} from an earlier failover has not terminated yet`;
+  first === undefined ? 'is there capacity?' : `${first.instanceId} from an earlier failover has not terminated yet`;
 
 /**
  * All new members must list each other and no other member. At the deadline quorum is enough; the rest are evicted later.
@@ -256,9 +224,7 @@ const form = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null
   const { policy } = tick;
   const standby = inventoryOf(tick, failover.to);
   const leaving = (standby.ok ? standby.value.instances : []).filter(isLeaving);
-  const core = (seen?.cluster.core ?? []).filter((id) =>
-    leaving.every(({ instanceId }) => instanceId !== id),
-  );
+  const core = (seen?.cluster.core ?? []).filter((id) => leaving.every(({ instanceId }) => instanceId !== id));
   const lists = core.map((id) => seen?.memory.nodes[id]?.view?.length ?? 0);
   const isWhole = core.length >= failover.size && lists.every((count) => count === core.length);
   const isOver = isLate(tick, failover, policy.startupGraceMs);
@@ -285,24 +251,18 @@ const afterForm = (tick: PlanContext): ForwardPhase => {
 
 const copy = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy } = tick;
-  if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
-    return nextPhase(tick, failover, 'verify');
+  if (isAllGone(tick) || isReplicationAbandoned(tick, failover)) return nextPhase(tick, failover, 'verify');
   const report = reportOf(tick.observation, failover);
   if (report !== null && report.passes >= 1) return nextPhase(tick, failover, 'isolate');
   if (isLate(tick, failover, policy.copyDeadlineMs)) {
     const why = `the sessions were not copied after ${seconds(policy.copyDeadlineMs)}`;
-    return failover.begunBy === 'loss'
-      ? nextPhase(tick, failover, 'verify')
-      : beginUndo(tick, failover, why);
+    return failover.begunBy === 'loss' ? nextPhase(tick, failover, 'verify') : beginUndo(tick, failover, why);
   }
   return planFailoverActions(...continueReplication(tick, failover), 'copying the sessions');
 };
 
 /** Keeps session replication running while the load balancer checks the new group's targets. */
-const continueReplication = (
-  tick: PlanContext,
-  before: Failover,
-): ReturnType<typeof ensureReplication> => {
+const continueReplication = (tick: PlanContext, before: Failover): ReturnType<typeof ensureReplication> => {
   const [, failover, acts] = ensureReplication(tick, before);
   return [tick, failover, [...prepareForTraffic(tick, failover), ...acts]];
 };
@@ -311,12 +271,7 @@ const isolate = (tick: PlanContext, failover: Failover): PlanAndState => {
   if (failover.isPlanned) return nextPhase(tick, failover, 'level');
   const isolated = killUnhealthy(tick, failover);
   if (isolated.acts.length > 0) {
-    return planFailoverActions(
-      isolated.tick,
-      isolated.failover,
-      isolated.acts,
-      'killing the unhealthy members',
-    );
+    return planFailoverActions(isolated.tick, isolated.failover, isolated.acts, 'killing the unhealthy members');
   }
   return isWaitingForKills(tick, failover)
     ? planFailoverActions(...continueReplication(tick, failover), 'copying the sessions')
@@ -337,10 +292,7 @@ const isWaitingForKills = (tick: PlanContext, failover: Failover): boolean => {
     .flatMap(({ suspicion }) => suspicion?.ripeAtMs ?? []);
   const untilMs = Math.max(failover.phaseSinceMs, ...toleratedUntilMs);
   if (membersToKill(tick).length === 0 && untilMs <= observation.nowMs) return false;
-  const extraMs = Math.min(
-    untilMs - failover.phaseSinceMs,
-    TOLERANCES_MAX * policy.silenceToleranceMs,
-  );
+  const extraMs = Math.min(untilMs - failover.phaseSinceMs, TOLERANCES_MAX * policy.silenceToleranceMs);
   return !isLate(tick, failover, extraMs + 2 * policy.killDeadlineMs);
 };
 
@@ -386,9 +338,7 @@ const KILL_RETRY_MS = 8_000;
 const membersToKill = (tick: PlanContext): readonly Member[] =>
   tick.nodes.filter(
     (node) =>
-      (node.condition === 'Zombie' ||
-        node.condition === 'Stuck' ||
-        mayStallSurvivors(tick, node.facts)) &&
+      (node.condition === 'Zombie' || node.condition === 'Stuck' || mayStallSurvivors(tick, node.facts)) &&
       tick.cluster.core.length > 0 &&
       blocksInFailover(tick, 'kill', node).length === 0,
   );
@@ -402,8 +352,7 @@ const awaitsUnreadSessions = (tick: PlanContext, failover: Failover): boolean =>
 
 const catchUp = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy } = tick;
-  if (isAllGone(tick) || isReplicationAbandoned(tick, failover))
-    return nextPhase(tick, failover, 'verify');
+  if (isAllGone(tick) || isReplicationAbandoned(tick, failover)) return nextPhase(tick, failover, 'verify');
   if (hasReplicationCaughtUp(tick, failover) && !awaitsUnreadSessions(tick, failover))
     return nextPhase(tick, failover, 'verify');
   if (isLate(tick, failover, policy.levelDeadlineMs)) {
@@ -425,12 +374,7 @@ const restoreSnapshot = (tick: PlanContext, failover: Failover): PlanAndState =>
   const isFailing = report?.phase === 'failed' && isLate(tick, failover, RESTORE_RETRY_MS);
   const limitMs = policy.prefer === 'data' ? policy.copyDeadlineMs : policy.levelDeadlineMs;
   const isOver = report?.phase === 'ended' || hasReplicationCaughtUp(tick, failover);
-  if (
-    isOver ||
-    isFailing ||
-    isReplicationAbandoned(tick, failover) ||
-    isLate(tick, failover, limitMs)
-  ) {
+  if (isOver || isFailing || isReplicationAbandoned(tick, failover) || isLate(tick, failover, limitMs)) {
     const because = `${failover.because}; ${describeRestored(report)}`;
     return nextPhase(tick, { ...failover, because }, 'verify');
   }
@@ -451,13 +395,11 @@ const describeRestored = (report: ReplicationReport | null): string =>
 /** Proceeds to the switch once the new group is verified and the load balancer still routes to the old group. */
 const verify = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy } = tick;
-  if (policy.sessions && canStartReplicationLate(tick, failover))
-    return nextPhase(tick, failover, 'copy');
+  if (policy.sessions && canStartReplicationLate(tick, failover)) return nextPhase(tick, failover, 'copy');
   const { problem, directBecause } = verifyNewGroup(tick, failover);
   const why = problem ?? problemWithRouting(tick, failover);
   if (why === null) {
-    const note =
-      directBecause === null ? '' : `; nodes verified directly, because ${directBecause}`;
+    const note = directBecause === null ? '' : `; nodes verified directly, because ${directBecause}`;
     return nextPhase(tick, { ...failover, because: `${failover.because}${note}` }, 'switch');
   }
   if (isLate(tick, failover, policy.verifyDeadlineMs)) return beginUndo(tick, failover, why);
@@ -470,8 +412,7 @@ const verify = (tick: PlanContext, failover: Failover): PlanAndState => {
 
 const problemWithRouting = ({ observation }: PlanContext, { from }: Failover): string | null => {
   const { routing } = observation.move ?? {};
-  if (routing?.ok !== true)
-    return `the load balancer cannot be read: ${routing?.error ?? 'it was not asked'}`;
+  if (routing?.ok !== true) return `the load balancer cannot be read: ${routing?.error ?? 'it was not asked'}`;
   return routing.value.side === from ? null : 'the routing was changed from outside Quorate';
 };
 

@@ -46,8 +46,7 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
   const hasRecovered = clusterHasQuorum(cluster);
   if (failover.phase === 'replace') {
     if (hasRecovered) return nextPhase(tick, failover, 'settle');
-    const isSuspended =
-      inventory.ok && FAILOVER_PROCESSES.every((each) => inventory.value.suspended.includes(each));
+    const isSuspended = inventory.ok && FAILOVER_PROCESSES.every((each) => inventory.value.suspended.includes(each));
     if (!isSuspended && !isLate(tick, failover, SUSPEND_DEADLINE_MS))
       return planFailoverActions(tick, failover, [], '');
     const [actor] = inventory.ok ? inventory.value.otherActors : [];
@@ -61,22 +60,13 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
     }));
     const broken = judged.filter(({ blocks }) => blocks.length === 0).map(({ node }) => node);
     // A restarting member rejoins, or is replaced after its grace, and a recheck (I2) ends within seconds. Other members that the gate protects are left alone.
-    const restarting = judged.flatMap(({ blocks }) =>
-      blocks.filter(({ rail }) => rail === 'I15' || rail === 'I2'),
-    );
+    const restarting = judged.flatMap(({ blocks }) => blocks.filter(({ rail }) => rail === 'I15' || rail === 'I2'));
     if (broken.length === 0)
-      return restarting.length > 0
-        ? blockedPlan(tick, state, restarting)
-        : nextPhase(tick, failover, 'form');
+      return restarting.length > 0 ? blockedPlan(tick, state, restarting) : nextPhase(tick, failover, 'form');
     const acts = broken.flatMap((node) => removalActions(tick, node, failover));
     const names = broken.map(({ instanceId }) => instanceId).join(', ');
     const killed = broken.filter(({ condition }) => condition !== 'Dead');
-    return planFailoverActions(
-      withKilledMembers(tick, killed),
-      failover,
-      acts,
-      `replacing ${names}`,
-    );
+    return planFailoverActions(withKilledMembers(tick, killed), failover, acts, `replacing ${names}`);
   }
   if (failover.phase !== 'form') {
     const kept = dropUnreachableUndo(tick, failover);

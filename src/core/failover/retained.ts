@@ -8,8 +8,8 @@ import {
   idlePlan,
   type MaintenanceActions,
   type PlanAndState,
-  type SafetyBlock,
   type PlanContext,
+  type SafetyBlock,
 } from '../model/actions.ts';
 import { inventoryOf } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
@@ -24,10 +24,8 @@ type RetainedUpkeep = MaintenanceActions & Pick<PlanAndState, 'state'>;
 /** Why the `retire` command cannot run now. */
 export const blocksRetiringGroup = (tick: PlanContext): readonly SafetyBlock[] => {
   const { retained } = tick.state;
-  if (retained === undefined)
-    return [blockedBy('I1', 'no group was kept running after a failover')];
-  if (retained.retiring !== undefined)
-    return [blockedBy('I1', 'the group is being retired already')];
+  if (retained === undefined) return [blockedBy('I1', 'no group was kept running after a failover')];
+  if (retained.retiring !== undefined) return [blockedBy('I1', 'the group is being retired already')];
   return blocksFor(tick, { kind: 'scale', side: retained.side, desired: 0 });
 };
 
@@ -54,8 +52,7 @@ export const maintainRetainedGroup = (tick: PlanContext, state: State): Retained
   }
   if (retained === undefined || tick.policy.mode === 'shadow') return idle;
   const group = inventoryOf(tick, retained.side);
-  if (!group.ok)
-    return group.isGone === true ? { ...idle, state: withoutRetainedGroup(tick, state) } : idle;
+  if (!group.ok) return group.isGone === true ? { ...idle, state: withoutRetainedGroup(tick, state) } : idle;
   if (!group.value.groupTagged || tick.holds.length > 0) return idle;
   if (isEmpty(group.value, retained)) return { ...idle, state: withoutRetainedGroup(tick, state) };
   if (retained.retiring === undefined) return idle;
@@ -69,9 +66,7 @@ const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): b
   desired === 0 &&
   instances.every(
     (each) =>
-      isEnded(each) ||
-      isDetached(each) ||
-      (isInForeignStandby(each) && each.instanceId !== standingBy?.instanceId),
+      isEnded(each) || isDetached(each) || (isInForeignStandby(each) && each.instanceId !== standingBy?.instanceId),
   );
 
 /** @param isLingering instances that are still there have scale-in protection */
@@ -82,8 +77,7 @@ const scaleInActions = (
 ): readonly GroupAction[] => {
   if (group.desired > 0 || group.min > 0) return [{ kind: 'scale', side, min: 0, desired: 0 }];
   const isLeft =
-    standingBy !== undefined &&
-    group.instances.some((each) => isSame(standingBy)(each) && isInForeignStandby(each));
+    standingBy !== undefined && group.instances.some((each) => isSame(standingBy)(each) && isInForeignStandby(each));
   return [
     ...(isLeft ? [{ kind: 'dismiss', side, node: standingBy } as const] : []),
     ...(isLingering ? terminateLeftoverInstances(side, group) : []),

@@ -44,13 +44,10 @@ const isAsBefore = (
       return !entry.untilMs && entry.processes.every((each) => !suspended.includes(each));
     case 'size':
       return entry.isStale === true
-        ? desired === 0 &&
-            instances.every((each) => each.ec2State === 'terminated' || isDetached(each))
+        ? desired === 0 && instances.every((each) => each.ec2State === 'terminated' || isDetached(each))
         : min === entry.min && desired === entry.desired;
     case 'standby':
-      return !instances.some(
-        (each) => each.instanceId === entry.node.instanceId && isInForeignStandby(each),
-      );
+      return !instances.some((each) => each.instanceId === entry.node.instanceId && isInForeignStandby(each));
   }
 };
 
@@ -76,10 +73,7 @@ const isToldToEnd = ({ changed }: Failover): boolean =>
 /** The replication worker reports every second, so after a minute of silence it is considered gone. */
 const WORKER_GONE_MS = 60_000;
 
-const rollbackAction = (
-  entry: Exclude<FailoverChange, { what: 'processes' }>,
-  { to }: Failover,
-): GroupAction => {
+const rollbackAction = (entry: Exclude<FailoverChange, { what: 'processes' }>, { to }: Failover): GroupAction => {
   switch (entry.what) {
     case 'size': {
       const { min, desired } = entry.isStale === true ? { min: 0, desired: 0 } : entry;
@@ -122,9 +116,7 @@ const followUpChanges = (entry: FailoverChange): readonly FailoverChange[] => {
  */
 export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failover['changed'] =>
   changed.map((entry) =>
-    isCarried && entry.what === 'size' && entry.side === to && entry.desired > 0
-      ? { ...entry, isStale: true }
-      : entry,
+    isCarried && entry.what === 'size' && entry.side === to && entry.desired > 0 ? { ...entry, isStale: true } : entry,
   );
 
 /** Keeps a group running after the failover. A member in Standby there stays until the group is retired (retained.ts). */
@@ -148,10 +140,7 @@ export const withRetainedGroup = (
   };
 };
 
-export const withChange = (
-  failover: Failover,
-  more: readonly (FailoverChange | null)[],
-): Failover => ({
+export const withChange = (failover: Failover, more: readonly (FailoverChange | null)[]): Failover => ({
   ...failover,
   changed: [...failover.changed, ...more.filter((each) => each !== null)],
 });
@@ -170,8 +159,7 @@ const TRAFFIC_TIMEOUT_MS = 60_000;
  * @returns the same object while nothing is abandoned
  */
 export const dropUnreachableUndo = (tick: PlanContext, failover: Failover): Failover => {
-  const isLost = (entry: FailoverChange): boolean =>
-    reasonToAbandon(tick, failover, entry) !== null;
+  const isLost = (entry: FailoverChange): boolean => reasonToAbandon(tick, failover, entry) !== null;
   const [lost] = failover.changed.filter(isLost);
   if (lost === undefined || !('side' in lost)) return failover;
   const why = reasonToAbandon(tick, failover, lost) ?? '';
@@ -222,24 +210,17 @@ export const shrinkOneByOne = (
   const { resync } = activeGroupState(state);
   const standby = inventoryOf(tick, to);
   const isMove = path === 'move' && state.active === from;
-  if (
-    !isMove ||
-    !standby.ok ||
-    listedOn(activeGroupState(state), standby.value.instances) === undefined
-  )
+  if (!isMove || !standby.ok || listedOn(activeGroupState(state), standby.value.instances) === undefined)
     return { acts, state };
   const { desired, instances } = standby.value;
   const isSafe =
     resync === null ||
-    (policy.prefer === 'mitigation' &&
-      observation.nowMs - resync.sinceMs >= policy.safetyDeadlineMs);
+    (policy.prefer === 'mitigation' && observation.nowMs - resync.sinceMs >= policy.safetyDeadlineMs);
   const isNext = isSafe && instances.length <= desired;
   const others = acts.filter((act) => !(act.kind === 'scale' && act.side === to));
   if (!isNext) return { acts: others, state };
   const smaller: readonly GroupAction[] = acts.flatMap((act) =>
-    act.kind === 'scale' && act.side === to
-      ? [{ ...act, desired: Math.max(act.desired, desired - 1) }]
-      : [],
+    act.kind === 'scale' && act.side === to ? [{ ...act, desired: Math.max(act.desired, desired - 1) }] : [],
   );
   const waiting = { resync: { sinceMs: observation.nowMs, safeRounds: 0 } };
   return { acts: [...smaller, ...others], state: withGroupState(state, state.active, waiting) };

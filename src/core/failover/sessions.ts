@@ -10,9 +10,9 @@
 import {
   type Action,
   type ActionOutcome,
+  type Assessment,
   actionPlan,
   type PlanAndState,
-  type Assessment,
   type PlanContext,
 } from '../model/actions.ts';
 import type { Observation } from '../model/observation.ts';
@@ -108,8 +108,7 @@ export const isCopyVerified = (
 
 /** No worker was started, or it stopped reporting, or it failed a while ago. A job that has ended needs no worker. */
 const needsNewWorker = ({ policy, observation }: PlanContext, failover: Failover): boolean => {
-  const silentMs =
-    failover.courier === null ? Infinity : observation.nowMs - failover.courier.heardAtMs;
+  const silentMs = failover.courier === null ? Infinity : observation.nowMs - failover.courier.heardAtMs;
   const phase = reportOf(observation, failover)?.phase;
   if (phase === 'ended') return false;
   return silentMs >= (phase === 'failed' ? RESTART_DELAY_MS : policy.courierSilenceMs);
@@ -147,10 +146,7 @@ export const ensureReplication = (
   before: Failover,
   isFromVault: boolean = isRestoring(before),
 ): [tick: PlanContext, failover: Failover, acts: readonly Action[]] => {
-  const [from, to] = [
-    readableMembersOf(tick.state, before.from),
-    readableMembersOf(tick.state, before.to),
-  ];
+  const [from, to] = [readableMembersOf(tick.state, before.from), readableMembersOf(tick.state, before.to)];
   if (!needsNewWorker(tick, before) || to.length === 0) return [tick, before, []];
   const { to: side, fence: job, undoes } = before;
   if (isFromVault) {
@@ -163,10 +159,7 @@ export const ensureReplication = (
 };
 
 /** Records the outcome of an action that starts or ends replication. */
-export const withReplicationOutcome = (
-  failover: Failover,
-  { kind, outcome }: ActionOutcome,
-): Failover => {
+export const withReplicationOutcome = (failover: Failover, { kind, outcome }: ActionOutcome): Failover => {
   const { changed, courier } = failover;
   const isRefused = outcome !== 'done' && outcome !== 'unknown';
   // No worker was started, so the next tick starts one immediately.
@@ -175,9 +168,7 @@ export const withReplicationOutcome = (
   }
   if (kind !== 'endCarry' || outcome !== 'done') return failover;
   // The replication row now marks the job as ended, so no worker can start it any more.
-  const told = changed.map((entry) =>
-    entry.what === 'courier' ? { ...entry, isToldToEnd: true as const } : entry,
-  );
+  const told = changed.map((entry) => (entry.what === 'courier' ? { ...entry, isToldToEnd: true as const } : entry));
   return { ...failover, changed: told };
 };
 
@@ -192,10 +183,7 @@ export const readableMembersOf = ({ sides }: State, side: GroupColor): readonly 
 };
 
 /** Stores the latest snapshot report; an unreadable report changes nothing. `null`: the fleet takes no snapshots. */
-export const withSnapshotReport = (
-  before: SnapshotState | null,
-  { vault }: Observation,
-): SnapshotState | null => {
+export const withSnapshotReport = (before: SnapshotState | null, { vault }: Observation): SnapshotState | null => {
   if (vault === null) return null;
   if (!vault.ok) return before;
   return { askedAtMs: before?.askedAtMs ?? 0, word: vault.value };
@@ -246,7 +234,5 @@ const isSnapshotDue = (vault: PlanContext['policy']['vault'], state: State, nowM
   if (vault === null) return false;
   const ageMs = latestSnapshotAgeMs(state.vault, nowMs);
   const restMs = Math.min(vault.everyMs, SNAPSHOT_RETRY_MS);
-  return (
-    (ageMs === null || ageMs >= vault.everyMs) && nowMs - (state.vault?.askedAtMs ?? 0) >= restMs
-  );
+  return (ageMs === null || ageMs >= vault.everyMs) && nowMs - (state.vault?.askedAtMs ?? 0) >= restMs;
 };

@@ -5,19 +5,14 @@ import {
   actionPlan,
   idlePlan,
   type PlanAndState,
-  type SafetyBlock,
   type PlanContext,
+  type SafetyBlock,
 } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { interrupted } from '../model/evictions.ts';
 import { oppositeGroup, targetOf } from '../model/observed/identity.ts';
 import { INITIAL_STATE, type State, withCommandResult, withGroupState } from '../model/state.ts';
-import {
-  type Failover,
-  type ForwardPhase,
-  reasonToUndo,
-  toForwardPhase,
-} from '../model/stored/failover.ts';
+import { type Failover, type ForwardPhase, reasonToUndo, toForwardPhase } from '../model/stored/failover.ts';
 import { blocksFor } from '../safety/permit.ts';
 import { restore, shrinkOneByOne, withRetainedGroup, withStale } from './rollback.ts';
 import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sessions.ts';
@@ -25,10 +20,7 @@ import { isReplicationRequested, isRestoring, jobToUndo, reportOf } from './sess
 const enterPhase = (tick: PlanContext, state: State, failover: Failover): PlanAndState => {
   const phaseSinceMs = tick.observation.nowMs;
   // The next phase is checked immediately.
-  return idlePlan(
-    { ...tick, nextCheckAtMs: phaseSinceMs },
-    { ...state, failover: { ...failover, phaseSinceMs } },
-  );
+  return idlePlan({ ...tick, nextCheckAtMs: phaseSinceMs }, { ...state, failover: { ...failover, phaseSinceMs } });
 };
 
 export const nextPhase = (
@@ -113,12 +105,8 @@ export const planUndo = (tick: PlanContext, failover: Failover): PlanAndState =>
     // An operator may retry at once. After a failed automatic failover, the other path is tried first, and the same path
     // after a backoff. After an operator aborted one, none begins automatically during the backoff. A planned switchover
     // that was rolled back does not delay an automatic failover.
-    standbyAfterMs:
-      undone?.path === 'move' && undone.isStandbyFit !== true ? againMs : state.standbyAfterMs,
-    failoverAfterMs:
-      undone !== null && (undone.path === 'rebuild' || isUnwanted)
-        ? againMs
-        : state.failoverAfterMs,
+    standbyAfterMs: undone?.path === 'move' && undone.isStandbyFit !== true ? againMs : state.standbyAfterMs,
+    failoverAfterMs: undone !== null && (undone.path === 'rebuild' || isUnwanted) ? againMs : state.failoverAfterMs,
     orders: withCommandResult(state.orders, failover.orderId, {
       status: undone === null ? 'done' : 'refused',
       detail: undone === null ? 'done' : `undone: ${undone.undoneFor}`,
@@ -159,8 +147,7 @@ export const isLate = (
   { policy: { suspectTickEveryMs }, observation: { nowMs } }: PlanContext,
   { phaseSinceMs }: Failover,
   deadlineMs: number,
-): boolean =>
-  nowMs - phaseSinceMs >= Math.max(deadlineMs, MIN_TICKS_PER_PHASE * suspectTickEveryMs);
+): boolean => nowMs - phaseSinceMs >= Math.max(deadlineMs, MIN_TICKS_PER_PHASE * suspectTickEveryMs);
 
 /**
  * Before the traffic switch, `abort` rolls everything back; after the switch, it fails back. Once the switch was
@@ -171,8 +158,7 @@ export const isLate = (
 export const abort = (tick: PlanContext, failover: Failover, by: string): PlanAndState | string => {
   const why = `aborted by ${by}`;
   if (failover.phase === 'drain') return beginFailback(tick, failover, why);
-  const isUndone =
-    failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
+  const isUndone = failover.phase === 'undo' && (!failover.isSwitchAsked || failover.abortedFor !== null);
   if (failover.phase === 'settle' || isUndone) return 'it is already being rolled back';
   if (failover.phase === 'retire') {
     return 'it is too late: the old group is being retired; switch back when that is done';
@@ -195,10 +181,7 @@ export const beginFailback = (
   const { copyProblem, ...kept } = failover;
   const wasCopied =
     !tick.policy.sessions ||
-    (!isRestoring(failover) &&
-      copyProblem === undefined &&
-      report?.unreachable === 0 &&
-      report.passes >= 1);
+    (!isRestoring(failover) && copyProblem === undefined && report?.unreachable === 0 && report.passes >= 1);
   const back: Failover = {
     ...kept,
     fence,

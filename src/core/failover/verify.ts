@@ -1,13 +1,8 @@
 /** Verifies the new group before traffic is switched to it (I10): it serves requests, and its sessions are up to date. */
 
 import { lostSinceMs } from '../diagnosis/quorum-loss.ts';
-import type { Action, GroupAction, Assessment, PlanContext } from '../model/actions.ts';
-import {
-  clusterHasQuorum,
-  type GroupDiagnosis,
-  isEvictable,
-  quorumOf,
-} from '../model/diagnosis.ts';
+import type { Action, Assessment, GroupAction, PlanContext } from '../model/actions.ts';
+import { clusterHasQuorum, type GroupDiagnosis, isEvictable, quorumOf } from '../model/diagnosis.ts';
 import { inventoryOf } from '../model/observation.ts';
 import { targetOf } from '../model/observed/identity.ts';
 import type { TargetState } from '../model/observed/inventory.ts';
@@ -17,12 +12,7 @@ import { activeGroupState, listedOn } from '../model/state.ts';
 import { type Failover, type FailoverPhase, PREPARING_PHASES } from '../model/stored/failover.ts';
 import { registerForFailback } from '../remediation/reversible/registrations.ts';
 import { ownershipProblems } from '../safety/ownership.ts';
-import {
-  addPreviewRule,
-  checkThroughBalancer,
-  fatalRefusal,
-  reasonForNoRule,
-} from './balancer-check.ts';
+import { addPreviewRule, checkThroughBalancer, fatalRefusal, reasonForNoRule } from './balancer-check.ts';
 import { hasReplicationCaughtUp, isReplicationRequested } from './sessions.ts';
 
 const PHASES_BEFORE_SWITCH: readonly FailoverPhase[] = ['launch', ...PREPARING_PHASES];
@@ -58,9 +48,7 @@ export const reasonAgainstNewGroup = (
   seen: GroupDiagnosis | null,
 ): string | null => {
   if (!PHASES_BEFORE_SWITCH.includes(phase) || seen === null) return null;
-  return (
-    mixedWithOldCluster(tick, seen) ?? (phase === 'form' ? failsToForm(tick, seen, size) : null)
-  );
+  return mixedWithOldCluster(tick, seen) ?? (phase === 'form' ? failsToForm(tick, seen, size) : null);
 };
 
 /**
@@ -99,11 +87,7 @@ export const unknownMemberSuffix = (seen: GroupDiagnosis | null): string => {
   return node === undefined ? '' : `: ${node.instanceId} ${node.because}`;
 };
 
-const failsToForm = (
-  { observation: { nowMs } }: PlanContext,
-  seen: GroupDiagnosis,
-  size: number,
-): string | null => {
+const failsToForm = ({ observation: { nowMs } }: PlanContext, seen: GroupDiagnosis, size: number): string | null => {
   const { memory, cluster } = seen;
   const working = Object.values(memory.nodes).filter(
     ({ worksSinceMs }) => worksSinceMs !== null && nowMs - worksSinceMs >= JOIN_TIMEOUT_MS,
@@ -118,10 +102,7 @@ const failsToForm = (
  * a different cluster. They hold no sessions yet. This requires that the others have quorum; otherwise the failover is
  * rolled back.
  */
-const dismissIslands = (
-  { state, observation }: PlanContext,
-  { to, size }: Failover,
-): readonly GroupAction[] => {
+const dismissIslands = ({ state, observation }: PlanContext, { to, size }: Failover): readonly GroupAction[] => {
   const standby = inventoryOf({ state, observation }, to);
   const side = state.sides[to];
   if (!standby.ok || side.core.length < quorumOf(size)) return [];
@@ -175,18 +156,14 @@ export interface Verification {
 export const verifyNewGroup = (tick: PlanContext, failover: Failover): Verification => {
   const check = tick.policy.verifyBy === 'balancer' ? checkThroughBalancer(tick, failover) : null;
   if (check?.result === 'failed') return { problem: check.reason, directBecause: null };
-  const problem =
-    problemWithMembers(tick, failover, check?.result !== 'passed') ??
-    problemWithSessions(tick, failover);
+  const problem = problemWithMembers(tick, failover, check?.result !== 'passed') ?? problemWithSessions(tick, failover);
   return { problem, directBecause: check?.result === 'direct' ? check.reason : null };
 };
 
 const problemWithSessions = (tick: PlanContext, failover: Failover): string | null => {
   // With `prefer: mitigation` after a loss of quorum, or with no readable member left, replication is not awaited.
-  const mayLag =
-    (failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation') || isAllGone(tick);
-  const isUpToDate =
-    mayLag || !isReplicationRequested(failover) || hasReplicationCaughtUp(tick, failover);
+  const mayLag = (failover.begunBy === 'loss' && tick.policy.prefer === 'mitigation') || isAllGone(tick);
+  const isUpToDate = mayLag || !isReplicationRequested(failover) || hasReplicationCaughtUp(tick, failover);
   return isUpToDate ? null : 'session replication has not caught up';
 };
 
@@ -203,9 +180,7 @@ const problemWithMembers = (tick: PlanContext, failover: Failover, isDirect: boo
     const states = standby.value.instances.map(({ target }) => target).join(', ');
     return `too few targets of the new group are healthy (${states}; quorum: ${quorumOf(size)}): check the target group's health check and the nodes' security group`;
   }
-  const answering = targets.filter(
-    ({ instanceId }) => !isDirect || passesApplicationCheck(rounds, instanceId),
-  );
+  const answering = targets.filter(({ instanceId }) => !isDirect || passesApplicationCheck(rounds, instanceId));
   if (answering.length < quorumOf(size))
     return `only ${answering.length} of ${size} nodes of the new group pass the application check`;
   // Every healthy target gets traffic, so a healthy member outside the majority partition would be a second cluster.

@@ -250,8 +250,7 @@ export type Plan =
     };
 
 /** Everything that a plan reports as blocked, whether or not it has actions as well. */
-export const blocksOf = (plan: Plan): readonly SafetyBlock[] =>
-  plan.kind === 'watch' ? [] : (plan.holds ?? []);
+export const blocksOf = (plan: Plan): readonly SafetyBlock[] => (plan.kind === 'watch' ? [] : (plan.holds ?? []));
 
 /** Maintenance actions that are due in addition to any plan. */
 export interface MaintenanceActions {
@@ -300,11 +299,10 @@ export const idlePlan = ({ nextCheckAtMs }: Next, state: State): PlanAndState =>
   state,
 });
 
-export const blockedPlan = (
-  { nextCheckAtMs }: Next,
-  state: State,
-  holds: readonly SafetyBlock[],
-): PlanAndState => ({ plan: { kind: 'hold', holds, nextCheckAtMs }, state });
+export const blockedPlan = ({ nextCheckAtMs }: Next, state: State, holds: readonly SafetyBlock[]): PlanAndState => ({
+  plan: { kind: 'hold', holds, nextCheckAtMs },
+  state,
+});
 
 /** A plan with actions and no final check. */
 export const actionPlan = (
@@ -318,9 +316,7 @@ export const actionPlan = (
 export const withBlocks = (plan: Plan, more: readonly SafetyBlock[]): Plan => {
   if (more.length === 0) return plan;
   const holds = [...blocksOf(plan), ...more];
-  return plan.kind === 'act'
-    ? { ...plan, holds }
-    : { kind: 'hold', holds, nextCheckAtMs: plan.nextCheckAtMs };
+  return plan.kind === 'act' ? { ...plan, holds } : { kind: 'hold', holds, nextCheckAtMs: plan.nextCheckAtMs };
 };
 
 /** The result of a plan, for `settle`. `untouched`: no action of this eviction can have been attempted yet. */

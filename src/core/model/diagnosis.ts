@@ -29,13 +29,7 @@ export interface Diagnosis {
 }
 
 /** The conditions for which a member is evicted. */
-export const EVICTABLE: readonly Diagnosis['condition'][] = [
-  'Zombie',
-  'Stuck',
-  'Dead',
-  'Island',
-  'Ghost',
-];
+export const EVICTABLE: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Dead', 'Island', 'Ghost'];
 export const isEvictable = ({ condition, suspicion }: Diagnosis, nowMs: number): boolean =>
   EVICTABLE.includes(condition) && suspicion !== null && nowMs >= suspicion.ripeAtMs;
 

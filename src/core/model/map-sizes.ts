@@ -18,9 +18,7 @@ export const describeMapSize = ({ name, size }: MapSize): string =>
 
 /** The maps that are not replicated and may hold entries, the largest first. */
 export const otherMapsInUse = (maps: readonly MapSize[]): readonly MapSize[] =>
-  maps
-    .filter(({ isNamed, size }) => !isNamed && size !== 0)
-    .toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
+  maps.filter(({ isNamed, size }) => !isNamed && size !== 0).toSorted((a, b) => (b.size ?? 0) - (a.size ?? 0));
 
 /** Says that the named maps are empty while other maps are not, which suggests a wrong name; `null` if that is not the case. */
 export const describeWrongMapNames = (maps: readonly MapSize[]): string | null => {

@@ -56,16 +56,13 @@ export const instanceIn = (
   { inventory }: Pick<Observation, 'inventory'>,
   instanceId: InstanceId,
 ): Instance | undefined =>
-  inventory.ok
-    ? inventory.value.instances.find((each) => each.instanceId === instanceId)
-    : undefined;
+  inventory.ok ? inventory.value.instances.find((each) => each.instanceId === instanceId) : undefined;
 
 /** The load balancer has no word for a target that has drained, so `unknown` counts only while it knows the others. */
 export const isDeregistered = (observation: Observation, instanceId: InstanceId): boolean => {
   const { inventory } = observation;
   const { target } = instanceIn(observation, instanceId) ?? {};
-  const isRead =
-    inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
+  const isRead = inventory.ok && inventory.value.instances.some((each) => each.target === 'healthy');
   return target === 'draining' || (target === 'unknown' && isRead);
 };
 
@@ -74,10 +71,7 @@ interface ObservedState {
   readonly observation: Observation;
 }
 
-export const inventoryOf = (
-  { state, observation }: ObservedState,
-  side: GroupColor,
-): Fallible<Inventory> =>
+export const inventoryOf = ({ state, observation }: ObservedState, side: GroupColor): Fallible<Inventory> =>
   side === state.active
     ? observation.inventory
     : (observation.move?.other?.inventory ?? {

@@ -6,17 +6,13 @@ import type { Restart } from './stored/restart.ts';
 
 type Restarts = Pick<State, 'restarts'>;
 
-export const isUnfinished = ({ phase }: Restart): boolean =>
-  phase !== 'rejoined' && phase !== 'failed';
+export const isUnfinished = ({ phase }: Restart): boolean => phase !== 'rejoined' && phase !== 'failed';
 
 /** The member's restart of the last hour. */
-export const restartOf = (
-  { restarts = [] }: Restarts,
-  instanceId: InstanceId,
-): Restart | undefined => restarts.find(isSame({ instanceId }));
+export const restartOf = ({ restarts = [] }: Restarts, instanceId: InstanceId): Restart | undefined =>
+  restarts.find(isSame({ instanceId }));
 
-export const unfinishedRestarts = ({ restarts = [] }: Restarts): readonly Restart[] =>
-  restarts.filter(isUnfinished);
+export const unfinishedRestarts = ({ restarts = [] }: Restarts): readonly Restart[] => restarts.filter(isUnfinished);
 
 export const isRestarting = (state: Restarts, instanceId: InstanceId): boolean =>
   unfinishedRestarts(state).some(isSame({ instanceId }));
@@ -32,23 +28,15 @@ export const isEmptyAfterCrashes = (state: State, instanceId: InstanceId): boole
   return (
     own !== undefined &&
     backups?.askingSinceMs != null &&
-    backups.members.some(
-      ({ address, sinceMs }) => address === own.address && sinceMs < own.startedAtMs,
-    ) &&
-    crashed.some(
-      (each) => each !== own && Math.abs(each.startedAtMs - own.startedAtMs) < TOGETHER_MS,
-    )
+    backups.members.some(({ address, sinceMs }) => address === own.address && sinceMs < own.startedAtMs) &&
+    crashed.some((each) => each !== own && Math.abs(each.startedAtMs - own.startedAtMs) < TOGETHER_MS)
   );
 };
 
 /** Hosts that report within this time of each other may have crashed at once. */
 const TOGETHER_MS = 30_000;
 
-export const hasRestartFailedSince = (
-  state: Restarts,
-  instanceId: InstanceId,
-  sinceMs: number,
-): boolean => {
+export const hasRestartFailedSince = (state: Restarts, instanceId: InstanceId, sinceMs: number): boolean => {
   const restart = restartOf(state, instanceId);
   return restart?.phase === 'failed' && restart.phaseSinceMs >= sinceMs;
 };
@@ -59,14 +47,9 @@ export const withRestarts = (state: State, restarts: readonly Restart[]): State 
 };
 
 export const withRestart = (state: State, restart: Restart): State =>
-  withRestarts(state, [
-    ...(state.restarts ?? []).filter((each) => !isSame(restart)(each)),
-    restart,
-  ]);
+  withRestarts(state, [...(state.restarts ?? []).filter((each) => !isSame(restart)(each)), restart]);
 
 export const withRestartOutcome = (state: State, outcome: ActionOutcome): State => {
   const restart = restartOf(state, outcome.instanceId ?? '');
-  return restart?.phase === outcome.kind
-    ? withRestart(state, { ...restart, commandId: outcome.commandId })
-    : state;
+  return restart?.phase === outcome.kind ? withRestart(state, { ...restart, commandId: outcome.commandId }) : state;
 };

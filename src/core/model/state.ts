@@ -87,8 +87,7 @@ export interface State extends DataOf<typeof StoredFleetState> {
   readonly evictions: readonly Eviction[];
 }
 
-export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] =>
-  evictions;
+export const evictionsOf = ({ evictions }: Pick<State, 'evictions'>): readonly Eviction[] => evictions;
 
 export const INITIAL_STATE: State = {
   active: 'blue',
@@ -114,15 +113,12 @@ export const withCommandResult = (
   orderId: string | null,
   end: Pick<OperatorCommandRecord, 'status' | 'detail' | 'atMs'>,
 ): State['orders'] =>
-  orders.map((order) =>
-    order.id === orderId && order.status === 'accepted' ? { ...order, ...end } : order,
-  );
+  orders.map((order) => (order.id === orderId && order.status === 'accepted' ? { ...order, ...end } : order));
 
 export const hostOf = ({ asked = [] }: State, instanceId: InstanceId): HostRecord | undefined =>
   asked.find((each) => each.instanceId === instanceId);
 
-export const activeGroupState = ({ active, sides }: Pick<State, 'active' | 'sides'>): GroupState =>
-  sides[active];
+export const activeGroupState = ({ active, sides }: Pick<State, 'active' | 'sides'>): GroupState => sides[active];
 
 /** The first of the targets' addresses that a member of the group lists; `undefined`: none is listed. */
 export const listedOn = (
@@ -148,11 +144,7 @@ export const withNode = (
       });
 };
 
-export const withGroupState = (
-  state: State,
-  side: GroupColor,
-  change: Partial<GroupState>,
-): State => ({
+export const withGroupState = (state: State, side: GroupColor, change: Partial<GroupState>): State => ({
   ...state,
   sides: { ...state.sides, [side]: { ...state.sides[side], ...change } },
 });

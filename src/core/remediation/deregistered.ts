@@ -26,10 +26,8 @@ export const trackRestarts = (tick: PlanContext): PlanContext => {
     .filter(({ instanceId }) => state.retirement?.instanceId !== instanceId)
     .flatMap((node) => {
       const isOutside =
-        isOutsideCluster(tick, node) ||
-        (isRestarting(state, node.instanceId) && tick.facts.cluster.canServe);
-      if (isOutside && blocksDeregistration(tick, node.instanceId).length === 0)
-        return [restartRecordOf(tick, node)];
+        isOutsideCluster(tick, node) || (isRestarting(state, node.instanceId) && tick.facts.cluster.canServe);
+      if (isOutside && blocksDeregistration(tick, node.instanceId).length === 0) return [restartRecordOf(tick, node)];
       return mayDrainEarly(tick, node) ? [{ ...restartRecordOf(tick, node), isEarly: true }] : [];
     });
   const known = state.aside.map((aside) => {
@@ -49,10 +47,7 @@ export const restartRecordOf = (tick: PlanContext, node: Member): DeregisteredMe
 const fromHostRecord = (
   tick: PlanContext,
   node: Member,
-): Pick<
-  DeregisteredMember,
-  'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'
-> => {
+): Pick<DeregisteredMember, 'untilMs' | 'askedAtMs' | 'commandId' | 'service' | 'isStartedAgain'> => {
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   return {
     untilMs: node.facts.graceEndMs,

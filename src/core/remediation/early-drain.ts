@@ -21,14 +21,12 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const { instanceId, suspicion, facts } = node;
   const { deregisterAfterMs } = policy;
   // Requests to a stalled member's data hang on every target, so draining it helps nobody.
-  if (deregisterAfterMs === undefined || suspicion === null || suspicion.evidence === 'stuck')
-    return false;
+  if (deregisterAfterMs === undefined || suspicion === null || suspicion.evidence === 'stuck') return false;
   const instance = instanceIn(observation, instanceId);
   if (!inventory.ok || instance === undefined || state.failover !== null) return false;
   const { streaks = {}, hasWorked = false } = activeGroupState(state).nodes[instanceId] ?? {};
   const failing = Object.values(streaks).filter(
-    ({ sinceMs, quietSinceMs }) =>
-      quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
+    ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
   );
   // A deregistered target is no evidence any more, so the eviction must not need it: neither to confirm the failure, nor to skip a cooldown.
   const isCoolingDown = state.kills.some(({ atMs }) => startedAtMs - atMs < policy.cooldownMs);
@@ -56,9 +54,7 @@ export const areOthersHealthy = (
   { instanceId }: Pick<Member, 'instanceId'>,
 ): boolean =>
   nodes
-    .filter(
-      (each) => each.instanceId !== instanceId && (each.facts.isListed || each.facts.slot !== null),
-    )
+    .filter((each) => each.instanceId !== instanceId && (each.facts.isListed || each.facts.slot !== null))
     .every((each) => {
       const memory = activeGroupState(state).nodes[each.instanceId];
       return (

@@ -41,12 +41,7 @@ import {
 import { killEffectAfter, predatesKillEffect } from './kill-effect.ts';
 
 /** Starts an eviction step, and replaces the record of an earlier attempt. */
-const beginStep = (
-  eviction: Eviction,
-  rung: EvictionStepName,
-  startedAtMs: number,
-  deadlineMs: number,
-): Eviction => ({
+const beginStep = (eviction: Eviction, rung: EvictionStepName, startedAtMs: number, deadlineMs: number): Eviction => ({
   ...eviction,
   rungs: [
     ...eviction.rungs.filter((each) => each.rung !== rung),
@@ -54,11 +49,7 @@ const beginStep = (
   ],
 });
 
-const withStep = (
-  eviction: Eviction,
-  name: EvictionStepName,
-  change: Partial<EvictionStep>,
-): Eviction => ({
+const withStep = (eviction: Eviction, name: EvictionStepName, change: Partial<EvictionStep>): Eviction => ({
   ...eviction,
   rungs: eviction.rungs.map((rung) => (rung.rung === name ? { ...rung, ...change } : rung)),
 });
@@ -72,12 +63,7 @@ const withStepOutcome = (
 
 /** Marks the termination as done. The instance is gone, whether or not Quorate terminated it. */
 export const withTerminationDone = (eviction: Eviction): Eviction =>
-  withStepOutcome(
-    eviction,
-    evictionStepOf(eviction, 'terminate') ? 'terminate' : 'replace',
-    'done',
-    'gone',
-  );
+  withStepOutcome(eviction, evictionStepOf(eviction, 'terminate') ? 'terminate' : 'replace', 'done', 'gone');
 
 /** No response was recorded: the call may or may not have happened, and is safe to repeat. */
 const hasNoAnswer = (rung: EvictionStep | undefined): boolean => rung?.outcome === 'unknown';
@@ -102,10 +88,7 @@ export const withActionOutcome = (
 });
 
 /** An accepted kill, fence or termination stays pending until its effect is observed. */
-const outcomeOf = (
-  kind: Action['kind'],
-  outcome: ActionOutcome['outcome'],
-): Pick<EvictionStep, 'outcome'> => {
+const outcomeOf = (kind: Action['kind'], outcome: ActionOutcome['outcome']): Pick<EvictionStep, 'outcome'> => {
   if (outcome === 'deferred') return { outcome: 'unknown' };
   // A failed fence may have been applied on some hosts. It stays pending until `followFence` has dealt with them.
   if (kind === 'fence') return { outcome: 'pending' };
@@ -171,10 +154,7 @@ const isTerminating = (instance: Instance | null): boolean =>
   instance?.ec2State === 'shutting-down' || instance?.lifecycle.startsWith('Terminat') === true;
 
 /** The first steps, deregister and kill. They run together once the final check has confirmed the diagnosis. */
-export const firstEvictionSteps = (
-  before: Eviction,
-  context: EvictionContext,
-): EvictionProgress => {
+export const firstEvictionSteps = (before: Eviction, context: EvictionContext): EvictionProgress => {
   const { policy, fence, nowMs } = context;
   const opened = beginStep(before, 'deregister', nowMs, nowMs);
   const eviction = beginStep(opened, 'kill', nowMs, nowMs + policy.killDeadlineMs);
@@ -205,23 +185,16 @@ export const nextEvictionStep = (before: Eviction, context: EvictionContext): Ev
   const replace = evictionStepOf(known, 'replace');
   if (replace !== undefined) {
     const isOverdue = context.nowMs >= replace.deadlineMs || replace.outcome === 'failed';
-    return isOverdue
-      ? startTermination(known, 'terminate', context)
-      : followTermination(known, replace, context);
+    return isOverdue ? startTermination(known, 'terminate', context) : followTermination(known, replace, context);
   }
   if (known.evictedAtMs !== null)
-    return isKillResultAwaited(known, context)
-      ? wait(known, context)
-      : startTermination(known, 'replace', context);
+    return isKillResultAwaited(known, context) ? wait(known, context) : startTermination(known, 'replace', context);
   if (areNewerListsAwaited(known, context)) return wait(known, context);
   const { eviction, step } = advanceFence(known, context);
   if (step !== null) return step;
   const kill = evictionStepOf(eviction, 'kill');
-  const isKillOver =
-    kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
-  return isKillOver
-    ? startTermination(eviction, 'replace', context)
-    : retryFirstSteps(eviction, kill, context);
+  const isKillOver = kill === undefined || kill.outcome === 'failed' || context.nowMs >= kill.deadlineMs;
+  return isKillOver ? startTermination(eviction, 'replace', context) : retryFirstSteps(eviction, kill, context);
 };
 
 /**
@@ -235,8 +208,7 @@ const isKillResultAwaited = (eviction: Eviction, { fence, nowMs }: EvictionConte
 };
 
 const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction => {
-  if (command === null || command.status === 'pending' || command.status === 'unknown')
-    return eviction;
+  if (command === null || command.status === 'pending' || command.status === 'unknown') return eviction;
   const outcome = command.status === 'succeeded' ? 'done' : 'failed';
   return withStepOutcome(eviction, 'kill', outcome, command.detail);
 };
@@ -245,26 +217,17 @@ const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext
   withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
 
 /** Whether the lists that still name the victim must be read again before a fence or a replacement begins. */
-const areNewerListsAwaited = (
-  eviction: Eviction,
-  { fence, listedLast, probedAtMs }: EvictionContext,
-): boolean =>
+const areNewerListsAwaited = (eviction: Eviction, { fence, listedLast, probedAtMs }: EvictionContext): boolean =>
   fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
 
 const withEvictedAt = (eviction: Eviction, { listed, nowMs }: EvictionContext): Eviction =>
-  listed === false && eviction.evictedAtMs === null
-    ? { ...eviction, evictedAtMs: nowMs }
-    : eviction;
+  listed === false && eviction.evictedAtMs === null ? { ...eviction, evictedAtMs: nowMs } : eviction;
 
 /**
  * Retries the first steps if they got no response; the kill is retried until its original deadline. Each retry of the
  * kill gets a full deadline of its own, because SSM takes seconds just to dispatch it.
  */
-const retryFirstSteps = (
-  before: Eviction,
-  kill: EvictionStep,
-  context: EvictionContext,
-): EvictionProgress => {
+const retryFirstSteps = (before: Eviction, kill: EvictionStep, context: EvictionContext): EvictionProgress => {
   const { policy, fence, nowMs } = context;
   const isLost = hasNoAnswer(kill) && nowMs < kill.startedAtMs + policy.killDeadlineMs;
   const deadlineMs = nowMs + policy.killDeadlineMs;
@@ -280,12 +243,7 @@ const startTermination = (
   rung: 'replace' | 'terminate',
   context: EvictionContext,
 ): EvictionProgress => ({
-  eviction: beginStep(
-    eviction,
-    rung,
-    context.nowMs,
-    context.nowMs + terminationTimeoutMs(eviction, rung, context),
-  ),
+  eviction: beginStep(eviction, rung, context.nowMs, context.nowMs + terminationTimeoutMs(eviction, rung, context)),
   fence: context.fence,
   acts: [terminationAction(rung, eviction)],
   lastLook: needsFinalCheck(eviction, context),
@@ -302,9 +260,7 @@ const terminationTimeoutMs = (
 };
 
 const terminationAction = (kind: 'replace' | 'terminate', eviction: Eviction): Action =>
-  kind === 'replace'
-    ? { kind, target: targetOf(eviction), shrink: false }
-    : { kind, target: targetOf(eviction) };
+  kind === 'replace' ? { kind, target: targetOf(eviction), shrink: false } : { kind, target: targetOf(eviction) };
 
 const replaceReason = (eviction: Eviction): string => {
   if (eviction.evictedAtMs !== null) return 'it is out of the cluster';
@@ -317,11 +273,7 @@ const unconfirmedKillReason = (eviction: Eviction): string =>
   `the kill was not confirmed (${evictionStepOf(eviction, 'kill')?.detail || 'no answer in time'})`;
 
 /** Waits for a termination in progress, or retries it if the response was lost or throttled. */
-const followTermination = (
-  eviction: Eviction,
-  rung: EvictionStep,
-  context: EvictionContext,
-): EvictionProgress => {
+const followTermination = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
   const kind = rung.rung === 'terminate' ? 'terminate' : 'replace';
   if (kind === 'terminate' && (context.nowMs >= rung.deadlineMs || rung.outcome === 'failed')) {
     return startTermination(eviction, 'terminate', context);
@@ -369,17 +321,12 @@ const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecisi
   }
   if (!isFenceDue(eviction, context) || !context.listedLast) return { eviction, step: null };
   const lastLook = needsFinalCheck(eviction, context);
-  const reason = context.hostSilent
-    ? 'its host cannot run SSM commands'
-    : unconfirmedKillReason(eviction);
+  const reason = context.hostSilent ? 'its host cannot run SSM commands' : unconfirmedKillReason(eviction);
   const step = withFence({ ...wait(eviction, { fence: null }), lastLook, reason }, context);
   return { eviction: step.eviction, step: step.acts.length > 0 ? step : null };
 };
 
-const isFenceDue = (
-  eviction: Eviction,
-  { policy, hostSilent, nowMs }: EvictionContext,
-): boolean => {
+const isFenceDue = (eviction: Eviction, { policy, hostSilent, nowMs }: EvictionContext): boolean => {
   const kill = evictionStepOf(eviction, 'kill');
   if (hostSilent || kill === undefined || kill.outcome === 'failed') return true;
   // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either.
@@ -395,12 +342,9 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
   const { policy, peers, seats, nowMs } = context;
   const why = refusalForFence(peers, seats);
   const eviction = beginStep(step.eviction, 'fence', nowMs, nowMs + policy.fenceDeadlineMs);
-  if (why !== null)
-    return { ...step, eviction: withStepOutcome(eviction, 'fence', 'skipped', why) };
+  if (why !== null) return { ...step, eviction: withStepOutcome(eviction, 'fence', 'skipped', why) };
   const fence = beginFence(eviction, context);
-  const acts = commandBatchesOf(fence, peers.areAgentsOnline).map((hosts) =>
-    fenceAct(fence, hosts, nowMs, seats),
-  );
+  const acts = commandBatchesOf(fence, peers.areAgentsOnline).map((hosts) => fenceAct(fence, hosts, nowMs, seats));
   return { ...step, eviction, fence, acts: [...step.acts, ...acts] };
 };
 
@@ -408,19 +352,12 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
  * Waits for the hosts' results. A fence that fails, or has no effect by its deadline, is lifted, unless it is a partly
  * applied fence of the master.
  */
-const followFence = (
-  eviction: Eviction,
-  rung: EvictionStep,
-  context: EvictionContext,
-): EvictionProgress => {
+const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
   const { fence, nowMs } = context;
   const state = fence === null ? 'failed' : stateOfFence(fence);
   if (fence !== null && state !== 'failed' && nowMs < rung.deadlineMs) {
     const isHolding = state === 'holds';
-    return wait(
-      isHolding ? withStepOutcome(eviction, 'fence', 'done', 'holds') : eviction,
-      context,
-    );
+    return wait(isHolding ? withStepOutcome(eviction, 'fence', 'done', 'holds') : eviction, context);
   }
   const isStaying = fence !== null && isPartialMasterFence(fence);
   const detail = `${fenceFailureReason(fence)}; ${isStaying ? FENCE_STAYS : 'undone'}`;

@@ -20,13 +20,7 @@ import { isDetached, isInOwnStandby, isReused } from '../model/observed/inventor
 import { isHeldByHook, isLeaving } from '../model/observed/lifecycle.ts';
 import { withRestart } from '../model/restarts.ts';
 import { activeGroupState, type State, withCommandResult, withNode } from '../model/state.ts';
-import {
-  asUnconfirmed,
-  commandInFlight,
-  type Eviction,
-  evictionStepOf,
-  type Fence,
-} from '../model/stored/eviction.ts';
+import { asUnconfirmed, commandInFlight, type Eviction, evictionStepOf, type Fence } from '../model/stored/eviction.ts';
 import type { WitnessedKill } from '../model/stored/restart.ts';
 import { withAttemptsOf, withBackOff, withoutAttempts } from '../safety/back-off.ts';
 import { destructionOf } from '../safety/destruction.ts';
@@ -191,9 +185,7 @@ export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndStat
   if (node !== undefined && isKilledAndOut(eviction, context) && endsInRestart(tick, eviction))
     return idlePlan(tick, asRestart(tick, eviction, node));
   const step = nextEvictionStep(confirmed(eviction, tick), context);
-  const [destruction] = step.acts.flatMap(
-    (act) => destructionOf(tick, withEviction(state, step.eviction), act) ?? [],
-  );
+  const [destruction] = step.acts.flatMap((act) => destructionOf(tick, withEviction(state, step.eviction), act) ?? []);
   const holds =
     destruction === undefined || tick.holds.length > 0
       ? blocksEvictionUnderWay(tick, eviction.instanceId)
@@ -227,8 +219,7 @@ const planIfDetached = (
   const { state, cluster, observation } = tick;
   const { begunBy, instanceId, evictedAtMs } = eviction;
   if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
-  const end = (detail: string): PlanAndState =>
-    idlePlan(tick, endEviction(state, observation, eviction, detail));
+  const end = (detail: string): PlanAndState => idlePlan(tick, endEviction(state, observation, eviction, detail));
   // Member lists lag behind a new fence, and ending the eviction would lift it.
   const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
   const isMember = listedLast && cluster.core.includes(instanceId);
@@ -236,14 +227,11 @@ const planIfDetached = (
   if (evictedAtMs === null && !isReplacing) return null;
   return evictedAtMs !== null && evictionStepOf(eviction, 'kill')?.outcome === 'done'
     ? end(`out of the cluster; ${DETACHED_REASON}`)
-    : blockedPlan(tick, state, [
-        { ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' },
-      ]);
+    : blockedPlan(tick, state, [{ ...blockedBy('I11', DETACHED_REASON, instanceId), code: 'detached' }]);
 };
 
 const isKilledAndOut = (eviction: Eviction, { listed, command }: EvictionContext): boolean =>
-  listed === false &&
-  (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
+  listed === false && (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
 
 /** Somebody else began the termination, and forcing it would cut their hook short. */
 const isLeftToHook = (eviction: Eviction, context: EvictionContext): boolean =>
@@ -282,16 +270,11 @@ const restartDiagnosis = (tick: PlanContext, eviction: Eviction): PlanAndState =
  * peers that saw no connection break wait for it until their heartbeat timeout. If they cannot be made to drop it, it
  * stays a `Ghost`, but other evictions no longer wait for it.
  */
-const isEvictionComplete = (
-  eviction: Eviction,
-  { policy, listed, fence, nowMs }: EvictionContext,
-): boolean => {
+const isEvictionComplete = (eviction: Eviction, { policy, listed, fence, nowMs }: EvictionContext): boolean => {
   const outcome = evictionStepOf(eviction, 'fence')?.outcome;
   const isAsked = fence !== null && isPartialMasterFence(fence);
   const cannotBeFenced = (outcome === 'failed' || outcome === 'skipped') && !isAsked;
-  return (
-    listed === false || cannotBeFenced || nowMs >= eviction.startedAtMs + policy.ghostPatienceMs
-  );
+  return listed === false || cannotBeFenced || nowMs >= eviction.startedAtMs + policy.ghostPatienceMs;
 };
 
 /**
@@ -299,18 +282,12 @@ const isEvictionComplete = (
  * takes its place. If EC2 terminated the victim while it was in Standby, Auto Scaling still lists it, so the
  * replacement is rolled back to remove it from the group. A rollback that has already begun continues.
  */
-const endEviction = (
-  state: State,
-  { inventory, nowMs }: Observation,
-  eviction: Eviction,
-  detail: string,
-): State => {
+const endEviction = (state: State, { inventory, nowMs }: Observation, eviction: Eviction, detail: string): State => {
   const { instanceId, orderId } = eviction;
   const { retirement, orders } = state;
   const isReplaced = retirement?.instanceId === instanceId && retirement.phase !== 'undo';
   const isLeft =
-    inventory.ok &&
-    inventory.value.instances.some((each) => isSame(eviction)(each) && isInOwnStandby(each));
+    inventory.ok && inventory.value.instances.some((each) => isSame(eviction)(each) && isInOwnStandby(each));
   const undone = { phase: 'undo', phaseSinceMs: nowMs, isAsked: false, commandId: null } as const;
   const left = isReplaced && isLeft ? { ...retirement, ...undone } : null;
   return {
@@ -336,15 +313,9 @@ const resume = (tick: PlanContext, eviction: Eviction): PlanAndState => {
   const node = nodes.find((each) => each.instanceId === instanceId);
   if (instance === undefined || node === undefined) return idlePlan(tick, state);
   if (isLeaving(instance) && !isEvictable(node, observation.nowMs))
-    return idlePlan(
-      tick,
-      endEviction(state, observation, eviction, 'it is already leaving the group'),
-    );
+    return idlePlan(tick, endEviction(state, observation, eviction, 'it is already leaving the group'));
   if (isEvictable(node, observation.nowMs) && instance.kept === undefined) {
-    if (
-      (node.condition === 'Dead' || node.condition === 'Island') &&
-      isProtected(tick, eviction, node)
-    )
+    if ((node.condition === 'Dead' || node.condition === 'Island') && isProtected(tick, eviction, node))
       return awaitRejoin(tick, eviction, node);
     const holds = blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId });
     if (holds.length > 0) return blockedPlan(tick, state, holds);
@@ -355,15 +326,13 @@ const resume = (tick: PlanContext, eviction: Eviction): PlanAndState => {
     return idlePlan(tick, state);
   }
   // A member that is being replaced gracefully stays deregistered, and its replacement continues.
-  if (state.retirement?.instanceId === instanceId)
-    return idlePlan(tick, withoutEviction(state, eviction));
+  if (state.retirement?.instanceId === instanceId) return idlePlan(tick, withoutEviction(state, eviction));
   return awaitRejoin(tick, eviction, node);
 };
 
 /** The victim's data or its restart is protected, which may last for minutes. */
 const isProtected = (tick: PlanContext, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
-  begunBy !== 'order' &&
-  [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
+  begunBy !== 'order' && [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
 
 /** Ends the eviction. The member is registered again when it is healthy and in the cluster. */
 const awaitRejoin = (tick: PlanContext, eviction: Eviction, node: Member): PlanAndState =>
@@ -386,9 +355,7 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
   return {
     policy: tick.policy,
     listed: isListed(tick, eviction),
-    listedLast: peersIn(tick, instanceId).some(
-      ({ lastView }) => lastView?.includes(eviction.address) === true,
-    ),
+    listedLast: peersIn(tick, instanceId).some(({ lastView }) => lastView?.includes(eviction.address) === true),
     instance,
     isGone:
       inventory.ok &&
@@ -425,12 +392,9 @@ const isListed = (tick: PlanContext, { instanceId, address }: Eviction): boolean
     .filter((node) => node.instanceId !== instanceId && node.suspicion?.evidence === 'stuck')
     .flatMap((node) => activeGroupState(state).nodes[node.instanceId] ?? []);
   const peers = [...peersIn(tick, instanceId), ...stalled];
-  const isAnswered =
-    stalled.length > 0 && peers.length >= quorumOf(activeGroupState(state).seats.length);
+  const isAnswered = stalled.length > 0 && peers.length >= quorumOf(activeGroupState(state).seats.length);
   if (!clusterHasQuorum(cluster) && !isLastOfTwo && !isSplit && !isAnswered) return null;
-  return peers.some(({ view, lastView }) =>
-    [...(view ?? []), ...(lastView ?? [])].includes(address),
-  );
+  return peers.some(({ view, lastView }) => [...(view ?? []), ...(lastView ?? [])].includes(address));
 };
 
 const peersIn = (tick: PlanContext, instanceId: InstanceId) =>

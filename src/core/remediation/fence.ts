@@ -17,20 +17,10 @@
  */
 import type { Action, ActionOutcome, Assessment, PlanContext } from '../model/actions.ts';
 import type { CommandResult } from '../model/observed/commands.ts';
-import {
-  type Address,
-  type InstanceId,
-  type InstanceRef,
-  targetOf,
-} from '../model/observed/identity.ts';
+import { type Address, type InstanceId, type InstanceRef, targetOf } from '../model/observed/identity.ts';
 import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { activeGroupState, evictionsOf } from '../model/state.ts';
-import {
-  type Eviction,
-  evictionStepOf,
-  type Fence,
-  type FencedHost,
-} from '../model/stored/eviction.ts';
+import { type Eviction, evictionStepOf, type Fence, type FencedHost } from '../model/stored/eviction.ts';
 import { mayBeSplit } from '../safety/facts/membership.ts';
 
 /** The members that could fence the victim, and which of them is the master. */
@@ -60,9 +50,7 @@ export const refusalForFence = (peers: Peers, seats: number): string | null => {
   }
   const needed = requiredPeers(peers);
   const without = needed.filter((id) => unreachable.includes(id));
-  return without.length === 0
-    ? null
-    : `${without.join(', ')} must fence it, but cannot run SSM commands`;
+  return without.length === 0 ? null : `${without.join(', ')} must fence it, but cannot run SSM commands`;
 };
 
 /** A host refuses to fence more than a minority of the members (infra/documents/fence-peer.sh). */
@@ -91,9 +79,7 @@ export const beginFence = (
   { policy, peers, instance, nowMs, isGone }: FenceContext,
 ): Fence => {
   const needed = requiredPeers(peers);
-  const others = peers.hosts.filter(
-    (id) => !needed.includes(id) && !peers.unreachable.includes(id),
-  );
+  const others = peers.hosts.filter((id) => !needed.includes(id) && !peers.unreachable.includes(id));
   const asked = isGone ? [...needed, ...others] : needed;
   const hosts = asked.map((id) => pendingHost(id, 'fence', nowMs));
   const { isMaster } = peers;
@@ -132,11 +118,14 @@ const inBatches = (ids: readonly InstanceId[]): readonly (readonly InstanceId[])
     ids.slice(n * COMMAND_HOSTS_MAX, (n + 1) * COMMAND_HOSTS_MAX),
   );
 
-const pendingHost = (
-  instanceId: InstanceId,
-  wanted: FencedHost['wanted'],
-  askedAtMs: number,
-): FencedHost => ({ instanceId, wanted, status: 'asked', askedAtMs, commandId: null, detail: '' });
+const pendingHost = (instanceId: InstanceId, wanted: FencedHost['wanted'], askedAtMs: number): FencedHost => ({
+  instanceId,
+  wanted,
+  status: 'asked',
+  askedAtMs,
+  commandId: null,
+  detail: '',
+});
 
 /** Records each host's command result. */
 const withResults = (fence: Fence, results: readonly CommandResult[]): Fence => ({
@@ -158,8 +147,7 @@ export const withOutcome = (
 ): Fence => ({
   ...fence,
   hosts: fence.hosts.map((host) => {
-    const isMeant =
-      fence.fence === number && host.wanted === kind && hosts.includes(host.instanceId);
+    const isMeant = fence.fence === number && host.wanted === kind && hosts.includes(host.instanceId);
     if (!isMeant || host.status !== 'asked') return host;
     return outcome === 'failed' ? { ...host, status: 'failed', detail } : { ...host, commandId };
   }),
@@ -198,10 +186,7 @@ const extendedToPeers = (fence: Fence, peers: readonly InstanceId[]): Fence => {
 export const rollBackFence = (fence: Fence): Fence => ({
   ...fence,
   hosts: fence.hosts
-    .filter(
-      ({ wanted, status, commandId }) =>
-        wanted === 'lift' || status !== 'failed' || commandId !== null,
-    )
+    .filter(({ wanted, status, commandId }) => wanted === 'lift' || status !== 'failed' || commandId !== null)
     .map((host) => (host.wanted === 'lift' ? host : pendingHost(host.instanceId, 'lift', 0))),
 });
 
@@ -239,12 +224,8 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
   const { instances, departed, outside = [] } = inventory;
   const { policy, state, observation } = tick;
   const { commands, nowMs } = observation;
-  const present = instances
-    .filter(({ ec2State }) => ec2State !== 'terminated')
-    .map(({ instanceId }) => instanceId);
-  const isNeeded = evictionsOf(state).some((each) =>
-    isNeededFor(each, asked, [...present, ...outside]),
-  );
+  const present = instances.filter(({ ec2State }) => ec2State !== 'terminated').map(({ instanceId }) => instanceId);
+  const isNeeded = evictionsOf(state).some((each) => isNeededFor(each, asked, [...present, ...outside]));
   const before = withResults(asked, commands);
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
   // An instance outside the group is not acted on (I11), so its fence is neither renewed nor extended.
@@ -264,19 +245,14 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
     return { fences: [], acts: [] };
   }
   // A host where the command failed is retried only if other hosts have already fenced the master.
-  const isWorthwhile = ({ status }: FencedHost): boolean =>
-    status === 'asked' || isPartialMasterFence(due);
+  const isWorthwhile = ({ status }: FencedHost): boolean => status === 'asked' || isPartialMasterFence(due);
   const asking = open.filter(
     (host) =>
-      present.includes(host.instanceId) &&
-      (isLifting || (isWorthwhile(host) && !isFrozen)) &&
-      isRetryDue(host, nowMs),
+      present.includes(host.instanceId) && (isLifting || (isWorthwhile(host) && !isFrozen)) && isRetryDue(host, nowMs),
   );
   const fence = {
     ...withoutReassignedAddresses(due, instances),
-    hosts: hosts.map((host) =>
-      asking.includes(host) ? pendingHost(host.instanceId, host.wanted, nowMs) : host,
-    ),
+    hosts: hosts.map((host) => (asking.includes(host) ? pendingHost(host.instanceId, host.wanted, nowMs) : host)),
   };
   const ids = asking.map(({ instanceId }) => instanceId);
   const seats = activeGroupState(state).seats.length;
@@ -310,29 +286,19 @@ const withoutReassignedAddresses = (fence: Fence, instances: readonly Instance[]
 };
 
 /** A fence is needed while its eviction continues, and the victim may be alive or is still listed by a member. */
-const isNeededFor = (
-  eviction: Eviction,
-  standing: Fence,
-  running: readonly InstanceId[],
-): boolean => {
+const isNeededFor = (eviction: Eviction, standing: Fence, running: readonly InstanceId[]): boolean => {
   const { fence, instanceId } = standing;
   if (eviction.fence !== fence || eviction.confirmedAtMs === null) return false;
   const rung = evictionStepOf(eviction, 'fence');
   const isTried = rung !== undefined && rung.outcome !== 'failed' && rung.outcome !== 'skipped';
-  return (
-    (isTried || isPartialMasterFence(standing)) &&
-    (running.includes(instanceId) || eviction.evictedAtMs === null)
-  );
+  return (isTried || isPartialMasterFence(standing)) && (running.includes(instanceId) || eviction.evictedAtMs === null);
 };
 
 /**
  * The other members of the cluster. In a split these are the healthy members of every partition, because the victim is
  * what the partitions have in common.
  */
-export const peerIds = (
-  { state, cluster }: Assessment,
-  instanceId: InstanceId,
-): readonly InstanceId[] => {
+export const peerIds = ({ state, cluster }: Assessment, instanceId: InstanceId): readonly InstanceId[] => {
   const working = Object.entries(activeGroupState(state).nodes).flatMap(([id, { worksSinceMs }]) =>
     worksSinceMs === null ? [] : [id],
   );
@@ -358,18 +324,11 @@ const renewed = ({ fenceMs }: Assessment['policy'], fence: Fence, nowMs: number)
         ...fence,
         untilMs: nowMs + fenceMs,
         hosts: fence.hosts.map((host) =>
-          host.status === 'failed'
-            ? host
-            : { ...pendingHost(host.instanceId, 'fence', nowMs), askedAtMs: 0 },
+          host.status === 'failed' ? host : { ...pendingHost(host.instanceId, 'fence', nowMs), askedAtMs: 0 },
         ),
       };
 
-export const fenceAct = (
-  fence: Fence,
-  hosts: readonly InstanceId[],
-  nowMs: number,
-  seats: number,
-): Action => ({
+export const fenceAct = (fence: Fence, hosts: readonly InstanceId[], nowMs: number, seats: number): Action => ({
   kind: 'fence',
   target: targetOf(fence),
   ...(fence.otherAddresses !== undefined && { otherAddresses: fence.otherAddresses }),
@@ -409,9 +368,7 @@ export const peersOf = (tick: Assessment, { instanceId, address }: InstanceRef):
       (id) => !isTagged(id) || tick.nodes.some((node) => node.instanceId === id && node.hostSilent),
     ),
     areAgentsOnline: hosts.every(
-      (id) =>
-        inventory.ok &&
-        inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
+      (id) => inventory.ok && inventory.value.instances.some((each) => each.instanceId === id && each.agentOnline),
     ),
     unknownMembers: [...new Set(views.flat())].filter((each) => each !== address && !own.has(each)),
   };

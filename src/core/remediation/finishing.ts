@@ -13,18 +13,11 @@ import {
   type MaintenanceActions,
   type Plan,
   type PlanAndState,
-  type SafetyBlock,
   type PlanContext,
+  type SafetyBlock,
 } from '../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
-import {
-  asFinishing,
-  asInFlight,
-  finishingOf,
-  inFlightOf,
-  withEviction,
-  withoutEviction,
-} from '../model/evictions.ts';
+import { asFinishing, asInFlight, finishingOf, inFlightOf, withEviction, withoutEviction } from '../model/evictions.ts';
 import { isSame } from '../model/observed/identity.ts';
 import type { State } from '../model/state.ts';
 import { type Eviction, evictionStepOf } from '../model/stored/eviction.ts';
@@ -53,8 +46,7 @@ export const releaseInFlightSlot = (tick: PlanContext): PlanContext => {
   if (requiresFinalCheck(plan)) return tick;
   // A victim that its tag, the gate or a detach protects stays where it is, and must not block other evictions.
   const isKept =
-    blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 ||
-    blocksOf(plan).some(protectsVictim);
+    blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 || blocksOf(plan).some(protectsVictim);
   // A victim that answers again while its kill is on the way suggests a pause that the other member may wake from too.
   const hasRecovered = tick.nodes.find(isSame(inFlight))?.suspicion === null;
   const isNext = isKillSent(inFlight) && !hasRecovered && isOtherMemberDue(tick, inFlight);
@@ -80,8 +72,7 @@ const isPermanentlyOut = ({ state, observation }: PlanContext, eviction: Evictio
 const protectsVictim = ({ rail, code }: SafetyBlock): boolean =>
   rail === 'I13' || rail === 'I14' || rail === 'I15' || code === 'detached';
 
-const isKillSent = (eviction: Eviction): boolean =>
-  (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;
+const isKillSent = (eviction: Eviction): boolean => (evictionStepOf(eviction, 'kill')?.commandId ?? null) !== null;
 
 /**
  * Whether another member is due for eviction, was failing before this eviction began, and is confirmed as unhealthy by
@@ -98,10 +89,8 @@ const isOtherMemberDue = (tick: PlanContext, { instanceId, startedAtMs }: Evicti
       node.facts.isConfirmed,
   );
 
-export const isFinishing = (
-  { state }: PlanContext,
-  { instanceId }: Pick<Diagnosis, 'instanceId'>,
-): boolean => finishingOf(state).some((each) => each.instanceId === instanceId);
+export const isFinishing = ({ state }: PlanContext, { instanceId }: Pick<Diagnosis, 'instanceId'>): boolean =>
+  finishingOf(state).some((each) => each.instanceId === instanceId);
 
 /**
  * Advances the finishing evictions, with the same steps and safety rules as the eviction in flight. An eviction that

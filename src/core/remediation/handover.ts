@@ -20,11 +20,7 @@ import {
 } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
-import {
-  INVENTORY_MAX_AGE_MS,
-  type Instance,
-  type Inventory,
-} from '../model/observed/inventory.ts';
+import { INVENTORY_MAX_AGE_MS, type Instance, type Inventory } from '../model/observed/inventory.ts';
 import { departureOf, isDraining, isHeldByHook } from '../model/observed/lifecycle.ts';
 import { activeGroupState, type State, withGroupState } from '../model/state.ts';
 import type { Handover } from '../model/stored/departures.ts';
@@ -33,13 +29,7 @@ import { restartRecordOf } from './deregistered.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 
 /** `blocked`: shadow mode, a pause, a missing tag or `keep`. */
-export type HandoverProblem =
-  | 'nobodyStays'
-  | 'hook'
-  | 'blocked'
-  | 'unreadable'
-  | 'late'
-  | 'stopFailed';
+export type HandoverProblem = 'nobodyStays' | 'hook' | 'blocked' | 'unreadable' | 'late' | 'stopFailed';
 
 /** Members that can report on their backups have done so after this long. */
 const ANSWER_MS = 8_000;
@@ -57,8 +47,7 @@ const leaversOf = (tick: PlanContext, inventory: Inventory, sinceMs: number): re
   tick.nodes
     .flatMap((node) => {
       const instance = inventory.instances.find(isSame(node));
-      const departure =
-        instance && departureOf(instance, inventory, sinceMs - INVENTORY_MAX_AGE_MS);
+      const departure = instance && departureOf(instance, inventory, sinceMs - INVENTORY_MAX_AGE_MS);
       return instance && departure && node.facts.isListed && node.facts.isResponsive
         ? [{ node, instance, atMs: departure.atMs ?? Number.MAX_SAFE_INTEGER }]
         : [];
@@ -86,17 +75,14 @@ export const planHandover = (tick: PlanContext): PlanAndState | null => {
     members: tick.nodes.filter(({ facts }) => facts.isListed).length,
     ...(haveAnswered(tick) && { isReadable: true as const }),
   };
-  const problem =
-    earlier === 'stopFailed' ? earlier : isHooked ? 'hook' : problemOf(tick, record, leavers);
+  const problem = earlier === 'stopFailed' ? earlier : isHooked ? 'hook' : problemOf(tick, record, leavers);
   const handover = { ...record, ...(problem !== null && { problem }) };
   // Only what the members report from now on counts, and they are asked while `resync` is set.
   const resync = { sinceMs: nowMs, safeRounds: 0 };
   const asking = known === undefined ? withGroupState(state, state.active, { resync }) : state;
   const next = { ...tick, state: { ...asking, handover } };
   // Members that leave too soon lose no more if one of them is stopped first.
-  return problem === null || problem === 'late'
-    ? takeTurn(next, handover, leavers)
-    : idlePlan(tick, next.state);
+  return problem === null || problem === 'late' ? takeTurn(next, handover, leavers) : idlePlan(tick, next.state);
 };
 
 export const withoutHandover = (state: State): State => {
@@ -133,8 +119,7 @@ const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leave
   const { resync } = activeGroupState(state);
   const isInSync = resync === null && backupsOf(activeGroupState(state)).askingSinceMs === null;
   const allowed = leavers.filter(({ node }) => stopRefusals(tick, node).length === 0);
-  const leaver =
-    allowed.find(({ node }) => node.instanceId === handover.turn?.instanceId) ?? allowed[0];
+  const leaver = allowed.find(({ node }) => node.instanceId === handover.turn?.instanceId) ?? allowed[0];
   if (leaver === undefined || handover.isReadable !== true) return idlePlan(tick, state);
   const { node, instance } = leaver;
   const known = handover.turn?.instanceId === node.instanceId ? handover.turn : targetOf(node);
@@ -142,10 +127,8 @@ const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leave
   const next = { ...state, handover: { ...handover, turn } };
   const aside = state.aside.find(isSame(node));
   if (turn.outSinceMs === undefined) {
-    const out =
-      aside?.isOut === true ? { ...handover, turn: { ...turn, outSinceMs: nowMs } } : next.handover;
-    const records =
-      aside === undefined ? [...state.aside, restartRecordOf(tick, node)] : state.aside;
+    const out = aside?.isOut === true ? { ...handover, turn: { ...turn, outSinceMs: nowMs } } : next.handover;
+    const records = aside === undefined ? [...state.aside, restartRecordOf(tick, node)] : state.aside;
     return idlePlan(tick, { ...state, handover: out, aside: records });
   }
   // The open requests get a share of the time that is left, because the data matters more.
@@ -183,10 +166,8 @@ const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndStat
   }
   const hasFailed =
     commandResult(tick, commandId)?.status === 'failed' ||
-    nowMs >=
-      atMs + (commandId === null ? COMMAND_EXPIRY_MS : policy.stopDeadlineMs + COMMAND_EXPIRY_MS);
-  if (hasFailed)
-    return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });
+    nowMs >= atMs + (commandId === null ? COMMAND_EXPIRY_MS : policy.stopDeadlineMs + COMMAND_EXPIRY_MS);
+  if (hasFailed) return idlePlan(tick, { ...state, handover: { ...handover, problem: 'stopFailed' } });
   return commandId === null && stopRefusals(tick, node).length === 0
     ? planned(tick, state, stopAction(tick, node, fence))
     : idlePlan(tick, state);
@@ -196,13 +177,8 @@ const planned = (tick: PlanContext, state: State, act: Action): PlanAndState =>
   actionPlan(tick, state, [act], 'hand the data over before AWS takes several members away');
 
 /** A member that shuts down gracefully fails its probes while it hands its partitions over. */
-export const isBeingStopped = (
-  { handover }: State,
-  node: Pick<Member, 'instanceId' | 'suspicion'>,
-): boolean =>
-  handover?.turn?.stop !== undefined &&
-  isSame(node)(handover.turn) &&
-  node.suspicion?.evidence === 'fault';
+export const isBeingStopped = ({ handover }: State, node: Pick<Member, 'instanceId' | 'suspicion'>): boolean =>
+  handover?.turn?.stop !== undefined && isSame(node)(handover.turn) && node.suspicion?.evidence === 'fault';
 
 export const withHandoverOutcome = (state: State, outcome: ActionOutcome): State => {
   const { handover } = state;

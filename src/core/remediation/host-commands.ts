@@ -18,5 +18,4 @@ export const stopAction = ({ policy, observation }: PlanContext, member: Instanc
 export const commandResult = (
   { observation }: PlanContext,
   commandId: string | null,
-): Observation['commands'][number] | undefined =>
-  observation.commands.find((each) => each.commandId === commandId);
+): Observation['commands'][number] | undefined => observation.commands.find((each) => each.commandId === commandId);

@@ -10,7 +10,7 @@
 
 import { EMPTY_MEMORY_HISTORY, isMetered } from '../diagnosis/forecast/memory.ts';
 import { HOST_ANSWER_MS, reportCountsFromMs } from '../diagnosis/host-reports.ts';
-import type { HostQuery, Member, PlanAndState, Assessment } from '../model/actions.ts';
+import type { Assessment, HostQuery, Member, PlanAndState } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
@@ -80,23 +80,19 @@ const isDue = (tick: Assessment, node: Member): boolean => {
   if (host === undefined) return true;
   const { outage, askedAtMs, commandId, isExhausted, report } = host;
   const ageMs = nowMs - askedAtMs;
-  if (outage === undefined)
-    return commandId === null && !isExhausted && ageMs >= SAMPLE_INTERVAL_MS;
+  if (outage === undefined) return commandId === null && !isExhausted && ageMs >= SAMPLE_INTERVAL_MS;
   if (isExhausted && outage.port === 'open') return false;
   if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
   const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
   // A service that has failed is restarted within the tolerance, so that is worth one early query.
-  if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs)
-    return true;
+  if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs) return true;
   if (outage.port === 'closed' && nowMs < countsFromMs) return false;
   const isAwaited = isAwaitedByRefresh(tick.state, node.instanceId) && report?.service !== 'failed';
-  if (isAwaited || isRestarting(tick.state, node.instanceId))
-    return ageMs >= QUERY_INTERVAL_RESTART_MS;
+  if (isAwaited || isRestarting(tick.state, node.instanceId)) return ageMs >= QUERY_INTERVAL_RESTART_MS;
   if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
   // Exponential backoff after the tolerance: the wait is as long as the member had been failing at the last query.
   const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);
-  const longestMs =
-    report?.service === 'inactive' ? QUERY_INTERVAL_STOPPED_MS : QUERY_INTERVAL_MAX_MS;
+  const longestMs = report?.service === 'inactive' ? QUERY_INTERVAL_STOPPED_MS : QUERY_INTERVAL_MAX_MS;
   const waitMs = isTolerated ? 0 : Math.min(askedAtMs - outage.sinceMs, longestMs);
   return ageMs >= Math.max(QUERY_INTERVAL_MIN_MS, waitMs);
 };
@@ -109,9 +105,7 @@ const needsHostReport = (tick: Assessment, node: Member): boolean => {
   if (isAwaitedByRefresh(state, node.instanceId)) return true;
   const instance = instanceIn(observation, node.instanceId);
   const isGone =
-    hostOf(state, node.instanceId)?.outage?.port === 'closed' &&
-    instance !== undefined &&
-    isLeaving(instance);
+    hostOf(state, node.instanceId)?.outage?.port === 'closed' && instance !== undefined && isLeaving(instance);
   return (
     activeGroupState(state).nodes[node.instanceId]?.hasWorked === true &&
     !isGone &&
@@ -125,23 +119,17 @@ const SAMPLE_INTERVAL_MS = 300_000;
 const SAMPLES_PER_TICK_MAX = 5;
 
 /** The members without usable heap metrics that are due for a sample. None is sampled during an incident. */
-const dueForMemorySample = (
-  { observation, nodes }: Assessment,
-  state: State,
-): readonly Diagnosis[] => {
+const dueForMemorySample = ({ observation, nodes }: Assessment, state: State): readonly Diagnosis[] => {
   const { nowMs } = observation;
   const known = activeGroupState(state).nodes;
   const isCalm =
-    nodes.every(({ suspicion }) => suspicion === null) &&
-    evictionsOf(state).length === 0 &&
-    state.failover === null;
+    nodes.every(({ suspicion }) => suspicion === null) && evictionsOf(state).length === 0 && state.failover === null;
   if (!isCalm) return [];
   return nodes
     .filter(({ instanceId, condition }) => {
       const { worksSinceMs = null, filling = EMPTY_MEMORY_HISTORY } = known[instanceId] ?? {};
       const lastSampleS = filling.askedAtS ?? 0;
-      const isSampleDue =
-        nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * lastSampleS) >= SAMPLE_INTERVAL_MS;
+      const isSampleDue = nowMs - Math.max(worksSinceMs ?? nowMs, 1_000 * lastSampleS) >= SAMPLE_INTERVAL_MS;
       return (
         isSampleDue &&
         (condition === 'Healthy' || condition === 'Impaired') &&

@@ -15,14 +15,9 @@ const DIES_WITHIN_MS = 2_000;
 const PEERS_DROP_MS = 400;
 
 /** What this tick shows of the victim's end; `null`: nothing. */
-export const killSignOf = (
-  findings: readonly ProbeResult[],
-  command: CommandStatus | null,
-): string | null => {
+export const killSignOf = (findings: readonly ProbeResult[], command: CommandStatus | null): string | null => {
   if (command?.status === 'succeeded') return 'hostResult';
-  const failures = findings.flatMap(({ judgement }) =>
-    judgement.says === 'fails' ? [judgement] : [],
-  );
+  const failures = findings.flatMap(({ judgement }) => (judgement.says === 'fails' ? [judgement] : []));
   if (failures.some(({ isRefused }) => isRefused)) return 'refusal';
   return failures.some(({ evidence }) => evidence === 'fault') ? 'badResponse' : null;
 };
@@ -41,6 +36,4 @@ export const killEffectAfter = (
 
 /** Whether member lists that were read at that time are too old to show the kill's effect. */
 export const predatesKillEffect = (kill: EvictionStep | undefined, probedAtMs: number): boolean =>
-  kill?.effect !== undefined &&
-  kill.outcome !== 'failed' &&
-  probedAtMs < kill.effect.atMs + PEERS_DROP_MS;
+  kill?.effect !== undefined && kill.outcome !== 'failed' && probedAtMs < kill.effect.atMs + PEERS_DROP_MS;

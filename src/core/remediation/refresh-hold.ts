@@ -4,11 +4,7 @@
  */
 import type { PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
-import {
-  INVENTORY_MAX_AGE_MS,
-  type Instance,
-  type Inventory,
-} from '../model/observed/inventory.ts';
+import { INVENTORY_MAX_AGE_MS, type Instance, type Inventory } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { hostOf, type State } from '../model/state.ts';
 import type { RefreshHold } from '../model/stored/departures.ts';
@@ -24,8 +20,7 @@ export const withRefreshHold = (tick: PlanContext): State => {
   const { inventory } = tick.observation;
   if (!inventory.ok || tick.holds.length > 0) return tick.state;
   const { refresh, otherActors } = inventory.value;
-  const isUnread =
-    refresh === undefined && otherActors.some(({ kind }) => kind === 'instanceRefresh');
+  const isUnread = refresh === undefined && otherActors.some(({ kind }) => kind === 'instanceRefresh');
   if (isUnread) return tick.state;
   const isSameRefresh = known?.refreshId === refresh?.id && known?.side === state.active;
   const hold =
@@ -47,25 +42,19 @@ const holdOf = (
   if (known?.status === 'resumed') return known;
   if (known?.status === 'held' && !isSuspended) return { ...known, status: 'resumed' };
   const staying = instances.filter((each) => !isLeaving(each));
-  const isListed = ({ instanceId }: Instance): boolean =>
-    facts.members.get(instanceId)?.isListed === true;
+  const isListed = ({ instanceId }: Instance): boolean => facts.members.get(instanceId)?.isListed === true;
   const waiting = staying.filter((each) => each.launchedAtMs >= startedAtMs && !isListed(each));
   // A failed instance that Auto Scaling is replacing has not joined either.
   const isNeeded = isHolding(known)
     ? waiting.length > 0 || staying.filter(isListed).length < desired
-    : waiting.some(
-        ({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - INVENTORY_MAX_AGE_MS,
-      );
+    : waiting.some(({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - INVENTORY_MAX_AGE_MS);
   // Without a readable cluster no member is ever listed, and without an old instance nothing is left to protect.
   const isUseful =
     staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs) &&
     (isHolding(known) || facts.cluster.majority.length > 0);
   if (!isAdvancing || !isNeeded || !isUseful) return known && { ...known, status: 'over' };
-  const failed = waiting
-    .map(({ instanceId }) => instanceId)
-    .filter((each) => hasFailed(tick, each));
-  const isOurs =
-    isSuspended && (known?.processes.length ?? 0) > 0 && (known?.untilMs ?? 0) > readAtMs;
+  const failed = waiting.map(({ instanceId }) => instanceId).filter((each) => hasFailed(tick, each));
+  const isOurs = isSuspended && (known?.processes.length ?? 0) > 0 && (known?.untilMs ?? 0) > readAtMs;
   return {
     ...(known ?? { refreshId: id, group, region, side: state.active, processes: [], untilMs: 0 }),
     status: isOurs ? 'held' : 'asked',
@@ -77,9 +66,7 @@ const holdOf = (
 const hasFailed = ({ state, nodes, observation }: PlanContext, instanceId: string): boolean =>
   instanceIn(observation, instanceId)?.ec2State === 'running' &&
   (hostOf(state, instanceId)?.report?.service === 'failed' ||
-    nodes.some(
-      (node) => node.instanceId === instanceId && ['Dead', 'Island'].includes(node.condition),
-    ));
+    nodes.some((node) => node.instanceId === instanceId && ['Dead', 'Island'].includes(node.condition)));
 
 /** Whether a held refresh waits for this member, so that its host's report matters although it is still booting. */
 export const isAwaitedByRefresh = (state: State, instanceId: string): boolean =>

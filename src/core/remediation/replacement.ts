@@ -19,23 +19,18 @@ import {
   blockedPlan,
   idlePlan,
   type PlanAndState,
-  type SafetyBlock,
   type PlanContext,
+  type SafetyBlock,
 } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { instanceIn } from '../model/observation.ts';
 import { type InstanceId, isSame, targetOf } from '../model/observed/identity.ts';
-import {
-  type Instance,
-  type Inventory,
-  isDrained,
-  isInOwnStandby,
-} from '../model/observed/inventory.ts';
+import { type Instance, type Inventory, isDrained, isInOwnStandby } from '../model/observed/inventory.ts';
 import { isLeaving } from '../model/observed/lifecycle.ts';
 import { activeGroupState, type State, withCommandResult, withGroupState } from '../model/state.ts';
 import type { GracefulReplacement } from '../model/stored/eviction.ts';
 import { blocksReplacement, blocksSharedInstance } from '../safety/operator-intent.ts';
-import { blocksRemoval, blocksFor } from '../safety/permit.ts';
+import { blocksFor, blocksRemoval } from '../safety/permit.ts';
 import { blocksQuorumLoss } from '../safety/quorum.ts';
 import { beginEviction, beginEvictionAfterStop } from './eviction.ts';
 import { isFinishing } from './finishing.ts';
@@ -47,9 +42,7 @@ export const planReplacement = (tick: PlanContext): PlanAndState => {
   if (state.retirement !== null) return continueReplacement(tick, state.retirement);
   const node = nextToReplace(tick);
   const isTime =
-    observation.nowMs >= state.retireAfterMs &&
-    cluster.condition === 'Quorate' &&
-    state.evictions.length === 0;
+    observation.nowMs >= state.retireAfterMs && cluster.condition === 'Quorate' && state.evictions.length === 0;
   if (node === null || !isTime) return idlePlan(tick, state);
   const holds = blocksGracefulReplacement(tick, node.instanceId);
   return holds.length > 0
@@ -182,29 +175,16 @@ const waitForSpare = (tick: PlanContext, retirement: GracefulReplacement, instan
 };
 
 /** Whether a new member has joined, and the cluster has quorum without the member that is being replaced. */
-const hasSpareJoined = (
-  tick: PlanContext,
-  { instanceId: leaving, veterans }: GracefulReplacement,
-): boolean =>
+const hasSpareJoined = (tick: PlanContext, { instanceId: leaving, veterans }: GracefulReplacement): boolean =>
   activeGroupState(tick.state).seats.some(
-    ({ instanceId }) =>
-      instanceId !== null &&
-      !veterans.includes(instanceId) &&
-      tick.cluster.core.includes(instanceId),
-  ) &&
-  tick.nodes.some(
-    ({ instanceId, facts }) => instanceId === leaving && blocksQuorumLoss(tick, facts).length === 0,
-  );
+    ({ instanceId }) => instanceId !== null && !veterans.includes(instanceId) && tick.cluster.core.includes(instanceId),
+  ) && tick.nodes.some(({ instanceId, facts }) => instanceId === leaving && blocksQuorumLoss(tick, facts).length === 0);
 
 /** Enters the `safe` phase. The spare's backups must be in sync before the member is stopped. */
 const beginBackupSync = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
   const { state, observation } = tick;
   const resync = { sinceMs: observation.nowMs, safeRounds: 0 };
-  return enterPhase(
-    { ...tick, state: withGroupState(state, state.active, { resync }) },
-    retirement,
-    'safe',
-  );
+  return enterPhase({ ...tick, state: withGroupState(state, state.active, { resync }) }, retirement, 'safe');
 };
 
 const waitForBackups = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState => {
@@ -238,8 +218,7 @@ const stop = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState 
   const result = commandResult(tick, retirement.commandId);
   const isOut = node?.condition === 'Dead' || result?.status === 'succeeded';
   const isOver =
-    result?.status === 'failed' ||
-    nowMs >= retirement.phaseSinceMs + policy.stopDeadlineMs + STOP_MARGIN_MS;
+    result?.status === 'failed' || nowMs >= retirement.phaseSinceMs + policy.stopDeadlineMs + STOP_MARGIN_MS;
   if (node !== undefined && (isOut || isOver)) {
     const { orderId } = retirement;
     const how = { begunBy: 'retirement', orderId } as const;
@@ -264,8 +243,7 @@ const rollBack = (tick: PlanContext, retirement: GracefulReplacement, inventory:
   const { nowMs } = observation;
   if (inventory.readAtMs <= retirement.phaseSinceMs) return idlePlan(tick, state);
   const instance = instanceIn(observation, retirement.instanceId);
-  if (instance !== undefined && isInOwnStandby(instance))
-    return returnToService(tick, retirement, instance);
+  if (instance !== undefined && isInOwnStandby(instance)) return returnToService(tick, retirement, instance);
   if (retirement.isAsked && inventory.desired > retirement.desired) {
     return restoreSize(tick, retirement, inventory);
   }
@@ -275,11 +253,7 @@ const rollBack = (tick: PlanContext, retirement: GracefulReplacement, inventory:
   return idlePlan(tick, { ...state, orders, retirement: null, retireAfterMs });
 };
 
-const returnToService = (
-  tick: PlanContext,
-  retirement: GracefulReplacement,
-  instance: Instance,
-): PlanAndState => {
+const returnToService = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { state, observation } = tick;
   const target = targetOf(retirement);
   // Auto Scaling does not check the health of instances in Standby, and would keep this one forever.
@@ -287,36 +261,23 @@ const returnToService = (
     return planAction(tick, state, retirement, { kind: 'replace', target, shrink: false });
   }
   // The spare has joined after all: it came late, or the call to exit Standby was rejected.
-  if (!retirement.isAsked && hasSpareJoined(tick, retirement))
-    return beginBackupSync(tick, retirement);
+  if (!retirement.isAsked && hasSpareJoined(tick, retirement)) return beginBackupSync(tick, retirement);
   if (!isDrained(instance) || !observation.inventory.ok) return idlePlan(tick, state);
   const { desired } = retirement.isAsked ? retirement : observation.inventory.value;
-  return planAction(
-    tick,
-    state,
-    { ...retirement, desired, isAsked: true },
-    { kind: 'exitStandby', target },
-  );
+  return planAction(tick, state, { ...retirement, desired, isAsked: true }, { kind: 'exitStandby', target });
 };
 
 /**
  * Restores the group's size. The spare is terminated by instance id: given only a lower desired capacity, Auto Scaling
  * would choose the instance itself, and might choose a healthy member.
  */
-const restoreSize = (
-  tick: PlanContext,
-  retirement: GracefulReplacement,
-  inventory: Inventory,
-): PlanAndState => {
+const restoreSize = (tick: PlanContext, retirement: GracefulReplacement, inventory: Inventory): PlanAndState => {
   const { state, cluster } = tick;
   const { desired, veterans } = retirement;
   const others = inventory.instances.filter((each) => !isLeaving(each));
   const [spare] = others
     .filter(({ instanceId }) => !veterans.includes(instanceId))
-    .sort(
-      (a, b) =>
-        Number(cluster.core.includes(a.instanceId)) - Number(cluster.core.includes(b.instanceId)),
-    );
+    .sort((a, b) => Number(cluster.core.includes(a.instanceId)) - Number(cluster.core.includes(b.instanceId)));
   if (spare !== undefined && others.length > desired) {
     const { instanceId } = spare;
     const holds = blocksFor(tick, { kind: 'replace', purpose: 'replacement', instanceId });
@@ -345,12 +306,7 @@ const enterPhase = (
   return idlePlan(tick, { ...state, retirement: next });
 };
 
-const planAction = (
-  tick: PlanContext,
-  state: State,
-  retirement: GracefulReplacement,
-  each: Action,
-): PlanAndState => {
+const planAction = (tick: PlanContext, state: State, retirement: GracefulReplacement, each: Action): PlanAndState => {
   const reason = `replace ${retirement.instanceId} gracefully (${retirement.because})`;
   return actionPlan(tick, { ...state, retirement }, [each], reason);
 };

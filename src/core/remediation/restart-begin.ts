@@ -1,9 +1,9 @@
 /** Decides which members are started again on their host. Every other failed member has its instance replaced. */
 
 import { latestSnapshotAgeMs } from '../failover/sessions.ts';
-import type { Member, Assessment, PlanContext } from '../model/actions.ts';
+import type { Assessment, Member, PlanContext } from '../model/actions.ts';
 import { instanceIn } from '../model/observation.ts';
-import { type InstanceId, isSame, type InstanceRef, targetOf } from '../model/observed/identity.ts';
+import { type InstanceId, type InstanceRef, isSame, targetOf } from '../model/observed/identity.ts';
 import { standingOf } from '../model/observed/lifecycle.ts';
 import { isRestarting, restartOf, withRestart } from '../model/restarts.ts';
 import { activeGroupState, hostOf, type State } from '../model/state.ts';
@@ -41,9 +41,7 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
   const { instanceId, condition, begunBy, isRestart } = eviction;
   const isWanted =
     isRestart === true ||
-    (policy.restart === true &&
-      begunBy === 'tolerance' &&
-      restartOf(state, instanceId) === undefined);
+    (policy.restart === true && begunBy === 'tolerance' && restartOf(state, instanceId) === undefined);
   return (
     isWanted &&
     condition !== 'Island' &&
@@ -100,12 +98,7 @@ export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessme
   });
 
 /** After a total loss, only a failover to the standby restores the snapshot. */
-const awaitsSnapshot = ({
-  policy: { standby, vault },
-  state,
-  cluster,
-  observation,
-}: PlanContext): boolean => {
+const awaitsSnapshot = ({ policy: { standby, vault }, state, cluster, observation }: PlanContext): boolean => {
   const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs) ?? Infinity;
   return cluster.core.length === 0 && standby && vault !== null && ageMs <= vault.maxAgeMs;
 };

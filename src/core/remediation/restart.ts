@@ -32,10 +32,7 @@ interface Progress {
   readonly act?: Action;
 }
 
-export const planRestarts = (
-  given: PlanContext,
-  state: State,
-): MaintenanceActions & Pick<PlanAndState, 'state'> => {
+export const planRestarts = (given: PlanContext, state: State): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const tick = { ...given, state };
   const { nowMs } = tick.observation;
   const steps = (state.restarts ?? [])
@@ -66,20 +63,12 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   if (!observation.inventory.ok) return { restart };
   const member = tick.facts.members.get(instanceId);
   // From here on it is diagnosed like any other member.
-  if (
-    member?.isListed === true &&
-    member.isResponsive &&
-    (phase === 'join' || isNewProcess(tick, restart))
-  )
+  if (member?.isListed === true && member.isResponsive && (phase === 'join' || isNewProcess(tick, restart)))
     return enter(tick, restart, 'rejoined');
   if (state.evictions.some(isSame(restart))) return fail(tick, restart, 'it is being evicted');
-  if (
-    state.failover !== null &&
-    (phase === 'drain' || (phase === 'stop' && restart.commandId === null))
-  )
+  if (state.failover !== null && (phase === 'drain' || (phase === 'stop' && restart.commandId === null)))
     return fail(tick, restart, 'a failover has begun');
-  if (!isHostFit(tick, instanceId))
-    return fail(tick, restart, 'its instance is impaired or leaving');
+  if (!isHostFit(tick, instanceId)) return fail(tick, restart, 'its instance is impaired or leaving');
   const result = commandResult(tick, restart.commandId);
   if (result?.status === 'failed') return fail(tick, restart, result.detail);
   if (phase === 'join') return awaitJoin(tick, restart);
@@ -94,19 +83,14 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
 
 /** The cluster may list the new process before SSM reports that it was started. */
 const isNewProcess = ({ state }: PlanContext, { instanceId, phase, phaseSinceMs }: Restart): boolean =>
-  phase === 'start' &&
-  (activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? 0) > phaseSinceMs;
+  phase === 'start' && (activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? 0) > phaseSinceMs;
 
 const enter = ({ observation }: PlanContext, restart: Restart, phase: Phase): Progress => ({
   restart: { ...restart, phase, phaseSinceMs: observation.nowMs, commandId: null },
 });
 
 const fail = (tick: PlanContext, restart: Restart, detail: string): Progress =>
-  enter(
-    tick,
-    { ...restart, detail: `the restart failed: ${detail}`.slice(0, DETAIL_MAX) },
-    'failed',
-  );
+  enter(tick, { ...restart, detail: `the restart failed: ${detail}`.slice(0, DETAIL_MAX) }, 'failed');
 
 const drain = (tick: PlanContext, restart: Restart): Progress =>
   tick.observation.nowMs < restart.phaseSinceMs + tick.policy.drainMs
@@ -122,9 +106,7 @@ const stop = (tick: PlanContext, restart: Restart): Progress => {
   const isRunning = tick.facts.members.get(instanceId)?.isResponsive === true;
   const [refusal] = blocksFor(tick, { kind: 'stop', purpose: 'restart', instanceId });
   if (refusal !== undefined)
-    return isRunning
-      ? fail(tick, restart, refusal.reason)
-      : start(tick, enter(tick, restart, 'start').restart);
+    return isRunning ? fail(tick, restart, refusal.reason) : start(tick, enter(tick, restart, 'start').restart);
   return { restart, act: stopAction(tick, restart, fence) };
 };
 

@@ -6,21 +6,15 @@ import type { State } from '../model/state.ts';
 import { HEALTH_CHECK_PROCESSES } from './reversible/protection.ts';
 import { suspensionsOf } from './reversible/suspension-records.ts';
 
-export const planTakeover = (
-  { holds, observation: { inventory } }: PlanContext,
-  state: State,
-): MaintenanceActions => {
+export const planTakeover = ({ holds, observation: { inventory } }: PlanContext, state: State): MaintenanceActions => {
   const isSuspended = suspensionsOf(state).some(
-    ({ side, processes }) =>
-      side === state.active && processes.some((each) => HEALTH_CHECK_PROCESSES.includes(each)),
+    ({ side, processes }) => side === state.active && processes.some((each) => HEALTH_CHECK_PROCESSES.includes(each)),
   );
   // A group that a failover is leaving needs no new instances.
   const isLeft = state.failover?.path === 'move' && state.failover.from === state.active;
   const isDue = isSuspended && !isLeft && holds.length === 0;
   const ended =
-    isDue && inventory.ok && inventory.value.groupTagged
-      ? inventory.value.instances.filter(isUnnoticed)
-      : [];
+    isDue && inventory.ok && inventory.value.groupTagged ? inventory.value.instances.filter(isUnnoticed) : [];
   return {
     acts: ended.map((each) => ({ kind: 'replace', target: targetOf(each), shrink: false })),
     reason: "EC2 has ended it while Auto Scaling's health checks are suspended",

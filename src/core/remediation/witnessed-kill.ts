@@ -29,9 +29,7 @@ import { beginEvictionAfterKill } from './eviction.ts';
 import { commandResult } from './host-commands.ts';
 
 const areBackupsInSync = (side: GroupState): boolean =>
-  side.resync === null &&
-  backupsOf(side).askingSinceMs === null &&
-  backupsOf(side).members.length > 1;
+  side.resync === null && backupsOf(side).askingSinceMs === null && backupsOf(side).members.length > 1;
 
 /** The policy for this tick. Only one member is failing, so shortening the fleet's tolerance shortens only that member's. */
 export const withWitnessedTolerance = (policy: Policy, state: State): Policy => {
@@ -44,9 +42,7 @@ export const withWitnessedTolerance = (policy: Policy, state: State): Policy => 
   );
   if (suspect === undefined || more.length > 0 || !areBackupsInSync(side)) return policy;
   const [instanceId, { streaks }] = suspect;
-  const unreached = Object.values(streaks).filter(
-    ({ reached, quietSinceMs }) => !reached && quietSinceMs === null,
-  );
+  const unreached = Object.values(streaks).filter(({ reached, quietSinceMs }) => !reached && quietSinceMs === null);
   const peers = side.cuts.filter(({ to }) => to === instanceId);
   return unreached.length >= 2 && peers.length >= Math.min(2, members.length - 1)
     ? { ...policy, silenceToleranceMs: Math.min(policy.silenceToleranceMs, witnessedToleranceMs) }
@@ -61,8 +57,7 @@ export const planWitnessedKill = (tick: PlanContext): PlanAndState | null => {
   const { policy, state, nodes } = tick;
   if (state.witnessedKill !== undefined) return follow(tick, state.witnessedKill);
   const { witnessedToleranceMs } = policy;
-  const node =
-    witnessedToleranceMs === undefined ? undefined : nodes.find((each) => isDue(tick, each));
+  const node = witnessedToleranceMs === undefined ? undefined : nodes.find((each) => isDue(tick, each));
   if (node?.suspicion == null) return null;
   const failingSinceMs = node.suspicion.sinceMs;
   const ifSilentAtMs = failingSinceMs + (witnessedToleranceMs ?? 0);

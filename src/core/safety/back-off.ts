@@ -9,11 +9,11 @@ import {
   type Action,
   blockedBy,
   blocksOf,
-  type PlanOutcome,
   type Plan,
   type PlanAndState,
-  type SafetyBlock,
   type PlanContext,
+  type PlanOutcome,
+  type SafetyBlock,
   withBlocks,
 } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
@@ -91,8 +91,7 @@ const withRecords = (state: State, attempts: readonly Attempt[]): State => {
 };
 
 /** Keeps the notes of `withBackOff` when the rest of a planned state is dropped. */
-export const withAttemptsOf = ({ attempts = [] }: State, state: State): State =>
-  withRecords(state, attempts);
+export const withAttemptsOf = ({ attempts = [] }: State, state: State): State => withRecords(state, attempts);
 
 /** An operator's command is tried at once. */
 export const withoutAttempts = (state: State, instanceId: InstanceId): State =>
@@ -104,8 +103,7 @@ export const withoutOldAttempts = (state: State, nowMs: number): State =>
     : withRecords(
         state,
         state.attempts.filter(
-          ({ plannedAtMs, refusal }) =>
-            nowMs - plannedAtMs < (refusal === null ? FORGOTTEN_MS : REFUSAL_FORGOTTEN_MS),
+          ({ plannedAtMs, refusal }) => nowMs - plannedAtMs < (refusal === null ? FORGOTTEN_MS : REFUSAL_FORGOTTEN_MS),
         ),
       );
 
@@ -117,12 +115,9 @@ export const withBackOff = ({ observation: { nowMs } }: PlanContext, planned: Pl
   const isWaiting = (action: AttemptedAction): boolean =>
     attempts.some((each) => isOf(action)(each) && nowMs < dueAtMs(each));
   const check = finalCheckOf(plan);
-  const acts =
-    check !== null && isWaiting(check) ? [] : plan.acts.filter((act) => !isWaiting(actionOf(act)));
+  const acts = check !== null && isWaiting(check) ? [] : plan.acts.filter((act) => !isWaiting(actionOf(act)));
   const wanted = [...plan.acts.map(actionOf), ...(check === null ? [] : [check])];
-  const noted = attempts.map((each) =>
-    wanted.some(isOf(each)) ? { ...each, plannedAtMs: nowMs } : each,
-  );
+  const noted = attempts.map((each) => (wanted.some(isOf(each)) ? { ...each, plannedAtMs: nowMs } : each));
   const idle: Plan = { kind: 'watch', nextCheckAtMs: plan.nextCheckAtMs };
   return {
     state: withRecords(state, noted),
@@ -131,16 +126,9 @@ export const withBackOff = ({ observation: { nowMs } }: PlanContext, planned: Pl
 };
 
 /** Whether an action on this instance has used up its attempts without delay. */
-export const isBackingOff = (
-  { attempts = [] }: State,
-  instanceId: InstanceId,
-  nowMs: number,
-): boolean =>
+export const isBackingOff = ({ attempts = [] }: State, instanceId: InstanceId, nowMs: number): boolean =>
   attempts.some(
-    (each) =>
-      each.instanceId === instanceId &&
-      each.count >= FREE_ATTEMPTS &&
-      nowMs - each.plannedAtMs < FORGOTTEN_MS,
+    (each) => each.instanceId === instanceId && each.count >= FREE_ATTEMPTS && nowMs - each.plannedAtMs < FORGOTTEN_MS,
   );
 
 /** One block for each action that backs off. It stays while the action is retried, so that it lasts long enough to be reported. */

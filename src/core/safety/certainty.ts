@@ -1,7 +1,7 @@
 /** I2, certainty: Quorate takes no action on what it cannot see or judge. */
 
 import { blocksUnclearGroup } from '../group-by-tag.ts';
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import type { ClusterDiagnosis } from '../model/diagnosis.ts';
 import { seconds } from '../seconds.ts';
 import type { MemberFacts } from './facts/facts.ts';
@@ -14,19 +14,14 @@ export const blocksBlindAction = (situation: Assessment): readonly SafetyBlock[]
     ...(inventory.ok ? [] : [blockedBy('I2', `the inventory cannot be read: ${inventory.error}`)]),
     ...blocksUnclearGroup(inventory),
     ...(cluster.condition === 'Blind' ? [blockedBy('I2', 'no prober sees the cluster')] : []),
-    ...(lateMs > policy.lateAfterMs
-      ? [blockedBy('I2', `this tick is ${seconds(lateMs)} late`, null, nowMs)]
-      : []),
+    ...(lateMs > policy.lateAfterMs ? [blockedBy('I2', `this tick is ${seconds(lateMs)} late`, null, nowMs)] : []),
   ];
 };
 
 /** A tick that began late, or that took too long to observe, would decide on stale facts. */
 const latenessOf = ({ policy, observation }: Assessment): number => {
   const { dueAtMs, startedAtMs, nowMs } = observation;
-  return Math.max(
-    startedAtMs - dueAtMs,
-    nowMs - startedAtMs - OBSERVATION_DEADLINES_MAX * policy.probeDeadlineMs,
-  );
+  return Math.max(startedAtMs - dueAtMs, nowMs - startedAtMs - OBSERVATION_DEADLINES_MAX * policy.probeDeadlineMs);
 };
 
 /** Observing takes one probe deadline plus the calls around it; three deadlines are generous. */

@@ -15,14 +15,7 @@ export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
  * graceful replacement stops its member, kills it when the stop fails, or takes its spare back. `handover`: a member is stopped before AWS
  * takes it away. `takeover`: Auto Scaling is told of an instance that EC2 has ended. `restart`: an operator's graceful restart.
  */
-export type Purpose =
-  | 'eviction'
-  | 'nextStep'
-  | 'failover'
-  | 'replacement'
-  | 'handover'
-  | 'takeover'
-  | 'restart';
+export type Purpose = 'eviction' | 'nextStep' | 'failover' | 'replacement' | 'handover' | 'takeover' | 'restart';
 
 interface MemberDestruction {
   readonly kind: MemberKind;
@@ -43,11 +36,7 @@ export type Destruction = MemberDestruction | GroupDestruction;
  * @param planned the state that records the action. An operator's command may have been accepted by this very plan.
  * @returns `null` if the action destroys nothing
  */
-export const destructionOf = (
-  situation: Assessment,
-  planned: State,
-  act: Action,
-): Destruction | null => {
+export const destructionOf = (situation: Assessment, planned: State, act: Action): Destruction | null => {
   const { state } = situation;
   switch (act.kind) {
     case 'fence':
@@ -95,12 +84,7 @@ export const destructionOf = (
   }
 };
 
-const onMember = (
-  before: State,
-  planned: State,
-  kind: MemberKind,
-  instanceId: InstanceId,
-): MemberDestruction => ({
+const onMember = (before: State, planned: State, kind: MemberKind, instanceId: InstanceId): MemberDestruction => ({
   kind,
   instanceId,
   purpose: purposeOf(before, planned, instanceId),
@@ -116,8 +100,7 @@ const purposeOf = (before: State, planned: State, instanceId: InstanceId): Purpo
   const eviction = planned.evictions.find(isSame({ instanceId }));
   if (eviction === undefined && planned.witnessedKill?.instanceId === instanceId) return 'eviction';
   if (eviction === undefined && isRestarting(planned, instanceId)) return 'restart';
-  if (eviction === undefined && planned.handover?.turn?.instanceId === instanceId)
-    return 'handover';
+  if (eviction === undefined && planned.handover?.turn?.instanceId === instanceId) return 'handover';
   if (eviction === undefined) return retirement === null ? null : 'replacement';
   if (eviction.confirmedAtMs === null) return 'eviction';
   if (before.evictions.some(({ fence }) => fence === eviction.fence)) return 'nextStep';

@@ -9,7 +9,7 @@
  * So a wrong diagnosis costs at most one responsive member, and no data that has a synchronous backup. An operator's command overrides
  * the gate. permit.ts says which actions must pass it.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
@@ -18,14 +18,9 @@ import { failedRemedy } from './remedy.ts';
 import { blocksDuringRestart } from './restart-grace.ts';
 
 /** Whether the gate protects the member now. Actions that destroy nothing, such as a suspension, follow this too. */
-export const blocksDestruction = (
-  situation: Assessment,
-  instanceId: InstanceId,
-): readonly SafetyBlock[] => {
+export const blocksDestruction = (situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => {
   const member = situation.facts.members.get(instanceId);
-  return member === undefined || isOverridden(situation.state, instanceId)
-    ? []
-    : blocksByGate(situation, member);
+  return member === undefined || isOverridden(situation.state, instanceId) ? [] : blocksByGate(situation, member);
 };
 
 export const blocksByGate = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
@@ -50,7 +45,4 @@ export const isOverridden = (state: State, instanceId: InstanceId): boolean =>
  * rolled back.
  */
 const isForcedFailover = ({ failover, active }: State): boolean =>
-  failover?.isForced === true &&
-  failover.from === active &&
-  failover.phase !== 'undo' &&
-  failover.phase !== 'settle';
+  failover?.isForced === true && failover.from === active && failover.phase !== 'undo' && failover.phase !== 'settle';

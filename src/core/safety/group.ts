@@ -1,5 +1,5 @@
 /** The rules for terminating the instances of a whole group. They read AWS's present state, because a stored role may be outdated. */
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { inventoryOf } from '../model/observation.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { isInForeignStandby } from '../model/observed/inventory.ts';
@@ -9,10 +9,7 @@ import { blocksKept } from './operator-intent.ts';
 import { harmProblems, untagged } from './ownership.ts';
 
 /** I2, I5, I11: the group can be read and is the fleet's, and no operator keeps an instance that would go. */
-export const blocksForeignOrKept = (
-  situation: Assessment,
-  destruction: GroupDestruction,
-): readonly SafetyBlock[] => {
+export const blocksForeignOrKept = (situation: Assessment, destruction: GroupDestruction): readonly SafetyBlock[] => {
   const { side } = destruction;
   const group = inventoryOf(situation, side);
   if (!group.ok) return [blockedBy('I2', `the ${side} group cannot be read: ${group.error}`)];

@@ -2,7 +2,7 @@
  * The rules for stopping a member that AWS is about to take away. Such members count as gone already, so neither quorum (I3) nor the
  * rate limit (I9) is asked. The last-copy rule (I13) still is.
  */
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { departureOf } from '../model/observed/lifecycle.ts';
 import { unfinishedRestarts } from '../model/restarts.ts';
 import type { MemberFacts } from './facts/facts.ts';
@@ -28,7 +28,5 @@ export const blocksHandover = (
     [!stays, 'I3', 'no healthy member would stay'],
     [isRemoving, 'I1', 'another member is being removed'],
   ];
-  return problems.flatMap(([applies, rail, reason]) =>
-    applies ? [blockedBy(rail, reason, instanceId)] : [],
-  );
+  return problems.flatMap(([applies, rail, reason]) => (applies ? [blockedBy(rail, reason, instanceId)] : []));
 };

@@ -22,9 +22,7 @@ export const lastCopyRisk = (situation: Assessment, member: MemberFacts): string
 
 /** A member that fails only some probes looks healthy in some ticks, but the backups on it cannot be relied on. */
 const unstablePeer = ({ facts }: Assessment, { instanceId }: MemberFacts): string | null => {
-  const peer = facts.cluster.majority.find(
-    (id) => id !== instanceId && facts.members.get(id)?.isUnstable === true,
-  );
+  const peer = facts.cluster.majority.find((id) => id !== instanceId && facts.members.get(id)?.isUnstable === true);
   return peer === undefined ? null : `${peer} has been healthy for only a few seconds`;
 };
 
@@ -41,7 +39,5 @@ export const otherLoss = (
     const isThere = isIntact || (isSameProcess && responding.includes(name));
     return name !== instanceId && (!isThere || state.evictions.some(isSame({ instanceId: name })));
   });
-  return lost === undefined
-    ? null
-    : `${lost.name} has failed or left since backups were last in sync`;
+  return lost === undefined ? null : `${lost.name} has failed or left since backups were last in sync`;
 };

@@ -5,7 +5,7 @@
 
 import { operatorClusterState } from '../diagnosis/cluster.ts';
 import { ONE_MEMBER_PER_INSTANCE } from '../diagnosis/neighbour.ts';
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { instanceIn, type Observation } from '../model/observation.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -41,10 +41,7 @@ export const blocksReplacement = (
     : [];
 
 /** An instance tagged `quorate:keep-until` is not killed, fenced or replaced, even if it harms the cluster. */
-export const blocksKept = (
-  inventory: Observation['inventory'],
-  instanceId: InstanceId,
-): readonly SafetyBlock[] => {
+export const blocksKept = (inventory: Observation['inventory'], instanceId: InstanceId): readonly SafetyBlock[] => {
   const { kept, ec2State } = instanceIn({ inventory }, instanceId) ?? {};
   // An instance that is shutting down has nothing left to keep.
   if (kept === undefined || ec2State === 'shutting-down' || ec2State === 'terminated') return [];
@@ -53,16 +50,7 @@ export const blocksKept = (
 };
 
 /** A second member on the instance would not be stopped gracefully. */
-export const blocksSharedInstance = (
-  state: State,
-  instanceId: InstanceId,
-): readonly SafetyBlock[] =>
+export const blocksSharedInstance = (state: State, instanceId: InstanceId): readonly SafetyBlock[] =>
   activeGroupState(state).nodes[instanceId]?.neighbour == null
     ? []
-    : [
-        blockedBy(
-          'I5',
-          `another member runs on ${instanceId}: ${ONE_MEMBER_PER_INSTANCE}`,
-          instanceId,
-        ),
-      ];
+    : [blockedBy('I5', `another member runs on ${instanceId}: ${ONE_MEMBER_PER_INSTANCE}`, instanceId)];

@@ -2,7 +2,7 @@
  * I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is
  * their own.
  */
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { type Inventory, isReused } from '../model/observed/inventory.ts';
 import { isLeaving, standingOf } from '../model/observed/lifecycle.ts';
@@ -33,23 +33,13 @@ export const ghostProblems = (
     [!groupTagged, 'I11', untagged('the group')],
     [!ghost.tagged, 'I11', untagged('the instance')],
     [unread.includes(instanceId), 'I2', 'EC2 does not tell whether it is gone'],
-    [
-      isReused(inventory, ghost),
-      'I12',
-      `its address ${address} has been given to another instance`,
-    ],
+    [isReused(inventory, ghost), 'I12', `its address ${address} has been given to another instance`],
   ];
-  return problems
-    .filter(([applies]) => applies)
-    .map(([, rail, reason]) => blockedBy(rail, reason, instanceId));
+  return problems.filter(([applies]) => applies).map(([, rail, reason]) => blockedBy(rail, reason, instanceId));
 };
 
-export const ownershipProblems = (
-  inventory: Inventory,
-  instanceId: InstanceId,
-): readonly SafetyBlock[] => {
-  const hold = (rail: SafetyBlock['rail'], reason: string): SafetyBlock =>
-    blockedBy(rail, reason, instanceId);
+export const ownershipProblems = (inventory: Inventory, instanceId: InstanceId): readonly SafetyBlock[] => {
+  const hold = (rail: SafetyBlock['rail'], reason: string): SafetyBlock => blockedBy(rail, reason, instanceId);
   const instance = inventory.instances.find((each) => each.instanceId === instanceId);
   if (instance === undefined) return [hold('I11', 'it is not in the group')];
   const holds: SafetyBlock[] = [];
@@ -58,8 +48,7 @@ export const ownershipProblems = (
   if (standingOf(instance) === 'gone') return holds;
   if (!instance.tagged) holds.push(hold('I11', untagged('the instance')));
   const withSameAddress = inventory.instances.filter(({ address }) => address === instance.address);
-  if (withSameAddress.length > 1)
-    holds.push(hold('I12', `its address ${instance.address} is not its own`));
+  if (withSameAddress.length > 1) holds.push(hold('I12', `its address ${instance.address} is not its own`));
   return holds;
 };
 

@@ -5,12 +5,12 @@
  */
 import {
   type Action,
+  type Assessment,
   blockedBy,
   blocksOf,
   type PlanAndState,
-  type SafetyBlock,
-  type Assessment,
   type PlanContext,
+  type SafetyBlock,
 } from '../model/actions.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
 import { blocksUnjudgedCluster } from './certainty.ts';
@@ -47,11 +47,9 @@ const unlessCommanded =
 /** I11, I12: the instance is the fleet's, under an address of its own. */
 const owned: Rule = (situation, { instanceId }) => blocksForeignTarget(situation, instanceId);
 /** I5: no operator keeps the instance. */
-const notKept: Rule = ({ observation }, { instanceId }) =>
-  blocksKept(observation.inventory, instanceId);
+const notKept: Rule = ({ observation }, { instanceId }) => blocksKept(observation.inventory, instanceId);
 /** I5: nobody else is changing the group. */
-const groupUndisturbed: Rule = (situation, { instanceId }) =>
-  blocksReplacement(situation, instanceId);
+const groupUndisturbed: Rule = (situation, { instanceId }) => blocksReplacement(situation, instanceId);
 /** I13 to I15: the last copy of data, kills that did not help, and restarts. I5: a service that an operator has stopped. */
 const gate = unlessCommanded(blocksByGate);
 /** I2: late is not silent. */
@@ -152,10 +150,7 @@ const blocksByRules = (
 };
 
 /** Why the action may not run now; empty: it is permitted. */
-export const blocksFor = (
-  situation: Assessment,
-  destruction: Destruction,
-): readonly SafetyBlock[] => {
+export const blocksFor = (situation: Assessment, destruction: Destruction): readonly SafetyBlock[] => {
   if ('side' in destruction) {
     const own = GROUP_RULES[destruction.kind].flatMap((rule) => rule(situation, destruction));
     return [...blocksAnyAction(situation), ...own];
@@ -176,10 +171,8 @@ export const blocksRemoval = (
 ): readonly SafetyBlock[] => blocksByRules(situation, REMOVAL, instanceId, removal);
 
 /** Why an eviction under way must stand still, whether or not its next step destroys anything. */
-export const blocksEvictionUnderWay = (
-  situation: Assessment,
-  instanceId: InstanceId,
-): readonly SafetyBlock[] => blocksByRules(situation, UNDER_WAY, instanceId, {});
+export const blocksEvictionUnderWay = (situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] =>
+  blocksByRules(situation, UNDER_WAY, instanceId, {});
 
 /**
  * A refused action on a member drops the whole plan with its state changes, which record that action. A refused action on a group is
@@ -190,9 +183,7 @@ export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndSta
   if (plan.kind !== 'act') return planned;
   const asked = plan.acts.flatMap((act) => {
     const destruction = destructionOf(tick, state, act);
-    return destruction === null
-      ? []
-      : [{ act, destruction, blocks: blocksFor(tick, destruction) }];
+    return destruction === null ? [] : [{ act, destruction, blocks: blocksFor(tick, destruction) }];
   });
   const onMembers = asked.filter(({ destruction }) => !('side' in destruction));
   const blocks = distinct([
@@ -204,8 +195,7 @@ export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndSta
     ),
   ]);
   const { nextCheckAtMs } = tick;
-  if (blocks.length > 0)
-    return { state: tick.state, plan: { kind: 'hold', holds: blocks, nextCheckAtMs } };
+  if (blocks.length > 0) return { state: tick.state, plan: { kind: 'hold', holds: blocks, nextCheckAtMs } };
   const refused = asked.filter((each) => each.blocks.length > 0);
   if (refused.length === 0) return planned;
   const acts = plan.acts.filter((act) => !refused.some((each) => each.act === act));
@@ -224,9 +214,7 @@ const blocksSeveralResponsive = (
   const responsive = acts
     .flatMap((act) => ('target' in act ? [act.target.instanceId] : []))
     .filter((id) => facts.members.get(id)?.isResponsive === true && !isOverridden(state, id));
-  return new Set(responsive).size > 1
-    ? [blockedBy('I13', 'at most one responsive member at a time')]
-    : [];
+  return new Set(responsive).size > 1 ? [blockedBy('I13', 'at most one responsive member at a time')] : [];
 };
 
 /** Several actions on one member meet the same blocks. */

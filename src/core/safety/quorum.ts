@@ -7,7 +7,7 @@
  * cluster, and partitions merge by themselves. That also covers a cluster that splits before it was stable, when only
  * one partition has member slots (`seats`).
  */
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../model/diagnosis.ts';
 import type { MemberFacts } from './facts/facts.ts';
 import { blocksOneOfTwo } from './two-members.ts';
@@ -57,6 +57,4 @@ export const blocksQuorumLoss = (
 };
 
 const describeTooFewMembers = (seats: number): string =>
-  seats === 0
-    ? 'no member has been stable yet'
-    : `no member of the ${seats} would be left that is known to be healthy`;
+  seats === 0 ? 'no member has been stable yet' : `no member of the ${seats} would be left that is known to be healthy`;

@@ -10,13 +10,7 @@
  *   the same instance does not count.
  * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any member joins.
  */
-import {
-  blockedBy,
-  blockedUnlessEvicted,
-  type SafetyBlock,
-  type Assessment,
-  withOverride,
-} from '../model/actions.ts';
+import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import { activeGroupState, type State } from '../model/state.ts';
 import { type Eviction, evictionStepOf, type Kill } from '../model/stored/eviction.ts';
 import type { Policy } from '../policy.ts';
@@ -41,9 +35,7 @@ export const blocksOverRateLimit = (
   const isSame = isSameIncident(incidents.at(-1), sinceMs);
   const skipsCooldown = isSame || member.isConfirmed;
   const others = isSame ? incidents.slice(0, -1) : incidents;
-  const bySeat = counted.filter(
-    (kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId,
-  );
+  const bySeat = counted.filter((kill) => seat !== null && kill.seat === seat && kill.instanceId !== instanceId);
   const blocksAtLimit = (
     kills: readonly Kill[],
     max: number,
@@ -69,18 +61,11 @@ export const blocksOverRateLimit = (
     policy.fleetKillsMax,
     policy.fleetBudgetWindowMs,
     'the limit for the fleet is reached',
-  ).map((block) =>
-    mayOrder ? withOverride(block, sinceMs === undefined ? 'replace' : 'evict') : block,
-  );
+  ).map((block) => (mayOrder ? withOverride(block, sinceMs === undefined ? 'replace' : 'evict') : block));
   return [
     ...blocksAtLimit(bySeat, policy.seatKillsMax, policy.seatBudgetWindowMs, ofSeat),
     ...(isOrdered && mayOrder ? [] : ofFleet),
-    ...blocksAtLimit(
-      skipsCooldown ? [] : incidents,
-      1,
-      policy.cooldownMs,
-      'the cooldown is running',
-    ),
+    ...blocksAtLimit(skipsCooldown ? [] : incidents, 1, policy.cooldownMs, 'the cooldown is running'),
     ...(isOrdered ? [] : blocksFailedLaunch(situation, member)),
   ];
 };
@@ -107,21 +92,14 @@ const blocksFailedLaunch = (
 };
 
 /** Counts the kill of an eviction once. */
-export const withKill = (
-  policy: Policy,
-  state: State,
-  eviction: Eviction,
-  nowMs: number,
-): State => {
+export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
   const { instanceId, startedAtMs, failingSinceMs } = eviction;
   const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
   const rung = evictionStepOf(eviction, 'kill');
   // An older kill was counted, and may have been forgotten since.
   if (rung === undefined || nowMs - rung.startedAtMs >= keptMs) return state;
-  if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs))
-    return state;
-  const seat =
-    activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
+  if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
+  const seat = activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
   const kill = { atMs: nowMs, seat, instanceId, failingSinceMs };
   const recent = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
   const memory = activeGroupState(state).nodes[instanceId];
@@ -138,9 +116,7 @@ export const withJoins = (state: State): State => {
   const { failedLaunches, ...reset } = state;
   if (failedLaunches === undefined) return state;
   const { core, nodes } = activeGroupState(state);
-  return core.some((id) => (nodes[id]?.listedSinceMs ?? 0) > failedLaunches.lastAtMs)
-    ? reset
-    : state;
+  return core.some((id) => (nodes[id]?.listedSinceMs ?? 0) > failedLaunches.lastAtMs) ? reset : state;
 };
 
 /** The last kill of each incident, oldest first. */
@@ -148,10 +124,7 @@ const incidentsOf = (kills: readonly Kill[]): readonly Kill[] =>
   [...kills]
     .sort((a, b) => a.atMs - b.atMs)
     .reduce<readonly Kill[]>(
-      (known, kill) => [
-        ...(isSameIncident(known.at(-1), kill.failingSinceMs) ? known.slice(0, -1) : known),
-        kill,
-      ],
+      (known, kill) => [...(isSameIncident(known.at(-1), kill.failingSinceMs) ? known.slice(0, -1) : known), kill],
       [],
     );
 

@@ -3,7 +3,7 @@
  * and another one will not either. Hazelcast retries a call that never returns on the partition's next owner, for
  * example.
  */
-import type { Diagnosed, Assessment } from '../model/actions.ts';
+import type { Assessment, Diagnosed } from '../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
@@ -13,21 +13,14 @@ import type { MemberFacts } from './facts/facts.ts';
 const GONE_AFTER_MS = 300_000;
 
 /** What is wrong with a responsive member; `null`: nothing, or the member is not responsive. */
-export const symptomOf = ({
-  isResponsive,
-  suspicion,
-  condition,
-}: Diagnosis | MemberFacts): string | null => {
+export const symptomOf = ({ isResponsive, suspicion, condition }: Diagnosis | MemberFacts): string | null => {
   if (isResponsive !== true || suspicion === null) return null;
   if (suspicion.evidence === 'stuck') return 'stall';
   return condition === 'Island' || condition === 'Zombie' ? 'isolation' : null;
 };
 
 /** Why killing this member would not help; `null`: there is no evidence of that. */
-export const failedRemedy = (
-  { state }: Assessment,
-  node: Diagnosis | MemberFacts,
-): string | null => {
+export const failedRemedy = ({ state }: Assessment, node: Diagnosis | MemberFacts): string | null => {
   const remedy = remediesOf(state).find(({ symptom }) => symptom === symptomOf(node));
   if (remedy === undefined || isSame(node)(remedy)) return null;
   const follows = remedy.symptom === 'stall' ? 'follows the data' : 'moves from member to member';
@@ -40,8 +33,7 @@ export const withRemedy = (situation: Diagnosed): Diagnosed => {
   const { remedy: last, earlierRemedy: _, ...state } = situation.state;
   // After a crash between kill and record, only the victim shows that the kill happened.
   const [killed] = evictionsOf(state).flatMap(({ fence, instanceId, symptom, confirmedAtMs }) => {
-    const isKilled =
-      confirmedAtMs !== null || nodes.find(isSame({ instanceId }))?.isResponsive !== true;
+    const isKilled = confirmedAtMs !== null || nodes.find(isSame({ instanceId }))?.isResponsive !== true;
     return symptom !== undefined && fence > (last?.fence ?? 0) && isKilled
       ? [{ fence, instanceId, symptom, seenAtMs: observation.nowMs }]
       : [];

@@ -3,7 +3,7 @@
  * mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For responsive
  * members last-copy.ts applies as well, and has no deadline.
  */
-import { blockedBy, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
 import { activeGroupState } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';

@@ -3,17 +3,14 @@
  * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
  * startup grace.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
 import { evictionsOf, hostOf } from '../model/state.ts';
 import { evictionStepOf } from '../model/stored/eviction.ts';
 import type { MemberFacts } from './facts/facts.ts';
 import { blocksReplacement } from './operator-intent.ts';
 
-export const blocksDuringRestart = (
-  situation: Assessment,
-  member: MemberFacts,
-): readonly SafetyBlock[] => {
+export const blocksDuringRestart = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId, absence, graceEndMs } = member;
   if (absence === null || isRemovedByQuorate(situation, member)) return [];
   const restarting = `${instanceId} may be restarting, and has its startup grace`;
@@ -28,10 +25,7 @@ const STOPPED = 'its service was stopped on its host: start it, or replace the i
  * Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did
  * not refuse in time.
  */
-const isRemovedByQuorate = (
-  { state, observation: { nowMs, commands } }: Assessment,
-  node: MemberFacts,
-): boolean => {
+const isRemovedByQuorate = ({ state, observation: { nowMs, commands } }: Assessment, node: MemberFacts): boolean => {
   const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};
   const { retirement, fences } = state;
   if (retirement?.instanceId === node.instanceId && retirement.phase !== 'undo') return true;
@@ -45,11 +39,7 @@ const isRemovedByQuorate = (
 };
 
 /** Killing a member whose process is gone helps only if another instance can replace it. */
-export const blocksUselessKill = (
-  situation: Assessment,
-  { instanceId }: MemberFacts,
-): readonly SafetyBlock[] =>
-  situation.state.aside.some(isSame({ instanceId })) &&
-  hostOf(situation.state, instanceId)?.outage?.mayRestart === true
+export const blocksUselessKill = (situation: Assessment, { instanceId }: MemberFacts): readonly SafetyBlock[] =>
+  situation.state.aside.some(isSame({ instanceId })) && hostOf(situation.state, instanceId)?.outage?.mayRestart === true
     ? blocksReplacement(situation, instanceId)
     : [];

@@ -1,5 +1,5 @@
 /** The rules for actions that destroy nothing. permit.ts has those for the others. */
-import type { SafetyBlock, Assessment } from '../model/actions.ts';
+import type { Assessment, SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { blocksBlindAction } from './certainty.ts';
 import { blocksPausedFleet } from './operator-intent.ts';
@@ -12,10 +12,7 @@ export const blocksAnyAction = (situation: Assessment): readonly SafetyBlock[] =
 ];
 
 /** The rules for deregistering a node from the load balancer, which costs the cluster nothing and is easily undone. */
-export const blocksDeregistration = (
-  situation: Assessment,
-  instanceId: InstanceId,
-): readonly SafetyBlock[] => [
+export const blocksDeregistration = (situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => [
   ...blocksAnyAction(situation),
   ...blocksForeignTarget(situation, instanceId),
 ];

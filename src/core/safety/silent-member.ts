@@ -1,10 +1,5 @@
 /** The rules for a silent member that may hold the last copy of some data. It cannot hand that data over, but it may come back. */
-import {
-  blockedBy,
-  blockedUnlessEvicted,
-  type SafetyBlock,
-  type Assessment,
-} from '../model/actions.ts';
+import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { evictionsOf, type State } from '../model/state.ts';
 import type { MemberFacts } from './facts/facts.ts';
@@ -17,10 +12,7 @@ const needsRecheck = (situation: Assessment, member: MemberFacts): boolean =>
  * I2: the member has been asked with a long deadline (diagnosis/late-responses.ts). A quorum that has dropped the member has already waited
  * for a whole heartbeat timeout, and may split during a further wait (docs/adr/0019). Recordings of earlier versions have no rechecks.
  */
-export const blocksUntilRechecked = (
-  situation: Assessment,
-  member: MemberFacts,
-): readonly SafetyBlock[] => {
+export const blocksUntilRechecked = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId, wasRechecked, droppedBy, backups } = member;
   if (situation.observation.rechecks === undefined || wasRechecked) return [];
   const hasBackups = backups === 'synced' && otherLoss(situation, member, droppedBy) === null;
@@ -34,9 +26,7 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
   const { rechecksDue: _, ...state } = planned;
   const { failover, sides } = state;
   const isKilled = (instanceId: InstanceId): boolean =>
-    evictionsOf(state).some(
-      (each) => each.instanceId === instanceId && each.confirmedAtMs !== null,
-    );
+    evictionsOf(state).some((each) => each.instanceId === instanceId && each.confirmedAtMs !== null);
   const active = situation.nodes
     .filter(({ facts }) => needsRecheck(situation, facts) && !isKilled(facts.instanceId))
     .map(({ instanceId }) => instanceId);
@@ -48,10 +38,7 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
 };
 
 /** I13 with `prefer: data`: members that fail together may only be cut off, so none of them is evicted while the cluster lists it. */
-export const blocksSilentLastCopy = (
-  situation: Assessment,
-  member: MemberFacts,
-): readonly SafetyBlock[] => {
+export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { policy, facts } = situation;
   const { instanceId, suspicion, isResponsive, isListed, mayBeRunning } = member;
   const isCovered = suspicion?.evidence === 'silence' && !isResponsive && isListed && mayBeRunning;

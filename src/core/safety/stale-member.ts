@@ -3,14 +3,11 @@
  * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
  * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
  */
-import { blockedUnlessEvicted, type SafetyBlock, type Assessment } from '../model/actions.ts';
+import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from './facts/facts.ts';
 import { otherLoss } from './last-copy.ts';
 
-export const blocksDroppedMember = (
-  situation: Assessment,
-  member: MemberFacts,
-): readonly SafetyBlock[] => {
+export const blocksDroppedMember = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId, hangsOutsideCluster, graceEndMs } = member;
   const isInGrace = hangsOutsideCluster && situation.observation.nowMs < graceEndMs;
   const doubt = isInGrace ? reasonToWait(situation, member) : null;
@@ -26,14 +23,10 @@ const reasonToWait = (situation: Assessment, member: MemberFacts): string | null
   if (droppedBy.length === 0 && !canServe && !isOneOfTwo) return 'the other members have no quorum';
   if (synced.length === 0) {
     const present = [instanceId, ...majority, ...droppedBy];
-    return expected.every((id) => id !== null && present.includes(id))
-      ? null
-      : 'another member is missing';
+    return expected.every((id) => id !== null && present.includes(id)) ? null : 'another member is missing';
   }
   const isKnown = covered.includes(instanceId) || synced.some(({ name }) => name === instanceId);
-  return isKnown
-    ? otherLoss(situation, member, droppedBy)
-    : 'another member was lost at the same time';
+  return isKnown ? otherLoss(situation, member, droppedBy) : 'another member was lost at the same time';
 };
 
 /**

@@ -38,8 +38,7 @@ export interface CostLine {
 export const isFrugal = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
 
 /** In low-cost mode the reads would cost more than everything else together. infra/plumbing.cjs repeats this rule. */
-export const readsBalancerMetrics = (fleet: Fleet): boolean =>
-  fleet.balancerMetrics ?? !isFrugal(fleet);
+export const readsBalancerMetrics = (fleet: Fleet): boolean => fleet.balancerMetrics ?? !isFrugal(fleet);
 
 interface Fleetwise {
   readonly fleet: Fleet;
@@ -61,17 +60,8 @@ export const fleetCost = (about: Fleetwise): readonly CostLine[] => [
 ];
 
 /** The stored amount is that of a bucket in which as much expires as is added. */
-export const recordingCost = (
-  writesPerMinute: number,
-  bytesPerMinute: number,
-  prices: Prices,
-): readonly CostLine[] => [
-  line(
-    'recordings, writes',
-    [[MINUTES_A_MONTH, 'minutes'], [writesPerMinute]],
-    prices.s3PutPer1000,
-    THOUSAND,
-  ),
+export const recordingCost = (writesPerMinute: number, bytesPerMinute: number, prices: Prices): readonly CostLine[] => [
+  line('recordings, writes', [[MINUTES_A_MONTH, 'minutes'], [writesPerMinute]], prices.s3PutPer1000, THOUSAND),
   line(
     'recordings, storage',
     [
@@ -89,16 +79,14 @@ export const sharedCost = (deployed: Deployed, prices: Prices): readonly CostLin
   line('alarms of the deployment', [[deployed.sharedAlarms]], prices.alarm),
 ];
 
-export const sumOf = (lines: readonly CostLine[]): number =>
-  lines.reduce((sum, { usd }) => sum + usd, 0);
+export const sumOf = (lines: readonly CostLine[]): number => lines.reduce((sum, { usd }) => sum + usd, 0);
 
 const MILLION = { per: 1e6, name: 'a million' };
 const THOUSAND = { per: 1_000, name: 'a thousand' };
 const GB = { per: 1024 ** 3, name: 'a GB' };
 const ONE = { per: 1, name: '' };
 
-const ticksAMinute = (fleet: Fleet): number =>
-  isFrugal(fleet) ? 1 : 60_000 / fleet.policy.tickEveryMs;
+const ticksAMinute = (fleet: Fleet): number => (isFrugal(fleet) ? 1 : 60_000 / fleet.policy.tickEveryMs);
 
 const controllerCost = ({ fleet, deployed, prices }: Fleetwise): readonly CostLine[] => {
   const seconds = isFrugal(fleet) ? FRUGAL_TICK_S : WATCH_S;
@@ -107,11 +95,7 @@ const controllerCost = ({ fleet, deployed, prices }: Fleetwise): readonly CostLi
   return [
     line('schedule', [invocations], prices.schedulePerMillion, MILLION),
     line('controller, invocations', [invocations], prices.lambdaPerMillionRequests, MILLION),
-    line(
-      'controller, GB-seconds',
-      [invocations, [seconds, 's'], [gb, 'GB']],
-      prices.lambdaPerGbSecond,
-    ),
+    line('controller, GB-seconds', [invocations, [seconds, 's'], [gb, 'GB']], prices.lambdaPerGbSecond),
   ];
 };
 
@@ -153,12 +137,7 @@ const tellingCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly Co
   const lines = MINUTES_A_MONTH * ticksAMinute(fleet);
   return [
     line('metrics', [[isFrugal(fleet) ? FRUGAL_METRICS : METRICS]], prices.metric),
-    line(
-      'metrics, calls',
-      [[MINUTES_A_MONTH, 'minutes'], [calls]],
-      prices.metricCallPer1000,
-      THOUSAND,
-    ),
+    line('metrics, calls', [[MINUTES_A_MONTH, 'minutes'], [calls]], prices.metricCallPer1000, THOUSAND),
     line('alarms', [[deployed.alarms[fleet.name] ?? 0]], prices.alarm),
     line(
       'log',
@@ -176,12 +155,7 @@ const tellingCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly Co
 const BALANCER_METRICS = 4;
 
 const balancerMetricsCost = ({ prices }: Fleetwise): CostLine =>
-  line(
-    'load balancer metrics',
-    [[MINUTES_A_MONTH, 'minutes'], [BALANCER_METRICS]],
-    prices.metricReadPer1000,
-    THOUSAND,
-  );
+  line('load balancer metrics', [[MINUTES_A_MONTH, 'minutes'], [BALANCER_METRICS]], prices.metricReadPer1000, THOUSAND);
 
 type Factor = readonly [value: number, unit?: string];
 
@@ -200,5 +174,4 @@ const line = (
 };
 
 /** Six digits are as precise as the inputs. */
-const text = (value: number): string =>
-  value.toLocaleString('en-US', { maximumSignificantDigits: 6 });
+const text = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 6 });

@@ -35,14 +35,10 @@ export const auditOf = (facts: Facts): AuditReport => {
 };
 
 /** Whether something that exists could not be read. */
-export const hasGaps = (unread: readonly Unread[]): boolean =>
-  unread.some(({ isYetToCome }) => isYetToCome !== true);
+export const hasGaps = (unread: readonly Unread[]): boolean => unread.some(({ isYetToCome }) => isYetToCome !== true);
 
 /** @param span writes ms */
-export const costWords = (
-  { seconds, until, sessions, effect, when }: Cost,
-  span: (ms: number) => string,
-): string => {
+export const costWords = ({ seconds, until, sessions, effect, when }: Cost, span: (ms: number) => string): string => {
   if (effect !== undefined) return `when ${when}, ${effect}`;
   if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions when ${when}`;
   const longer = seconds == null ? null : span(seconds * 1000);
@@ -51,7 +47,5 @@ export const costWords = (
       ? `no other member ever takes its place when ${when}`
       : `${longer} more until another member works in its place when ${when}`;
   }
-  return longer === null
-    ? `failed calls without end when ${when}`
-    : `${longer} more of failed calls when ${when}`;
+  return longer === null ? `failed calls without end when ${when}` : `${longer} more of failed calls when ${when}`;
 };

@@ -13,10 +13,7 @@ import type { ControllerFacts, Sources } from './facts.ts';
 const ABSENT: ControllerFacts = { isDeployed: false, idleFor: null, isMute: false, bootsS: [] };
 
 /** @throws QuorateError */
-export const readController = async (
-  sources: Sources,
-  signal: AbortSignal,
-): Promise<ControllerFacts> => {
+export const readController = async (sources: Sources, signal: AbortSignal): Promise<ControllerFacts> => {
   const { fleet, store, nowMs } = sources;
   let row: Row;
   try {
@@ -53,10 +50,7 @@ const summaryOf = ({ watchedSinceMs, longest }: Silences, nowMs: number) => ({
 /** The audit's worst cases assume that these run. Doctor checks the whole stack. */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];
 
-const readSwitchedOff = async (
-  { clients, stage }: Sources,
-  signal: AbortSignal,
-): Promise<readonly string[]> => {
+const readSwitchedOff = async ({ clients, stage }: Sources, signal: AbortSignal): Promise<readonly string[]> => {
   const asked = FUNCTIONS.map(async (part) => {
     const name = `quorate-${stage}-${part}`;
     try {

@@ -12,10 +12,7 @@ import { readFacts } from './read.ts';
 const Known = v.array(v.string());
 
 /** @param advise tells people. @returns what came of it, for the log. @throws QuorateError when nobody could be told */
-export const auditDaily = async (
-  sources: Sources,
-  advise: (advice: Advice) => Promise<void>,
-): Promise<string> => {
+export const auditDaily = async (sources: Sources, advise: (advice: Advice) => Promise<void>): Promise<string> => {
   const { name } = sources.fleet;
   const report = auditOf(await readFacts(sources));
   if (!report.isGroupRead) return `${name}: the group could not be read`;

@@ -83,18 +83,14 @@ const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly 
   if (read === undefined || isSame(remedied[of], chain[of])) return [];
   // Where two settings each keep users waiting, neither helps alone: so each is tried in a chain that is right otherwise, too.
   const onlyThisWrong = { ...best, [of]: chain[of] };
-  const now = rule.effect
-    ? [rule.effect]
-    : worstOf([...costsOf(chain, remedied), ...costsOf(onlyThisWrong, best)]);
+  const now = rule.effect ? [rule.effect] : worstOf([...costsOf(chain, remedied), ...costsOf(onlyThisWrong, best)]);
   const alone = worstOf([
     ...costsOf(withoutQuorate(chain), withoutQuorate(remedied)),
     ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
   ]);
   const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + ALONE }));
   if (costs.length === 0) return [];
-  const isMuch = costs.some(
-    ({ seconds }: Cost) => seconds === undefined || isOver(seconds, MUCH_S),
-  );
+  const isMuch = costs.some(({ seconds }: Cost) => seconds === undefined || isOver(seconds, MUCH_S));
   return [
     {
       name,
@@ -109,11 +105,9 @@ const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly 
   ];
 };
 
-const isSame = (one: unknown, other: unknown): boolean =>
-  JSON.stringify(one) === JSON.stringify(other);
+const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) === JSON.stringify(other);
 
-const isOver = (seconds: number | null, leastS: number): boolean =>
-  seconds === null || seconds >= leastS;
+const isOver = (seconds: number | null, leastS: number): boolean => seconds === null || seconds >= leastS;
 
 /** What the one chain costs more than the better one. */
 const costsOf = (chain: RecoverySettings, better: RecoverySettings): readonly Cost[] => {
@@ -161,7 +155,6 @@ const SEVERITIES = { high: 2, medium: 1, low: 0 } as const;
 /** Severity first, then what never ends, then sessions and seconds: a tenth of the sessions weighs as much as 100 s. */
 const weightOf = ({ severity, costs }: Finding): number =>
   costs.reduce(
-    (sum, { seconds, sessions = 0 }) =>
-      sum + (seconds === null ? 10_000 : (seconds ?? 0)) + 1_000 * sessions,
+    (sum, { seconds, sessions = 0 }) => sum + (seconds === null ? 10_000 : (seconds ?? 0)) + 1_000 * sessions,
     SEVERITIES[severity] * 1_000_000,
   );

@@ -6,7 +6,7 @@
 import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
 import { shellWord } from '../../text/shell-word.ts';
 import type { Names } from './part.ts';
-import type { RecoverySettings, Check } from './recovery-settings.ts';
+import type { Check, RecoverySettings } from './recovery-settings.ts';
 
 export interface Rule {
   /** Its row in docs/audit.md. */
@@ -43,8 +43,7 @@ const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_tar
 const CHECK: Check = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
 /** The longest that a profile tolerates. */
 const PATIENT = { ...DEFAULT_POLICY, ...PROFILES.careful };
-const slownessOf = ({ intervalS, failures, successes }: Check): number =>
-  intervalS * Math.max(failures, successes);
+const slownessOf = ({ intervalS, failures, successes }: Check): number => intervalS * Math.max(failures, successes);
 const quicker = (check: Check): Check => ({
   intervalS: Math.min(check.intervalS, CHECK.intervalS),
   timeoutS: Math.min(check.timeoutS, CHECK.timeoutS),
@@ -63,11 +62,7 @@ const scaling = (command: string, { group }: Names, options: string): string =>
   `aws autoscaling ${command} --auto-scaling-group-name ${shellWord(group)} ${options}`;
 
 /** A property of Hazelcast's. Where its configuration has it, a flag changes nothing. */
-const property = (
-  name: string,
-  value: number | string,
-  caution = '',
-): Pick<Rule, 'remedy' | 'flags'> => ({
+const property = (name: string, value: number | string, caution = ''): Pick<Rule, 'remedy' | 'flags'> => ({
   remedy: (_, { configured }) =>
     (configured.includes(name)
       ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one at a time`
@@ -94,15 +89,12 @@ export const RULES: readonly Rule[] = [
   {
     name: 'no tag',
     of: 'isTagged',
-    remedy:
-      'tag the group with quorate:fleet=NAME, propagated at launch, and the instances that are there already',
+    remedy: 'tag the group with quorate:fleet=NAME, propagated at launch, and the instances that are there already',
     commands: (_, { fleet, group, untagged }) => [
       `aws autoscaling create-or-update-tags --tags ${shellWord(`ResourceId=${group},ResourceType=auto-scaling-group,Key=quorate:fleet,Value=${fleet},PropagateAtLaunch=true`)}`,
       ...(untagged.length === 0
         ? []
-        : [
-            `aws ec2 create-tags --resources ${untagged.join(' ')} --tags Key=quorate:fleet,Value=${fleet}`,
-          ]),
+        : [`aws ec2 create-tags --resources ${untagged.join(' ')} --tags Key=quorate:fleet,Value=${fleet}`]),
     ],
     source: 'docs/runbook.md, I11',
   },
@@ -138,8 +130,7 @@ export const RULES: readonly Rule[] = [
   {
     name: 'no canary',
     of: 'namesStuck',
-    remedy:
-      "set member.cluster in the fleets file to the members' cluster name, and leave the canary on",
+    remedy: "set member.cluster in the fleets file to the members' cluster name, and leave the canary on",
     source: 'docs/runbook.md, Stuck',
   },
   {
@@ -184,8 +175,7 @@ export const RULES: readonly Rule[] = [
     of: 'protectedMembers',
     right: ({ protectedMembers, members }) => ({
       // A group without instances says nothing about the size of its cluster.
-      protectedMembers:
-        members === 0 || protectedMembers < members ? protectedMembers : members - 1,
+      protectedMembers: members === 0 || protectedMembers < members ? protectedMembers : members - 1,
     }),
     effect: {
       effect: 'all operations on protected data fail until a replacement has joined',
@@ -240,8 +230,7 @@ export const RULES: readonly Rule[] = [
     name: 'wrong unit',
     of: 'hasUnit',
     effect: {
-      effect:
-        'Quorate ignores that unit, and cannot keep the member down if another unit restarts it',
+      effect: 'Quorate ignores that unit, and cannot keep the member down if another unit restarts it',
       when: 'a member fails or is replaced',
     },
     remedy:
@@ -263,10 +252,7 @@ export const RULES: readonly Rule[] = [
     commands: (_, { asking, ownPage }) =>
       ownPage === null
         ? []
-        : asking.map(
-            (arn) =>
-              `aws elbv2 modify-target-group --target-group-arn ${arn} --health-check-path ${ownPage}`,
-          ),
+        : asking.map((arn) => `aws elbv2 modify-target-group --target-group-arn ${arn} --health-check-path ${ownPage}`),
     source: 'docs/tuning.md, "Recommended settings"',
   },
   {
@@ -300,13 +286,10 @@ export const RULES: readonly Rule[] = [
     of: 'deregistrationS',
     // Members that shut down gracefully hand their data over by themselves, however many stop together.
     right: ({ deregistrationS, stopsGracefully }) => ({
-      deregistrationS: stopsGracefully
-        ? deregistrationS
-        : Math.max(deregistrationS, DEREGISTRATION_S),
+      deregistrationS: stopsGracefully ? deregistrationS : Math.max(deregistrationS, DEREGISTRATION_S),
     }),
     effect: {
-      effect:
-        'Quorate has too little time to stop the members one at a time, and sessions are lost',
+      effect: 'Quorate has too little time to stop the members one at a time, and sessions are lost',
       when: 'Auto Scaling terminates several instances at once',
     },
     remedy: `set deregistration_delay.timeout_seconds of the target group to at least ${DEREGISTRATION_S}, or set hazelcast.shutdownhook.policy to GRACEFUL`,
@@ -332,8 +315,7 @@ export const RULES: readonly Rule[] = [
     name: 'short grace period',
     of: 'graceS',
     right: ({ graceS, bootS }) => ({ graceS: Math.max(graceS, Math.ceil(2 * (bootS ?? 0))) }),
-    remedy: ({ graceS }) =>
-      `set the group's HealthCheckGracePeriod to ${graceS} s, twice a slow boot`,
+    remedy: ({ graceS }) => `set the group's HealthCheckGracePeriod to ${graceS} s, twice a slow boot`,
     commands: ({ graceS }, names) => [
       scaling('update-auto-scaling-group', names, `--health-check-grace-period ${graceS}`),
     ],
@@ -343,9 +325,7 @@ export const RULES: readonly Rule[] = [
     name: 'suspended processes',
     of: 'replaces',
     remedy: 'resume them, once you know who suspended them and why',
-    commands: (_, names) => [
-      scaling('resume-processes', names, `--scaling-processes ${names.suspended.join(' ')}`),
-    ],
+    commands: (_, names) => [scaling('resume-processes', names, `--scaling-processes ${names.suspended.join(' ')}`)],
     source: `${SCALING}/as-suspend-resume-processes.html`,
   },
   {

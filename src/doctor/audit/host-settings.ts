@@ -36,8 +36,7 @@ export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: 
   );
 };
 
-const namesOf = (hosts: readonly HostFacts[]): string =>
-  listed(hosts.map(({ instanceId }) => instanceId));
+const namesOf = (hosts: readonly HostFacts[]): string => listed(hosts.map(({ instanceId }) => instanceId));
 
 const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
 
@@ -46,8 +45,7 @@ const unitProblemOf = (host: HostFacts): string | null => {
   const { LoadState, ActiveState, owner = 'unit' } = host.settings;
   if (LoadState === 'not-found') return 'is unknown to systemd';
   if (ActiveState === undefined || !isRead(host)) return null;
-  if (ActiveState === 'inactive' || ActiveState === 'failed')
-    return `is ${ActiveState} while the member runs`;
+  if (ActiveState === 'inactive' || ActiveState === 'failed') return `is ${ActiveState} while the member runs`;
   return owner === 'unit' ? null : 'is not the unit of the member alone';
 };
 
@@ -164,9 +162,7 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   const maps = hosts.flatMap((host) =>
     sessions === null
       ? host.maps.filter(({ name }) => !name.startsWith('__'))
-      : sessions.maps.flatMap((name) =>
-          isMapRead(host, name) ? (entryFor(name, host.maps) ?? []) : [],
-        ),
+      : sessions.maps.flatMap((name) => (isMapRead(host, name) ? (entryFor(name, host.maps) ?? []) : [])),
   );
   const backups = Math.min(...maps.map((map) => map.backups));
   const least = mapsIn(maps.filter((map) => map.backups === backups));
@@ -186,17 +182,9 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
           chain: { backups },
           told: { backups: `backup-count is ${backups} for ${listed(least)}` },
         },
-    flag(
-      'mergesWrites',
-      discarding,
-      `merge-policy is DiscardMergePolicy for ${listed(discarding)}`,
-    ),
+    flag('mergesWrites', discarding, `merge-policy is DiscardMergePolicy for ${listed(discarding)}`),
     flag('spreadsCopies', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
-    flag(
-      'stopsGracefully',
-      hasty,
-      `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(hasty)}`,
-    ),
+    flag('stopsGracefully', hasty, `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(hasty)}`),
   );
 };
 
@@ -224,9 +212,7 @@ const protection = (hosts: readonly HostFacts[]): Part => {
 const entryFor = (map: string, entries: readonly MapFacts[]): MapFacts | undefined => {
   const fits = ({ name }: MapFacts): boolean => {
     const at = name.indexOf('*');
-    return (
-      at >= 0 && map.startsWith(name.slice(0, at)) && map.slice(at).endsWith(name.slice(at + 1))
-    );
+    return at >= 0 && map.startsWith(name.slice(0, at)) && map.slice(at).endsWith(name.slice(at + 1));
   };
   return (
     entries.find(({ name }) => name === map) ??
@@ -235,9 +221,7 @@ const entryFor = (map: string, entries: readonly MapFacts[]): MapFacts | undefin
   );
 };
 
-const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [
-  ...new Set(maps.map(({ name }) => name)),
-];
+const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [...new Set(maps.map(({ name }) => name))];
 
 /** Members of 4.x and 5.x let Quorate in as a client. Others, and those that do not, are read by their REST API alone. */
 const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): Part => {
@@ -250,8 +234,7 @@ const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boo
 const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
   const { rest, 'hazelcast.rest.enabled': property } = host.settings;
   if (HAS_CLIENTS.includes(version)) return rest === 'false';
-  const hasHealthCheck =
-    host.settings['hazelcast.http.healthcheck.enabled']?.toLowerCase() === 'true';
+  const hasHealthCheck = host.settings['hazelcast.http.healthcheck.enabled']?.toLowerCase() === 'true';
   if (version === '3.x' && rest === undefined && hasHealthCheck) return false;
   const set = (rest ?? property)?.toLowerCase();
   return set === undefined ? version === '3.x' && !hasOptionsFile(host) : set === 'false';
@@ -269,11 +252,7 @@ export const unreadHosts = (
   fleet: Fleet,
 ): readonly Unread[] => {
   const late = asked.filter((id) => hosts.every(({ instanceId }) => instanceId !== id));
-  const unread = (
-    what: string,
-    holds: (host: HostFacts) => boolean,
-    why: string,
-  ): readonly Unread[] => {
+  const unread = (what: string, holds: (host: HostFacts) => boolean, why: string): readonly Unread[] => {
     const some = hosts.filter((host) => isRead(host) && holds(host));
     return some.length === 0 ? [] : [{ what: `${what} on ${namesOf(some)}`, why }];
   };

@@ -7,8 +7,7 @@ const MAP = /^([^\s?]+) (\d+) (\d+)(?: ([^\s?]+))?$/;
 const REPEATED = ['map', 'protection'];
 
 /** Whether the script ran to its end, and SSM kept all that it printed. */
-export const isComplete = (output: string): boolean =>
-  /^\s*(done\s*$|(failed|refused): )/m.test(output);
+export const isComplete = (output: string): boolean => /^\s*(done\s*$|(failed|refused): )/m.test(output);
 
 export const readHostText = (instanceId: string, output: string): HostFacts => {
   const all = output.split('\n').map((line) => line.trim());
@@ -39,9 +38,7 @@ export const readHostText = (instanceId: string, output: string): HostFacts => {
 
 const mapOf = (text: string): readonly MapFacts[] => {
   const [, name, copies, spare, mergePolicy = ''] = MAP.exec(text) ?? [];
-  return name === undefined
-    ? []
-    : [{ name: nameOf(name), backups: Number(copies) + Number(spare), mergePolicy }];
+  return name === undefined ? [] : [{ name: nameOf(name), backups: Number(copies) + Number(spare), mergePolicy }];
 };
 
 const protectionOf = (text: string): ProtectionFacts => {

@@ -4,7 +4,7 @@ import { AnswerUnusable } from '../../aws/inventory/group.ts';
 import { createOutputReader } from '../../aws/recording/command-output.ts';
 import { slicesOf } from '../../aws/sdk/call.ts';
 import { memberParameters } from '../../aws/ssm/member-parameters.ts';
-import { runDocument, outputOf } from '../../aws/ssm/run-document.ts';
+import { outputOf, runDocument } from '../../aws/ssm/run-document.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts } from './facts.ts';

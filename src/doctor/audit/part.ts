@@ -50,9 +50,7 @@ type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean
 
 /** A setting that is right unless there is something that speaks against it. */
 export const flag = (name: Flag, against: readonly unknown[], words: string): Part =>
-  against.length === 0
-    ? { chain: { [name]: true }, told: {} }
-    : { chain: { [name]: false }, told: { [name]: words } };
+  against.length === 0 ? { chain: { [name]: true }, told: {} } : { chain: { [name]: false }, told: { [name]: words } };
 
 const MOST = 5;
 

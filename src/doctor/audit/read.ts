@@ -97,24 +97,15 @@ const reading = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
   }
 };
 
-const describeGroup = async (
-  { fleet, clients }: Sources,
-  abortSignal: AbortSignal,
-): Promise<AutoScalingGroup> => {
+const describeGroup = async ({ fleet, clients }: Sources, abortSignal: AbortSignal): Promise<AutoScalingGroup> => {
   const client = clients.retried.autoScaling;
   const pages = await pagesOf(
     'autoscaling:DescribeAutoScalingGroups',
-    paginateDescribeAutoScalingGroups(
-      { client },
-      { AutoScalingGroupNames: [fleet.group] },
-      { abortSignal },
-    ),
+    paginateDescribeAutoScalingGroups({ client }, { AutoScalingGroupNames: [fleet.group] }, { abortSignal }),
   );
   const [found] = pages.flatMap(({ AutoScalingGroups = [] }) => AutoScalingGroups);
   if (found !== undefined) return found;
-  throw new AnswerUnusable(
-    `there is no Auto Scaling group "${fleet.group}" in this account and region`,
-  );
+  throw new AnswerUnusable(`there is no Auto Scaling group "${fleet.group}" in this account and region`);
 };
 
 const groupOf = (found: AutoScalingGroup): GroupFacts => ({
@@ -153,9 +144,7 @@ const readUntagged = async (
     [...found.values()]
       // EC2 takes the tags of a terminated one off.
       .filter(({ State }) => State?.Name !== 'terminated')
-      .filter(({ Tags = [] }) =>
-        Tags.every(({ Key, Value }) => Key !== FLEET_TAG || Value !== fleet.name),
-      )
+      .filter(({ Tags = [] }) => Tags.every(({ Key, Value }) => Key !== FLEET_TAG || Value !== fleet.name))
       .map(({ InstanceId: id = '' }) => id)
   );
 };

@@ -17,12 +17,7 @@ export interface RecoverySettings {
   // Quorate.
   readonly policy: Pick<
     Policy,
-    | 'tickEveryMs'
-    | 'probeDeadlineMs'
-    | 'silenceToleranceMs'
-    | 'faultToleranceMs'
-    | 'lastLookDeadlineMs'
-    | 'captureMs'
+    'tickEveryMs' | 'probeDeadlineMs' | 'silenceToleranceMs' | 'faultToleranceMs' | 'lastLookDeadlineMs' | 'captureMs'
   >;
   readonly isDeployed: boolean;
   /** `mode: act`. */

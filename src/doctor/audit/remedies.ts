@@ -22,9 +22,7 @@ export const toleranceFindings = ({ fleet: { policy }, controller }: Facts): rea
   const { silenceToleranceMs, witnessedToleranceMs = Infinity } = policy;
   const toleranceMs = Math.min(silenceToleranceMs, witnessedToleranceMs);
   if (longestMs <= toleranceMs) return [];
-  const profile = (['balanced', 'careful'] as const).find(
-    (name) => PROFILES[name].silenceToleranceMs > longestMs,
-  );
+  const profile = (['balanced', 'careful'] as const).find((name) => PROFILES[name].silenceToleranceMs > longestMs);
   const change =
     profile === undefined
       ? `policy.silenceTolerance to ${formatDuration(Math.ceil(longestMs / 500) * 1_000)}`
@@ -34,9 +32,7 @@ export const toleranceFindings = ({ fleet: { policy }, controller }: Facts): rea
       name: REMEDY_FINDINGS.tolerance,
       severity: 'high',
       read: `a member was silent for ${seconds(longestMs)} in the last 30 days, and recovered by itself; the tolerance is ${seconds(toleranceMs)}`,
-      costs: [
-        { effect: 'Quorate may kill a member that would recover', when: 'that happens again' },
-      ],
+      costs: [{ effect: 'Quorate may kill a member that would recover', when: 'that happens again' }],
       remedy: `remove the cause of the pause, or set ${change}, and deploy`,
       ...NO_COMMANDS,
       source: 'docs/safety.md, "The profile fast"',
@@ -54,17 +50,14 @@ const restart = ({ fleet: { member } }: Facts): Finding => ({
   name: REMEDY_FINDINGS.restart,
   severity: 'low',
   read: 'policy.restart is off',
-  costs: [
-    { effect: 'the cluster waits for a new instance to boot', when: 'a member hangs or crashes' },
-  ],
+  costs: [{ effect: 'the cluster waits for a new instance to boot', when: 'a member hangs or crashes' }],
   remedy: `set policy.restart: true and deploy${member.service === null ? ', if a container engine runs the member; doctor checks that' : ''}`,
   ...NO_COMMANDS,
   source: 'docs/how-it-works.md, "Drain, restart, replace"',
 });
 
 const fast = ({ fleet: { policy }, controller }: Facts): readonly Finding[] => {
-  const { quietMs = 0, longestMs = 0 } =
-    (controller.ok ? controller.value.silences : undefined) ?? {};
+  const { quietMs = 0, longestMs = 0 } = (controller.ok ? controller.value.silences : undefined) ?? {};
   const isAdvisable = quietMs >= QUIET_DAYS * DAY_MS && longestMs <= FAST.witnessedToleranceMs;
   if (!isAdvisable || policy.witnessedToleranceMs !== undefined) return [];
   const effect = `requests wait for ${seconds(policy.silenceToleranceMs)} of tolerance instead of ${seconds(FAST.witnessedToleranceMs)}`;

@@ -18,12 +18,10 @@ interface Loss {
 
 export const lossesOf = (chain: RecoverySettings): readonly Loss[] => {
   const { members, backups, zoneMembers, surplus, pooled } = chain;
-  const lost = (gone: number, all = members): number =>
-    lostShare(all, backups + 1, Math.min(gone, all));
+  const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
   const isSpread = chain.spreadsCopies && zoneMembers < members && backups > 0;
   // The sick one, and a healthy one that Auto Scaling takes beside it. Quorate keeps it from that.
-  const isCulled =
-    chain.asksCluster && chain.believesBalancer && chain.replaces && !isAtWork(chain);
+  const isCulled = chain.asksCluster && chain.believesBalancer && chain.replaces && !isAtWork(chain);
   return [
     { when: 'a member is lost', share: lost(1) },
     { when: 'a zone is lost', share: isSpread ? 0 : lost(zoneMembers) },

@@ -3,16 +3,7 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import type { ControllerFacts, Facts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { hostSettings, unreadHosts } from './host-settings.ts';
-import {
-  flag,
-  listed,
-  type Names,
-  NOTHING,
-  type Part,
-  type Told,
-  together,
-  type Unread,
-} from './part.ts';
+import { flag, listed, type Names, NOTHING, type Part, type Told, together, type Unread } from './part.ts';
 import { type RecoverySettings, WELL_SET } from './recovery-settings.ts';
 
 export interface Settings {
@@ -33,8 +24,7 @@ export const settingsOf = (facts: Facts): Settings => {
     else if (group.ok || reading === controller) unread.push({ what, why: reading.error });
   };
   if (group.ok) parts.push(groupSettings(group.value, fleet.name));
-  else
-    unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
+  else unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
   take('the tags of its instances', tags, (bare) => {
     if (bare.length === 0) return NOTHING;
     const words = `no tag quorate:fleet=${fleet.name} on ${listed(bare)}`;
@@ -150,9 +140,7 @@ const groupSettings = (group: GroupFacts, name: string): Part => {
 
 /** A hook counts in the worst cases, but is no finding: it may be waiting for a safe cluster, and a shorter timeout would lose data. */
 const hookSettings = (hooks: readonly HookFacts[]): Part => {
-  const timeouts = hooks
-    .filter(({ isTermination }) => isTermination)
-    .map(({ timeoutS }) => timeoutS);
+  const timeouts = hooks.filter(({ isTermination }) => isTermination).map(({ timeoutS }) => timeoutS);
   return { chain: { hookS: Math.max(0, ...timeouts) }, told: {} };
 };
 

@@ -3,7 +3,7 @@
  * whole. It begins at the unlucky moment, when a look has just ended. Every way out is a list of stretches that follow each other, and the
  * quickest way counts. `test/audit/worst-cases.test.ts` holds the sums to what the lab measured, within a fifth.
  */
-import type { RecoverySettings, Check } from './recovery-settings.ts';
+import type { Check, RecoverySettings } from './recovery-settings.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',
@@ -47,15 +47,11 @@ const REREAD_S = 3;
 const LAUNCH_S = 12;
 
 /** Until a target that fails is unhealthy: it may have passed a check a moment ago. */
-const slowest = ({ intervalS, timeoutS, failures }: Check): number =>
-  intervalS * failures + timeoutS;
+const slowest = ({ intervalS, timeoutS, failures }: Check): number => intervalS * failures + timeoutS;
 const lengthOf = (way: Way): number => way.reduce((sum, { s }) => sum + s, 0);
 
 const shortest = (ways: readonly (Way | null)[]): Way | null =>
-  ways.reduce(
-    (best, way) => (way !== null && (best === null || lengthOf(way) < lengthOf(best)) ? way : best),
-    null,
-  );
+  ways.reduce((best, way) => (way !== null && (best === null || lengthOf(way) < lengthOf(best)) ? way : best), null);
 
 const stretch = (what: string, s: number): Stretch => ({ what, s });
 
@@ -86,12 +82,7 @@ const decided = (chain: RecoverySettings, fault: Fault): Way => {
 };
 
 export const isAtWork = (chain: RecoverySettings): boolean =>
-  chain.isDeployed &&
-  chain.acts &&
-  chain.isTagged &&
-  chain.isWatching &&
-  chain.isReadable &&
-  chain.members > 1;
+  chain.isDeployed && chain.acts && chain.isTagged && chain.isWatching && chain.isReadable && chain.members > 1;
 
 const byQuorate = (chain: RecoverySettings, fault: Fault): Way | null => {
   if (!isAtWork(chain) || (fault === 'stuck' && !chain.namesStuck)) return null;

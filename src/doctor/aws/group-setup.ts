@@ -89,14 +89,11 @@ export const readGroupSetup = async (
 
 /** Each template once. The group's own is launched only by overrides that have none, or where there are no overrides. */
 const templatesOf = (group: AutoScalingGroup): readonly TemplateUse[] => {
-  const { LaunchTemplateSpecification, Overrides = [] } =
-    group.MixedInstancesPolicy?.LaunchTemplate ?? {};
+  const { LaunchTemplateSpecification, Overrides = [] } = group.MixedInstancesPolicy?.LaunchTemplate ?? {};
   const base = group.LaunchTemplate ?? LaunchTemplateSpecification;
   if (base === undefined) return [];
   if (Overrides.length === 0) return [{ template: base }];
-  const byTemplate = Map.groupBy(Overrides, (each) =>
-    JSON.stringify(each.LaunchTemplateSpecification ?? base),
-  );
+  const byTemplate = Map.groupBy(Overrides, (each) => JSON.stringify(each.LaunchTemplateSpecification ?? base));
   return [...byTemplate.values()].map((overrides) => ({
     template: overrides[0]?.LaunchTemplateSpecification ?? base,
     instanceTypes: overrides.flatMap(({ InstanceType }) => InstanceType ?? []),

@@ -3,7 +3,7 @@
 import { slicesOf } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { memberParameters } from '../../aws/ssm/member-parameters.ts';
-import { runDocument, outputOf } from '../../aws/ssm/run-document.ts';
+import { outputOf, runDocument } from '../../aws/ssm/run-document.ts';
 import type { Clock } from '../../controller/ports.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 

@@ -1,8 +1,5 @@
 /** What stands between a launch and service, and how the last launch ended. Each function throws CallFailed. */
-import {
-  DescribeLifecycleHooksCommand,
-  DescribeScalingActivitiesCommand,
-} from '@aws-sdk/client-auto-scaling';
+import { DescribeLifecycleHooksCommand, DescribeScalingActivitiesCommand } from '@aws-sdk/client-auto-scaling';
 import { call } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { quoted } from '../../text/printable.ts';
@@ -50,8 +47,7 @@ export const readLaunchFailure = async (
   const { Activities = [] } = await call('autoscaling:DescribeScalingActivities', answer);
   // Only the description tells a launch from other activities.
   const last = Activities.find(
-    ({ Description = '', StatusCode = '' }) =>
-      Description.startsWith('Launching') && ENDED.includes(StatusCode),
+    ({ Description = '', StatusCode = '' }) => Description.startsWith('Launching') && ENDED.includes(StatusCode),
   );
   return last === undefined || last.StatusCode === 'Successful'
     ? null

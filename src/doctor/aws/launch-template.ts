@@ -1,8 +1,5 @@
 /** What a group would launch. AWS checks that a template's parts exist only when the group is changed or launches. */
-import {
-  DescribeLaunchConfigurationsCommand,
-  type LaunchTemplateSpecification,
-} from '@aws-sdk/client-auto-scaling';
+import { DescribeLaunchConfigurationsCommand, type LaunchTemplateSpecification } from '@aws-sdk/client-auto-scaling';
 import {
   DescribeImagesCommand,
   DescribeInstanceTypesCommand,
@@ -78,9 +75,7 @@ const readTemplate = async (
     image: data.ImageId,
     instanceTypes: data.InstanceType === undefined ? [] : [data.InstanceType],
     keyName: data.KeyName,
-    securityGroups: [primary?.Groups, data.SecurityGroupIds, data.SecurityGroups].flatMap(
-      (groups) => groups ?? [],
-    ),
+    securityGroups: [primary?.Groups, data.SecurityGroupIds, data.SecurityGroups].flatMap((groups) => groups ?? []),
     profile: profileNameOf(data.IamInstanceProfile?.Arn ?? data.IamInstanceProfile?.Name),
     hasMetadata: data.MetadataOptions?.HttpEndpoint !== 'disabled',
     isTerminationProtected: data.DisableApiTermination === true,
@@ -94,8 +89,7 @@ const readConfiguration = async (
 ): Promise<LaunchSettings | null> => {
   const command = new DescribeLaunchConfigurationsCommand({ LaunchConfigurationNames: [name] });
   const answer = retried.autoScaling.send(command, { abortSignal });
-  const [data] =
-    (await call('autoscaling:DescribeLaunchConfigurations', answer)).LaunchConfigurations ?? [];
+  const [data] = (await call('autoscaling:DescribeLaunchConfigurations', answer)).LaunchConfigurations ?? [];
   if (data === undefined) return null;
   return {
     image: data.ImageId,
@@ -114,12 +108,7 @@ export const findLaunchRefusals = async (
   settings: LaunchSettings,
   signal: AbortSignal,
 ): Promise<readonly string[]> =>
-  (
-    await Promise.all([
-      imageRefusals(clients, settings, signal),
-      keyRefusals(clients, settings, signal),
-    ])
-  ).flat();
+  (await Promise.all([imageRefusals(clients, settings, signal), keyRefusals(clients, settings, signal)])).flat();
 
 const imageRefusals = async (
   { retried: { ec2 } }: Clients,
@@ -136,8 +125,7 @@ const imageRefusals = async (
   const types = ec2.send(new DescribeInstanceTypesCommand({ Filters }), { abortSignal });
   const { InstanceTypes = [] } = await call('ec2:DescribeInstanceTypes', types);
   return InstanceTypes.filter(
-    ({ ProcessorInfo }) =>
-      ProcessorInfo?.SupportedArchitectures?.every((each) => each !== found.Architecture) === true,
+    ({ ProcessorInfo }) => ProcessorInfo?.SupportedArchitectures?.every((each) => each !== found.Architecture) === true,
   ).map(({ InstanceType }) => `its ${found.Architecture} image does not run on ${InstanceType}`);
 };
 

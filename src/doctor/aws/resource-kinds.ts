@@ -1,10 +1,6 @@
 /** For each type of resource: how to read it as it is now, which properties must be as deployed, and the commands that restore them. */
 import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch';
-import {
-  DescribeConnectionCommand,
-  DescribeRuleCommand,
-  ListTargetsByRuleCommand,
-} from '@aws-sdk/client-eventbridge';
+import { DescribeConnectionCommand, DescribeRuleCommand, ListTargetsByRuleCommand } from '@aws-sdk/client-eventbridge';
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { GetScheduleCommand } from '@aws-sdk/client-scheduler';
 import { DescribeDocumentCommand } from '@aws-sdk/client-ssm';
@@ -55,13 +51,7 @@ const readFunction: Read = async ({ name, properties }, { clients, abortSignal }
       now: reserved ?? 'none',
       restore:
         typeof deployed === 'number'
-          ? [
-              'lambda',
-              'put-function-concurrency',
-              ...target,
-              '--reserved-concurrent-executions',
-              `${deployed}`,
-            ]
+          ? ['lambda', 'put-function-concurrency', ...target, '--reserved-concurrent-executions', `${deployed}`]
           : ['lambda', 'delete-function-concurrency', ...target],
     },
     setting('MemorySize', '--memory-size'),
@@ -109,9 +99,10 @@ const readSchedule: Read = async ({ name, properties }, { clients, abortSignal }
   }).flatMap(([option, value]) => [`--${option}`, String(value)]);
   const restore = ['scheduler', 'update-schedule', ...options];
   const input = { deployed: field(properties['Target'], 'Input'), now: now.Target?.Input };
-  return [...same(properties, now, 'State', 'ScheduleExpression'), { name: 'Input', ...input }].map(
-    (each) => ({ ...each, restore }),
-  );
+  return [...same(properties, now, 'State', 'ScheduleExpression'), { name: 'Input', ...input }].map((each) => ({
+    ...each,
+    restore,
+  }));
 };
 
 const readAlarm: Read = async ({ name, properties }, { clients, abortSignal }) => {
@@ -148,9 +139,7 @@ const readConnection: Read = async ({ name }, { clients, abortSignal }) => {
 };
 
 /** infra/doctor-reads.cjs has the permissions for these. */
-export const RESOURCE_KINDS: Readonly<
-  Record<string, { readonly noun: string; readonly read: Read }>
-> = {
+export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: Read }>> = {
   'AWS::Lambda::Function': { noun: 'function', read: readFunction },
   'AWS::Events::Rule': { noun: 'rule', read: readRule },
   'AWS::Scheduler::Schedule': { noun: 'schedule', read: readSchedule },

@@ -15,11 +15,7 @@ import { balancerOf } from '../../config/balancer-arn.ts';
 import type { InstanceRef } from '../../core/model/observed/identity.ts';
 import { readProberPlaces } from './subnets.ts';
 
-type Allows = (
-  peers: readonly SecurityGroup[],
-  port: number,
-  addresses?: readonly string[],
-) => boolean;
+type Allows = (peers: readonly SecurityGroup[], port: number, addresses?: readonly string[]) => boolean;
 
 /** A rule for a narrower range than all addresses counts only where the peer's addresses are given: a rule beside it does no harm. */
 export interface SecurityGroup {
@@ -71,13 +67,8 @@ const readAll = async (
   );
   const nodes = first.filter((id) => others.every((groups) => groups.includes(id)));
   const Values = [...probers, ...nodes, ...balancer];
-  const groups = await readSecurityGroups(
-    parts.clients,
-    [{ Name: 'group-id', Values }],
-    abortSignal,
-  );
-  const among = (wanted: readonly string[]): readonly SecurityGroup[] =>
-    groups.filter(({ id }) => wanted.includes(id));
+  const groups = await readSecurityGroups(parts.clients, [{ Name: 'group-id', Values }], abortSignal);
+  const among = (wanted: readonly string[]): readonly SecurityGroup[] => groups.filter(({ id }) => wanted.includes(id));
   return { probers: among(probers), nodes: among(nodes), balancer: among(balancer), prefixLists };
 };
 

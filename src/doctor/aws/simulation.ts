@@ -58,10 +58,7 @@ export const simulate = async (
         ResourceArns: [...resources],
         ContextEntries,
       });
-      const answer = await call(
-        'iam:SimulatePrincipalPolicy',
-        client.send(command, { abortSignal }),
-      );
+      const answer = await call('iam:SimulatePrincipalPolicy', client.send(command, { abortSignal }));
       return (answer.EvaluationResults ?? []).flatMap((result) => denialIn(role, result));
     });
     denials.push(...(await Promise.all(asked)).flat());
@@ -77,15 +74,11 @@ const entry = (name: string, value: string): ContextEntry => ({
 
 export const denialIn = (role: string, result: EvaluationResult): readonly Denial[] => {
   const { EvalActionName: action = '', ResourceSpecificResults = [] } = result;
-  const decisions = [
-    result.EvalDecision,
-    ...ResourceSpecificResults.map((each) => each.EvalResourceDecision),
-  ];
+  const decisions = [result.EvalDecision, ...ResourceSpecificResults.map((each) => each.EvalResourceDecision)];
   if (decisions.every((decision) => decision === 'allowed')) return [];
   const policies = (result.MatchedStatements ?? []).flatMap((each) => each.SourcePolicyId ?? []);
   const denial = { role, action, policies };
-  if (result.OrganizationsDecisionDetail?.AllowedByOrganizations === false)
-    return [{ ...denial, by: 'organization' }];
+  if (result.OrganizationsDecisionDetail?.AllowedByOrganizations === false) return [{ ...denial, by: 'organization' }];
   if (result.PermissionsBoundaryDecisionDetail?.AllowedByPermissionsBoundary === false)
     return [{ ...denial, by: 'boundary' }];
   return [{ ...denial, by: decisions.includes('explicitDeny') ? 'deny' : 'omission' }];

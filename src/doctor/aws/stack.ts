@@ -1,9 +1,5 @@
 /** The deployed stack's resources, as CloudFormation has them. Doctor takes its list from here, so a new resource needs no new check. */
-import {
-  CloudFormationClient,
-  GetTemplateCommand,
-  paginateListStackResources,
-} from '@aws-sdk/client-cloudformation';
+import { CloudFormationClient, GetTemplateCommand, paginateListStackResources } from '@aws-sdk/client-cloudformation';
 import * as v from 'valibot';
 import { AnswerUnusable } from '../../aws/inventory/group.ts';
 import { call, pagesOf } from '../../aws/sdk/call.ts';
@@ -34,10 +30,7 @@ export const readStack = async (
 ): Promise<readonly StackResource[]> => {
   const client = new CloudFormationClient(options(RETRIED_ATTEMPTS));
   const [{ TemplateBody = '' }, pages] = await Promise.all([
-    call(
-      'cloudformation:GetTemplate',
-      client.send(new GetTemplateCommand({ StackName }), { abortSignal }),
-    ),
+    call('cloudformation:GetTemplate', client.send(new GetTemplateCommand({ StackName }), { abortSignal })),
     pagesOf(
       'cloudformation:ListStackResources',
       paginateListStackResources({ client }, { StackName }, { abortSignal }),
@@ -47,16 +40,14 @@ export const readStack = async (
   if (summaries.some(({ ResourceStatus = '' }) => ResourceStatus.endsWith('_IN_PROGRESS')))
     throw new AnswerUnusable('the stack is being updated: run doctor again afterwards');
   const template = v.safeParse(StackTemplate, parseJson(TemplateBody));
-  if (!template.success)
-    throw new AnswerUnusable("the stack's template is not JSON: deploy it as it was packaged");
+  if (!template.success) throw new AnswerUnusable("the stack's template is not JSON: deploy it as it was packaged");
   const names = new Map(summaries.map((each) => [each.LogicalResourceId, each.PhysicalResourceId]));
   const resolve = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(resolve);
     if (typeof value !== 'object' || value === null) return value;
     if ('Ref' in value) return names.get(String(value.Ref));
     const [id = ''] = 'Fn::GetAtt' in value ? [value['Fn::GetAtt']].flat().map(String) : [];
-    if (template.output.Resources[id]?.Type === 'AWS::IAM::Role')
-      return new RegExp(`/${names.get(id)}$`);
+    if (template.output.Resources[id]?.Type === 'AWS::IAM::Role') return new RegExp(`/${names.get(id)}$`);
     return Object.keys(value).some((key) => key.startsWith('Fn::')) ? undefined : resolveAll(value);
   };
   const resolveAll = (block: object): Properties =>

@@ -1,9 +1,5 @@
 /** Whether instances could be terminated, without terminating them. */
-import {
-  DescribeInstanceAttributeCommand,
-  type EC2Client,
-  TerminateInstancesCommand,
-} from '@aws-sdk/client-ec2';
+import { DescribeInstanceAttributeCommand, type EC2Client, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import { done, meant, mutate, type Result } from '../../aws/sdk/action-result.ts';
 import { call, slicesOf } from '../../aws/sdk/call.ts';
 import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
@@ -40,7 +36,6 @@ export const findProtected = async (
     return DisableApiTermination?.Value === true ? [instanceId] : [];
   };
   const found: InstanceId[] = [];
-  for (const slice of slicesOf(targets, AT_ONCE))
-    found.push(...(await Promise.all(slice.map(ifProtected))).flat());
+  for (const slice of slicesOf(targets, AT_ONCE)) found.push(...(await Promise.all(slice.map(ifProtected))).flat());
   return found;
 };

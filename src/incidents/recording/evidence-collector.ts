@@ -12,9 +12,7 @@ export interface KillCommand {
 }
 
 /** The standard output of a command that has ended, or why it is not available yet. Never rejects. */
-export type ReadOutput = (
-  command: KillCommand,
-) => Promise<{ readonly output: string } | { readonly waiting: string }>;
+export type ReadOutput = (command: KillCommand) => Promise<{ readonly output: string } | { readonly waiting: string }>;
 
 export interface EvidenceCollector {
   /** Notes the tick's kill commands, and asks once more for those that have not ended. Returns at once. */

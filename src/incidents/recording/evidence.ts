@@ -68,10 +68,7 @@ export const parseEvidence = (output: string): HostEvidence | null => {
     metaspace:
       pool('sun.gc.metaspace.capacity', 'MaxMetaspaceSize') ??
       pool('sun.gc.generation.2.space.0.used', 'sun.gc.generation.2.space.0.maxCapacity'),
-    oldGeneration: pool(
-      'sun.gc.generation.1.space.0.used',
-      'sun.gc.generation.1.space.0.maxCapacity',
-    ),
+    oldGeneration: pool('sun.gc.generation.1.space.0.used', 'sun.gc.generation.1.space.0.maxCapacity'),
     fullCollections: numbers.get('sun.gc.collector.1.invocations'),
     fullCollectionMs: scaled('sun.gc.collector.1.time', msPerTick),
     youngCollections: numbers.get('sun.gc.collector.0.invocations'),

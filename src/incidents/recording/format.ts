@@ -21,9 +21,7 @@ const Verbatim = v.custom<Readonly<Record<string, unknown>>>(
 
 const RecordedIncident: v.GenericSchema<unknown, Incident> = v.pipe(
   Incident,
-  v.check((incident) =>
-    [incident, ...incident.members].every(({ sinceMs }) => v.is(Time, sinceMs)),
-  ),
+  v.check((incident) => [incident, ...incident.members].every(({ sinceMs }) => v.is(Time, sinceMs))),
 );
 
 export const Header = v.object({
@@ -144,9 +142,7 @@ export type Requests = v.InferOutput<typeof Requests>;
 /** The load balancer's counts from ticks after the period of a report, because CloudWatch is minutes late. */
 export const Counts = v.object({
   type: v.literal('counts'),
-  minutes: v.array(
-    v.object({ fromMs: Time, requests: Count, errors: Count, responseMs: v.nullable(Count) }),
-  ),
+  minutes: v.array(v.object({ fromMs: Time, requests: Count, errors: Count, responseMs: v.nullable(Count) })),
 });
 export type Counts = v.InferOutput<typeof Counts>;
 

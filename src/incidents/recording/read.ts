@@ -95,10 +95,7 @@ const entryOf = (text: string): Entry | null => {
 };
 
 /** Yields `null` where the compressed data is corrupt, and ends there. */
-async function* linesOf(
-  bytes: Uint8Array,
-  count: (bytes: number) => void,
-): AsyncGenerator<string | null> {
+async function* linesOf(bytes: Uint8Array, count: (bytes: number) => void): AsyncGenerator<string | null> {
   const decoder = new StringDecoder('utf8');
   let rest = '';
   try {

@@ -8,13 +8,7 @@ import type { Observation } from '../../core/model/observation.ts';
 import { type State, StoredFleetState } from '../../core/model/state.ts';
 import { Eviction } from '../../core/model/stored/eviction.ts';
 import { GroupState } from '../../core/model/stored/group.ts';
-import {
-  DEFAULT_POLICY,
-  DEREGISTER_AFTER_MS,
-  FAST,
-  type Policy,
-  PROFILES,
-} from '../../core/policy.ts';
+import { DEFAULT_POLICY, DEREGISTER_AFTER_MS, FAST, type Policy, PROFILES } from '../../core/policy.ts';
 import { type StepResult, step } from '../../core/step.ts';
 import { type Block, blocksIn, type Header, type Tick } from './format.ts';
 import { gapBetween } from './gaps.ts';
@@ -57,10 +51,7 @@ const RecordedState = v.looseObject({
 });
 
 /** @param profile to try in place of the recorded one. @throws RecordingRefused */
-export const replay = async (
-  entries: AsyncIterable<Entry>,
-  profile?: ProfileName,
-): Promise<Replay> => {
+export const replay = async (entries: AsyncIterable<Entry>, profile?: ProfileName): Promise<Replay> => {
   const counts = { ticks: 0, identical: 0, unreadable: 0, gaps: 0 };
   let header: Header | null = null;
   let last: Tick | null = null;
@@ -131,9 +122,7 @@ const SplitEvictions = v.object({ inFlight: v.nullable(Eviction), finishing: v.a
 const withEvictions = (tick: Tick): Tick => {
   if ('evictions' in tick.state) return tick;
   const evictions = evictionsFrom(v.parse(SplitEvictions, tick.state));
-  const changed = tick.changed?.map((name) =>
-    name in SplitEvictions.entries ? 'evictions' : name,
-  );
+  const changed = tick.changed?.map((name) => (name in SplitEvictions.entries ? 'evictions' : name));
   return { ...tick, state: { ...tick.state, evictions }, ...(changed && { changed }) };
 };
 
@@ -148,8 +137,7 @@ const Actions = v.fallback(
   [],
 );
 
-const actionsOf = (plan: object): v.InferOutput<typeof Actions> =>
-  v.parse(Actions, 'acts' in plan ? plan.acts : []);
+const actionsOf = (plan: object): v.InferOutput<typeof Actions> => v.parse(Actions, 'acts' in plan ? plan.acts : []);
 
 const decisionOf = (plan: object): Decision => ({
   actions: actionsOf(plan).map(({ kind, target, side }) => ({
@@ -186,8 +174,7 @@ const differenceAt = (tick: Tick, { plan }: StepResult): Difference => ({
 const withLaterAction = (difference: Difference, tick: Tick): Difference => {
   const [wanted] = difference.replayed.actions;
   const isWanted = (action: unknown): boolean => isDeepStrictEqual(action, wanted);
-  const isFirst =
-    difference.recordedLaterAtMs === null && !difference.recorded.actions.some(isWanted);
+  const isFirst = difference.recordedLaterAtMs === null && !difference.recorded.actions.some(isWanted);
   return isFirst && decisionOf(tick.plan).actions.some(isWanted)
     ? { ...difference, recordedLaterAtMs: tick.atMs }
     : difference;

@@ -17,10 +17,7 @@ export interface Uploader {
 /** About three minutes of an incident. Older segments are dropped, and reports show them as a gap. */
 const BACKLOG_MAX = 24;
 
-export const createUploader = (
-  writer: SegmentWriter,
-  onError: (error: unknown) => void,
-): Uploader => {
+export const createUploader = (writer: SegmentWriter, onError: (error: unknown) => void): Uploader => {
   let backlog: readonly Segment[] = [];
   let running: Promise<void> | null = null;
   const drain = async (): Promise<void> => {

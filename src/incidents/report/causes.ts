@@ -26,9 +26,7 @@ export const causesOf = (timeline: Timeline): readonly Cause[] => {
   const found = (timeline.incident?.members ?? []).map((affected) => {
     const { instanceId } = affected;
     const records = timeline.evidence.filter((each) => each.instanceId === instanceId);
-    const wasKilled = timeline.events.some(
-      (event) => event.name === 'kill' && event.instanceId === instanceId,
-    );
+    const wasKilled = timeline.events.some((event) => event.name === 'kill' && event.instanceId === instanceId);
     const fallback = wasKilled ? 'it is not in the recording' : 'the recording shows no kill';
     const facts: Facts = {
       affected,
@@ -121,8 +119,7 @@ const JDK_FRAME = /^(java|javax|jdk|sun|com\.sun)\./;
 const ownFrame = (frames: readonly string[]): string | undefined =>
   frames.find((frame) => !JDK_FRAME.test(frame)) ?? frames[0];
 
-export const isIdle = (frames: readonly string[]): boolean =>
-  IDLE_FRAME.test(ownFrame(frames) ?? '');
+export const isIdle = (frames: readonly string[]): boolean => IDLE_FRAME.test(ownFrame(frames) ?? '');
 
 /** One dump cannot tell a busy thread from a stuck one, so the canary must have found the member stuck, or the JVM a deadlock. */
 const stuckThreads = ({ host, affected, member, missing }: Facts): Finding | null => {
@@ -171,18 +168,14 @@ const operatorRequest = ({ affected: { askedBy, condition } }: Facts): Finding |
 
 /** The member's last metrics around the time of its failure. */
 const lastReading = ({ member, affected: { sinceMs } }: Facts): MemoryUse | undefined =>
-  member?.memory.findLast(
-    ({ fromMs, toMs }) => fromMs <= sinceMs + READING_AGE_MS && toMs >= sinceMs - READING_AGE_MS,
-  );
+  member?.memory.findLast(({ fromMs, toMs }) => fromMs <= sinceMs + READING_AGE_MS && toMs >= sinceMs - READING_AGE_MS);
 
 /** Without host evidence (shadow mode, a blocked eviction) metrics are the only measurement of the member's memory. */
 const fullByMetrics = (facts: Facts): Finding | null => {
   const { host, missing } = facts;
   const reading = lastReading(facts);
   if (host !== null || reading === undefined) return null;
-  const kind = (['metaspace', 'heap'] as const).find(
-    (pool) => (reading[pool] ?? 0) >= METRIC_EXHAUSTED[pool],
-  );
+  const kind = (['metaspace', 'heap'] as const).find((pool) => (reading[pool] ?? 0) >= METRIC_EXHAUSTED[pool]);
   if (kind === undefined) return null;
   const pool = kind === 'heap' ? 'Heap after GC' : 'Metaspace';
   const evidence = [

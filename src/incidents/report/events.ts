@@ -71,11 +71,9 @@ export const eventsOf = (tick: Tick, previous: Verdict | null): readonly Timelin
 };
 
 /** An action that lost the lease at a handover is repeated by the next tick, so it explains no delay. */
-export const isRuleBlock = ({ type, name }: TimelineEvent): boolean =>
-  type === 'block' && name !== 'lease';
+export const isRuleBlock = ({ type, name }: TimelineEvent): boolean => type === 'block' && name !== 'lease';
 
-const isSameBlock = (a: Block, b: Block): boolean =>
-  a.rail === b.rail && a.instanceId === b.instanceId;
+const isSameBlock = (a: Block, b: Block): boolean => a.rail === b.rail && a.instanceId === b.instanceId;
 
 const blockEvent = (atMs: number, { rail, instanceId, reason }: Block): TimelineEvent => ({
   atMs,
@@ -91,9 +89,7 @@ export const labelOf = (status: { condition: string; isSuspect: boolean }): stri
 
 const memberEvents = ({ atMs, verdict }: Tick, previous: Verdict | null): TimelineEvent[] => {
   const known = new Map(previous?.members.map((each) => [each.instanceId, labelOf(each)]));
-  const changed = verdict.members.filter(
-    (member) => labelOf(member) !== (known.get(member.instanceId) ?? 'Healthy'),
-  );
+  const changed = verdict.members.filter((member) => labelOf(member) !== (known.get(member.instanceId) ?? 'Healthy'));
   return [...Map.groupBy(changed, labelOf)].flatMap(([name, members]): TimelineEvent[] => {
     const event = { atMs, type: 'member', name } as const;
     return members.length > SEPARATE_EVENTS_MAX
@@ -118,9 +114,7 @@ const outcomeEvents = ({ atMs, plan, outcome }: Tick): readonly TimelineEvent[] 
   const isConditional = [plan['acts']].flat().some((act) => v.is(ConditionalKill, act));
   return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
     const name = kind === 'kill' && isConditional ? KILL_IF_SILENT : kind;
-    const text = sentence(
-      `${ACTIONS.get(name) ?? name}: ${result}${detail === '' ? '' : ` (${detail})`}`,
-    );
+    const text = sentence(`${ACTIONS.get(name) ?? name}: ${result}${detail === '' ? '' : ` (${detail})`}`);
     return {
       atMs: Math.max(atMs, startedAtMs),
       type: 'action',

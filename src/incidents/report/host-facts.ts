@@ -8,8 +8,7 @@ export const hostFacts = (host: HostEvidence): readonly (readonly [string, strin
     label: string,
     value: T | undefined,
     format: (value: T) => string,
-  ): readonly (readonly [string, string])[] =>
-    value === undefined ? [] : [[label, format(value)]];
+  ): readonly (readonly [string, string])[] => (value === undefined ? [] : [[label, format(value)]]);
   const size = (bytes: number): string => `${megabytes(bytes)} MB`;
   return [
     ...fact('Metaspace (committed)', host.metaspace, poolUse),

@@ -10,8 +10,7 @@ const text = (value: string): string =>
     .replace(/[\\`*_[\]<>|~&#@$]|:(?=\/\/)|(?<=www)\.|^[-+=]|(?<=^\d+)[.)](?= )/gi, '\\$&');
 
 /** An indented block has no closing delimiter that its content could forge. */
-const code = (lines: readonly string[]): string =>
-  lines.map((line) => `    ${printable(line)}`).join('\n');
+const code = (lines: readonly string[]): string => lines.map((line) => `    ${printable(line)}`).join('\n');
 
 const list = (items: readonly string[], bullet = '-'): string =>
   items.map((item) => `${bullet} ${text(item)}`).join('\n');

@@ -52,15 +52,7 @@ export interface Member {
 
 export interface TimelineEvent {
   readonly atMs: number;
-  readonly type:
-    | 'incident'
-    | 'cluster'
-    | 'member'
-    | 'action'
-    | 'block'
-    | 'failover'
-    | 'notification'
-    | 'gap';
+  readonly type: 'incident' | 'cluster' | 'member' | 'action' | 'block' | 'failover' | 'notification' | 'gap';
   /** The condition, action kind, safety rule or phase. */
   readonly name: string;
   readonly instanceId: string | null;
@@ -94,14 +86,7 @@ export interface Timeline extends Period {
 }
 
 export interface Cause {
-  readonly kind:
-    | 'metaspace'
-    | 'heap'
-    | 'stuck-threads'
-    | 'process-stopped'
-    | 'instance'
-    | 'operator'
-    | 'unknown';
+  readonly kind: 'metaspace' | 'heap' | 'stuck-threads' | 'process-stopped' | 'instance' | 'operator' | 'unknown';
   readonly instanceIds: readonly string[];
   readonly title: string;
   /** The measurements that support the title. */

@@ -2,8 +2,7 @@
 import * as v from 'valibot';
 import type { MemoryUse, ProberView, Timeline } from './model.ts';
 
-const orNull = <Schema extends v.GenericSchema>(schema: Schema) =>
-  v.fallback(v.nullable(schema), null);
+const orNull = <Schema extends v.GenericSchema>(schema: Schema) => v.fallback(v.nullable(schema), null);
 const orEmpty = <Schema extends v.GenericSchema>(item: Schema) => v.fallback(v.array(item), []);
 
 interface Told {
@@ -14,10 +13,7 @@ interface Told {
 /** Checked in place, because a schema would copy each answer, and ten minutes of 20 members have 150,000 of them. */
 const isToldList = (value: unknown): boolean =>
   Array.isArray(value) &&
-  value.every(
-    (each: Partial<Told> | null) =>
-      typeof each?.probe === 'string' && typeof each.answer === 'string',
-  );
+  value.every((each: Partial<Told> | null) => typeof each?.probe === 'string' && typeof each.answer === 'string');
 
 const Pool = orNull(v.object({ usedBytes: v.number(), maxBytes: v.number() }));
 const Finding = v.object({
@@ -47,9 +43,7 @@ const Observation = v.object({
   move: orNull(
     v.object({
       other: orNull(v.object(group)),
-      courier: orNull(
-        v.object({ value: v.object({ moved: v.number(), unreachable: v.number() }) }),
-      ),
+      courier: orNull(v.object({ value: v.object({ moved: v.number(), unreachable: v.number() }) })),
     }),
   ),
 });
@@ -86,9 +80,7 @@ export const observedIn = (recorded: object): Observed => {
         isOutOfRotation: OUT_OF_ROTATION.includes(instance?.target ?? ''),
         impairments: instance?.impairments.map(({ kind, code }) => `${kind}: ${code}`) ?? [],
         probers: rounds.map((round) => viewOf(round, instanceId)),
-        memory: pools
-          ? { metaspace: percentOf(pools.metaspace), heap: percentOf(pools.heapAfterGc) }
-          : null,
+        memory: pools ? { metaspace: percentOf(pools.metaspace), heap: percentOf(pools.heapAfterGc) } : null,
       };
     },
   };
@@ -116,5 +108,4 @@ const viewOf = (round: v.InferOutput<typeof Round>, instanceId: string): ProberV
 };
 
 /** Drops what differs in every healthy answer, so that equal ticks merge: a short latency, and the partition that the canary read. */
-const steady = (answer: string): string =>
-  answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');
+const steady = (answer: string): string => answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');

@@ -69,9 +69,7 @@ const CLUSTER_FAILURES = new Map([
 /** The failure of the cluster that lasted longest. The history keeps the worst one, which may have lasted a single tick. */
 const clusterFailureOf = ({ moments }: Timeline, incident: Incident): string | undefined => {
   const failing = moments.filter(({ cluster }) => CLUSTER_FAILURES.has(cluster));
-  const [longest] = [...Map.groupBy(failing, ({ cluster }) => cluster)].toSorted(
-    ([, a], [, b]) => b.length - a.length,
-  );
+  const [longest] = [...Map.groupBy(failing, ({ cluster }) => cluster)].toSorted(([, a], [, b]) => b.length - a.length);
   return CLUSTER_FAILURES.has(incident.cluster) ? (longest?.[0] ?? incident.cluster) : undefined;
 };
 
@@ -90,8 +88,7 @@ const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[
   const subject = members.length === 1 ? 'A member' : `${members.length} members`;
   const [cause, ...others] = causes;
   const isRequested =
-    members.length > 0 &&
-    members.every((each) => isOnlyRestarted(each) && each.askedBy !== undefined);
+    members.length > 0 && members.every((each) => isOnlyRestarted(each) && each.askedBy !== undefined);
   const failure =
     CLUSTER_FAILURES.get(clusterFailureOf(timeline, incident) ?? '') ??
     (isRequested ? `An operator requested the restart of ${subject.toLowerCase()}` : undefined) ??
@@ -103,17 +100,13 @@ const titleOf = (timeline: Timeline, incident: Incident, causes: readonly Cause[
 
 const responseOf = ({ events, mode }: Timeline, { members, failover }: Incident): string | null => {
   const them = members.length === 1 ? 'it' : 'them';
-  const allHave = (fate: string): boolean =>
-    members.length > 0 && members.every((each) => each.fate === fate);
+  const allHave = (fate: string): boolean => members.length > 0 && members.every((each) => each.fate === fate);
   if (failover?.end === 'under way') return 'a failover is under way';
   if (failover?.end === 'done') {
-    return failover.path === 'rebuild'
-      ? 'Quorate rebuilt it in place'
-      : 'Quorate failed over to the standby group';
+    return failover.path === 'rebuild' ? 'Quorate rebuilt it in place' : 'Quorate failed over to the standby group';
   }
   if (failover !== undefined) return 'the failover was rolled back';
-  if (members.length > 0 && members.every(({ restart }) => restart === 'rejoined'))
-    return `Quorate restarted ${them}`;
+  if (members.length > 0 && members.every(({ restart }) => restart === 'rejoined')) return `Quorate restarted ${them}`;
   if (allHave('evicted')) return `Quorate evicted ${them}`;
   if (allHave('recovered')) return `${members.length === 1 ? 'it' : 'they'} recovered`;
   if (mode === 'shadow') return 'no action in shadow mode';
@@ -125,15 +118,10 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
   const { members, failover, sinceMs } = incident;
   const during = events.filter(({ atMs }) => atMs >= sinceMs);
   const failure = clusterFailureOf(timeline, incident);
-  const groups = Map.groupBy(
-    members,
-    ({ condition, fate, restart }) => `${condition} ${fate} ${restart}`,
-  );
+  const groups = Map.groupBy(members, ({ condition, fate, restart }) => `${condition} ${fate} ${restart}`);
   // A failover starts because evictions are blocked, so those blocks explain nothing more.
   const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
-  const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) =>
-    each.slice(0, 1),
-  );
+  const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) => each.slice(0, 1));
   const clusterSentence =
     during.find(({ type, name }) => type === 'cluster' && name === failure)?.text ??
     sentence(`Cluster is ${incident.cluster}: ${incident.because}`);
@@ -153,14 +141,9 @@ const impactsOf = ({ impacts = [] }: Incident): string =>
   impacts.length === 0 ? 'requests were failing' : impacts.map(describeImpact).join(', and ');
 
 /** A time as the table of events shows it: in UTC, and as an offset from the start of the incident. */
-const timeOf = (atMs: number, startMs: number): string =>
-  `${clockTime(atMs)} (${offset(atMs, startMs)})`;
+const timeOf = (atMs: number, startMs: number): string => `${clockTime(atMs)} (${offset(atMs, startMs)})`;
 
-const memberSentence = (
-  group: readonly Affected[],
-  events: readonly TimelineEvent[],
-  startMs: number,
-): string => {
+const memberSentence = (group: readonly Affected[], events: readonly TimelineEvent[], startMs: number): string => {
   const [first] = group;
   if (first === undefined) return '';
   const { because, sinceMs, fateAtMs, dueAtMs, askedBy, restart } = first;
@@ -176,9 +159,7 @@ const memberSentence = (
     ['taken', `Auto Scaling, an operator or another program removed ${it} ${at}.`],
   ]);
   const due =
-    dueAtMs === undefined
-      ? ''
-      : ` In act mode Quorate would have evicted ${it} at ${timeOf(dueAtMs, startMs)}.`;
+    dueAtMs === undefined ? '' : ` In act mode Quorate would have evicted ${it} at ${timeOf(dueAtMs, startMs)}.`;
   const who = names(group.map(({ instanceId }) => instanceId));
   const fate = fates.get(first.fate) ?? 'Still unhealthy when the recording ends.';
   const condition = conditionOf(first);
@@ -200,9 +181,7 @@ const memberSentence = (
   if (isOnlyRestarted(first))
     return `${began} Quorate restarted ${it} on the same host${requested}, which took until ${timeOf(fateAtMs, startMs)}.`;
   const restarted =
-    restart === undefined
-      ? ''
-      : ` The restart on the same host ${restart === 'rejoined' ? 'succeeded' : 'failed'}.`;
+    restart === undefined ? '' : ` The restart on the same host ${restart === 'rejoined' ? 'succeeded' : 'failed'}.`;
   return `${began} ${fate}${restarted}${due}`;
 };
 
@@ -222,10 +201,10 @@ const failoverSentence = (
 };
 
 const requestTotals = ({ requests }: Timeline): { total: number; failed: number } | null =>
-  requests?.seconds.reduce(
-    (sum, { total, failed }) => ({ total: sum.total + total, failed: sum.failed + failed }),
-    { total: 0, failed: 0 },
-  ) ?? null;
+  requests?.seconds.reduce((sum, { total, failed }) => ({ total: sum.total + total, failed: sum.failed + failed }), {
+    total: 0,
+    failed: 0,
+  }) ?? null;
 
 /** Below this, a single slow tick explains the time (the same threshold as in `quorate history`). */
 const FELT_MIN_MS = 500;
@@ -244,9 +223,7 @@ const impactOf = (timeline: Timeline): readonly string[] => {
   const worst = moments.toSorted((a, b) => b.failingChecks - a.failingChecks)[0];
   const lines: string[] = [];
   if (totals !== null) {
-    lines.push(
-      `${count(totals.failed)} of ${plural(totals.total, 'request')} failed${earlyFailures(timeline)}.`,
-    );
+    lines.push(`${count(totals.failed)} of ${plural(totals.total, 'request')} failed${earlyFailures(timeline)}.`);
   } else if (incident !== null && incident.feltMs >= FELT_MIN_MS) {
     lines.push(`Requests failed or waited for up to ${duration(incident.feltMs)}.`);
   } else if (incident !== null) lines.push('The probes saw no effect on requests.');
@@ -275,17 +252,9 @@ const impactOf = (timeline: Timeline): readonly string[] => {
 };
 
 /** Actions that protect or observe, and do not remediate. */
-const PREPARATORY: readonly string[] = [
-  'suspend',
-  'unsuspend',
-  'markHealthy',
-  'ask',
-  'keep',
-  KILL_IF_SILENT,
-];
+const PREPARATORY: readonly string[] = ['suspend', 'unsuspend', 'markHealthy', 'ask', 'keep', KILL_IF_SILENT];
 
-const isRemedy = ({ type, name }: TimelineEvent): boolean =>
-  type === 'action' && !PREPARATORY.includes(name);
+const isRemedy = ({ type, name }: TimelineEvent): boolean => type === 'action' && !PREPARATORY.includes(name);
 
 const usersAffected = ({ requests }: Timeline, { feltMs }: Incident): Figure => {
   const label = 'Users affected';

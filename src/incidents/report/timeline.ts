@@ -143,10 +143,7 @@ const isAlike = (a: unknown, b: unknown): boolean => {
   const keys = Object.keys(a);
   return (
     keys.length === Object.keys(b).length &&
-    keys.every(
-      (key) =>
-        key === 'fromMs' || key === 'toMs' || isAlike(Reflect.get(a, key), Reflect.get(b, key)),
-    )
+    keys.every((key) => key === 'fromMs' || key === 'toMs' || isAlike(Reflect.get(a, key), Reflect.get(b, key)))
   );
 };
 
@@ -161,14 +158,11 @@ const edgeGaps = (moments: readonly Moment[], { fromMs, toMs }: Period): readonl
     { fromMs, toMs: moments[0]?.fromMs ?? toMs },
     { fromMs: moments.at(-1)?.toMs ?? toMs, toMs },
   ];
-  return edges
-    .filter((edge) => edge.toMs - edge.fromMs > LATE_MS)
-    .map((edge) => ({ ...edge, reason: 'not recorded' }));
+  return edges.filter((edge) => edge.toMs - edge.fromMs > LATE_MS).map((edge) => ({ ...edge, reason: 'not recorded' }));
 };
 
 /** An incident stays open for five quiet minutes, in case a member fails again. Users have it behind them when those start. */
-export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null =>
-  endedMs ?? quietSinceMs;
+export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null => endedMs ?? quietSinceMs;
 
 const incidentEvent = (atMs: number, name: string, text: string): TimelineEvent => ({
   atMs,
@@ -181,10 +175,7 @@ const incidentEvent = (atMs: number, name: string, text: string): TimelineEvent 
 const startEvents = (incident: Incident | null): readonly TimelineEvent[] =>
   incident === null ? [] : [incidentEvent(incident.sinceMs, 'start', 'The incident starts.')];
 
-const recoveryEvents = (
-  incident: Incident | null,
-  moments: readonly Moment[],
-): readonly TimelineEvent[] => {
+const recoveryEvents = (incident: Incident | null, moments: readonly Moment[]): readonly TimelineEvent[] => {
   const atMs = incident && endOf(incident);
   if (atMs === null) return [];
   const text =

@@ -15,31 +15,25 @@ export const offset = (atMs: number, zeroMs: number): string =>
   `${atMs < zeroMs - 50 ? '-' : '+'}${duration(Math.abs(atMs - zeroMs))}`;
 
 /** `2026-11-23T20:00:05Z`: also the name of the incident that started then. */
-export const isoSecond = (atMs: number): string =>
-  new Date(atMs).toISOString().replace(/\.\d+Z$/, 'Z');
+export const isoSecond = (atMs: number): string => new Date(atMs).toISOString().replace(/\.\d+Z$/, 'Z');
 
 export const clockTime = (atMs: number): string => isoSecond(atMs).slice(-9, -1);
 
-export const dateTime = (atMs: number): string =>
-  isoSecond(atMs).replace('T', ' ').replace('Z', ' UTC');
+export const dateTime = (atMs: number): string => isoSecond(atMs).replace('T', ' ').replace('Z', ' UTC');
 
 export const count = (value: number): string => value.toLocaleString('en-US');
 
-export const plural = (value: number, noun: string): string =>
-  `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
+export const plural = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 
 /** The JVM's flags mean 1024 * 1024 bytes by `m`. Rounding down never shows a pool as fuller than it is. */
 export const megabytes = (bytes: number): string => count(Math.floor(bytes / 1024 ** 2));
 
 export const poolUse = ({ usedBytes, maxBytes }: Pool): string =>
-  maxBytes === null
-    ? `${megabytes(usedBytes)} MB, no limit`
-    : `${megabytes(usedBytes)} of ${megabytes(maxBytes)} MB`;
+  maxBytes === null ? `${megabytes(usedBytes)} MB, no limit` : `${megabytes(usedBytes)} of ${megabytes(maxBytes)} MB`;
 
 /** Up to three names, or their number. */
 export const names = (instanceIds: readonly string[]): string =>
   instanceIds.length > 3 ? `${instanceIds.length} members` : instanceIds.join(', ');
 
 /** Adds the capital letter and the full stop. */
-export const sentence = (text: string): string =>
-  (text.charAt(0).toUpperCase() + text.slice(1)).replace(/\.?$/, '.');
+export const sentence = (text: string): string => (text.charAt(0).toUpperCase() + text.slice(1)).replace(/\.?$/, '.');

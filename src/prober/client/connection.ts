@@ -170,9 +170,7 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: 
     const answer = await peer.ask(ASK_STATE);
     if (answer === null) return { says: 'lost' };
     const clusterState = stateIn(answer);
-    return clusterState === null
-      ? { says: 'error', error: errorIn(answer) ?? '' }
-      : { says: 'state', clusterState };
+    return clusterState === null ? { says: 'error', error: errorIn(answer) ?? '' } : { says: 'state', clusterState };
   });
   const read = async (partition: number): Promise<Outcome> => {
     const stop = startStopwatch();
@@ -183,9 +181,7 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: 
     return detail === null ? { outcome: 'replied', tookMs } : { outcome: 'outOfMemory', detail };
   };
   const nameOf = async (owner: Address): Promise<string | undefined> =>
-    owner === address
-      ? uuid
-      : (await pushed.members()).find((each) => each.address.startsWith(`[${owner}]`))?.uuid;
+    owner === address ? uuid : (await pushed.members()).find((each) => each.address.startsWith(`[${owner}]`))?.uuid;
   return {
     uuid,
     failure: peer.failure,

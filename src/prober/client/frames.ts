@@ -40,10 +40,7 @@ export const encode = (
   head.writeInt32LE(type, AT.type);
   head.writeInt32LE(correlation, AT.correlation);
   head.writeInt32LE(partition, AT.partition);
-  const frames = [
-    { flags: FLAGS.whole, content: Buffer.concat([head, fields]) },
-    ...values.flatMap(framesOf),
-  ];
+  const frames = [{ flags: FLAGS.whole, content: Buffer.concat([head, fields]) }, ...values.flatMap(framesOf)];
   return Buffer.concat(
     frames.flatMap(({ flags, content }, at) => {
       const front = Buffer.alloc(HEAD_BYTES);
@@ -62,13 +59,8 @@ interface Frame {
 const EMPTY = Buffer.alloc(0);
 
 const framesOf = (value: Value): readonly Frame[] => {
-  if (Buffer.isBuffer(value))
-    return [{ flags: value.length === 0 ? FLAGS.null : 0, content: value }];
-  return [
-    { flags: FLAGS.begin, content: EMPTY },
-    ...value.flatMap(framesOf),
-    { flags: FLAGS.end, content: EMPTY },
-  ];
+  if (Buffer.isBuffer(value)) return [{ flags: value.length === 0 ? FLAGS.null : 0, content: value }];
+  return [{ flags: FLAGS.begin, content: EMPTY }, ...value.flatMap(framesOf), { flags: FLAGS.end, content: EMPTY }];
 };
 
 /** Why a peer is not listened to any longer. */

@@ -28,10 +28,7 @@ interface Answer {
 }
 
 /** The returned function never rejects. */
-export const createMeasured = (
-  peer: Pick<Peer, 'ask'>,
-  uuid: string,
-): (() => Promise<Measured | null>) => {
+export const createMeasured = (peer: Pick<Peer, 'ask'>, uuid: string): (() => Promise<Measured | null>) => {
   let next = 0n;
   let last: Answer | null = null;
   const renewed = onceAtATime(async (): Promise<void> => {

@@ -8,9 +8,7 @@ const UUID_BYTES = 17;
 
 const uuidAt = (bytes: Buffer, at: number): string => {
   if (bytes.length < at + UUID_BYTES || bytes[at] !== 0) return '';
-  const hex = [at + 1, at + 9]
-    .map((half) => bytes.readBigUInt64LE(half).toString(16).padStart(16, '0'))
-    .join('');
+  const hex = [at + 1, at + 9].map((half) => bytes.readBigUInt64LE(half).toString(16).padStart(16, '0')).join('');
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 };
 
@@ -150,9 +148,7 @@ export const readMetrics = (uuid: string, from: bigint): Request => {
 };
 
 /** The newest, packed (`metrics.ts`), and what to go on with. `null`: the answer is another one. */
-export const metricsIn = (
-  answer: Message,
-): { readonly packed: Buffer; readonly next: bigint } | null => {
+export const metricsIn = (answer: Message): { readonly packed: Buffer; readonly next: bigint } | null => {
   const [head, measured] = answer;
   return typeOf(answer) === 0x20_01_01 && head.length >= FIELDS.answer + 8
     ? { packed: bytesOf(listOf(measured).at(-1)), next: head.readBigInt64LE(FIELDS.answer) }
@@ -167,8 +163,7 @@ const OUT_OF_MEMORY = /OutOfMemoryError[ -~]{0,100}/;
 export const errorIn = (answer: Message): string | null =>
   typeOf(answer) === ERROR ? textsOf(answer.slice(1)).join(' ') : null;
 
-export const lackOfMemory = (error: string): string | null =>
-  OUT_OF_MEMORY.exec(error)?.[0] ?? null;
+export const lackOfMemory = (error: string): string | null => OUT_OF_MEMORY.exec(error)?.[0] ?? null;
 
 const REFUSED = /SplitBrainProtectionException/;
 /** The errors of a read that no owner served. Any other error, such as a missing permission, says nothing about the data. */

@@ -78,9 +78,7 @@ const find = (
     }
     at += 8 * tags;
     if (prefix === wanted.prefix && name === wanted.name) {
-      return bytes.readUInt8(at) === DOUBLE
-        ? bytes.readDoubleBE(at + 1)
-        : Number(bytes.readBigInt64BE(at + 1));
+      return bytes.readUInt8(at) === DOUBLE ? bytes.readDoubleBE(at + 1) : Number(bytes.readBigInt64BE(at + 1));
     }
     at += 9;
   }

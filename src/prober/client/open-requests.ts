@@ -40,10 +40,7 @@ interface Open {
   readonly ended: PromiseWithResolvers<void>;
 }
 
-export const createOpenQuestions = (
-  asker: Pick<Asker, 'ask'>,
-  nowMs: () => number,
-): OpenQuestions => {
+export const createOpenQuestions = (asker: Pick<Asker, 'ask'>, nowMs: () => number): OpenQuestions => {
   const opens = new Map<string, Open>();
   const asking = new Map<string, Promise<Asking>>();
 

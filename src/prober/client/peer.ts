@@ -3,14 +3,7 @@ import { connect, type Socket } from 'node:net';
 import { connect as secure } from 'node:tls';
 import type { Endpoint } from '../attempt.ts';
 import { type Failure, failureOf, wrong } from '../failure.ts';
-import {
-  correlationOf,
-  createReader,
-  encode,
-  type Message,
-  type Request,
-  typeOf,
-} from './frames.ts';
+import { correlationOf, createReader, encode, type Message, type Request, typeOf } from './frames.ts';
 
 export interface Peer {
   /** Never rejects. `null`: the connection ended before an answer came. */
@@ -38,11 +31,7 @@ const isAnswer = (message: Message, { type }: Question): boolean =>
  * What is asked waits until the connection is there.
  * @param hear gets what the member tells by itself.
  */
-export const connectPeer = (
-  { address, port }: Endpoint,
-  isSecure: boolean,
-  hear: (event: Message) => void,
-): Peer => {
+export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear: (event: Message) => void): Peer => {
   const to = { host: address, port };
   // The certificate is for a name, and an address is called; nothing secret is sent.
   const socket: Socket = isSecure ? secure({ ...to, rejectUnauthorized: false }) : connect(to);

@@ -1,5 +1,5 @@
 /** The lines of one observer: which are kept, which are fresh, and when there is none. */
-import { isLine, type MemberConnection, type ConnectFailure } from './connection.ts';
+import { type ConnectFailure, isLine, type MemberConnection } from './connection.ts';
 
 /** Twice the longest pause between two rounds of a fleet; a member hangs up after 300 s. */
 const IDLE_MS = 120_000;

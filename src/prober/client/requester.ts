@@ -2,7 +2,7 @@
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { CanaryAbsence } from '../evaluate/responses.ts';
 import { type ClientSettings, isLine, type Outcome, openConnection } from './connection.ts';
-import { createPool, type ConnectionPool } from './pool.ts';
+import { type ConnectionPool, createPool } from './pool.ts';
 
 /** A peer check: one read of a key that another member owns. */
 export interface ClientQuestion {

@@ -1,5 +1,5 @@
 /** What a node was asked and what came back, in words: for people. */
-import type { ProbeResult, Memory, Pool, Probe } from '../../core/model/observed/probes.ts';
+import type { Memory, Pool, Probe, ProbeResult } from '../../core/model/observed/probes.ts';
 import type { Canary, ClientSight, ProbeResponses } from './responses.ts';
 
 /** One clause for each thing that was asked, in the order of asking. */
@@ -18,9 +18,7 @@ export const toldBy = (sight: ProbeResponses): ProbeResult['told'] => {
   ];
   const more = [
     ...(memory === null ? [] : [{ probe: 'memory', answer: wordsOf(memory, memoryWords) }]),
-    ...(safe === null
-      ? []
-      : [{ probe: 'safe', answer: wordsOf(safe, (yes) => (yes ? 'yes' : 'no')) }]),
+    ...(safe === null ? [] : [{ probe: 'safe', answer: wordsOf(safe, (yes) => (yes ? 'yes' : 'no')) }]),
   ];
   return [...said, ...more];
 };

@@ -14,8 +14,8 @@ import { REPLY_MAX_MS } from '../../core/diagnosis/round.ts';
 import {
   type Answered,
   type Failure,
-  type ProbeVerdict,
   type Probe,
+  type ProbeVerdict,
   SILENT,
 } from '../../core/model/observed/probes.ts';
 import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
@@ -61,8 +61,7 @@ const unread = ({ application }: ProbeResponses, cause: string, remedy: string):
 };
 
 /** Nothing, the kernel's handshake included, came back. */
-const isUnreached = (probe: Probe<unknown>): boolean =>
-  probe.answer === 'silent' && probe.cause === 'connectTimeout';
+const isUnreached = (probe: Probe<unknown>): boolean => probe.answer === 'silent' && probe.cause === 'connectTimeout';
 
 const failureOf = (probe: Probe<MemberHealth | View>): Failure | null => {
   switch (probe.answer) {
@@ -144,7 +143,5 @@ export type MemberVersion = keyof typeof SWITCH_ON;
 /** Why the list of a member cannot be read; `null`: it can, or there was no answer at all. */
 export const noListWords = (sight: ProbeResponses): string | null => {
   const view = viewOf(sight);
-  return isUnreadable(view)
-    ? `it ${wrongWords(view)}; is CLUSTER_READ on? It may hold 1,000 members at most`
-    : null;
+  return isUnreadable(view) ? `it ${wrongWords(view)}; is CLUSTER_READ on? It may hold 1,000 members at most` : null;
 };

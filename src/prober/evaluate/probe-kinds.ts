@@ -5,8 +5,7 @@
 import type { Answered, Probe, ViewMember } from '../../core/model/observed/probes.ts';
 import type { MemberHealth, Names, ProbeResponses, View } from './responses.ts';
 
-export const healthOf = ({ health, client }: ProbeResponses): Probe<MemberHealth> =>
-  readable(health, client?.health);
+export const healthOf = ({ health, client }: ProbeResponses): Probe<MemberHealth> => readable(health, client?.health);
 
 export const viewOf = ({ view, client }: ProbeResponses): Probe<View> => readable(view, client?.view);
 
@@ -29,10 +28,7 @@ export const withNamedView = (sight: ProbeResponses): ProbeResponses => {
 };
 
 /** A member without an address that could be read stands in the list by its uuid: without it, it would seem gone. */
-const namedMembers = (
-  view: Probe<View>,
-  { members, neighbours = [] }: Names,
-): readonly ViewMember[] => {
+const namedMembers = (view: Probe<View>, { members, neighbours = [] }: Names): readonly ViewMember[] => {
   const given = view.answer === 'ok' ? view.value.members : [];
   const known = new Map(given.map(({ uuid, address }) => [uuid, address]));
   const shared = new Set(neighbours);
@@ -47,8 +43,7 @@ const readable = <T>(rest: Probe<T>, client: Probe<T> | undefined): Probe<T> =>
   client?.answer === 'ok' && isUnreadable(rest) ? client : rest;
 
 /** Something came back, and not what was asked for: that may be no fault of the process. */
-export const isUnreadable = (probe: Probe<unknown>): boolean =>
-  probe.answer === 'wrong' && probe.cause !== 'refused';
+export const isUnreadable = (probe: Probe<unknown>): boolean => probe.answer === 'wrong' && probe.cause !== 'refused';
 
 /** What speaks for or against a process; `null`: what came back cannot be read, and says nothing of it. */
 export const evidenceIn = (
@@ -69,9 +64,7 @@ const counted = <T>(
   isHeard: boolean,
 ): Probe<T> | null => {
   if (!isUnreadable(rest) || hasAnswered) return rest;
-  return client?.answer === 'ok' || (client !== undefined && isHeard && !isOurs(client))
-    ? client
-    : null;
+  return client?.answer === 'ok' || (client !== undefined && isHeard && !isOurs(client)) ? client : null;
 };
 
 /** What is wrong with a list that has nothing but host names, and no uuids to match them by. */

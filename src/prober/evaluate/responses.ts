@@ -48,9 +48,7 @@ export type MemberHealth = DataOf<typeof MemberHealth>;
 /** `GET /hazelcast/rest/cluster`: the members that a member lists, oldest (the master) first. */
 const View = v.object({
   members: v.pipe(
-    v.array(
-      v.object({ address: Address, uuid: Uuid, hasNeighbour: v.exactOptional(v.literal(true)) }),
-    ),
+    v.array(v.object({ address: Address, uuid: Uuid, hasNeighbour: v.exactOptional(v.literal(true)) })),
     v.maxLength(MEMBERS_MAX),
   ),
   /** Ports of those among them that are on another one than the member that lists them, by their addresses. */
@@ -73,10 +71,7 @@ const Names = v.object({
   host: v.exactOptional(Host),
   /** Those on another port than the member itself. */
   moved: v.exactOptional(
-    v.pipe(
-      v.array(v.object({ host: Host, port: Port, uuid: v.pipe(v.string(), v.uuid()) })),
-      v.maxLength(MEMBERS_MAX),
-    ),
+    v.pipe(v.array(v.object({ host: Host, port: Port, uuid: v.pipe(v.string(), v.uuid()) })), v.maxLength(MEMBERS_MAX)),
   ),
 });
 export type Names = DataOf<typeof Names>;

@@ -3,9 +3,9 @@
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type {
   Answered,
+  MemberProbeHistory,
   ProbeResult,
   ProbeVerdict,
-  MemberProbeHistory,
   Round,
 } from '../../core/model/observed/probes.ts';
 import { toldBy } from './describe.ts';
@@ -23,10 +23,7 @@ export const findingsOf = (
   version?: MemberVersion,
 ): Readonly<Record<InstanceId, ProbeResult>> =>
   Object.fromEntries(
-    Object.entries(sights).map(([id, sight]) => [
-      id,
-      findingOf(sight, withNamedView(sight), known[id], version),
-    ]),
+    Object.entries(sights).map(([id, sight]) => [id, findingOf(sight, withNamedView(sight), known[id], version)]),
   );
 
 /** A round as the core takes it, judged by its prober or by the controller. */
@@ -74,16 +71,14 @@ const findingOf = (
     members: view.answer === 'ok' ? view.value.members : null,
     ...selfIn(sight, names),
     ...(noList !== null && { noList }),
-    ...(health.answer === 'ok' &&
-      !hidesState(sight) && { cluster: { chosen: chosenIn(health.value.clusterState) } }),
+    ...(health.answer === 'ok' && !hidesState(sight) && { cluster: { chosen: chosenIn(health.value.clusterState) } }),
     ...(work !== null && { work }),
     ...(latency !== undefined && { latency }),
     ...(safe !== null && { copies: copiesOf(safe) }),
     application,
     memory,
     ...(remark !== null && { remark }),
-    ...(given.tcp.answer === 'silent' &&
-      given.tcp.cause === 'connectTimeout' && { isPortSilent: true }),
+    ...(given.tcp.answer === 'silent' && given.tcp.cause === 'connectTimeout' && { isPortSilent: true }),
     told: toldBy(given),
   };
 };
@@ -97,8 +92,7 @@ const selfIn = ({ shut }: ProbeResponses, names: Names | undefined): Pick<ProbeR
   };
 };
 
-const NAMELESS =
-  'it has host names: set hazelcast.network.public-address to the private address of each instance';
+const NAMELESS = 'it has host names: set hazelcast.network.public-address to the private address of each instance';
 
 /** Where to ask its process from now on. Told only where that is or was another port than the usual one, which is 0 here. */
 const portAnswered = (
@@ -112,8 +106,7 @@ const portAnswered = (
 const isSame = (one: ProbeVerdict, other: ProbeVerdict): boolean =>
   one.says === other.says && causeOf(one) === causeOf(other);
 
-const causeOf = (judgement: ProbeVerdict): string | null =>
-  'cause' in judgement ? judgement.cause : null;
+const causeOf = (judgement: ProbeVerdict): string | null => ('cause' in judgement ? judgement.cause : null);
 
 const copiesOf = (safe: NonNullable<ProbeResponses['safe']>): NonNullable<ProbeResult['copies']> =>
   safe.answer === 'ok'
@@ -135,8 +128,7 @@ const workIn = (sight: ProbeResponses): 'done' | 'barred' | null => {
  */
 const CHOSEN: readonly string[] = ['FROZEN', 'PASSIVE', 'NO_MIGRATION'];
 
-const chosenIn = (clusterState: string): string | null =>
-  CHOSEN.includes(clusterState) ? clusterState : null;
+const chosenIn = (clusterState: string): string | null => (CHOSEN.includes(clusterState) ? clusterState : null);
 
 /** It answers a client's question for the cluster state with an error (client-probe.ts). */
 const hidesState = (sight: ProbeResponses): boolean => {
@@ -155,7 +147,5 @@ const remarkOn = (sight: ProbeResponses, { says }: ProbeVerdict): string | null 
   if (hidesState(sight)) return HIDDEN;
   if (needsLogin(sight.application)) return BEHIND_LOGIN;
   if (sight.port !== undefined) return `on port ${sight.port}: that of the fleets file was taken`;
-  return healthOf(sight).answer === 'ok'
-    ? null
-    : 'but its state cannot be read: is HEALTH_CHECK on?';
+  return healthOf(sight).answer === 'ok' ? null : 'but its state cannot be read: is HEALTH_CHECK on?';
 };

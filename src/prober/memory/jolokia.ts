@@ -34,9 +34,7 @@ export const readJolokia = (body: string): Verdict<Memory> => {
   const { status, value = {} } = parsed.output;
   if (status !== 200) return wrong('status', `Jolokia says ${status}`);
   const memory = memoryOf(Object.entries(value).flatMap(poolOf));
-  return memory === null
-    ? wrong('garbage', 'tells of no memory pool of a JVM')
-    : { answer: 'ok', value: memory };
+  return memory === null ? wrong('garbage', 'tells of no memory pool of a JVM') : { answer: 'ok', value: memory };
 };
 
 /** `java.lang:name=Metaspace,type=MemoryPool`, in either order. */

@@ -25,11 +25,7 @@ const question = <T>(path: string, read: (body: string) => Verdict<T>): Question
 });
 
 /** Never rejects. */
-export const askMemory = async (
-  source: Source,
-  address: Address,
-  bounds: Bounds,
-): Promise<Probe<Memory>> => {
+export const askMemory = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
   const endpoint = { address, port: source.port };
   switch (source.format) {
     case 'prometheus':
@@ -47,20 +43,12 @@ const asker = ({ port, path }: Source, address: Address, bounds: Bounds) => {
   const tookMs = (): number => Math.round(performance.now() - begunMs);
   const next = async <T>(name: string, read: (body: string) => Verdict<T>): Promise<Probe<T>> => {
     const deadlineMs = Math.max(1, bounds.deadlineMs - (performance.now() - begunMs));
-    return await askSparingLogins(
-      { address, port },
-      { ...bounds, deadlineMs },
-      question(`${path}${name}`, read),
-    );
+    return await askSparingLogins({ address, port }, { ...bounds, deadlineMs }, question(`${path}${name}`, read));
   };
   return { next, tookMs };
 };
 
-const askJolokia = async (
-  source: Source,
-  address: Address,
-  bounds: Bounds,
-): Promise<Probe<Memory>> => {
+const askJolokia = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
   const { next, tookMs } = asker(source, address, bounds);
   const memory = await next(POOLS, readJolokia);
   if (memory.answer !== 'ok') return memory;
@@ -71,11 +59,7 @@ const askJolokia = async (
 };
 
 /** What comes after the first gauge is missing where a JVM has none. */
-const askActuator = async (
-  source: Source,
-  address: Address,
-  bounds: Bounds,
-): Promise<Probe<Memory>> => {
+const askActuator = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
   const { next, tookMs } = asker(source, address, bounds);
   const gauge = async (name: string): Promise<Probe<number | null>> => await next(name, readGauge);
   const used = await gauge(GAUGES.metaspaceUsed);
@@ -90,15 +74,10 @@ const askActuator = async (
   const g1Old = poolOf(g1Used, liveMax);
   const metaspace = poolOf(used.value, max);
   const heap = poolOf(live, liveMax);
-  if (metaspace === null)
-    return { ...wrong('garbage', 'a gauge without an amount'), tookMs: tookMs() };
+  if (metaspace === null) return { ...wrong('garbage', 'a gauge without an amount'), tookMs: tookMs() };
   const heapAfterGc = heap && g1Old ? { ...heap, hasGarbage: true as const } : heap;
-  const value = withClasses(
-    { metaspace, heapAfterGc, ...(g1Old && { g1Old }) },
-    { loaded, unloaded },
-  );
+  const value = withClasses({ metaspace, heapAfterGc, ...(g1Old && { g1Old }) }, { loaded, unloaded });
   return { answer: 'ok', value, tookMs: tookMs() };
 };
 
-const amountOf = (gauge: Probe<number | null>): number | null =>
-  gauge.answer === 'ok' ? gauge.value : null;
+const amountOf = (gauge: Probe<number | null>): number | null => (gauge.answer === 'ok' ? gauge.value : null);

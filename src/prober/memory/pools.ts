@@ -13,8 +13,7 @@ export interface PoolUsage {
 /** Classes: Metaspace since Java 8, before it PermGen under four names. */
 const CLASSES = /^(?:Metaspace|(?:PS |CMS |G1 )?Perm Gen)$/;
 /** What outlives collections: serial, parallel, CMS and G1; ZGC and Shenandoah have one pool, ZGC two since Java 21. */
-const KEPT =
-  /^(?:Tenured Gen|(?:PS|CMS|G1) Old Gen|ZHeap|ZGC Old Generation|Shenandoah(?: Old Gen)?)$/;
+const KEPT = /^(?:Tenured Gen|(?:PS|CMS|G1) Old Gen|ZHeap|ZGC Old Generation|Shenandoah(?: Old Gen)?)$/;
 
 /**
  * Micrometer reads its size also after collections of the young part that free some large object of the old one. Measured: 42 to 74 % in a
@@ -24,9 +23,7 @@ export const G1_OLD = 'G1 Old Gen';
 
 /** Bytes as a source tells them. `null` for what is no amount: -1, NaN, infinity, nothing. */
 export const bytesOf = (value: unknown): number | null =>
-  typeof value === 'number' && Number.isSafeInteger(Math.round(value)) && value >= 0
-    ? Math.round(value)
-    : null;
+  typeof value === 'number' && Number.isSafeInteger(Math.round(value)) && value >= 0 ? Math.round(value) : null;
 
 /** `null` when the pools tell neither of classes nor of the heap. */
 export const memoryOf = (pools: readonly PoolUsage[]): Memory | null => {

@@ -14,10 +14,7 @@ const DEADLINE_MS = 3_000;
 /** Returns the maps that are known to exist. A listing runs in the background, and counts from the next call on. */
 export type ExistingMaps = (member: Endpoint, layout: Layout) => readonly string[];
 
-export const createExistingMaps = (
-  settings: ClientSettings,
-  named: readonly string[],
-): ExistingMaps => {
+export const createExistingMaps = (settings: ClientSettings, named: readonly string[]): ExistingMaps => {
   let cluster = { found: new Set<string>(), listedAtMs: -Infinity };
   let uuids: ReadonlySet<string> = new Set();
 

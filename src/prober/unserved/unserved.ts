@@ -13,13 +13,7 @@ import type { ProbeResponses, ResponsesByMember } from '../evaluate/responses.ts
 import { within } from '../within.ts';
 import { createExistingMaps } from './existing-maps.ts';
 import { createPortionReads, type PortionReads } from './portion-reads.ts';
-import {
-  type GroupNames,
-  mapPortion,
-  type Portion,
-  sumOf,
-  uncoveredPartitions,
-} from './portions.ts';
+import { type GroupNames, mapPortion, type Portion, sumOf, uncoveredPartitions } from './portions.ts';
 
 /** The group's members, and what they answered in this round. */
 export interface ProbedGroup extends Pick<ProbeRequest, 'nodes' | 'known'> {
@@ -63,9 +57,7 @@ export const createUnserved = (
     ].map((portion) => ({ portion, reads: readsOf(portion) }));
     readsByKey = new Map(portions.map(({ portion, reads }) => [portion.key, reads]));
 
-    const due = portions.filter(
-      ({ reads }, at) => (at + turn) % portions.length < SAMPLE || reads.isSuspect(),
-    );
+    const due = portions.filter(({ reads }, at) => (at + turn) % portions.length < SAMPLE || reads.isSuspect());
     turn += SAMPLE;
     const sent = due.map(async ({ portion, reads }) => await reads.send(line, portion));
     await within(Promise.all(sent), WAIT_MS);
@@ -91,8 +83,6 @@ const canForwardReads = ({ canary }: ProbeResponses): boolean =>
 
 /** A silent member that is not listed by its EC2 address is recognised by the host under which it was last listed. */
 const namesOfGroup = ({ nodes, sights, known = {} }: ProbedGroup): GroupNames => ({
-  hosts: new Set(
-    nodes.flatMap(({ instanceId, address }) => [address, known[instanceId]?.listedAs ?? address]),
-  ),
+  hosts: new Set(nodes.flatMap(({ instanceId, address }) => [address, known[instanceId]?.listedAs ?? address])),
   uuids: new Set(Object.values(sights).flatMap((sight) => namesOf(sight)?.self ?? [])),
 });

@@ -32,10 +32,7 @@ export const connectSides = async (
 };
 
 /** The side that a generation of the vault is taken from. Never rejects. */
-export const connectKept = async (
-  side: Side,
-  maps: readonly string[],
-): Promise<Fallible<KeptSource>> => {
+export const connectKept = async (side: Side, maps: readonly string[]): Promise<Fallible<KeptSource>> => {
   const opened = await openSource(side, maps, null);
   if (!opened.ok) return opened;
   const { source, members } = opened.value;
@@ -52,8 +49,7 @@ export const connectRestored = async (
   const members = await openTarget(side, maps);
   if (!members.ok) return members;
   const sent = await sendSchemas(members.value, schemas);
-  if (sent.ok)
-    return { ok: true, value: await targetOf(members.value, maps, { bring: async () => sent }) };
+  if (sent.ok) return { ok: true, value: await targetOf(members.value, maps, { bring: async () => sent }) };
   members.value.close();
   return sent;
 };

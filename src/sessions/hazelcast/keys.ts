@@ -32,7 +32,6 @@ export const pageIn = (answer: Message): Page => {
   answer.nextFrame();
   while (!answer.peekNextFrame().isEndFrame()) keys.push(answer.nextFrame().content);
   // The last pointer goes down to -1.
-  const isOver =
-    place.length < POINTER_BYTES || place.readInt32LE(place.length - POINTER_BYTES) < 0;
+  const isOver = place.length < POINTER_BYTES || place.readInt32LE(place.length - POINTER_BYTES) < 0;
   return { keys, next: isOver || keys.length === 0 ? null : Buffer.from(place) };
 };

@@ -14,10 +14,7 @@ const DEADLINE_MS = 2_000;
 const SIZED_MAX = 500;
 
 /** Never rejects. @param named the maps of the fleets file, which are listed first, whether they exist or not */
-export const readMapSizes = async (
-  member: Member,
-  named: readonly string[],
-): Promise<Fallible<readonly MapSize[]>> => {
+export const readMapSizes = async (member: Member, named: readonly string[]): Promise<Fallible<readonly MapSize[]>> => {
   const codec = library.ClientGetDistributedObjectsCodec;
   const answer = await answerTo(member, codec.encodeRequest());
   if (answer === null) return { ok: false, error: 'the member did not list its maps' };

@@ -76,9 +76,7 @@ export const openMembers = async (
         void ping(member, REOPEN_MS);
       }
     }
-    await Promise.all(
-      addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryOne),
-    );
+    await Promise.all(addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryOne));
     if (!isClosed) timer = setTimeout(() => void look(), REOPEN_MS);
   };
   let timer: NodeJS.Timeout | null = null;
@@ -127,8 +125,7 @@ const isUsable = ({ connection, restsUntilMs }: Member): boolean =>
 const ownerUuid = ({ client }: Member, partition: number): Uuid | undefined =>
   client.getPartitionService().getPartitionOwner(partition);
 
-const owns = (member: Member, partition: number): boolean =>
-  ownerUuid(member, partition)?.equals(member.uuid) ?? false;
+const owns = (member: Member, partition: number): boolean => ownerUuid(member, partition)?.equals(member.uuid) ?? false;
 
 /** One request with a deadline: a member that misses it rests. Never rejects. */
 export const tryAsk = async (

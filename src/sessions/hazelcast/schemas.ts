@@ -33,9 +33,7 @@ export const createSchemas = (source: Members, target: Members): Schemas =>
   schemasOf(source, async (schema) => await sendSchema(target, schema));
 
 /** Collects schemas of the source, to be stored with a generation. */
-export const createSchemaBook = (
-  source: Members,
-): Schemas & { readonly all: () => readonly SchemaText[] } => {
+export const createSchemaBook = (source: Members): Schemas & { readonly all: () => readonly SchemaText[] } => {
   const found: SchemaText[] = [];
   const schemas = schemasOf(source, async ({ typeName, fields }) => {
     const plain = fields.map(({ fieldName, kind }) => ({ fieldName, kind }));
@@ -46,10 +44,7 @@ export const createSchemaBook = (
 };
 
 /** Sends stored schemas to every member of the target. Never rejects. */
-export const sendSchemas = async (
-  target: Members,
-  schemas: readonly SchemaText[],
-): Promise<Fallible<null>> => {
+export const sendSchemas = async (target: Members, schemas: readonly SchemaText[]): Promise<Fallible<null>> => {
   for (const each of schemas) {
     const sent = await sendSchema(target, each);
     if (!sent.ok) return sent;
@@ -112,11 +107,7 @@ const missingIn = ({ client }: Member, bytes: Bytes): Long | null => {
   }
 };
 
-const fetchSchema = async (
-  reader: Member,
-  id: Long,
-  deliver: Deliver,
-): Promise<Fallible<Schema>> => {
+const fetchSchema = async (reader: Member, id: Long, deliver: Deliver): Promise<Fallible<Schema>> => {
   const asked = library.ClientFetchSchemaCodec.encodeRequest(id);
   const answer = await tryAsk(reader, asked, { partition: -1, deadlineMs: DEADLINE_MS });
   if (!answer.ok) return answer;

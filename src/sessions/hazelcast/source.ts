@@ -6,15 +6,7 @@ import { entryIn } from './entry.ts';
 import { EVENT_FLAGS, eventIn } from './events.ts';
 import { keysRequest, pageIn } from './keys.ts';
 import { readMapSizes } from './map-sizes.ts';
-import {
-  assignPartitions,
-  type Member,
-  type Members,
-  openMembers,
-  partitionOf,
-  type Side,
-  tryAsk,
-} from './members.ts';
+import { assignPartitions, type Member, type Members, openMembers, partitionOf, type Side, tryAsk } from './members.ts';
 import { ask, dataOf, library } from './wire.ts';
 
 /** A healthy member answers within 10 ms, one in a garbage collection within a second. */
@@ -58,21 +50,12 @@ export const openSource = async (
   return { ok: true, value: { source: sourceOf(members, maps, partitionCount), members } };
 };
 
-const listenAll = async (
-  member: Member,
-  maps: readonly string[],
-  hear: (change: Change) => void,
-): Promise<boolean> => {
+const listenAll = async (member: Member, maps: readonly string[], hear: (change: Change) => void): Promise<boolean> => {
   try {
     await Promise.all(
       maps.map(async (name, map) => {
         // Only for the member's own entries: a listener for all of them would wait for every member, including sick ones.
-        const request = library.MapAddEntryListenerCodec.encodeRequest(
-          name,
-          false,
-          EVENT_FLAGS,
-          true,
-        );
+        const request = library.MapAddEntryListenerCodec.encodeRequest(name, false, EVENT_FLAGS, true);
         await ask(member, request, -1, (message) => {
           const event = eventIn(message);
           if (event !== null) hear({ ...event, map, partition: partitionOf(member, event.key) });
@@ -112,9 +95,7 @@ const sourceOf = (members: Members, maps: readonly string[], partitionCount: num
   },
   mapSizes: async () => {
     const [member] = members.all();
-    return member === undefined
-      ? { ok: false, error: 'no member can be read' }
-      : await readMapSizes(member, maps);
+    return member === undefined ? { ok: false, error: 'no member can be read' } : await readMapSizes(member, maps);
   },
   close: members.close,
 });

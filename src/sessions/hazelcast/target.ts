@@ -3,14 +3,7 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Attempt, Bytes, Condition, Entry, Stored, Target } from '../replication/ports.ts';
 import { storedIn } from './entry.ts';
 import { storesBytes } from './map-format.ts';
-import {
-  assignPartitions,
-  type Members,
-  openMembers,
-  partitionOf,
-  type Side,
-  tryAsk,
-} from './members.ts';
+import { assignPartitions, type Members, openMembers, partitionOf, type Side, tryAsk } from './members.ts';
 import type { Schemas } from './schemas.ts';
 import { pagesOf } from './source.ts';
 import { dataOf, library, type Message } from './wire.ts';
@@ -26,10 +19,7 @@ const THREAD = 1;
 const VALUE_AT = 13;
 
 /** Never rejects. An error: no member could be connected to. */
-export const openTarget = async (
-  side: Side,
-  maps: readonly string[],
-): Promise<Fallible<Members>> => {
+export const openTarget = async (side: Side, maps: readonly string[]): Promise<Fallible<Members>> => {
   const members = await openMembers(side, async (member) => {
     await assignPartitions(member, maps[0] ?? '');
     return true;
@@ -41,11 +31,7 @@ export const openTarget = async (
 };
 
 /** Never rejects. */
-export const targetOf = async (
-  members: Members,
-  maps: readonly string[],
-  schemas: Schemas,
-): Promise<Target> => {
+export const targetOf = async (members: Members, maps: readonly string[], schemas: Schemas): Promise<Target> => {
   const nameOf = (map: number): string => maps[map] ?? '';
   const { at, changeIf } = keyed(members, nameOf);
   const [first] = members.all();
@@ -93,12 +79,7 @@ interface Keyed {
   /** Requests about one key, all over one connection. */
   readonly at: <T>(key: Bytes, work: (send: Send) => Promise<Fallible<T>>) => Promise<Fallible<T>>;
   /** Locks the entry against other writers, reads it, and sends the change if the condition holds. */
-  readonly changeIf: (
-    map: number,
-    key: Bytes,
-    condition: Condition,
-    change: Message,
-  ) => Promise<Fallible<Attempt>>;
+  readonly changeIf: (map: number, key: Bytes, condition: Condition, change: Message) => Promise<Fallible<Attempt>>;
 }
 
 /** Unlike `Map.Get`, this neither loads the entry from a MapStore nor restarts its idle time. */
@@ -115,9 +96,7 @@ const keyed = (members: Members, nameOf: (map: number) => string): Keyed => {
     const partition = partitionOf(any, key);
     // The owner if it is connected, else any member, which forwards the request to the owner.
     const member = members.ownerOf(partition) ?? any;
-    return await work(
-      async (request) => await tryAsk(member, request, { partition, deadlineMs: WRITE_MS }),
-    );
+    return await work(async (request) => await tryAsk(member, request, { partition, deadlineMs: WRITE_MS }));
   };
   const changeIf: Keyed['changeIf'] = async (map, key, condition, change) =>
     await at(key, async (send) => {
@@ -127,8 +106,7 @@ const keyed = (members: Members, nameOf: (map: number) => string): Keyed => {
       const lock = [name, data, THREAD, LEASE_MS, LOCK_WAIT_MS, own] as const;
       const answer = await send(library.MapTryLockCodec.encodeRequest(...lock));
       if (!answer.ok) return answer;
-      if (!boolIn(answer.value))
-        return { ok: false, error: 'its entry is locked by another client' };
+      if (!boolIn(answer.value)) return { ok: false, error: 'its entry is locked by another client' };
       const found = await view(send, name, key);
       const isDone = found.ok && condition(found.value);
       const changed = isDone ? await send(change) : null;
@@ -146,19 +124,9 @@ interface Write {
   readonly thread: number;
 }
 
-const writeOf = (
-  codec: typeof library.MapSetWithMaxIdleCodec,
-  { name, key, entry, thread }: Write,
-): Message => {
+const writeOf = (codec: typeof library.MapSetWithMaxIdleCodec, { name, key, entry, thread }: Write): Message => {
   const { value, ttlMs, maxIdleMs } = entry;
-  return codec.encodeRequest(
-    name,
-    dataOf(key),
-    dataOf(value),
-    thread,
-    Math.round(ttlMs),
-    maxIdleMs,
-  );
+  return codec.encodeRequest(name, dataOf(key), dataOf(value), thread, Math.round(ttlMs), maxIdleMs);
 };
 
 const boolIn = (answer: Message): boolean => answer.nextFrame().content.readUInt8(VALUE_AT) === 1;

@@ -124,11 +124,7 @@ interface Library {
   readonly ClientMessage: { createForEncode(): Message };
   readonly Frame: (new (content: Buffer) => Frame) & { createInitialFrame(size: number): Frame };
   readonly HeapData: new (bytes: Buffer) => Data;
-  readonly Invocation: new (
-    service: InvocationService,
-    request: Message,
-    timeoutMs: number,
-  ) => Invocation;
+  readonly Invocation: new (service: InvocationService, request: Message, timeoutMs: number) => Invocation;
 }
 
 interface KeyCodec {

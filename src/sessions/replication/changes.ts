@@ -28,8 +28,7 @@ export interface Changes {
   };
 }
 
-export const idOf = ({ map, key }: Pick<Place, 'map' | 'key'>): string =>
-  `${map}:${key.toString('latin1')}`;
+export const idOf = ({ map, key }: Pick<Place, 'map' | 'key'>): string => `${map}:${key.toString('latin1')}`;
 
 export const createChanges = (): Changes => {
   const queue = new Map<string, Changed>();

@@ -35,8 +35,7 @@ export const claim = async ({ row, clock, job, own }: Claiming): Promise<Claimed
     // The successor of a dead courier finishes the job that it had begun.
     const isBegun = standing?.job === job;
     const refused =
-      refusalOf(job, standing) ??
-      (instruction.endJob >= job && !isBegun ? `job ${job} was asked to end` : null);
+      refusalOf(job, standing) ?? (instruction.endJob >= job && !isBegun ? `job ${job} was asked to end` : null);
     if (refused !== null) return { claimed: false, why: refused };
     const isSilent = clock.nowMs() >= untilMs;
     if (standing === null || standing.job < job || standing.isResting || isSilent) {

@@ -69,8 +69,7 @@ const MOVED_END_MS = 2_000;
 export const createCarrier = (carrying: Carrying): Carrier => {
   const work: Work = { ...carrying, loading: new Set() };
   return {
-    put: async (map, key, entry, isNew) =>
-      await put(work, lockedEntry(work, map, key), entry, isNew),
+    put: async (map, key, entry, isNew) => await put(work, lockedEntry(work, map, key), entry, isNew),
     remove: async (map, key) => await remove(work, lockedEntry(work, map, key)),
     loadsEntries: (map) => work.loading.has(map),
   };
@@ -106,9 +105,7 @@ const put = async (work: Work, locked: Locked, entry: Entry, isNew: boolean): Pr
   if (!(await work.mayWrite())) return NOT_OURS;
   if (fate === 'written') return await replace(work, locked, copy);
   // `putIfAbsent` is four times cheaper, but loads from a MapStore. Only a first pass can tell a loaded entry from a user's.
-  return isNew || work.isFailback
-    ? await insertLocked(work, locked, copy, true)
-    : await insert(work, locked, copy);
+  return isNew || work.isFailback ? await insertLocked(work, locked, copy, true) : await insert(work, locked, copy);
 };
 
 const insert = async (work: Work, locked: Locked, copy: Copy): Promise<Done> => {
@@ -117,18 +114,11 @@ const insert = async (work: Work, locked: Locked, copy: Copy): Promise<Done> => 
     locked.settle('unsure', copy);
     return { ok: false, error: there.error };
   }
-  return there.value === null
-    ? inserted(work, locked, copy, 0)
-    : await insertLocked(work, locked, copy, false);
+  return there.value === null ? inserted(work, locked, copy, 0) : await insertLocked(work, locked, copy, false);
 };
 
 /** @param mayBeAbsent `false`: the entry was there a moment ago, so its absence is a logout */
-const insertLocked = async (
-  work: Work,
-  locked: Locked,
-  copy: Copy,
-  mayBeAbsent: boolean,
-): Promise<Done> => {
+const insertLocked = async (work: Work, locked: Locked, copy: Copy, mayBeAbsent: boolean): Promise<Done> => {
   const { before } = locked;
   const version = await writeIf(work, locked, copy, (found) =>
     found === null
@@ -136,9 +126,7 @@ const insertLocked = async (
       : (before?.fate === 'unsure' && isOurWrite(found, before)) || isLoaded(work, locked, found),
   );
   if (!version.ok) return version;
-  return version.value === null
-    ? conflict(work, locked)
-    : inserted(work, locked, copy, version.value);
+  return version.value === null ? conflict(work, locked) : inserted(work, locked, copy, version.value);
 };
 
 const inserted = ({ tally }: Work, locked: Locked, copy: Copy, version: number): Done => {
@@ -161,9 +149,7 @@ const replace = async (work: Work, locked: Locked, copy: Copy): Promise<Done> =>
     found === null ? locked.endedThere() : before !== null && isOurWrite(found, before),
   );
   if (!version.ok) return version;
-  return version.value === null
-    ? conflict(work, locked)
-    : locked.settle('written', copy, version.value);
+  return version.value === null ? conflict(work, locked) : locked.settle('written', copy, version.value);
 };
 
 /**
@@ -241,9 +227,7 @@ const lockedEntry = ({ ledgers, note, nowMs, target }: Work, map: number, key: B
     before,
     endedThere: () => nowMs() > endsAtMs - ENDED_MARGIN_MS,
     isUpToDate: ({ entry, value }) =>
-      before?.fate === 'written' &&
-      isSame(before.value, value) &&
-      !isStretched(entry, endsAtMs - nowMs()),
+      before?.fate === 'written' && isSame(before.value, value) && !isStretched(entry, endsAtMs - nowMs()),
     settle: (fate, copy, version = 0) => {
       const endMs = copy === undefined ? Infinity : nowMs() + endsThereInMs(copy.entry);
       const endsAtS = Number.isFinite(endMs) ? Math.floor(endMs / 1_000) : 0;

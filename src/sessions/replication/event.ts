@@ -62,8 +62,7 @@ export const readCourierRequest = (event: unknown): Fallible<CourierRequest> => 
 };
 
 const shapeOf = (event: unknown): v.GenericSchema<unknown, CourierRequest> => {
-  const has = (name: string): boolean =>
-    typeof event === 'object' && event !== null && name in event;
+  const has = (name: string): boolean => typeof event === 'object' && event !== null && name in event;
   if (has('check')) return CheckRequest;
   if (has('keep')) return KeepRequest;
   return has('restore') ? RestoreRequest : CarryRequest;

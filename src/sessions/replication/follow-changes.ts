@@ -26,10 +26,7 @@ export const follow = async (following: Following): Promise<boolean> => {
   const taken = following.changes.take(WIDTH, readyWith(following.source));
   let isAny = false;
   await inParallel(taken, WIDTH, async (changed) => {
-    const left = await following.locks.withKey(
-      idOf(changed),
-      async () => await carryChange(following, changed),
-    );
+    const left = await following.locks.withKey(idOf(changed), async () => await carryChange(following, changed));
     if (left === null) {
       isAny = true;
       following.changes.settle(changed);
@@ -43,10 +40,7 @@ export const follow = async (following: Following): Promise<boolean> => {
 type Left = Pick<Changed, 'wasRemoved' | 'wasPut'>;
 
 /** @returns the part that is still to be carried; `null`: all is done. */
-const carryChange = async (
-  { source, carrier }: Following,
-  changed: Changed,
-): Promise<Left | null> => {
+const carryChange = async ({ source, carrier }: Following, changed: Changed): Promise<Left | null> => {
   const { map, key, wasPut } = changed;
   if (changed.wasRemoved) {
     const removed = await carrier.remove(map, key);

@@ -60,10 +60,7 @@ const tableOf = (capacity: number): Table => ({
 /** The slot that has the key, or the free one where it belongs. */
 const slotOf = ({ mask, numbers, fates }: Table, { high, low }: Digest): number => {
   let slot = (high ^ low) & mask;
-  while (
-    fates[slot] !== 0 &&
-    (numbers[slot * WIDTH] !== high || numbers[slot * WIDTH + 1] !== low)
-  ) {
+  while (fates[slot] !== 0 && (numbers[slot * WIDTH] !== high || numbers[slot * WIDTH + 1] !== low)) {
     slot = (slot + 1) & mask;
   }
   return slot;
@@ -151,9 +148,6 @@ export const replay = (ledgers: readonly Ledger[], lines: Buffer): void => {
     const next = at + LINE_BYTES;
     const hasVersion = next + LINE_BYTES <= lines.length && lines[next + 1] === VERSION_MARK;
     const version = hasVersion ? { version: lines.readUInt32LE(next + 18) } : null;
-    ledger.set(
-      { high: number(0), low: number(1) },
-      { fate, value, endsAtS: number(4), ...version },
-    );
+    ledger.set({ high: number(0), low: number(1) }, { fate, value, endsAtS: number(4), ...version });
   }
 };

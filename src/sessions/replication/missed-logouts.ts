@@ -35,11 +35,7 @@ const WIDTH = { partitions: 8, keys: 64 };
 
 /** Never rejects. @returns whether all of it was looked at */
 export const carryMissedLogOuts = async (ending: Ending): Promise<boolean> =>
-  await visitTargetKeys(
-    ending,
-    [...ending.ledgers.keys()],
-    async (key) => await endKey(ending, key),
-  );
+  await visitTargetKeys(ending, [...ending.ledgers.keys()], async (key) => await endKey(ending, key));
 
 /**
  * Evicts the entries that the new side has loaded, and that the old side does not have. The MapStore is not changed, so an
@@ -60,11 +56,7 @@ export const evictLoadedLeftovers = async (sides: Sides): Promise<boolean> => {
   });
 };
 
-const visitTargetKeys = async (
-  { source, target }: Sides,
-  maps: readonly number[],
-  visit: Visit,
-): Promise<boolean> => {
+const visitTargetKeys = async ({ source, target }: Sides, maps: readonly number[], visit: Visit): Promise<boolean> => {
   const partitions = Array.from({ length: target.partitionCount() }, (_, partition) => partition);
   // With equal partition counts a key has the same partition on both sides. Otherwise its owner is not known.
   if (source.partitionCount() !== partitions.length) return true;
@@ -91,10 +83,7 @@ const visitPartition = async (target: Target, part: Part, visit: Visit): Promise
   return isAll;
 };
 
-const endKey = async (
-  { source, carrier, locks, ledgers, hasEnded }: Ending,
-  place: Place,
-): Promise<boolean> =>
+const endKey = async ({ source, carrier, locks, ledgers, hasEnded }: Ending, place: Place): Promise<boolean> =>
   await locks.withKey(idOf(place), async () => {
     const { map, partition, key } = place;
     const fate = ledgers[map]?.get(digestOf(key))?.fate;

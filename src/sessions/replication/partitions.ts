@@ -72,8 +72,7 @@ export const createPartitions = (
     const owner = before.owners[map]?.[partition] ?? source.ownerOf(partition) ?? '';
     return { reader: null, owner, atMs: startedAtMs, wasCarried, entries: 0, failedAtMs: null };
   });
-  const at = ({ map, partition }: Part): PartitionState | undefined =>
-    states[map * count + partition];
+  const at = ({ map, partition }: Part): PartitionState | undefined => states[map * count + partition];
   const partOf = (n: number): Part => ({ map: Math.floor(n / count), partition: n % count });
   const isReadable = (state: PartitionState, n: number): boolean =>
     source.readerOf(n % count) !== null && state.failedAtMs === null;
@@ -102,8 +101,7 @@ export const createPartitions = (
         } else {
           const list = state.wasCarried ? again : urgent;
           (state.failedAtMs === null ? list : failed).push(partOf(n));
-          if (state.failedAtMs === null)
-            behindSinceMs = Math.min(behindSinceMs ?? nowMs, state.atMs);
+          if (state.failedAtMs === null) behindSinceMs = Math.min(behindSinceMs ?? nowMs, state.atMs);
         }
       }
       return { urgent: [...urgent, ...again, ...failed], behindSinceMs, old };
@@ -128,9 +126,7 @@ export const createPartitions = (
       all: states.length,
     }),
     text: () => {
-      const byMap = Array.from({ length: maps }, (_, map) =>
-        states.slice(map * count, (map + 1) * count),
-      );
+      const byMap = Array.from({ length: maps }, (_, map) => states.slice(map * count, (map + 1) * count));
       return {
         carried: byMap.map((own) => own.map(({ wasCarried }) => (wasCarried ? '1' : '0')).join('')),
         owners: byMap.map((own) => own.map(({ owner }) => owner)),

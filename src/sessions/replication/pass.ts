@@ -57,11 +57,7 @@ const carryPart = async (passing: Passing, part: Part): Promise<void> => {
 };
 
 /** @returns the first error, after which the rest of the page is skipped; `null`: all went well. */
-const carryKeys = async (
-  passing: Passing,
-  part: Part,
-  keys: readonly Bytes[],
-): Promise<string | null> => {
+const carryKeys = async (passing: Passing, part: Part, keys: readonly Bytes[]): Promise<string | null> => {
   const { source, carrier, locks, saw } = passing;
   let error: string | null = null;
   await inParallel(keys, WIDTH.keys, async (key) => {

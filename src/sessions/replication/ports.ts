@@ -48,11 +48,7 @@ export interface Source {
   /** The uuid of the owner's process, whatever the connection. The same uuid has kept its partitions all along. `null`: not known. */
   readonly ownerOf: (partition: number) => string | null;
   /** One page of keys. Never rejects, has a deadline of its own. */
-  readonly page: (
-    map: number,
-    partition: number,
-    place: PagePlace | null,
-  ) => Promise<Fallible<Page>>;
+  readonly page: (map: number, partition: number, place: PagePlace | null) => Promise<Fallible<Page>>;
   /** `null`: there is no such entry. Never rejects, has a deadline of its own. */
   readonly entry: (place: Place) => Promise<Fallible<Entry | null>>;
   /** The cluster's maps; absent when the source is a snapshot. Never rejects, has a deadline of its own. */
@@ -91,12 +87,7 @@ export interface Attempt {
 export interface Target {
   /** Takes one request instead of four. @returns the value that was found or loaded, which stays; `null`: ours was put. */
   readonly putIfAbsent: (map: number, key: Bytes, entry: Entry) => Promise<Fallible<Bytes | null>>;
-  readonly putIf: (
-    map: number,
-    key: Bytes,
-    entry: Entry,
-    condition: Condition,
-  ) => Promise<Fallible<Attempt>>;
+  readonly putIf: (map: number, key: Bytes, entry: Entry, condition: Condition) => Promise<Fallible<Attempt>>;
   readonly removeIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
   /** Removes the entry from memory, but not from a MapStore. */
   readonly evictIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
@@ -157,9 +148,7 @@ export interface Instruction {
 
 /** Nothing here rejects; every write is conditional on the holder. */
 export interface CourierRow {
-  readonly read: () => Promise<
-    Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }>
-  >;
+  readonly read: () => Promise<Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }>>;
   /** Takes the row over if it is still as `before`. `false`: another courier was faster, or the holder is alive after all. */
   readonly claim: (own: Standing, before: Standing | null) => Promise<Fallible<boolean>>;
   /** `lost`: another courier holds the row now. */

@@ -18,11 +18,7 @@ export interface Recorder {
 /** DynamoDB takes 400 KB an item. */
 const ITEM_BYTES = Math.floor((380 * 1024) / LINE_BYTES) * LINE_BYTES;
 
-export const createRecorder = (
-  journal: Journal,
-  holder: string,
-  before: readonly Segment[],
-): Recorder => {
+export const createRecorder = (journal: Journal, holder: string, before: readonly Segment[]): Recorder => {
   /** The item that is being filled. Earlier ones are complete. */
   let lines = Buffer.allocUnsafe(ITEM_BYTES);
   let end = 0;

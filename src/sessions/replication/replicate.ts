@@ -202,8 +202,7 @@ const workOf = (slice: Slice, standing: Standing): Work => {
   const tally = { ...standing.word };
   const status = freshStatus(standing.word, slice.origin ?? '');
   const recorder = createRecorder(journal, job.holder, standing.cursor.segments);
-  const repassMs = (): number =>
-    Math.max(REPASS_MS.min, Math.min(REPASS_MS.max, status.idleMinMs / 4));
+  const repassMs = (): number => Math.max(REPASS_MS.min, Math.min(REPASS_MS.max, status.idleMinMs / 4));
   const partitions = createPartitions(source, job.maps.length, {
     before: standing.cursor,
     repassMs,
@@ -248,8 +247,7 @@ const workOf = (slice: Slice, standing: Standing): Work => {
 };
 
 const followOnce = async (slice: Slice, work: Work): Promise<boolean> =>
-  (await work.reporter.mayWrite()) &&
-  (await follow({ ...slice, carrier: work.carrier, locks: work.locks }));
+  (await work.reporter.mayWrite()) && (await follow({ ...slice, carrier: work.carrier, locks: work.locks }));
 
 const follows = async (slice: Slice, work: Work, isOver: () => boolean): Promise<void> => {
   while (!isOver()) {
@@ -281,19 +279,16 @@ const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<
   while (!isOver()) {
     const { urgent, old } = partitions.work(clock.nowMs());
     await pass(passing, urgent.length > 0 ? urgent : old.slice(0, OLD_PARTS));
-    if (hasEnded !== null && (await carryMissedLogOuts({ ...slice, ...work, hasEnded })))
-      hasEnded = null;
+    if (hasEnded !== null && (await carryMissedLogOuts({ ...slice, ...work, hasEnded }))) hasEnded = null;
     if (isOver()) return;
     // Later, a leftover cannot be told from a new login. So an incomplete sweep is not repeated, and leaves the copy unverified.
-    if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...work })))
-      work.tally.conflicts += 1;
+    if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...work }))) work.tally.conflicts += 1;
     if (urgent.length > 0) {
       status.readBack = await sample.readBack(clock.nowMs(), status.readBack);
       status.maps = await mapsIfNothingFound(source, work.tally);
     }
     if (isOver()) return;
-    const isTimeToRetry =
-      partitions.unreachable().partitions > 0 && clock.nowMs() - passedAtMs >= UNREADABLE_PASS_MS;
+    const isTimeToRetry = partitions.unreachable().partitions > 0 && clock.nowMs() - passedAtMs >= UNREADABLE_PASS_MS;
     if (urgent.length > 0 || isTimeToRetry || !status.isFirstOver) {
       status.passes += 1;
       passedAtMs = clock.nowMs();

@@ -124,8 +124,7 @@ const wordOf = (telling: ReporterParts, beat: number): ReplicationReport => {
   const { stuck, oldestMs } = changes.waiting(readyWith(source));
   const lacking = partitions.unreachable();
   const nowMs = clock.nowMs();
-  const lagMs =
-    nowMs - Math.min(nowMs, oldestMs ?? nowMs, partitions.work(nowMs).behindSinceMs ?? nowMs);
+  const lagMs = nowMs - Math.min(nowMs, oldestMs ?? nowMs, partitions.work(nowMs).behindSinceMs ?? nowMs);
   return {
     job: job.job,
     beat,

@@ -11,10 +11,7 @@ import type { EarlierJob, Journal, Standing } from './ports.ts';
 import { readJournal } from './recorder.ts';
 
 /** The earlier job that is undone, from the row as it was found. */
-export const earlierJobOf = (
-  { job, undoes, from }: CourierJob,
-  before: Standing | null,
-): EarlierJob | null => {
+export const earlierJobOf = ({ job, undoes, from }: CourierJob, before: Standing | null): EarlierJob | null => {
   if (before === null || before.job === job) return before?.back ?? null;
   if (before.job !== undoes) return null;
   const { segments } = before.cursor;

@@ -3,14 +3,7 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import { inParallel } from '../replication/parallel.ts';
 import type { StoredObject, Vault } from '../replication/ports.ts';
-import {
-  type Manifest,
-  manifestName,
-  type Part,
-  partName,
-  readManifest,
-  sha256Of,
-} from './manifest.ts';
+import { type Manifest, manifestName, type Part, partName, readManifest, sha256Of } from './manifest.ts';
 import { type Generation, generationsIn } from './snapshots.ts';
 
 export interface Found {
@@ -73,11 +66,7 @@ const usable = async (
 /** Parts in memory at once. */
 const WIDTH = 4;
 
-const failureOf = async (
-  vault: Vault,
-  generation: string,
-  parts: readonly Part[],
-): Promise<Failed | null> => {
+const failureOf = async (vault: Vault, generation: string, parts: readonly Part[]): Promise<Failed | null> => {
   let failure: Failed | null = null;
   await inParallel([...parts.keys()], WIDTH, async (number) => {
     if (failure !== null) return;
@@ -100,7 +89,5 @@ export const readPart = async (
 ): Promise<StoredObject> => {
   const read = await vault.get(partName(generation, number));
   if (!read.ok) return { ...read, error: `part ${number}: ${read.error}` };
-  return sha256Of(read.value) === part?.sha256
-    ? read
-    : { ok: false, error: `part ${number} is damaged` };
+  return sha256Of(read.value) === part?.sha256 ? read : { ok: false, error: `part ${number} is damaged` };
 };

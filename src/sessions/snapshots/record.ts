@@ -4,8 +4,7 @@ import type { Bytes, Entry } from '../replication/ports.ts';
 /** Two 32-bit lengths and four 64-bit floating-point times, which can be `Infinity`. */
 const HEAD_BYTES = 40;
 
-export const recordBytes = (key: Bytes, { value }: Entry): number =>
-  HEAD_BYTES + key.length + value.length;
+export const recordBytes = (key: Bytes, { value }: Entry): number => HEAD_BYTES + key.length + value.length;
 
 /** @param readAtMs when the entry's times were right. @returns where the next record begins */
 export const writeRecord = (

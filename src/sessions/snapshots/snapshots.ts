@@ -42,8 +42,7 @@ export const surplusOf = (objects: readonly VaultObject[], nowMs: number): reado
   const all = generationsIn(objects);
   const kept = all.filter(({ isWhole }) => isWhole).slice(0, KEPT);
   const surplus = all.filter(
-    (each) =>
-      !kept.includes(each) && (each.isWhole || nowMs - each.modifiedAtMs >= HALF_WRITTEN_MS),
+    (each) => !kept.includes(each) && (each.isWhole || nowMs - each.modifiedAtMs >= HALF_WRITTEN_MS),
   );
   const names = surplus.flatMap((each) => each.objects.map(({ name }) => name));
   const isManifest = (name: string): boolean => name === manifestName(name.split('/')[0] ?? '');

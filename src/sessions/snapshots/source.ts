@@ -41,8 +41,7 @@ export const generationSource = (
     opened.set(number, part);
     return part;
   };
-  const isOf = (map: number, partition: number): boolean =>
-    manifest.parts[partition]?.map === maps[map];
+  const isOf = (map: number, partition: number): boolean => manifest.parts[partition]?.map === maps[map];
   return {
     partitionCount: () => manifest.parts.length,
     readerOf: () => READER,

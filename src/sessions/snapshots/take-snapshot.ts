@@ -54,9 +54,7 @@ export const keep = async (
   const source = await connect();
   const taken = source.ok ? await take(parts, job, source.value, beganAtMs) : source;
   if (source.ok) source.value.close();
-  const word = taken.ok
-    ? taken.value
-    : { ...(claimed.value.before ?? NOTHING), error: taken.error };
+  const word = taken.ok ? taken.value : { ...(claimed.value.before ?? NOTHING), error: taken.error };
   await row.finish(job.holder, word);
   return word;
 };
@@ -129,9 +127,7 @@ const takeMap = async (taking: Taking, map: number, writer: Writer): Promise<str
   return error;
 };
 
-type Done =
-  | { readonly ok: true }
-  | { readonly ok: false; readonly error: string; readonly isPassing: boolean };
+type Done = { readonly ok: true } | { readonly ok: false; readonly error: string; readonly isPassing: boolean };
 
 interface Place {
   readonly map: number;

@@ -46,9 +46,7 @@ const play = (
     const results = orders
       .filter(({ atS, kind }) => s >= atS + 3 && kind !== 'kill')
       .flatMap(({ commandId }) =>
-        Object.entries(answers).map(
-          ([instanceId, status]): CommandResult => ({ commandId, instanceId, ...status }),
-        ),
+        Object.entries(answers).map(([instanceId, status]): CommandResult => ({ commandId, instanceId, ...status })),
       );
     const observation = w.observationAt(T0 + s * 1_000, scene(s));
     const { plan, state: next } = step(POLICY, current, { ...observation, commands: results });
@@ -87,12 +85,8 @@ const vanishing =
     const others = [1, 2, 3].filter((n) => n !== victim);
     const lists = s >= outAtS ? others : [1, 2, 3];
     return {
-      sights: Object.fromEntries(
-        [1, 2, 3].map((n) => [n, n === victim ? sight : w.works(...lists)]),
-      ),
-      instances: [1, 2, 3].map((n) =>
-        w.instance(n, n === victim ? { target: 'unhealthy', agentOnline: false } : {}),
-      ),
+      sights: Object.fromEntries([1, 2, 3].map((n) => [n, n === victim ? sight : w.works(...lists)])),
+      instances: [1, 2, 3].map((n) => w.instance(n, n === victim ? { target: 'unhealthy', agentOnline: false } : {})),
     };
   };
 
@@ -105,10 +99,7 @@ describe('the fence by peers', () => {
       '14 replace',
       '14 fence i-2',
     ]);
-    expect(wordsOf(play(vanishing(3, 99), [1, 15])).slice(2)).toEqual([
-      '11 fence i-1',
-      '14 fence i-2',
-    ]);
+    expect(wordsOf(play(vanishing(3, 99), [1, 15])).slice(2)).toEqual(['11 fence i-1', '14 fence i-2']);
   });
 
   it('asks also the part of a split that waits for the victim before it gives the master up', () => {
@@ -120,11 +111,7 @@ describe('the fence by peers', () => {
   });
 
   it('asks all others at once when the victim is the master', () => {
-    expect(wordsOf(play(vanishing(1, 14), [1, 15])).slice(2)).toEqual([
-      '11 fence i-2',
-      '11 fence i-3',
-      '15 replace',
-    ]);
+    expect(wordsOf(play(vanishing(1, 14), [1, 15])).slice(2)).toEqual(['11 fence i-2', '11 fence i-3', '15 replace']);
   });
 
   it('is completed, not undone, once a peer has dropped the master', () => {
@@ -164,9 +151,7 @@ describe('the fence by peers', () => {
   it('is not begun when it could only be half applied', () => {
     const scene = (s: number): w.Scene => ({
       ...vanishing(1, 99)(s),
-      instances: [1, 2, 3].map((n) =>
-        w.instance(n, n === 2 ? {} : { target: 'unhealthy', agentOnline: false }),
-      ),
+      instances: [1, 2, 3].map((n) => w.instance(n, n === 2 ? {} : { target: 'unhealthy', agentOnline: false })),
     });
     const { told, state } = play(scene, [1, 13]);
     expect(told.map(({ what }) => what)).toEqual(['deregister', 'kill']);
@@ -185,23 +170,17 @@ describe('the fence by peers', () => {
     const state = w.play([{ fromMs: T0 - 20_000, scene: healthy }], T0).at(-1)!.state;
     const scene = (s: number): w.Scene => ({
       sights: { ...healthy.sights, 1: w.vanished, ...(s > 4 ? { 5: w.hung } : {}) },
-      instances: five.map((n) =>
-        w.instance(n, n === 1 ? { agentOnline: false, target: 'unhealthy' } : {}),
-      ),
+      instances: five.map((n) => w.instance(n, n === 1 ? { agentOnline: false, target: 'unhealthy' } : {})),
     });
     const played = play(scene, [1, 12], { state });
     expect(played.told.map(({ what }) => what)).toEqual(['deregister', 'kill']);
-    expect(inFlightOf(played.state)?.rungs.at(-1)?.detail).toContain(
-      '10.0.0.5 would go on following it',
-    );
+    expect(inFlightOf(played.state)?.rungs.at(-1)?.detail).toContain('10.0.0.5 would go on following it');
   });
 
   it('stands while the victim may live, is renewed, and is lifted when its instance is gone', () => {
     const { state } = play(vanishing(3, 13), [1, 20]);
     const alive = play(vanishing(3, 13), [21, 340], { state });
-    expect(alive.told.filter(({ what }) => what.startsWith('fence'))).toEqual([
-      { s: 311, what: 'fence i-1 i-2' },
-    ]);
+    expect(alive.told.filter(({ what }) => what.startsWith('fence'))).toEqual([{ s: 311, what: 'fence i-1 i-2' }]);
     const gone = (s: number): w.Scene => {
       const { sights } = vanishing(3, 13)(s);
       const instances = [1, 2].map((n) => w.instance(n));
@@ -265,8 +244,7 @@ it('is asked of no more hosts at once than SSM takes', () => {
     }),
   );
   const fence = { fence: 1, instanceId: 'i-x', address: '10.0.0.9', untilMs: T0, hosts };
-  const sizes = (isMaster: boolean) =>
-    commandBatchesOf({ ...fence, isMaster }).map(({ length }) => length);
+  const sizes = (isMaster: boolean) => commandBatchesOf({ ...fence, isMaster }).map(({ length }) => length);
   expect(sizes(true)).toEqual([50, 50, 20]);
   expect(sizes(false)).toEqual([1, 50, 50, 19]);
   const ofMaster = (count: number, areAgentsOnline: boolean) =>
@@ -288,10 +266,7 @@ it('is about every address that EC2 gives the victim, as long as no other instan
   const fences = play(addressed, [1, 15]).plans.flatMap((plan) =>
     plan.kind === 'act' ? plan.acts.filter((act) => act.kind === 'fence') : [],
   );
-  expect(fences.map(({ otherAddresses }) => otherAddresses)).toEqual([
-    ['54.0.0.3', '54.0.0.4'],
-    ['54.0.0.3'],
-  ]);
+  expect(fences.map(({ otherAddresses }) => otherAddresses)).toEqual([['54.0.0.3', '54.0.0.4'], ['54.0.0.3']]);
 });
 
 describe('a victim that an operator detaches at 12 s', () => {

@@ -49,13 +49,8 @@ const watch = (sights: Sights, untilMs: number, policy: Policy = POLICY) => {
 describe('a member whose Metaspace fills', () => {
   it('is replaced in good order before it is full', () => {
     const fullMs = 8 * MINUTE_MS;
-    const { atMs, plan } = watch(
-      (ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }),
-      fullMs,
-    );
-    expect(plan?.acts).toEqual([
-      { kind: 'enterStandby', target: { instanceId: 'i-3', address: w.addressOf(3) } },
-    ]);
+    const { atMs, plan } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }), fullMs);
+    expect(plan?.acts).toEqual([{ kind: 'enterStandby', target: { instanceId: 'i-3', address: w.addressOf(3) } }]);
     expect(plan?.reason).toMatch(/^replace i-3 gracefully \(runs out of Metaspace in /);
     // An ordered replacement takes a minute and a half in the lab.
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(2 * MINUTE_MS);
@@ -106,13 +101,8 @@ describe('a member whose Metaspace fills', () => {
       ...w.works(1, 2, 3),
       memory: { answer: 'ok', value: { metaspace: null, heapAfterGc: heapAfterGc(ms) }, tookMs: 2 },
     });
-    const { told } = watch(
-      (ms) => ({ 1: keeping(ms), 2: keeping(0.9 * ms), 3: keeping(0.8 * ms) }),
-      60 * MINUTE_MS,
-    );
-    expect(told.at(-1)?.because).toMatch(
-      /look at the last release, and at what the cluster holds$/,
-    );
+    const { told } = watch((ms) => ({ 1: keeping(ms), 2: keeping(0.9 * ms), 3: keeping(0.8 * ms) }), 60 * MINUTE_MS);
+    expect(told.at(-1)?.because).toMatch(/look at the last release, and at what the cluster holds$/);
   });
 
   it('is left alone when part of that is classes that were dropped', () => {
@@ -124,19 +114,13 @@ describe('a member whose Metaspace fills', () => {
       const value = { metaspace: { ...metaspace, hasGarbage: true as const }, heapAfterGc: null };
       return { ...w.works(1, 2, 3), memory: { answer: 'ok', value, tookMs: 2 } };
     };
-    const { plan, told } = watch(
-      (ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: dropping(ms) }),
-      8 * MINUTE_MS,
-    );
+    const { plan, told } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: dropping(ms) }), 8 * MINUTE_MS);
     expect([plan, told]).toEqual([null, []]);
   });
 
   it('is left alone without a limit', () => {
     const fullMs = 8 * MINUTE_MS;
-    const free = watch(
-      (ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: filled(ms / fullMs, null) }),
-      fullMs,
-    );
+    const free = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: filled(ms / fullMs, null) }), fullMs);
     expect([free.plan, free.told]).toEqual([null, []]);
     expect(free.state && activeGroupState(free.state).nodes['i-3']?.filling).toMatchObject({
       classes: [],
@@ -147,11 +131,10 @@ describe('a member whose Metaspace fills', () => {
 
   it('is told of and left alone in shadow mode', () => {
     const fullMs = 8 * MINUTE_MS;
-    const { plan, told } = watch(
-      (ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }),
-      fullMs,
-      { ...POLICY, mode: 'shadow' },
-    );
+    const { plan, told } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }), fullMs, {
+      ...POLICY,
+      mode: 'shadow',
+    });
     expect([plan, told.length]).toEqual([null, 1]);
   });
 });

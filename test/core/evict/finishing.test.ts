@@ -47,9 +47,7 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
   const leavingSinceS = new Map<number, number>();
   const results: CommandResult[] = [];
   const acts: string[] = [];
-  const hosts = hostsThat((_, n) =>
-    killedAtS.has(n) && more.isMute !== true ? 'inactive' : undefined,
-  );
+  const hosts = hostsThat((_, n) => (killedAtS.has(n) && more.isMute !== true ? 'inactive' : undefined));
   const nodesAt = (s: number): readonly number[] => [
     ...Array.from({ length: size }, (_, n) => n + 1),
     ...[...leavingSinceS.values()].flatMap((atS, n) => (s >= atS + BOOT_S ? [size + 1 + n] : [])),
@@ -59,14 +57,11 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
   const sceneAt = (s: number): w.Scene => {
     const there = nodesAt(s);
     const lists = there.filter((n) => !isOut(n, s));
-    const sightOf = (n: number): ProbeResponses =>
-      isOut(n, s) ? w.killed : isSick(n, s) ? sick : w.works(...lists);
+    const sightOf = (n: number): ProbeResponses => (isOut(n, s) ? w.killed : isSick(n, s) ? sick : w.works(...lists));
     const isGone = (n: number): boolean => s >= (leavingSinceS.get(n) ?? Infinity) + DRAIN_S;
     const isMissing = s >= missing[0] && s < missing[1];
     const listed = there.filter((n) => n !== 3 || !isMissing);
-    const sights = Object.fromEntries(
-      there.filter((n) => !isGone(n)).map((n) => [n, sightOf(n)] as const),
-    );
+    const sights = Object.fromEntries(there.filter((n) => !isGone(n)).map((n) => [n, sightOf(n)] as const));
     const sound = lists.filter((n) => !isSick(n, s));
     const crossings = lists
       .filter((n) => isSick(n, s) && !unconfirmed.includes(n))
@@ -102,8 +97,7 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told =>
       if (act.kind === 'replace' && !isBusy) leavingSinceS.set(n, s);
       if (commandId !== null) {
         killedAtS.set(n, s);
-        if (more.isMute !== true)
-          results.push(w.result(n, commandId, { status: 'succeeded', detail: 'killed' }));
+        if (more.isMute !== true) results.push(w.result(n, commandId, { status: 'succeeded', detail: 'killed' }));
       }
       const times = { startedAtMs: nowMs, finishedAtMs: nowMs, detail: '' };
       const fence = 'fence' in act ? act.fence : null;
@@ -135,10 +129,7 @@ describe('a member that hangs while an earlier victim drains', () => {
 
   it('leaves the first one its replacement, and both end with their instances', () => {
     const { state, acts } = play({ size: 3, sickAtS: { 3: 1, 2: 60 }, untilS: 400 });
-    expect(acts.filter((each) => each.includes('replace'))).toEqual([
-      '13 replace 3',
-      '72 replace 2',
-    ]);
+    expect(acts.filter((each) => each.includes('replace'))).toEqual(['13 replace 3', '72 replace 2']);
     expect([inFlightOf(state), finishingOf(state), state.fences]).toEqual([null, [], []]);
   });
 });

@@ -105,11 +105,7 @@ describe('a member that works, and whose memory no metrics tell', () => {
       const commands = [1, 2, 3].map((n) =>
         w.result(n, `command-${n}-${s - 5}`, { status: 'succeeded', detail: words(s) }),
       );
-      const stepped = step(
-        policy,
-        state,
-        w.observationAt(T0 + s * 1_000, { sights, more: { commands } }),
-      );
+      const stepped = step(policy, state, w.observationAt(T0 + s * 1_000, { sights, more: { commands } }));
       if (stepped.plan.kind === 'act') return { askedS, state: stepped.state, plan: stepped.plan };
       const names = stepped.questions.map(({ target }) => {
         const n = target.instanceId.slice(2);

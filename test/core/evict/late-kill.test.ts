@@ -30,19 +30,14 @@ const confirmed = (): State =>
     T0 + 12_000,
   );
 /** What is asked for in each second from 13 on, when SSM answers so. */
-const asked = (
-  lastS: number,
-  answer: (atS: number) => ActionOutcome,
-): Readonly<Record<number, Plan>> => {
+const asked = (lastS: number, answer: (atS: number) => ActionOutcome): Readonly<Record<number, Plan>> => {
   const plans: Record<number, Plan> = {};
   let state = confirmed();
   for (let s = 13; s <= lastS; s += 1) {
     const atMs = T0 + s * 1_000;
     const stepped = step(POLICY, state, w.observationAt(atMs, withVictim(w.hung)));
     plans[s] = stepped.plan;
-    const outcomes = w.actsOf(stepped.plan).includes('kill')
-      ? [{ ...answer(s), finishedAtMs: atMs }]
-      : [];
+    const outcomes = w.actsOf(stepped.plan).includes('kill') ? [{ ...answer(s), finishedAtMs: atMs }] : [];
     state = recordOutcome(POLICY, stepped.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
   }
   return plans;
@@ -76,11 +71,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
     return recordOutcome(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
   };
   /** The first actions, and their second. Each round begins a second before its tick, as with a silent member. */
-  const firstActs = (
-    before: State,
-    sceneAt: (s: number) => w.Scene,
-    policy = POLICY,
-  ): string | null => {
+  const firstActs = (before: State, sceneAt: (s: number) => w.Scene, policy = POLICY): string | null => {
     let state = before;
     for (let s = 14; s <= 20; s += 1) {
       const startedAtMs = T0 + (s - 1) * 1_000;
@@ -104,9 +95,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
   });
 
   it('is never sent if fenceAfter is longer than killDeadline', () => {
-    expect(firstActs(sentAt(11), () => hangs, { ...POLICY, fenceAfterMs: 30_000 })).toBe(
-      '17 replace',
-    );
+    expect(firstActs(sentAt(11), () => hangs, { ...POLICY, fenceAfterMs: 30_000 })).toBe('17 replace');
   });
 
   it('is sent at the next tick of a fleet that ticks once a minute', () => {
@@ -126,11 +115,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
   describe.each([
     ['a hung victim closes its connections', hangs, withVictim(w.zombie)],
     ['a hung victim refuses connections', hangs, withVictim(w.killed)],
-    [
-      'a victim that closed its connections refuses them',
-      withVictim(w.zombie),
-      withVictim(w.killed),
-    ],
+    ['a victim that closed its connections refuses them', withVictim(w.zombie), withVictim(w.killed)],
     ['the host confirms the kill', hangs, { ...hangs, more: { commands } }],
   ])('when %s in the round in which it is due', (_, before, effect) => {
     it('is not sent if later lists are without the victim', () => {

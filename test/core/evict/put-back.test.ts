@@ -35,9 +35,7 @@ const failing =
       w.instance(1),
       w.instance(2),
       w.instance(3, { lifecycle: third, impairments: [RETIREMENT] }),
-      ...(spare === undefined || s < 2
-        ? []
-        : [w.instance(4, { lifecycle: fourth, launchedAtMs: T0 + 2_000 })]),
+      ...(spare === undefined || s < 2 ? [] : [w.instance(4, { lifecycle: fourth, launchedAtMs: T0 + 2_000 })]),
     ];
     const desired = s >= backS && s < restoredS ? 4 : 3;
     return { sights: Object.fromEntries([...sights, ...lame]), instances, inventory: { desired } };
@@ -120,9 +118,7 @@ describe('a replacement in good order that comes to nothing', () => {
     const scene = (s: number): w.Scene => {
       const { instances = [], ...rest } = failing({})(s);
       const third = { lifecycle: 'Standby', ec2State: 'stopped' };
-      const stopped = instances.map((each) =>
-        each.instanceId === 'i-3' ? { ...each, ...third } : each,
-      );
+      const stopped = instances.map((each) => (each.instanceId === 'i-3' ? { ...each, ...third } : each));
       return s < 20 ? { ...rest, instances } : { ...rest, instances: stopped };
     };
     const { words } = play(scene, [1, 21], { policy });

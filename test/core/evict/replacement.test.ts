@@ -74,9 +74,7 @@ describe('an instance that AWS will retire', () => {
       const { last } = play(retiring({}), [1, untilS]);
       expect(last.nodes[2]?.condition).toBe('Retiring');
       expect(last.cluster.condition).toBe('Quorate');
-      expect(activeGroupState(last.state).seats).toContainEqual(
-        expect.objectContaining({ instanceId: 'i-3' }),
-      );
+      expect(activeGroupState(last.state).seats).toContainEqual(expect.objectContaining({ instanceId: 'i-3' }));
     }
   });
 
@@ -97,9 +95,7 @@ describe('an instance that AWS will retire', () => {
       const instances = scene.instances!.filter(({ instanceId }) => instanceId !== 'i-2');
       return { ...scene, instances, inventory: { desired: 3, departed: ['i-2'] } };
     };
-    const held = activeGroupState(play(lost, [23, 30], { state }).state).seats.map(
-      ({ instanceId }) => instanceId,
-    );
+    const held = activeGroupState(play(lost, [23, 30], { state }).state).seats.map(({ instanceId }) => instanceId);
     expect(held).toEqual(['i-1', null, 'i-3', 'i-4']);
   });
 
@@ -226,9 +222,7 @@ describe('after a loss (I4)', () => {
   const all = (lists: readonly number[], safe: ProbeResponses['safe']): Record<number, ProbeResponses> =>
     Object.fromEntries(lists.map((n) => [n, { ...w.works(...lists), safe }]));
   const instances = five.map((n) => w.instance(n));
-  const established = w
-    .play([{ fromMs: T0 - 20_000, scene: { sights: all(five, null) } }], T0)
-    .at(-1)!.state;
+  const established = w.play([{ fromMs: T0 - 20_000, scene: { sights: all(five, null) } }], T0).at(-1)!.state;
   /** The fifth dies by itself at 1 s, the fourth is sick from 2 s on. */
   const scene =
     (safeS: number, sick: ProbeResponses, safe: ProbeResponses['safe']) =>
@@ -244,9 +238,7 @@ describe('after a loss (I4)', () => {
       inventory: { desired: 5 },
     });
   const killsFrom = (safeS: number, { policy = POLICY, sick = w.zombie, safe = SAFE } = {}) =>
-    play(scene(safeS, sick, safe), [1, 80], { state: established, policy }).told.filter(
-      ({ what }) => what === 'kill',
-    );
+    play(scene(safeS, sick, safe), [1, 80], { state: established, policy }).told.filter(({ what }) => what === 'kill');
 
   it('asks for safety until all copies are made, and the next kill waits for that', () => {
     expect(killsFrom(18)).toMatchObject([{ s: 19 }]);
@@ -254,9 +246,7 @@ describe('after a loss (I4)', () => {
 
   it('does not count what members measured before the loss', () => {
     expect(killsFrom(3)).toMatchObject([{ s: 7 }]);
-    expect(killsFrom(3, { safe: { answer: 'ok', value: true, tookMs: 15_000 } })).toMatchObject([
-      { s: 18 },
-    ]);
+    expect(killsFrom(3, { safe: { answer: 'ok', value: true, tookMs: 15_000 } })).toMatchObject([{ s: 18 }]);
   });
 
   it('goes on after the deadline when mitigation is preferred, and never when data is', () => {

@@ -45,15 +45,7 @@ interface Told {
   readonly sentence: string;
 }
 
-const play = ({
-  size = 3,
-  away,
-  hangsAtS = {},
-  missing = {},
-  service,
-  untilS,
-  ...more
-}: Story): Told => {
+const play = ({ size = 3, away, hangsAtS = {}, missing = {}, service, untilS, ...more }: Story): Told => {
   const { policy = POLICY, scene = {}, joining = w.zombie, unread = [0, 0] } = more;
   const all = Array.from({ length: size }, (_, n) => n + 1);
   const goneAtS = new Map<number, number>();
@@ -82,9 +74,7 @@ const play = ({
       sights: Object.fromEntries(all.map((n) => [n, sightOf(n)])),
       instances: all
         .filter((n) => s < (missing[n]?.[0] ?? Infinity) || s >= (missing[n]?.[1] ?? Infinity))
-        .map((n) =>
-          w.instance(n, goneAtS.has(n) && isGone(n, s) ? { lifecycle: 'Terminating' } : {}),
-        ),
+        .map((n) => w.instance(n, goneAtS.has(n) && isGone(n, s) ? { lifecycle: 'Terminating' } : {})),
       ...scene,
       more: {
         ...(s >= 0 && s < (more.pausedUntilS ?? 0) && { pause: PAUSE }),
@@ -152,9 +142,7 @@ describe('a member whose process is started again', () => {
   });
 
   it('is not harmed when all of them are, one after the other', () => {
-    const away = Object.fromEntries(
-      [1, 2, 3, 4, 5].map((n) => [n, [n * 50, n * 50 + 30] as const]),
-    );
+    const away = Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, [n * 50, n * 50 + 30] as const]));
     const { acts, state } = play({ size: 5, away, service: 'running', untilS: 310 });
     expect(acts.filter((each) => !each.includes('register'))).toEqual([]);
     expect(acts).toHaveLength(10);
@@ -268,16 +256,14 @@ describe('a member that a person has stopped', () => {
   it('is put back when our own call may have taken it out', () => {
     const deregistered = (s: number) =>
       s === 6 ? { outcome: 'unknown' as const } : { wasUnregistered: true as const };
-    expect(play({ away: { 3: [1, 31] }, deregistered, untilS: 60 }).acts.at(-1)).toBe(
-      '34 register 3',
-    );
+    expect(play({ away: { 3: [1, 31] }, deregistered, untilS: 60 }).acts.at(-1)).toBe('34 register 3');
   });
 
   it('is kept from health checks of type ELB until it is back, also beyond its grace', () => {
     const scene = { inventory: { isCheckedByBalancer: true } } as const;
     const checks = (backAtS: number) =>
-      play({ away: { 3: [1, backAtS] }, service: 'inactive', scene, untilS: 400 }).acts.filter(
-        (each) => each.endsWith('checks'),
+      play({ away: { 3: [1, backAtS] }, service: 'inactive', scene, untilS: 400 }).acts.filter((each) =>
+        each.endsWith('checks'),
       );
     expect([checks(31)[0], checks(31).at(-1)]).toEqual(['2 suspend checks', '44 unsuspend checks']);
     expect(checks(999).filter((each) => each.includes('unsuspend'))).toEqual([]);
@@ -304,8 +290,7 @@ describe('a cluster that people have stopped as a whole', () => {
   const policy = { ...POLICY, failover: 'act' } as const;
   // The load balancer agrees that they are gone.
   const instances = [1, 2, 3].map((n) => w.instance(n, { target: 'unhealthy' }));
-  const told = (service: string) =>
-    play({ away, service, untilS: 60, policy, scene: { instances } });
+  const told = (service: string) => play({ away, service, untilS: 60, policy, scene: { instances } });
 
   it('is not rebuilt, and that is said', () => {
     const { acts, state, sentence } = told('inactive');
@@ -325,11 +310,7 @@ describe('a cluster that people have stopped as a whole', () => {
   it.each([
     ['are still stopped', 'inactive', false],
     ['are starting', startedAt(390), false],
-    [
-      'are stopped, starting and failed',
-      (_: number, n: number) => ['inactive', 'starting', 'failed'][n - 1]!,
-      false,
-    ],
+    ['are stopped, starting and failed', (_: number, n: number) => ['inactive', 'starting', 'failed'][n - 1]!, false],
     ['have failed', 'failed', true],
   ])('is judged by its hosts after a long pause: its members %s', (_, service, isRebuilt) => {
     const story = { away, service, policy, scene: { instances }, pausedUntilS: 400, untilS: 430 };

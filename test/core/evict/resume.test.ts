@@ -30,13 +30,10 @@ const confirmed = (): State => {
   const outcomes = [done('deregister'), done('kill')];
   return recordOutcome(POLICY, committed(), { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
 };
-const next = (state: State, atMs: number, scene: w.Scene) =>
-  step(POLICY, state, w.observationAt(atMs, scene));
+const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
 /** Ticks of a second each, until one acts or the time is over. */
 const until = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) =>
-  w
-    .play([{ fromMs: T0 + fromS * 1_000, scene }], T0 + toS * 1_000, { state })
-    .find(({ plan }) => plan.kind === 'act');
+  w.play([{ fromMs: T0 + fromS * 1_000, scene }], T0 + toS * 1_000, { state }).find(({ plan }) => plan.kind === 'act');
 const DAY_S = 86_400;
 const without3 = (scene: w.Scene): w.Scene => ({
   ...scene,
@@ -72,10 +69,7 @@ describe('an eviction that was committed and perhaps not begun', () => {
   });
 
   it('is undone when the witnesses no longer agree', () => {
-    const rounds = [
-      w.round('probe-a', w.HEALTHY_THREE.sights),
-      w.round('probe-b', withVictim(w.hung).sights),
-    ];
+    const rounds = [w.round('probe-a', w.HEALTHY_THREE.sights), w.round('probe-b', withVictim(w.hung).sights)];
     const lossy = { ...withVictim(w.hung), more: { rounds } };
     const steps = w.play([{ fromMs: T0 + 12_000, scene: lossy }], T0 + 30_000, {
       state: committed(),
@@ -142,8 +136,7 @@ describe('an eviction whose host finds another process', () => {
 
 describe('an eviction that was interrupted after the last look', () => {
   const later = T0 + 60_000;
-  const unpaused = (scene: w.Scene) =>
-    next(w.withHere(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
+  const unpaused = (scene: w.Scene) => next(w.withHere(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
   const stoodDown: PlanOutcome = { kind: 'stoodDown', reason: 'works', untouched: false };
 
   it('looks once more before it goes on', () => {
@@ -176,20 +169,14 @@ describe('an eviction that was interrupted after the last look', () => {
       reason: 'unclear',
       untouched: false,
     };
-    const { plan } = next(
-      recordOutcome(POLICY, state, prevented, later),
-      later + 1_000,
-      withVictim(w.hung),
-    );
+    const { plan } = next(recordOutcome(POLICY, state, prevented, later), later + 1_000, withVictim(w.hung));
     expect(plan).toMatchObject({ lastLook: true, acts: [{ kind: 'fence' }] });
   });
 
   it('does not look at what AWS is terminating already', () => {
     const { plan } = unpaused({
       ...withVictim(w.hung),
-      instances: [1, 2]
-        .map((n) => w.instance(n))
-        .concat(w.instance(3, { lifecycle: 'Terminating:Wait' })),
+      instances: [1, 2].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Terminating:Wait' })),
     });
     expect(plan).toMatchObject({ lastLook: false, acts: [{ kind: 'fence' }] });
   });

@@ -40,8 +40,7 @@ describe('the ladder', () => {
   const start = () => firstAct(withVictim(w.hung))!;
   const confirmed = (outcomes: ActionOutcome[] = [done('deregister'), done('kill')]): State =>
     recordOutcome(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
-  const next = (state: State, atMs: number, scene: w.Scene) =>
-    step(POLICY, state, w.observationAt(atMs, scene));
+  const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
 
   it('begins with a last look, deregistration and kill under a new fence number', () => {
     const { plan, state } = start();
@@ -50,10 +49,7 @@ describe('the ladder', () => {
     expect(inFlightOf(state)).toMatchObject({ fence: 1, instanceId: 'i-3', confirmedAtMs: null });
     expect(state.fence).toBe(1);
     expect(plan).toMatchObject({
-      acts: [
-        {},
-        { fence: 1, startedBeforeMs: T0 + 1_000, notAfterMs: T0 + 11_000 + POLICY.killDeadlineMs },
-      ],
+      acts: [{}, { fence: 1, startedBeforeMs: T0 + 1_000, notAfterMs: T0 + 11_000 + POLICY.killDeadlineMs }],
     });
   });
 
@@ -184,11 +180,7 @@ describe('the ladder', () => {
   it('ends with the termination of the instance, not with the newcomer', () => {
     const waiting = next(replacing(), T0 + 20_000, going({ lifecycle: 'Terminating:Wait' }));
     expect(evictionsOf(waiting.state)).toHaveLength(1);
-    const ended = next(
-      waiting.state,
-      T0 + 22_000,
-      going({ ec2State: 'terminated', lifecycle: 'Terminated' }),
-    );
+    const ended = next(waiting.state, T0 + 22_000, going({ ec2State: 'terminated', lifecycle: 'Terminated' }));
     expect(evictionsOf(ended.state)).toEqual([]);
     expect(ended.state.kills).toHaveLength(1);
   });
@@ -209,9 +201,7 @@ describe('the ladder', () => {
     const asked = recordOutcome(POLICY, ghost.state, told, T0 + 14_000);
     const waiting = next(asked, T0 + 15_000, scene([1, 2, 4]));
     expect(inFlightOf(waiting.state)).not.toBeNull();
-    expect(describeProgress(waiting)).toContain(
-      'eviction 1 of i-3 is waiting for its peers to fence it',
-    );
+    expect(describeProgress(waiting)).toContain('eviction 1 of i-3 is waiting for its peers to fence it');
     const dropped = next(waiting.state, T0 + 16_000, scene([1, 2, 4]));
     expect(inFlightOf(dropped.state)).toBeNull();
     // No host may refuse the address any more: EC2 gives it to the next instance.
@@ -225,27 +215,18 @@ describe('the ladder', () => {
 
   it('asks again when the answer to replace was lost and nothing is happening', () => {
     expect(acts(next(replacing('unknown'), T0 + 15_000, going({})).plan)).toEqual(['replace']);
-    expect(
-      acts(next(replacing('unknown'), T0 + 15_000, going({ lifecycle: 'Terminating' })).plan),
-    ).toEqual([]);
+    expect(acts(next(replacing('unknown'), T0 + 15_000, going({ lifecycle: 'Terminating' })).plan)).toEqual([]);
   });
 
   it('terminates by force when replacing was refused or takes too long', () => {
     expect(acts(next(replacing('failed'), T0 + 15_000, going({})).plan)).toEqual(['terminate']);
     const overdue = w.withHere(replacing(), { lastTickMs: T0 + 620_000 });
-    expect(
-      acts(next(overdue, T0 + 621_000, going({ lifecycle: 'Terminating:Wait' })).plan),
-    ).toEqual(['terminate']);
+    expect(acts(next(overdue, T0 + 621_000, going({ lifecycle: 'Terminating:Wait' })).plan)).toEqual(['terminate']);
   });
 
   it('stands down when the last look finds the victim working', () => {
     const { state } = start();
-    const settled = recordOutcome(
-      POLICY,
-      state,
-      { kind: 'stoodDown', reason: 'works', untouched: true },
-      T0 + 12_000,
-    );
+    const settled = recordOutcome(POLICY, state, { kind: 'stoodDown', reason: 'works', untouched: true }, T0 + 12_000);
     expect(inFlightOf(settled)).toBeNull();
     expect(settled.kills).toHaveLength(0);
   });
@@ -259,9 +240,7 @@ describe('the ladder', () => {
   it('says so while it judges anew after a death and a gap', () => {
     const stepped = next(start().state, T0 + 30_000, withVictim(w.hung));
     expect(acts(stepped.plan)).toEqual([]);
-    expect(describeProgress(stepped)).toContain(
-      'eviction 1 of i-3 was interrupted and is being re-evaluated',
-    );
+    expect(describeProgress(stepped)).toContain('eviction 1 of i-3 was interrupted and is being re-evaluated');
   });
 
   it('puts a node back that works again after a death between commit and act', () => {
@@ -276,9 +255,7 @@ describe('the ladder', () => {
       );
     expect(inFlightOf(answered('done'))).toBeNull();
     // Until AWS has answered it is not done.
-    expect(acts(next(answered('deferred'), T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual([
-      'register',
-    ]);
+    expect(acts(next(answered('deferred'), T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
     expect(acts(next(state, T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
   });
 

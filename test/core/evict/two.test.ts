@@ -35,9 +35,7 @@ const sceneOf = ({ first, second, peer = 'silent', isSeenTwice = true }: Pair): 
 };
 
 const well = { ...w.works(...BOTH), canary: AT_WORK };
-const established = w
-  .play([{ fromMs: T0 - 20_000, scene: sceneOf({ second: well, peer: 'ok' }) }], T0)
-  .at(-1)!.state;
+const established = w.play([{ fromMs: T0 - 20_000, scene: sceneOf({ second: well, peer: 'ok' }) }], T0).at(-1)!.state;
 
 const EXHAUSTED = {
   instanceId: 'i-2',
@@ -103,10 +101,7 @@ describe('one of two members', () => {
   });
 
   it.each<[string, Pair]>([
-    [
-      'while the other one does not prove its own work',
-      { first: w.works(...BOTH), second: w.hung },
-    ],
+    ['while the other one does not prove its own work', { first: w.works(...BOTH), second: w.hung }],
     ['while its peer reaches it', { second: w.hung, peer: 'ok' }],
     ['while its peer cannot tell', { second: w.hung, peer: 'none' }],
     ['while one observer finds it well', { second: w.hung, isSeenTwice: false }],
@@ -117,8 +112,7 @@ describe('one of two members', () => {
   });
 
   it('is put back when it works again and the kill came to nothing', () => {
-    const scene = (s: number): w.Scene =>
-      sceneOf(s < 13 ? { second: w.hung } : { second: well, peer: 'ok' });
+    const scene = (s: number): w.Scene => sceneOf(s < 13 ? { second: w.hung } : { second: well, peer: 'ok' });
     const { words } = play(scene, [1, 40], { state: established, isMute: true });
     expect([words[0], words.at(-1)]).toEqual(['11 deregister', '21 register']);
   });

@@ -15,8 +15,7 @@ const from = (scenes: readonly [number, w.Scene][], untilS: number) =>
     T0 + untilS * 1_000,
     { state: w.quorate() },
   );
-const node3 = (steps: ReturnType<typeof w.play>) =>
-  steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-3');
+const node3 = (steps: ReturnType<typeof w.play>) => steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-3');
 const kindsOf = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
 
 /** The same member under another name: its process started again. */
@@ -62,9 +61,7 @@ describe('an island', () => {
     expect(act?.nowMs).toBeLessThanOrEqual(T0 + 2_000 + POLICY.faultToleranceMs);
     expect(act?.nodes[2]).toMatchObject({ condition: 'Island' });
     const look = (sight: ProbeResponses) =>
-      lastLook(activeGroupState(act!.state), { instanceId: 'i-3', condition: 'Island' }, [
-        w.round('a', { 3: sight }),
-      ]);
+      lastLook(activeGroupState(act!.state), { instanceId: 'i-3', condition: 'Island' }, [w.round('a', { 3: sight })]);
     expect(look({ ...lists, application: w.CLOSED })).toBe('fails');
     expect(look(lists)).toBe('works');
   });
@@ -111,9 +108,7 @@ describe('an island', () => {
   it('stays when the last look finds it among the others again', () => {
     const { state } = from([[1, alone]], 6).at(-1)!;
     const look = (sight: ProbeResponses) =>
-      lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Island' }, [
-        w.round('a', { 3: sight }),
-      ]);
+      lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Island' }, [w.round('a', { 3: sight })]);
     expect(look(w.works(3))).toBe('fails');
     expect(look(w.works(1, 2, 3))).toBe('works');
     expect(look(w.hung)).toBe('fails');
@@ -321,8 +316,7 @@ describe('a node that none of our own observers reaches', () => {
     expect(kindsOf(steps)).toEqual([]);
     expect(node3(steps)).toMatchObject({
       condition: 'Unreachable',
-      because:
-        'cannot be reached, but its peers reach it: only the network path from the probers is cut',
+      because: 'cannot be reached, but its peers reach it: only the network path from the probers is cut',
     });
   });
 
@@ -337,11 +331,7 @@ describe('a node that none of our own observers reaches', () => {
   it('is asked about: two of its peers', () => {
     const steps = from([[1, seen('none')]], 3);
     const { inventory } = w.observationAt(T0 + 3_000, w.HEALTHY_THREE);
-    const { crossings } = questionsFor(
-      activeGroupState(steps.at(-1)!.state),
-      inventory,
-      T0 + 4_000,
-    );
+    const { crossings } = questionsFor(activeGroupState(steps.at(-1)!.state), inventory, T0 + 4_000);
     const about3 = crossings.filter(({ to }) => to.instanceId === 'i-3');
     expect(about3.slice(0, 2).map(({ via }) => via.instanceId)).toEqual(['i-1', 'i-2']);
   });
@@ -363,9 +353,7 @@ describe('a member that leaves out another one that works', () => {
     const victim = others.at(-1)!;
     const lists = [1, 2, 3].filter((n) => n !== victim);
     const scene: w.Scene = {
-      sights: Object.fromEntries(
-        [1, 2, 3].map((n) => [n, n === liar ? w.works(...lists) : w.works(1, 2, 3)]),
-      ),
+      sights: Object.fromEntries([1, 2, 3].map((n) => [n, n === liar ? w.works(...lists) : w.works(1, 2, 3)])),
     };
     const steps = from([[1, scene]], 40);
     expect(kindsOf(steps)).toEqual([]);

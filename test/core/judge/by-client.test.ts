@@ -13,8 +13,7 @@ const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 /** The port closes HTTP; the application serves users. */
 const CLOSES: ProbeResponses = { ...w.zombie, application: OK };
 const told = (client: ClientSight): ProbeResponses => ({ ...CLOSES, client });
-const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): ProbeResponses =>
-  told({ health: probe, view: probe });
+const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): ProbeResponses => told({ health: probe, view: probe });
 const well = (...lists: number[]): ProbeResponses => told({ health: w.OK_HEALTH, view: w.viewOf(...lists) });
 const THREE: w.Scene = { sights: { 1: well(1, 2, 3), 2: well(1, 2, 3), 3: well(1, 2, 3) } };
 const withVictim = (victim: ProbeResponses): w.Scene => ({ sights: { ...THREE.sights, 3: victim } });
@@ -72,10 +71,7 @@ describe('a cluster whose REST API is off', () => {
     ['no client is asked', CLOSES],
     ['we could not connect', failed(w.NO_CONNECTION)],
     ['the list is too long', failed({ ...w.CLOSED, cause: 'tooLarge' })],
-    [
-      'clients are not let in any more',
-      told({ health: w.CLOSED, view: w.CLOSED, isUnwelcome: true }),
-    ],
+    ['clients are not let in any more', told({ health: w.CLOSED, view: w.CLOSED, isUnwelcome: true })],
   ])('is left alone when all at once %s', (_name, sight) => {
     const steps = playOn({ sights: { 1: sight, 2: sight, 3: sight } });
     expect(actsIn(steps)).toEqual([]);
@@ -95,9 +91,7 @@ describe('a cluster whose REST API is off', () => {
 
 describe('a process that answered by REST before', () => {
   it('is judged by that, whatever a client is told: it ran out of memory', () => {
-    const act = playOn(w.withVictim(well(1, 2, 3)), 30, w.quorate()).find(
-      ({ plan }) => plan.kind === 'act',
-    );
+    const act = playOn(w.withVictim(well(1, 2, 3)), 30, w.quorate()).find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 6_000);
   });
 });

@@ -26,8 +26,7 @@ type Scenes = Parameters<typeof w.play>[0];
 const stateAfter = (scenes: Scenes, untilMs: number, boots: readonly number[] = []): State =>
   w.play(scenes, untilMs, { state: w.withHere(w.quorate(), { boots }) }).at(-1)!.state;
 
-const conditionOf = (state: State): string | undefined =>
-  activeGroupState(state).nodes[w.idOf(4)]?.condition;
+const conditionOf = (state: State): string | undefined => activeGroupState(state).nodes[w.idOf(4)]?.condition;
 
 describe('boots', () => {
   it('are those that were seen from the beginning, each once', () => {
@@ -54,9 +53,7 @@ describe('boots', () => {
 describe('a grace that was learned', () => {
   it('gives a newcomer less time than the fleets file', () => {
     const atMs = LAUNCHED_MS + 100_000;
-    expect(conditionOf(stateAfter([{ fromMs: LAUNCHED_MS, scene: booting() }], atMs))).toBe(
-      'Starting',
-    );
+    expect(conditionOf(stateAfter([{ fromMs: LAUNCHED_MS, scene: booting() }], atMs))).toBe('Starting');
     const state = stateAfter([{ fromMs: LAUNCHED_MS, scene: booting() }], atMs, QUICK);
     expect(conditionOf(state)).toBe('Dead');
   });

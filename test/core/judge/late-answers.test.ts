@@ -3,18 +3,7 @@ import { expect, it } from 'vitest';
 import { answersLate } from '../../../src/core/diagnosis/late-responses.ts';
 import { knownOf } from '../../../src/core/diagnosis/process.ts';
 import { judgedRound } from '../../../src/prober/evaluate/results.ts';
-import {
-  hung,
-  idOf,
-  killed,
-  play,
-  quorate,
-  round,
-  sideAfter,
-  T0,
-  withVictim,
-  works,
-} from '../world.ts';
+import { hung, idOf, killed, play, quorate, round, sideAfter, T0, withVictim, works } from '../world.ts';
 
 const answer = judgedRound(round('probe-a', { 3: works(1, 2, 3) }), knownOf({ nodes: {} }, T0));
 const late = { ...withVictim(hung), more: { rechecks: [answer] } };

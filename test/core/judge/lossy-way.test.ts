@@ -44,9 +44,7 @@ const isEvicted = (seed: number): boolean => {
     if (says === 'fails') return true;
     const more = { reason: says, untouched: true };
     const outcome: PlanOutcome =
-      says === 'works'
-        ? { kind: 'stoodDown', ...more }
-        : { kind: 'prevented', rail: 'I2', ...more };
+      says === 'works' ? { kind: 'stoodDown', ...more } : { kind: 'prevented', rail: 'I2', ...more };
     state = recordOutcome(POLICY, state, outcome, nowMs);
   }
   return false;

@@ -13,10 +13,7 @@ describe('a majority that was lost for a while', () => {
     sights: { 1: OK, 2: w.hung, 3: w.hung },
     instances: [1, 2, 3].map((n) => w.instance(n, n > 1 ? { target: inService } : {})),
   });
-  const begunS = (
-    scenes: readonly { readonly fromMs: number; readonly scene: w.Scene }[],
-    untilS: number,
-  ) => {
+  const begunS = (scenes: readonly { readonly fromMs: number; readonly scene: w.Scene }[], untilS: number) => {
     const act = w
       .play(scenes, atS(untilS), { policy, state: w.quorate() })
       .find(({ state }) => state.failover !== null);

@@ -25,11 +25,7 @@ describe('majorityOf', () => {
 describe('coreOf', () => {
   const cases: Record<string, { listings: Listing[]; oldest?: string; core: string[] }> = {
     'is all members when they list each other': {
-      listings: [
-        listing('a', 'a', 'b', 'c'),
-        listing('b', 'a', 'b', 'c'),
-        listing('c', 'a', 'b', 'c'),
-      ],
+      listings: [listing('a', 'a', 'b', 'c'), listing('b', 'a', 'b', 'c'), listing('c', 'a', 'b', 'c')],
       core: ['a', 'b', 'c'],
     },
     'leaves out a victim that is listed but does not work': {
@@ -41,22 +37,12 @@ describe('coreOf', () => {
       core: ['b', 'c'],
     },
     'prefers the side with the previous oldest member when sides are equal': {
-      listings: [
-        listing('a', 'a', 'b'),
-        listing('b', 'a', 'b'),
-        listing('c', 'c', 'd'),
-        listing('d', 'c', 'd'),
-      ],
+      listings: [listing('a', 'a', 'b'), listing('b', 'a', 'b'), listing('c', 'c', 'd'), listing('d', 'c', 'd')],
       oldest: 'd',
       core: ['c', 'd'],
     },
     'falls back to the lowest uuid': {
-      listings: [
-        listing('c', 'c', 'd'),
-        listing('d', 'c', 'd'),
-        listing('a', 'a', 'b'),
-        listing('b', 'a', 'b'),
-      ],
+      listings: [listing('c', 'c', 'd'), listing('d', 'c', 'd'), listing('a', 'a', 'b'), listing('b', 'a', 'b')],
       core: ['a', 'b'],
     },
     'does not count one-sided listing': {

@@ -46,10 +46,7 @@ it('reads the old generation from a host that reports G1', () => {
 it('takes from the host only the pools that the metrics do not report', () => {
   const metrics = { classes: 6_000, heap: null };
   const metered = memoryHistoryFrom(EMPTY_MEMORY_HISTORY, { metrics, host: null }, T0);
-  expect([isMetered(metered, 'classes', T0), isMetered(metered, 'heap', T0)]).toEqual([
-    true,
-    false,
-  ]);
+  expect([isMetered(metered, 'classes', T0), isMetered(metered, 'heap', T0)]).toEqual([true, false]);
   const host = memoryLevelsFromHost('running classes=5000 heap=4000 collections=3 since=9');
   const both = memoryHistoryFrom(metered, { metrics: null, host }, T0 + 40_000);
   expect(both).toMatchObject({ classes: metered.classes, collections: 3 });

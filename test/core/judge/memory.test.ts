@@ -20,10 +20,7 @@ const FULL = 0.8;
 type Curve = (s: number) => number;
 
 /** Every forecast that is made on the way. */
-const follow = (
-  curve: Curve,
-  untilS: number,
-): readonly { readonly atS: number; readonly leftS: number }[] => {
+const follow = (curve: Curve, untilS: number): readonly { readonly atS: number; readonly leftS: number }[] => {
   let readings: readonly MemorySample[] = [];
   const told: { atS: number; leftS: number }[] = [];
   for (let s = 0; s <= untilS; s += LOOK_S) {
@@ -61,8 +58,7 @@ const WARM_UPS: Readonly<Record<string, Curve>> = {
   'loads at one go after hours': (s) => (s < 5 * HOUR ? 0.4 : 0.68),
   'loads twice': (s) => (s < HOUR ? 0.3 : s < 2 * HOUR ? 0.5 : 0.66),
   'unloads now and then': (s) => 0.5 + 0.1 * ((s % (3 * HOUR)) / (3 * HOUR)),
-  'grows in working hours and shrinks at night': (s) =>
-    0.55 + 0.1 * Math.sin((2 * Math.PI * s) / (24 * HOUR)),
+  'grows in working hours and shrinks at night': (s) => 0.55 + 0.1 * Math.sin((2 * Math.PI * s) / (24 * HOUR)),
   'is told of two processes in turn': (s) => (s % 60 < 30 ? 0.3 : 0.55),
   'jumps about': (s) => 0.45 + 0.25 * Math.sin(s * s),
   'is new after a restart': (s) => settles(0.2, 0.65, 15 * MINUTE)(s % (6 * HOUR)),
@@ -79,11 +75,7 @@ const LEAKS: readonly (readonly [name: string, curve: Curve, fullAfterS: number]
   ['in twelve hours', leak(0.4, 12 * HOUR), 12 * HOUR],
   ['in three days', leak(0.5, 72 * HOUR), 72 * HOUR],
   ['in twelve hours, with noise', (s) => leak(0.4, 12 * HOUR)(s) + ripple(s), 12 * HOUR],
-  [
-    'in three hours, after two good days',
-    (s) => (s < 48 * HOUR ? 0.5 : leak(0.5, 3 * HOUR)(s - 48 * HOUR)),
-    51 * HOUR,
-  ],
+  ['in three hours, after two good days', (s) => (s < 48 * HOUR ? 0.5 : leak(0.5, 3 * HOUR)(s - 48 * HOUR)), 51 * HOUR],
 ];
 
 describe('memory for classes', () => {
@@ -105,8 +97,7 @@ describe('memory for classes', () => {
 
   it('is remembered by a few numbers', () => {
     let readings: readonly MemorySample[] = [];
-    for (let s = 0; s < 72 * HOUR; s += LOOK_S)
-      readings = withReading(readings, 5_000 + s / 100, s * 1000);
+    for (let s = 0; s < 72 * HOUR; s += LOOK_S) readings = withReading(readings, 5_000 + s / 100, s * 1000);
     expect(readings.length).toBeLessThanOrEqual(20);
   });
 });
@@ -167,10 +158,7 @@ describe('the word of a host', () => {
   it.each([
     ['running', null],
     ['unknown', null],
-    [
-      'running classes=free heap=10 collections=2 since=30',
-      { classes: 'free', heap: 10, collections: 2, sinceS: 30 },
-    ],
+    ['running classes=free heap=10 collections=2 since=30', { classes: 'free', heap: 10, collections: 2, sinceS: 30 }],
     ['running classes=0 heap=0 collections=0', { classes: null, heap: 0, collections: 0 }],
     // ZGC counts no full collections.
     ['running classes=1570 heap=3333', { classes: 1570, heap: null }],

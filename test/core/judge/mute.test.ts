@@ -56,10 +56,7 @@ describe('canaries', () => {
   });
 
   it('are heard when one of two observers hears them', () => {
-    const rounds = [
-      w.round('probe-a', { 1: NONE, 2: NONE, 3: NONE }),
-      w.round('probe-b', { 1: NONE, 2: OK, 3: NONE }),
-    ];
+    const rounds = [w.round('probe-a', { 1: NONE, 2: NONE, 3: NONE }), w.round('probe-b', { 1: NONE, 2: OK, 3: NONE })];
     expect(mutedAfter([[1, { ...scene(NONE), more: { rounds } }]], 5)).toBeNull();
   });
 

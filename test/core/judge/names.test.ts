@@ -40,9 +40,7 @@ describe.each([
   it('are cured of one that hangs and is on their lists', () => {
     const scene = { sights: { ...whole.sights, 3: w.hung } };
     const { state } = healthy;
-    const act = w
-      .play([{ fromMs: T0 + 1_000, scene }], T0 + 30_000, { state })
-      .find(({ plan }) => plan.kind === 'act');
+    const act = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 30_000, { state }).find(({ plan }) => plan.kind === 'act');
     expect(act?.nodes[2]).toMatchObject({ instanceId: 'i-3', condition: 'Zombie' });
     expect(act?.nowMs).toBe(T0 + 11_000);
   });
@@ -89,8 +87,7 @@ describe('a list on which no member says that it is itself', () => {
       tookMs: 2,
     },
   };
-  const playOn = (scene: w.Scene) =>
-    w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state: w.quorate() });
+  const playOn = (scene: w.Scene) => w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state: w.quorate() });
 
   it.each([
     ['of one member', w.withVictim(strange)],

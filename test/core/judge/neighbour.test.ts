@@ -71,11 +71,7 @@ describe.each([
 
   it('are none when a member that starts again is listed beside its last process for some seconds', () => {
     const steps = w.play(
-      [
-        at(-60, scene(null, ...ONE_EACH)),
-        at(1, scene(w.hung, ...both)),
-        at(8, scene(w.hung, ...ONE_EACH)),
-      ],
+      [at(-60, scene(null, ...ONE_EACH)), at(1, scene(w.hung, ...both)), at(8, scene(w.hung, ...ONE_EACH))],
       T0 + 30_000,
     );
     const act = steps.find(({ plan }) => plan.kind === 'act');

@@ -15,11 +15,9 @@ const all = (lists: readonly number[], more: Readonly<Record<number, ProbeRespon
   ...more,
 });
 const fiveFor = (seconds: number): State =>
-  w.play([{ fromMs: T0 - seconds * 1_000, scene: { sights: all([1, 2, 3, 4, 5]) } }], T0).at(-1)!
-    .state;
+  w.play([{ fromMs: T0 - seconds * 1_000, scene: { sights: all([1, 2, 3, 4, 5]) } }], T0).at(-1)!.state;
 
-const actsOf = (steps: ReturnType<typeof w.play>): readonly string[] =>
-  steps.flatMap(({ plan }) => w.actsOf(plan));
+const actsOf = (steps: ReturnType<typeof w.play>): readonly string[] => steps.flatMap(({ plan }) => w.actsOf(plan));
 
 describe('newcomers that work together after Auto Scaling has replaced all members', () => {
   it('are a cluster that forms, not a lost quorum', () => {
@@ -95,14 +93,10 @@ describe('a member whose zone is cut off', () => {
 });
 
 describe('a member that no observer reaches', () => {
-  const withPeers = (
-    answers: readonly (readonly [via: number, PeerCheck['answer']])[],
-  ): w.Scene => {
+  const withPeers = (answers: readonly (readonly [via: number, PeerCheck['answer']])[]): w.Scene => {
     const sights = all([1, 2, 3, 4, 5], { 5: w.vanished });
     const crossings = answers.map(([n, answer]) => ({ via: `i-${n}`, to: 'i-5', answer }));
-    const rounds = ['probe-a', 'probe-b'].map(
-      (name): Round => ({ ...w.round(name, sights), crossings }),
-    );
+    const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ ...w.round(name, sights), crossings }));
     return { sights, more: { rounds } };
   };
   const played = (peers: Parameters<typeof withPeers>[0]) =>
@@ -139,9 +133,7 @@ describe('a member that our probers do not reach, although its peers do', () => 
         ...(s <= 31 ? [{ via: 'i-2', to: 'i-5', answer: second }] : []),
         ...(s > 31 ? [{ via: 'i-3', to: 'i-5', answer: 'ok' as const }] : []),
       ];
-      const rounds = ['probe-a', 'probe-b'].map(
-        (name): Round => ({ ...w.round(name, sights), crossings }),
-      );
+      const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ ...w.round(name, sights), crossings }));
       return { sights, more: { rounds } };
     };
     const { told } = playOrderly(sceneAt, [1, 38], { state: fiveFor(30) });
@@ -183,9 +175,7 @@ describe('a member whose application alone fails its users', () => {
   const failing = (...numbers: readonly number[]): w.Scene => ({
     sights: all(
       [1, 2, 3],
-      Object.fromEntries(
-        numbers.map((n) => [n, { ...w.works(1, 2, 3), application: w.CLOSED }] as const),
-      ),
+      Object.fromEntries(numbers.map((n) => [n, { ...w.works(1, 2, 3), application: w.CLOSED }] as const)),
     ),
   });
   const played = (shown: w.Scene, untilS: number) =>
@@ -206,51 +196,44 @@ describe('a member whose application alone fails its users', () => {
   });
 });
 
-describe.each(['Standby', 'Detached'])(
-  'a member that hangs when a person has it in %s',
-  (lifecycle) => {
-    const standing: w.Scene = {
-      ...w.withVictim(w.hung),
-      instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle } : {})),
-      inventory: { desired: 2 },
-    };
+describe.each(['Standby', 'Detached'])('a member that hangs when a person has it in %s', (lifecycle) => {
+  const standing: w.Scene = {
+    ...w.withVictim(w.hung),
+    instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle } : {})),
+    inventory: { desired: 2 },
+  };
 
-    it('is named, with what a person can do', () => {
-      const last = w
-        .play([{ fromMs: T0 + 1_000, scene: standing }], T0 + 30_000, { state: w.quorate() })
-        .at(-1);
-      const third = last?.nodes.find(({ instanceId }) => instanceId === 'i-3');
-      expect(third?.because).toMatch(/does not answer, and the cluster waits for it$/);
-      const holds = [{ rail: 'I5', instanceId: 'i-3', override: { name: 'evict' } }];
-      expect(last?.plan).toMatchObject({ kind: 'hold', holds });
-    });
+  it('is named, with what a person can do', () => {
+    const last = w.play([{ fromMs: T0 + 1_000, scene: standing }], T0 + 30_000, { state: w.quorate() }).at(-1);
+    const third = last?.nodes.find(({ instanceId }) => instanceId === 'i-3');
+    expect(third?.because).toMatch(/does not answer, and the cluster waits for it$/);
+    const holds = [{ rail: 'I5', instanceId: 'i-3', override: { name: 'evict' } }];
+    expect(last?.plan).toMatchObject({ kind: 'hold', holds });
+  });
 
-    it('is evicted when a person orders that', () => {
-      const order = {
-        id: 'order-1',
-        kind: 'evict',
-        instanceId: 'i-3',
-        by: 'ops',
-        reason: 'the others wait for it',
-        atMs: T0 + 20_000,
-      } as const;
-      const sceneAt = (s: number): w.Scene => ({
-        ...standing,
-        more: { orders: s < 20 ? [] : [order] },
-      });
-      const { words } = playOrderly(sceneAt, [1, 25]);
-      expect(words).toEqual(['20 deregister', '20 kill']);
+  it('is evicted when a person orders that', () => {
+    const order = {
+      id: 'order-1',
+      kind: 'evict',
+      instanceId: 'i-3',
+      by: 'ops',
+      reason: 'the others wait for it',
+      atMs: T0 + 20_000,
+    } as const;
+    const sceneAt = (s: number): w.Scene => ({
+      ...standing,
+      more: { orders: s < 20 ? [] : [order] },
     });
-  },
-);
+    const { words } = playOrderly(sceneAt, [1, 25]);
+    expect(words).toEqual(['20 deregister', '20 kill']);
+  });
+});
 
 describe('a member that hangs while Auto Scaling terminates it', () => {
   it('is killed all the same: it drains for minutes, and the others wait for it', () => {
     const draining: w.Scene = {
       ...w.withVictim(w.hung),
-      instances: [1, 2, 3].map((n) =>
-        w.instance(n, n === 3 ? { lifecycle: 'Terminating', target: 'draining' } : {}),
-      ),
+      instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle: 'Terminating', target: 'draining' } : {})),
     };
     expect(playOrderly(() => draining, [1, 30]).words).toContain('11 kill');
   });

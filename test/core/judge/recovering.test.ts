@@ -80,14 +80,10 @@ describe('one that answers every other second', () => {
   });
 
   it('is evicted all the same when no peer reaches it', () => {
-    const crossings = [1, 2].map(
-      (via): PeerCheck => ({ via: w.idOf(via), to: 'i-3', answer: 'silent' }),
-    );
+    const crossings = [1, 2].map((via): PeerCheck => ({ via: w.idOf(via), to: 'i-3', answer: 'silent' }));
     const shown = (s: number): w.Scene => {
       const scene = fickle(s);
-      const rounds = ['probe-a', 'probe-b'].map(
-        (name): Round => ({ ...w.round(name, scene.sights), crossings }),
-      );
+      const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ ...w.round(name, scene.sights), crossings }));
       return { ...scene, more: { rounds } };
     };
     expect(until(w.quorate(), [1, 60], shown)).not.toBeNull();
@@ -167,20 +163,17 @@ describe('what is counted', () => {
   it.each([
     ['refuses', w.killed, 11],
     ['has another name', null, 11],
-  ] as const)(
-    'is not what the process before it did: it %s in the round that resumes',
-    (_how, sight, actS) => {
-      const health: ProbeResponses['health'] = {
-        answer: 'ok',
-        value: { nodeState: 'STARTING', clusterState: 'ACTIVE', clusterSize: 3 },
-        tookMs: 2,
-      };
-      const next = sight ?? renamed('new', { health });
-      const shown = (s: number): w.Scene =>
-        withVictim(s < 5 ? w.zombie : s === 5 ? OK : s === 6 || sight !== null ? next : w.hung);
-      expect(until(w.quorate(), [1, 40], shown)?.s).toBe(actS);
-    },
-  );
+  ] as const)('is not what the process before it did: it %s in the round that resumes', (_how, sight, actS) => {
+    const health: ProbeResponses['health'] = {
+      answer: 'ok',
+      value: { nodeState: 'STARTING', clusterState: 'ACTIVE', clusterSize: 3 },
+      tookMs: 2,
+    };
+    const next = sight ?? renamed('new', { health });
+    const shown = (s: number): w.Scene =>
+      withVictim(s < 5 ? w.zombie : s === 5 ? OK : s === 6 || sight !== null ? next : w.hung);
+    expect(until(w.quorate(), [1, 40], shown)?.s).toBe(actS);
+  });
 
   it('is since when it failed, and not since when an observer lost its way', () => {
     const shown = (s: number): w.Scene => ({
@@ -194,8 +187,7 @@ describe('what is counted', () => {
       instances: [w.instance(1), w.instance(2), w.instance(3, { target: 'unhealthy' })],
     });
     const act = until(w.quorate(), [1, 400], shown);
-    const kill =
-      act?.plan.kind === 'act' ? act.plan.acts.find(({ kind }) => kind === 'kill') : null;
+    const kill = act?.plan.kind === 'act' ? act.plan.acts.find(({ kind }) => kind === 'kill') : null;
     expect(kill).toMatchObject({ startedBeforeMs: atS(300) });
   });
 
@@ -221,8 +213,7 @@ describe('two observers', () => {
   const SHADOW = { ...POLICY, mode: 'shadow' } as const;
 
   it('both have complained for a whole tolerance, also when one is content after good rounds', () => {
-    const shown = (s: number): w.Scene =>
-      s < 12 ? withVictim(w.hung) : s < 14 ? w.HEALTHY_THREE : seenBy(w.hung, OK);
+    const shown = (s: number): w.Scene => (s < 12 ? withVictim(w.hung) : s < 14 ? w.HEALTHY_THREE : seenBy(w.hung, OK));
     let state = w.quorate();
     const conditions: (string | undefined)[] = [];
     for (let s = 1; s <= 25; s += 1) {
@@ -231,13 +222,7 @@ describe('two observers', () => {
       conditions.push(stepped.nodes[2]?.condition);
     }
     // Five seconds after the last that it saw of it, it is content.
-    expect(conditions.slice(12, 17)).toEqual([
-      'Healthy',
-      'Zombie',
-      'Zombie',
-      'Zombie',
-      'Unreachable',
-    ]);
+    expect(conditions.slice(12, 17)).toEqual(['Healthy', 'Zombie', 'Zombie', 'Zombie', 'Unreachable']);
     expect(conditions.at(-1)).toBe('Unreachable');
   });
 
@@ -250,8 +235,7 @@ describe('two observers', () => {
   });
 
   it('are not believed where one of them has lost its way since', () => {
-    const shown = (s: number): w.Scene =>
-      seenBy(s === 6 ? OK : w.hung, s < 6 ? w.hung : s < 11 ? OK : w.vanished);
+    const shown = (s: number): w.Scene => seenBy(s === 6 ? OK : w.hung, s < 6 ? w.hung : s < 11 ? OK : w.vanished);
     expect(until(w.quorate(), [1, 60], shown)).toBeNull();
   });
 

@@ -13,16 +13,12 @@ const crawls =
   (shiftOfB: number, fastestMs = 3_000) =>
   (s: number, observer: string): Is => {
     if (s < 1) return 'healthy';
-    return (s + (observer === 'probe-b' ? shiftOfB : 0)) % 3 === 0
-      ? takes(3_000, fastestMs)
-      : STALLED;
+    return (s + (observer === 'probe-b' ? shiftOfB : 0)) % 3 === 0 ? takes(3_000, fastestMs) : STALLED;
   };
 
 describe('some partitions that stall while others answer', () => {
   it('are tolerated for a call of 12 s', () => {
-    expect(play({ nodes: { 3: { 1: PARTLY_STALLED, 13: 'healthy' } }, untilS: 40 }).acts).toEqual(
-      [],
-    );
+    expect(play({ nodes: { 3: { 1: PARTLY_STALLED, 13: 'healthy' } }, untilS: 40 }).acts).toEqual([]);
   });
 
   it.each([
@@ -34,9 +30,7 @@ describe('some partitions that stall while others answer', () => {
   });
 
   it('have the short tolerance once all of them stall', () => {
-    expect(play({ nodes: { 3: { 1: PARTLY_STALLED, 10: STALLED } }, untilS: 20 }).kills).toEqual([
-      '15 kill 3',
-    ]);
+    expect(play({ nodes: { 3: { 1: PARTLY_STALLED, 10: STALLED } }, untilS: 20 }).kills).toEqual(['15 kill 3']);
   });
 });
 
@@ -44,20 +38,12 @@ describe('late replies', () => {
   it('of a hot key are reported after 30 s, with a command that would be accepted', () => {
     const nodes = { 3: { 1: takes(340, 2), 140: 'healthy' } } as const;
     const told = play({ nodes, policy: ACT, untilS: 131 });
-    expect([told.acts, slowOnes(told), told.last.state.summary?.accepted?.replace]).toEqual([
-      [],
-      ['i-3'],
-      ['i-3'],
-    ]);
-    expect([slowOnes(play({ nodes, untilS: 25 })), slowOnes(play({ nodes, untilS: 155 }))]).toEqual(
-      [[], []],
-    );
+    expect([told.acts, slowOnes(told), told.last.state.summary?.accepted?.replace]).toEqual([[], ['i-3'], ['i-3']]);
+    expect([slowOnes(play({ nodes, untilS: 25 })), slowOnes(play({ nodes, untilS: 155 }))]).toEqual([[], []]);
   });
 
   it('of one member do not hold up the eviction of another', () => {
-    expect(play({ nodes: { 3: crawls(0, 2), 2: { 20: 'hung' } }, untilS: 35 }).kills).toEqual([
-      '30 kill 2',
-    ]);
+    expect(play({ nodes: { 3: crawls(0, 2), 2: { 20: 'hung' } }, untilS: 35 }).kills).toEqual(['30 kill 2']);
   });
 
   it('are no cut link, although peer checks time out too', () => {

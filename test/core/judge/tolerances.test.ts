@@ -21,9 +21,7 @@ describe('tolerances', () => {
       scenes.push({ fromMs: T0 + fromS * 1_000, scene: w.HEALTHY_THREE });
       scenes.push({ fromMs: T0 + toS * 1_000, scene: withVictim(w.hung) });
     }
-    const act = w
-      .play(scenes, T0 + untilS * 1_000, { state: w.quorate() })
-      .find(({ plan }) => plan.kind === 'act');
+    const act = w.play(scenes, T0 + untilS * 1_000, { state: w.quorate() }).find(({ plan }) => plan.kind === 'act');
     return act === undefined ? null : (act.nowMs - T0) / 1_000;
   };
 

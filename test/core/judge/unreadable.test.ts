@@ -167,9 +167,7 @@ describe('a member that is started again in place, now with REST off', () => {
   });
 
   it('is the same one in a row of an older version, too', () => {
-    const text = JSON.stringify(w.quorate(), (key, value: unknown) =>
-      key === 'answered' ? undefined : value,
-    );
+    const text = JSON.stringify(w.quorate(), (key, value: unknown) => (key === 'answered' ? undefined : value));
     const steps = playOn(beside(closes(), 'uuid-3'), 30, JSON.parse(text) as State);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });

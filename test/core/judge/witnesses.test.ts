@@ -32,8 +32,7 @@ const sceneOf = ({ a, b, targets = {}, others = {} }: Shown): w.Scene => {
   };
 };
 
-const five = (): State =>
-  w.play([{ fromMs: T0 - 20_000, scene: sceneOf({ a: OK, b: OK }) }], T0).at(-1)!.state;
+const five = (): State => w.play([{ fromMs: T0 - 20_000, scene: sceneOf({ a: OK, b: OK }) }], T0).at(-1)!.state;
 
 /** One tick a second from T0 + 1 s; each entry lasts until the next. */
 const played = (story: Readonly<Record<number, Shown>>, untilS: number) =>
@@ -204,11 +203,7 @@ describe('what was not seen', () => {
 
   it('does not stop the timers when only AWS did not answer', () => {
     const more = { inventory: { ok: false, error: 'Throttling' } as const };
-    const missed = step(
-      POLICY,
-      hungFor(9),
-      w.observationAt(T0 + 10_000, { ...withVictim(w.hung), more }),
-    );
+    const missed = step(POLICY, hungFor(9), w.observationAt(T0 + 10_000, { ...withVictim(w.hung), more }));
     expect(missed.plan.kind).toBe('watch');
     const { plan } = step(POLICY, missed.state, w.observationAt(T0 + 11_000, withVictim(w.hung)));
     expect(plan.kind).toBe('act');

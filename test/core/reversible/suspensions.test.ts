@@ -34,14 +34,7 @@ interface Course {
 }
 
 /** Auto Scaling does what it is asked, and every reading is fresh. */
-const play = ({
-  failing,
-  type,
-  marked = [],
-  unhealthy = () => [],
-  untilS = 60,
-  ...more
-}: Course) => {
+const play = ({ failing, type, marked = [], unhealthy = () => [], untilS = 60, ...more }: Course) => {
   const { isHung = () => false } = more;
   const sightOf = (n: number, s: number): ProbeResponses =>
     n === 3 && isHung(s) ? w.hung : failing(s).includes(n) ? FAILING : OK;
@@ -64,14 +57,12 @@ const play = ({
     state = stepped!.state;
     for (const act of stepped!.plan.kind === 'act' ? stepped!.plan.acts : []) {
       acts.push([s, act]);
-      if (act.kind === 'suspend' && more.missesSchedule)
-        state = suspendedAt(s, state, more.missesSchedule(s));
+      if (act.kind === 'suspend' && more.missesSchedule) state = suspendedAt(s, state, more.missesSchedule(s));
       if (act.kind === 'suspend') suspended = [...new Set([...suspended, ...act.processes])];
       if (act.kind === 'unsuspend' && more.refusesResume?.(s) !== true) {
         suspended = suspended.filter((each) => !act.processes.includes(each));
       }
-      if (act.kind === 'markHealthy')
-        marks = marks.filter((n) => w.idOf(n) !== act.node.instanceId);
+      if (act.kind === 'markHealthy') marks = marks.filter((n) => w.idOf(n) !== act.node.instanceId);
     }
   }
   return { acts, state, words: acts.map(([s, { kind }]) => `${s} ${kind}`) };
@@ -93,8 +84,7 @@ const suspendedAt = (s: number, state: State, isMissed: boolean): State => {
   return recordOutcome(w.POLICY, state, { kind: 'acted', confirmed: false, outcomes: [outcome] }, atS(s));
 };
 
-const from = (fromS: number, toS: number) => (s: number) =>
-  s >= fromS && s < toS ? [1, 2, 3] : [];
+const from = (fromS: number, toS: number) => (s: number) => (s >= fromS && s < toS ? [1, 2, 3] : []);
 
 describe("Auto Scaling's health checks", () => {
   it('are held still from the second round on that fails users on several members, until it is over', () => {
@@ -146,8 +136,8 @@ describe("Auto Scaling's health checks", () => {
 
   it('wait for the load balancer to see that applications serve again', () => {
     const resumed = (healthyAtS: number) =>
-      play({ failing: from(1, 200), unhealthy: from(60, healthyAtS), untilS: 600 }).words.filter(
-        (each) => each.includes('unsuspend'),
+      play({ failing: from(1, 200), unhealthy: from(60, healthyAtS), untilS: 600 }).words.filter((each) =>
+        each.includes('unsuspend'),
       );
     expect(resumed(340)).toEqual(['349 unsuspend']);
     expect(resumed(999)).toEqual([]);

@@ -112,11 +112,7 @@ describe('a stalled member may hold the last copy', () => {
     ['a peer is outside the healthy set', true, core(1)],
     ['a peer in the healthy set is suspected', true, node(2, { suspicion: SUSPICION })],
     ['a peer failed a probe a moment ago', true, memory(2, { worksSinceMs: NOW_MS - 1_000 })],
-    [
-      'only the member itself failed a probe',
-      false,
-      all(core(1, 2, 3), memory(3, { worksSinceMs: null })),
-    ],
+    ['only the member itself failed a probe', false, all(core(1, 2, 3), memory(3, { worksSinceMs: null }))],
     ['a healthy peer is being evicted', true, evicting(2)],
     ['a peer is still listed, but its instance is forgotten', true, all(forgotten, core(1))],
   ])('when %s: %s', (_, isAtRisk, change) => {
@@ -159,11 +155,7 @@ describe('a process that started under observation holds none of the data', () =
     ['no healthy member could list it', false, core()],
     ['it is listed', false, memory(3, { listedSinceMs: T0 })],
     ['it was in the cluster', false, (each) => memory(3, { uuid: 'earlier' })(each)],
-    [
-      'only its name is new to Quorate, and its instance is old',
-      false,
-      memory(3, { coreUuid: null }),
-    ],
+    ['only its name is new to Quorate, and its instance is old', false, memory(3, { coreUuid: null })],
   ])('when %s: %s', (_, isEmpty, change) => {
     const situation = change(island);
     expect(ask(lastCopyRisk, situation, third(situation)) === null).toBe(isEmpty);
@@ -178,32 +170,18 @@ describe('the remedy check', () => {
 
   it('knows no symptom of a silent member, and isolation of one that its peers do not reach', () => {
     const hung = third(situationOf({ 3: { 1: 'hung' } }));
-    expect([symptomOf(hung), symptomOf({ ...hung, isResponsive: true })]).toEqual([
-      null,
-      'isolation',
-    ]);
+    expect([symptomOf(hung), symptomOf({ ...hung, isResponsive: true })]).toEqual([null, 'isolation']);
   });
 
   it.each<[string, string | undefined, Assessment]>([
     ['a confirmed kill', 'i-3', evicting(3, { symptom: 'stall' })(stalled)],
-    [
-      'an eviction that has not killed yet',
-      undefined,
-      evicting(3, { symptom: 'stall', confirmedAtMs: null })(stalled),
-    ],
-    [
-      'a kill that only its victim shows',
-      'i-3',
-      evicting(3, { symptom: 'stall', confirmedAtMs: null })(dead),
-    ],
+    ['an eviction that has not killed yet', undefined, evicting(3, { symptom: 'stall', confirmedAtMs: null })(stalled)],
+    ['a kill that only its victim shows', 'i-3', evicting(3, { symptom: 'stall', confirmedAtMs: null })(dead)],
     ['the kill of a silent member', undefined, evicting(3)(dead)],
     [
       'a kill before the one on record',
       'i-9',
-      all(
-        evicting(3, { symptom: 'stall' }),
-        state({ remedy: { ...OLD, fence: 2, seenAtMs: NOW_MS } }),
-      )(dead),
+      all(evicting(3, { symptom: 'stall' }), state({ remedy: { ...OLD, fence: 2, seenAtMs: NOW_MS } }))(dead),
     ],
     ['5 min without the symptom', undefined, state({ remedy: OLD })(healthy)],
     [
@@ -281,11 +259,7 @@ describe('a member without a process has its grace', () => {
     ['its JVM is out of memory', false, host({ isExhausted: true })],
     ['its peers wait for it', false, listed],
     ['its peers wait for it, and another process is starting', true, all(listed, host(NEW))],
-    [
-      'its peers wait for the new process, which hangs',
-      false,
-      all(listed, host(NEW, { port: 'open' })),
-    ],
+    ['its peers wait for the new process, which hangs', false, all(listed, host(NEW, { port: 'open' }))],
     ['its instance is leaving the group', false, thirdInstance({ lifecycle: 'Terminating' })],
     ['it is being replaced gracefully', false, retiring('safe')],
     ['its replacement is being rolled back', true, retiring('undo')],
@@ -309,11 +283,7 @@ describe('a member without a process has its grace', () => {
     ['its host may still refuse the kill', true, killed('pending', 1)],
     ['its host did not answer the kill in time', false, killed('pending', 0)],
     ['the kill has failed', true, killed('failed', 0)],
-    [
-      'its host has just refused the kill',
-      true,
-      killed('pending', 0, { status: 'failed', detail: '' }),
-    ],
+    ['its host has just refused the kill', true, killed('pending', 0, { status: 'failed', detail: '' })],
   ])('when %s: %s', (_, hasGrace, change) => {
     const situation = change(down);
     expect(ask(blocksDuringRestart, situation, third(situation)).length > 0).toBe(hasGrace);
@@ -321,10 +291,7 @@ describe('a member without a process has its grace', () => {
 });
 
 describe('a dropped member whose service is stopping is spared', () => {
-  const stopping = situationOf(
-    { 3: { 1: 'hung', 10: 'dropped' } },
-    { host: () => 'running age=999 stopping' },
-  );
+  const stopping = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { host: () => 'running age=999 stopping' });
 
   it.each<[string, boolean, Change]>([
     ['it hangs', true, all()],
@@ -345,8 +312,7 @@ describe('a dropped member whose service is stopping is spared', () => {
 
 describe('a failover may kill a dropped member that no longer accepts connections', () => {
   const report = { askedAtMs: NOW_MS, service: 'running', startedAtMs: T0 - 999_000 };
-  const reported = (change: Partial<HostReport>): Change =>
-    host({ report: { ...report, ...change } });
+  const reported = (change: Partial<HostReport>): Change => host({ report: { ...report, ...change } });
   const policy =
     (change: Partial<Assessment['policy']>): Change =>
     (each) => ({ ...each, policy: { ...each.policy, ...change } });
@@ -398,8 +364,7 @@ describe('a peer that has stalled since the drop counts towards the quorum that 
   const { streaks } = activeGroupState(stalled.state).nodes['i-2']!;
   const streak = (change: Partial<Streak>): Change =>
     memory(2, { streaks: { ...streaks, 'probe-a': { ...streaks['probe-a']!, ...change } } });
-  const listing = (...ns: number[]): Change =>
-    memory(2, { view: ns.map(addressOf), lastView: ns.map(addressOf) });
+  const listing = (...ns: number[]): Change => memory(2, { view: ns.map(addressOf), lastView: ns.map(addressOf) });
   const debt = (change: Partial<FailureDebt>): Change => {
     const recent = { failedMs: 500, faultMs: null, sinceMs: NOW_MS, owedMs: 500, atMs: NOW_MS };
     return memory(2, { owed: { 'probe-a': { ...recent, ...change } } });

@@ -1,11 +1,7 @@
 /** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
 
-import { type ActionOutcome, blocksOf, type Assessment } from '../../../src/core/model/actions.ts';
-import type {
-  CommandResult,
-  CommandStatus,
-  OperatorCommand,
-} from '../../../src/core/model/observed/commands.ts';
+import { type ActionOutcome, type Assessment, blocksOf } from '../../../src/core/model/actions.ts';
+import type { CommandResult, CommandStatus, OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
@@ -32,9 +28,7 @@ export type Is = 'healthy' | 'hung' | 'dropped' | 'island' | 'down' | 'off' | 'a
 export interface Story {
   readonly size?: number;
   /** By node number, from which second on it is what. The story begins at -20 s, with all healthy unless said otherwise. */
-  readonly nodes: Readonly<
-    Record<number, Readonly<Record<number, Is>> | ((s: number, observer: string) => Is)>
-  >;
+  readonly nodes: Readonly<Record<number, Readonly<Record<number, Is>> | ((s: number, observer: string) => Is)>>;
   /** What members say about backups; `null`: they cannot tell. Default: in sync. */
   readonly backups?: (s: number) => boolean | null;
   /** Members outside the group, by number, that the cluster lists. */
@@ -78,21 +72,9 @@ const UNANSWERED: Partial<Record<string, ProbeResponses>> = {
 };
 
 export const play = (story: Story): Told => {
-  const {
-    size = 3,
-    nodes,
-    backups = () => true,
-    outsiders = () => [],
-    paused = [0, 0],
-    gap = [0, 0],
-  } = story;
+  const { size = 3, nodes, backups = () => true, outsiders = () => [], paused = [0, 0], gap = [0, 0] } = story;
   const policy = { ...w.EVICTIONS_ONLY, ...story.policy };
-  const all = [
-    ...new Set([
-      ...Array.from({ length: size }, (_, n) => n + 1),
-      ...Object.keys(nodes).map(Number),
-    ]),
-  ];
+  const all = [...new Set([...Array.from({ length: size }, (_, n) => n + 1), ...Object.keys(nodes).map(Number)])];
   const [killedAtS, replacedAtS, outs] = [
     new Map<number, number>(),
     new Map<number, number>(),
@@ -115,9 +97,7 @@ export const play = (story: Story): Told => {
     const is = stateOf(n, s, observer);
     const unanswered = typeof is === 'string' ? UNANSWERED[is] : undefined;
     if (unanswered !== undefined) return unanswered;
-    const peers = all.filter((each) =>
-      is === 'island' ? stateOf(each, s) === is : isListed(stateOf(each, s)),
-    );
+    const peers = all.filter((each) => (is === 'island' ? stateOf(each, s) === is : isListed(stateOf(each, s))));
     // Each process has a uuid of its own.
     const members = [...peers, ...outsiders(s, n)].map((each) => ({
       address: w.addressOf(each),
@@ -164,10 +144,7 @@ export const play = (story: Story): Told => {
         reason: 'a test',
         atMs: w.T0 + 1_000 * Number(atS),
       }));
-    const pause =
-      s >= paused[0] && s < paused[1]
-        ? { by: 'ana', reason: 'work', atMs: w.T0, untilMs: null }
-        : null;
+    const pause = s >= paused[0] && s < paused[1] ? { by: 'ana', reason: 'work', atMs: w.T0, untilMs: null } : null;
     const commands = [...results.filter(({ atS }) => s >= atS + ANSWER_S), ...hosts.answersAt(s)];
     const more = { rounds, orders, pause, commands, ...(story.awaitsRechecks && { rechecks: [] }) };
     return w.observationAt(w.T0 + 1_000 * s, {
@@ -179,11 +156,7 @@ export const play = (story: Story): Told => {
   };
 
   const acts: string[] = [];
-  const perform = (
-    s: number,
-    kind: ActionOutcome['kind'],
-    instanceId: string | null,
-  ): ActionOutcome => {
+  const perform = (s: number, kind: ActionOutcome['kind'], instanceId: string | null): ActionOutcome => {
     const n = Number(instanceId?.slice(2));
     acts.push(`${s} ${kind} ${n}`);
     const commandId = kind === 'kill' ? `kill-${s}-${n}` : null;
@@ -215,12 +188,7 @@ export const play = (story: Story): Told => {
     state = hosts.asked(stepped, s);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act) => perform(s, act.kind, w.instanceOf(act)));
-    state = recordOutcome(
-      policy,
-      state,
-      { kind: 'acted', confirmed: plan.lastLook, outcomes },
-      w.T0 + 1_000 * s,
-    );
+    state = recordOutcome(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, w.T0 + 1_000 * s);
   }
   const last = steps.at(-1)!;
   const blocks = blocksOf(last.plan);

@@ -1,14 +1,10 @@
 /** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
 import { describe, expect, it } from 'vitest';
 import { mayRetireGroup } from '../../../src/core/failover/old-group.ts';
-import { type Action, actionPlan, blocksOf, type Assessment } from '../../../src/core/model/actions.ts';
+import { type Action, type Assessment, actionPlan, blocksOf } from '../../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
 import { activeGroupState, type State, withNode } from '../../../src/core/model/state.ts';
-import type {
-  Eviction,
-  Fence,
-  GracefulReplacement,
-} from '../../../src/core/model/stored/eviction.ts';
+import type { Eviction, Fence, GracefulReplacement } from '../../../src/core/model/stored/eviction.ts';
 import { type Failover, toForwardPhase } from '../../../src/core/model/stored/failover.ts';
 import { tickOf } from '../../../src/core/plan.ts';
 import { withPermit } from '../../../src/core/safety/permit.ts';
@@ -16,8 +12,7 @@ import { addressOf, idOf, T0 } from '../world.ts';
 import { play, STALLED, type Story } from './cluster.ts';
 import { failoverTo } from './failover.ts';
 
-const situationOf = (story: Story): Assessment =>
-  acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
+const situationOf = (story: Story): Assessment => acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
 const acting = (situation: Assessment): Assessment => ({
   ...situation,
   policy: { ...situation.policy, mode: 'act' },
@@ -94,25 +89,16 @@ describe('a plan against a member that may hold the last copy', () => {
 
   it('may renew its own fence, but not begin another one', () => {
     const standing = (number: number): Assessment => {
-      const fences: Fence[] = [
-        { fence: number, ...target(3), isMaster: false, untilMs: 0, hosts: [] },
-      ];
+      const fences: Fence[] = [{ fence: number, ...target(3), isMaster: false, untilMs: 0, hosts: [] }];
       return { ...spared, state: { ...spared.state, fences } };
     };
-    expect([railsAgainst(standing(7), [fence]), railsAgainst(standing(6), [fence])]).toEqual([
-      [],
-      ['I13'],
-    ]);
+    expect([railsAgainst(standing(7), [fence]), railsAgainst(standing(6), [fence])]).toEqual([[], ['I13']]);
   });
 
   it.each<[string, Partial<Failover>, readonly string[]]>([
     ["an operator's failover", { isForced: true }, []],
     ['an automatic failover', {}, ['I13']],
-    [
-      "an operator's failover that has switched to this group",
-      { isForced: true, from: 'green', to: 'blue' },
-      ['I13'],
-    ],
+    ["an operator's failover that has switched to this group", { isForced: true, from: 'green', to: 'blue' }, ['I13']],
   ])('within %s', (_, change, rails) => {
     expect(railsAgainst(spared, [kill(3)], { failover: failoverTo(change) })).toEqual(rails);
   });
@@ -141,23 +127,17 @@ it('a plan destroys at most one responsive member, and any number of silent ones
 
 it('a spare that is not running is taken back at once; as a member it would have its grace', () => {
   const down = situationOf({ nodes: { 3: { 1: 'down' } }, untilS: 10 });
-  expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual(
-    [[], ['I15']],
-  );
+  expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual([[], ['I15']]);
 });
 
 describe('a graceful replacement, whose stop systemd may turn into a kill', () => {
-  const impairments = [
-    { kind: 'scheduledEvent', code: 'instance-retirement', atMs: null },
-  ] as const;
+  const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: null }] as const;
   const replaced = (areBackupsInSync: boolean) =>
     play({
       nodes: { 4: { 10: 'healthy' } },
       backups: () => areBackupsInSync,
       instance: (s, n) =>
-        n === 3 && s >= 1
-          ? { impairments, ...(s >= 3 && { lifecycle: 'Standby', target: 'unused' }) }
-          : {},
+        n === 3 && s >= 1 ? { impairments, ...(s >= 3 && { lifecycle: 'Standby', target: 'unused' }) } : {},
       untilS: 100,
     });
 
@@ -201,11 +181,7 @@ describe('the old group after a failover', () => {
       policy: { ...responsive.policy, sessions },
       observation: { ...responsive.observation, move },
     };
-    return mayRetireGroup(
-      situation,
-      failoverTo(change),
-      old && { ...old, memory: activeGroupState(old.state) },
-    );
+    return mayRetireGroup(situation, failoverTo(change), old && { ...old, memory: activeGroupState(old.state) });
   };
 
   it('may go after a verified copy', () => {
@@ -224,17 +200,11 @@ describe('the old group after a failover', () => {
     ['the courier did not end', { phase: 'level' }],
     ['the report is of another failover', { job: 2 }],
   ])('stays when %s, unless none of its members responds', (_, report) => {
-    expect([mayGo(report, responsive), mayGo(report, null), mayGo(report, silent)]).toEqual([
-      false,
-      false,
-      true,
-    ]);
+    expect([mayGo(report, responsive), mayGo(report, null), mayGo(report, silent)]).toEqual([false, false, true]);
   });
 
   it('stays when the sessions came from a snapshot', () => {
-    expect(
-      mayGo({}, responsive, { changed: [{ what: 'courier', job: 1, isRestoring: true }] }),
-    ).toBe(false);
+    expect(mayGo({}, responsive, { changed: [{ what: 'courier', job: 1, isRestoring: true }] })).toBe(false);
   });
 
   /** Their instances were launched before this time, and their processes first seen after it. */
@@ -258,8 +228,7 @@ describe('the old group after a failover', () => {
 
   it('stays when its instances resumed from hibernation, with a new launch time and the same process', () => {
     const state = responsive.nodes.reduce(
-      (each, { instanceId }) =>
-        withNode(each, instanceId, { uuidSinceMs: BEFORE_LAUNCH.startedAtMs - 1 }),
+      (each, { instanceId }) => withNode(each, instanceId, { uuidSinceMs: BEFORE_LAUNCH.startedAtMs - 1 }),
       responsive.state,
     );
     expect(mayGo({ passes: 0 }, { ...responsive, state }, BEFORE_LAUNCH)).toBe(false);

@@ -75,26 +75,19 @@ describe('a stalled member', () => {
   });
 
   it.each<[string, Omit<Story, 'untilS'>]>([
-    [
-      'backups are in sync again after a loss',
-      { ...FIVE, nodes: { 2: { 1: 'down' }, 3: { 20: STALLED } } },
-    ],
+    ['backups are in sync again after a loss', { ...FIVE, nodes: { 2: { 1: 'down' }, 3: { 20: STALLED } } }],
     [
       'a member has joined since, which costs no copy',
       { nodes: { 4: { 1: 'healthy' }, 3: { 20: STALLED } }, backups: (s) => s < 1 },
     ],
-    [
-      'a member outside the group is still there',
-      { nodes: { 3: { 20: STALLED } }, outsiders: () => [9] },
-    ],
+    ['a member outside the group is still there', { nodes: { 3: { 20: STALLED } }, outsiders: () => [9] }],
   ])('is evicted when %s', (_, story) => {
     expect(play({ ...story, untilS: 30 }).kills).toEqual(['25 kill 3']);
   });
 
   it.each(['hung', 'off'] as const)('stays responsive while one prober finds it %s', (is) => {
     const nodes = {
-      3: (s: number, observer: string) =>
-        s < 1 ? 'healthy' : s >= 20 && observer === 'probe-b' ? is : STALLED,
+      3: (s: number, observer: string) => (s < 1 ? 'healthy' : s >= 20 && observer === 'probe-b' ? is : STALLED),
     } as const;
     expect(play({ nodes, backups: () => false, untilS: 60 })).toMatchObject({
       kills: [],
@@ -104,16 +97,16 @@ describe('a stalled member', () => {
 
   it('is spared after a member outside the group was restarted', () => {
     const outsiders = (s: number) => (s < 1 || s >= 10 ? [9] : []);
-    expect(
-      play({ nodes: { 3: { 20: STALLED } }, outsiders, backups: (s) => s < 1, untilS: 30 }).blocks,
-    ).toEqual(['I13 i-3']);
+    expect(play({ nodes: { 3: { 20: STALLED } }, outsiders, backups: (s) => s < 1, untilS: 30 }).blocks).toEqual([
+      'I13 i-3',
+    ]);
   });
 
   it("is evicted by an operator's command also during the graceful replacement of another", () => {
     const orders = { 1: ['replace', 1], 20: ['evict', 3] } as const;
-    expect(
-      play({ size: 5, nodes: { 3: { 5: STALLED }, 4: { 5: STALLED } }, orders, untilS: 22 }).kills,
-    ).toEqual(['20 kill 3']);
+    expect(play({ size: 5, nodes: { 3: { 5: STALLED }, 4: { 5: STALLED } }, orders, untilS: 22 }).kills).toEqual([
+      '20 kill 3',
+    ]);
   });
 
   it('is spared while another member hangs, and after that one is killed', () => {
@@ -177,17 +170,13 @@ describe('members that cannot report on backups', () => {
   });
 
   it('are not those that say no', () => {
-    expect(
-      play({ nodes: { 3: { 320: STALLED } }, backups: () => false, untilS: 330 }).kills,
-    ).toEqual([]);
+    expect(play({ nodes: { 3: { 320: STALLED } }, backups: () => false, untilS: 330 }).kills).toEqual([]);
   });
 });
 
 describe('the question about backups', () => {
   const askedAt = (story: Story): readonly number[] =>
-    play(story).steps.flatMap(({ state }, at) =>
-      isAskingForBackups(activeGroupState(state)) ? [at - 20] : [],
-    );
+    play(story).steps.flatMap(({ state }, at) => (isAskingForBackups(activeGroupState(state)) ? [at - 20] : []));
 
   it('is asked at startup and after a membership change, until it is answered', () => {
     expect(askedAt({ nodes: { 4: { 30: 'healthy' } }, untilS: 60 })).toEqual([-19, 30, 31]);
@@ -266,8 +255,7 @@ describe('an eviction whose kill failed', () => {
   const story = {
     ...FIVE,
     nodes: { 3: { 1: STALLED }, 2: { 8: 'hung' } },
-    kill: (s: number) =>
-      s < 10 ? REFUSED() : ({ status: 'succeeded', detail: 'killed' } as const),
+    kill: (s: number) => (s < 10 ? REFUSED() : ({ status: 'succeeded', detail: 'killed' } as const)),
   } as const;
 
   it('stops at the gate when another member fails meanwhile, and does not hold up that eviction', () => {
@@ -278,8 +266,6 @@ describe('an eviction whose kill failed', () => {
   });
 
   it("goes on by an operator's command", () => {
-    expect(play({ ...story, orders: { 50: ['evict', 3] }, untilS: 70 }).acts.join()).toContain(
-      'replace 3',
-    );
+    expect(play({ ...story, orders: { 50: ['evict', 3] }, untilS: 70 }).acts.join()).toContain('replace 3');
   });
 });

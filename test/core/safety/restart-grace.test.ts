@@ -21,16 +21,11 @@ describe('a member whose process is gone', () => {
   });
 
   it('has its grace while its host reboots', () => {
-    expect(harms({ nodes: { 3: { 1: 'off', 30: 'down', 50: 'healthy' } }, untilS: 70 })).toEqual(
-      [],
-    );
+    expect(harms({ nodes: { 3: { 1: 'off', 30: 'down', 50: 'healthy' } }, untilS: 70 })).toEqual([]);
   });
 
   it.each([
-    [
-      'AWS reports its hardware as failed',
-      { impairments: [{ kind: 'systemStatus', code: 'impaired', atMs: null }] },
-    ],
+    ['AWS reports its hardware as failed', { impairments: [{ kind: 'systemStatus', code: 'impaired', atMs: null }] }],
     ['its instance is stopped', { ec2State: 'stopped' }],
   ] as const)('has none when %s', (_, change) => {
     const instance = (s: number, n: number) => (n === 3 && s >= 1 ? change : {});
@@ -59,15 +54,11 @@ describe('a member whose process is gone', () => {
   });
 
   it("is evicted at once by an operator's command", () => {
-    expect(
-      harms({ nodes, host: () => 'starting', orders: { 20: ['evict', 3] }, untilS: 25 })[0],
-    ).toBe('20 kill 3');
+    expect(harms({ nodes, host: () => 'starting', orders: { 20: ['evict', 3] }, untilS: 25 })[0]).toBe('20 kill 3');
   });
 
   it('makes no block while it has its grace', () => {
-    expect(
-      play({ nodes, policy, untilS: 50 }).steps.every(({ plan }) => plan.kind !== 'hold'),
-    ).toBe(true);
+    expect(play({ nodes, policy, untilS: 50 }).steps.every(({ plan }) => plan.kind !== 'hold')).toBe(true);
   });
 });
 
@@ -85,10 +76,7 @@ describe('a member that is restarted just as it is killed', () => {
       policy,
       untilS: 60,
     });
-    expect(acts.filter((each) => !each.includes('deregister'))).toEqual([
-      '11 kill 3',
-      '50 register 3',
-    ]);
+    expect(acts.filter((each) => !each.includes('deregister'))).toEqual(['11 kill 3', '50 register 3']);
   });
 
   it('is killed when the new process does not come up within its grace', () => {
@@ -97,18 +85,13 @@ describe('a member that is restarted just as it is killed', () => {
 
   it('has its grace too when it is restarted during a pause that follows the kill', () => {
     const host = (s: number) => `running age=${s < 40 ? 9_999 : s - 40}`;
-    expect(harms({ nodes: { 3: { 1: 'hung' } }, host, paused: [12, 45], untilS: 90 })).toEqual([
-      '11 kill 3',
-    ]);
+    expect(harms({ nodes: { 3: { 1: 'hung' } }, host, paused: [12, 45], untilS: 90 })).toEqual(['11 kill 3']);
   });
 });
 
 describe("Quorate's own kill", () => {
   it("is not taken for an operator's stop after a pause", () => {
-    expect(harms({ nodes: { 3: { 1: 'hung' } }, paused: [12, 45], untilS: 60 })).toEqual([
-      '11 kill 3',
-      '49 replace 3',
-    ]);
+    expect(harms({ nodes: { 3: { 1: 'hung' } }, paused: [12, 45], untilS: 60 })).toEqual(['11 kill 3', '49 replace 3']);
   });
 
   it("does not explain an operator's stop that follows the host's refusal", () => {

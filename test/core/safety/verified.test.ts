@@ -1,11 +1,7 @@
 /** I10, each clause of `verifyNewGroup`: traffic is switched only to a group that answers, is one healthy cluster, and has the sessions. */
 import { describe, expect, it } from 'vitest';
 import { verifyNewGroup } from '../../../src/core/failover/verify.ts';
-import type {
-  Preview,
-  ReplicationReport,
-  Routing,
-} from '../../../src/core/model/observed/failover.ts';
+import type { Preview, ReplicationReport, Routing } from '../../../src/core/model/observed/failover.ts';
 import type { TargetState } from '../../../src/core/model/observed/inventory.ts';
 import type { Probe } from '../../../src/core/model/observed/probes.ts';
 import { withGroupState } from '../../../src/core/model/state.ts';
@@ -60,22 +56,14 @@ const verified = (change: Change): boolean => {
   });
   const { nowMs } = situation.observation;
   const roundOf = (name: string, answers: readonly Probe<null>[] = []) =>
-    w.round(
-      name,
-      Object.fromEntries(
-        NEW.map((n, at) => [n, { ...w.works(...NEW), application: answers[at] ?? OK }]),
-      ),
-    );
+    w.round(name, Object.fromEntries(NEW.map((n, at) => [n, { ...w.works(...NEW), application: answers[at] ?? OK }])));
   const instances = NEW.map((n, at) => w.instance(n, { target: targets[at] ?? 'initial' }));
   const move = {
     other: {
       inventory: { ok: true, value: w.inventoryOf(instances) },
       rounds: [roundOf('probe-a', change.first), roundOf('probe-b', change.second)],
     },
-    routing:
-      routing === null
-        ? ({ ok: false, error: 'throttled' } as const)
-        : ({ ok: true, value: routing } as const),
+    routing: routing === null ? ({ ok: false, error: 'throttled' } as const) : ({ ok: true, value: routing } as const),
     previews: previews.map((answer) => ({ observer: 'probe', answer, detail: '' })),
     courier: { ok: true, value: { ...LEVEL, ...change.report } },
   } as const;
@@ -103,26 +91,14 @@ describe('through the load balancer', () => {
     ['one prober gets no answer', true, { previews: ['ok', 'silent'] }],
     ['one prober gets a bad answer', false, { previews: ['ok', 'wrong'] }],
     ['no prober gets an answer', false, { previews: ['silent', 'silent'] }],
-    [
-      'no rule leads the request to the new group',
-      false,
-      { routing: { side: 'blue', preview: null } },
-    ],
+    ['no rule leads the request to the new group', false, { routing: { side: 'blue', preview: null } }],
     ['the routing cannot be read', false, { routing: null }],
     ['the sessions are behind', false, BEHIND],
     ['the sessions are behind in a rescue', true, RESCUE],
-    [
-      'the sessions are behind in a rescue that prefers data',
-      false,
-      { ...RESCUE, policy: { prefer: 'data' } },
-    ],
+    ['the sessions are behind in a rescue that prefers data', false, { ...RESCUE, policy: { prefer: 'data' } }],
     ['no sessions are copied', true, { ...BEHIND, failover: { changed: [] } }],
     ['no old member can be read', true, { ...BEHIND, old: allAre({ 1: 'hung' }) }],
-    [
-      'some partitions of the old members can be read',
-      false,
-      { ...BEHIND, old: allAre({ 1: PARTLY_STALLED }) },
-    ],
+    ['some partitions of the old members can be read', false, { ...BEHIND, old: allAre({ 1: PARTLY_STALLED }) }],
   ])('when %s: %s', (_, expected, change) => {
     expect(verified(change)).toBe(expected);
   });
@@ -134,11 +110,7 @@ describe('at the nodes', () => {
     ['they answer, whatever the load balancer says', true, { targets: [], previews: [] }],
     ['one prober gets no answers', true, { second: [NO_ANSWER, NO_ANSWER] }],
     ['one prober gets bad answers from two', false, { second: [CLOSED, CLOSED] }],
-    [
-      'two answer no prober',
-      false,
-      { first: [NO_ANSWER, NO_ANSWER], second: [NO_ANSWER, NO_ANSWER] },
-    ],
+    ['two answer no prober', false, { first: [NO_ANSWER, NO_ANSWER], second: [NO_ANSWER, NO_ANSWER] }],
   ])('when %s: %s', (_, expected, change) => {
     expect(verified({ ...change, policy: { verifyBy: 'nodes' } })).toBe(expected);
   });

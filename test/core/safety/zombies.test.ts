@@ -5,8 +5,7 @@ import { PARTLY_STALLED, play, STALLED, type Story } from './cluster.ts';
 
 const FAILING = { answer: 'outOfMemory', partition: 17, detail: 'Metaspace' } as const;
 
-const drains = (fromS: number) => (s: number, n: number) =>
-  n === 3 && s >= fromS ? { lifecycle: 'Terminating' } : {};
+const drains = (fromS: number) => (s: number, n: number) => (n === 3 && s >= fromS ? { lifecycle: 'Terminating' } : {});
 
 describe('a silent member that its peers drop after 10 s', () => {
   const nodes = { 3: { 1: 'hung', 10: 'dropped', 21: 'island' } } as const;
@@ -21,9 +20,7 @@ describe('a silent member that its peers drop after 10 s', () => {
 
   it('is killed without a recheck while a peer stalls, because the peers would split meanwhile', () => {
     const stalling = { ...nodes, 2: { 10: PARTLY_STALLED } };
-    expect(play({ nodes: stalling, awaitsRechecks: true, untilS: 20 }).kills).toEqual([
-      '11 kill 3',
-    ]);
+    expect(play({ nodes: stalling, awaitsRechecks: true, untilS: 20 }).kills).toEqual(['11 kill 3']);
   });
 
   it('waits for its recheck if backups were never confirmed in sync', () => {
@@ -60,9 +57,7 @@ describe('a silent member that its peers drop after 10 s', () => {
     s >= 10 && observers.includes(observer) ? STALLED : 'healthy';
 
   it("is killed although one prober's connection to a peer goes unanswered", () => {
-    expect(play({ nodes: { ...nodes, 2: mutedFor(['probe-b']) }, untilS: 20 }).kills).toEqual([
-      '11 kill 3',
-    ]);
+    expect(play({ nodes: { ...nodes, 2: mutedFor(['probe-b']) }, untilS: 20 }).kills).toEqual(['11 kill 3']);
   });
 
   it.each([[[2]], [[1, 2]]])('is killed although it stalls its former peers %j', (peers) => {
@@ -85,8 +80,7 @@ describe('a silent member that its peers drop after 10 s', () => {
   });
 
   it('is not killed on one lucky answer of a peer that has been failing', () => {
-    const lucky = (s: number, observer: string) =>
-      s < 7 || (s === 12 && observer === 'probe-a') ? 'healthy' : 'hung';
+    const lucky = (s: number, observer: string) => (s < 7 || (s === 12 && observer === 'probe-a') ? 'healthy' : 'hung');
     expect(play({ nodes: { ...nodes, 2: lucky }, untilS: 13 }).kills).toEqual([]);
   });
 
@@ -149,9 +143,7 @@ describe('a silent member that its peers drop after 10 s', () => {
 });
 
 it('a member that stalls while scale-in drains it is evicted as any other', () => {
-  expect(play({ nodes: { 3: { 10: STALLED } }, instance: drains(1), untilS: 20 }).kills).toEqual([
-    '15 kill 3',
-  ]);
+  expect(play({ nodes: { 3: { 10: STALLED } }, instance: drains(1), untilS: 20 }).kills).toEqual(['15 kill 3']);
 });
 
 it('a restarted member of two that has not joined yet is no loss of quorum', () => {
@@ -169,12 +161,7 @@ describe('the rule for fleets of two', () => {
   } as const;
 
   it('applies when one of three was stopped and backups are in sync without it', () => {
-    expect(play(stopped).acts).toEqual([
-      '6 deregister 2',
-      '50 deregister 3',
-      '50 kill 3',
-      '53 replace 3',
-    ]);
+    expect(play(stopped).acts).toEqual(['6 deregister 2', '50 deregister 3', '50 kill 3', '53 replace 3']);
   });
 
   it('does not while they are not', () => {
@@ -182,8 +169,6 @@ describe('the rule for fleets of two', () => {
   });
 
   it('applies while a third instance boots', () => {
-    expect(
-      play({ size: 2, nodes: { 2: { 10: 'hung' }, 3: { 1: 'down' } }, untilS: 25 }).kills,
-    ).toEqual(['20 kill 2']);
+    expect(play({ size: 2, nodes: { 2: { 10: 'hung' }, 3: { 1: 'down' } }, untilS: 25 }).kills).toEqual(['20 kill 2']);
   });
 });

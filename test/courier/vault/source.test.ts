@@ -55,9 +55,7 @@ it('is carried whole in one pass, each part fetched once and let go', async () =
     carried: () => {},
     failed: (_part, error) => failed.push(error),
   };
-  const all = [...MAPS.keys()].flatMap((map) =>
-    Array.from({ length: PARTS }, (_, partition) => ({ map, partition })),
-  );
+  const all = [...MAPS.keys()].flatMap((map) => Array.from({ length: PARTS }, (_, partition) => ({ map, partition })));
   await clock.run(pass(passing, all));
   expect(failed).toEqual([]);
   const keys = Array.from({ length: PARTS }, (_, part) => keysOf(part)).flat();

@@ -17,8 +17,7 @@ const kept = async (): Promise<Bench> => {
 const there = ({ world }: Bench): Readonly<Record<string, string>> =>
   Object.fromEntries([...world.fresh].map(([key, { value }]) => [key, String(value)]));
 
-const detailOf = async (bench: Bench): Promise<string> =>
-  (await bench.restore())?.word.detail ?? '';
+const detailOf = async (bench: Bench): Promise<string> => (await bench.restore())?.word.detail ?? '';
 
 describe('a generation', () => {
   it('brings back every session, and says how old it is', async () => {
@@ -54,10 +53,7 @@ describe('a generation', () => {
     bench.world.old.set('short', entryOf('2', life(2 * MINUTE_MS)));
     bench.world.old.set('ending', entryOf('3', life(1_000)));
     bench.world.old.set('idle', entryOf('4', { maxIdleMs: 30 * MINUTE_MS, endsInMs: MINUTE_MS }));
-    bench.world.old.set(
-      'busy',
-      entryOf('5', { maxIdleMs: 9 * MINUTE_MS, endsInMs: 8 * MINUTE_MS }),
-    );
+    bench.world.old.set('busy', entryOf('5', { maxIdleMs: 9 * MINUTE_MS, endsInMs: 8 * MINUTE_MS }));
     expect(await bench.keep()).toMatchObject({ entries: 4 });
     await bench.pass(4 * MINUTE_MS);
     const standing = await bench.restore();
@@ -104,8 +100,7 @@ describe('a generation that is not used is named', () => {
     const bench = await kept();
     const { get } = bench.vault;
     const error = 'it is not encrypted with the key of the fleets file';
-    bench.vault.get = async (asked) =>
-      asked.endsWith(name) ? { ok: false, error } : await get(asked);
+    bench.vault.get = async (asked) => (asked.endsWith(name) ? { ok: false, error } : await get(asked));
     const standing = await bench.restore();
     expect(standing?.word).toMatchObject({ phase: 'ended', moved: 0 });
     expect(standing?.word.detail).toMatch(/^there is no generation to use; /);
@@ -154,9 +149,7 @@ describe('a vault', () => {
       await bench.keep();
       const { get } = bench.vault;
       bench.vault.get = async (asked) =>
-        asked.endsWith(`keeper2/${name}`)
-          ? { ok: false, error: 'throttled', isPassing: true }
-          : await get(asked);
+        asked.endsWith(`keeper2/${name}`) ? { ok: false, error: 'throttled', isPassing: true } : await get(asked);
       const standing = await bench.restore();
       expect(standing?.word.phase).toBe('failed');
       expect(standing?.word.detail).toMatch(/keeper2 cannot be read: (part 0: )?throttled$/);
@@ -176,11 +169,7 @@ describe('a vault', () => {
       await bench.keep();
     }
     const folders = [...new Set(namesIn(bench).map((name) => name.split('/')[0] ?? ''))];
-    expect(folders.map((name) => name.replace(/^.*Z-/, ''))).toEqual([
-      'notes',
-      'keeper3',
-      'keeper4',
-    ]);
+    expect(folders.map((name) => name.replace(/^.*Z-/, ''))).toEqual(['notes', 'keeper3', 'keeper4']);
   });
 
   it('deletes a manifest before its parts, and what was never finished when no courier can still write it', async () => {

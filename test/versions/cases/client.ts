@@ -9,9 +9,7 @@ export const clientCases = ({ release, all }: Stage): void => {
     const seen = await other.see(all());
     other.close();
 
-    expect(all().map((member) => canaryOf(seen, member))).toEqual(
-      all().map(() => 'none/notConnected'),
-    );
+    expect(all().map((member) => canaryOf(seen, member))).toEqual(all().map(() => 'none/notConnected'));
     expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'ok', 'ok']);
   });
 };

@@ -12,11 +12,7 @@ export const hungCases = (stage: Stage): void => {
     const crossings = [crossingOf({ via: first(), to: second() })];
     const seen = await observer().see(all(), { crossings });
 
-    expect(all().map((member) => healthOf(seen, member))).toEqual([
-      'ok',
-      'silent/answerTimeout',
-      'ok',
-    ]);
+    expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'silent/answerTimeout', 'ok']);
     expect(sightOf(seen, second()).tcp.answer).toBe('ok');
     expect(viewOf(seen, first()).toSorted()).toEqual(addresses());
     // By REST it may be the sick one's key that the others were asked for: then they rest.

@@ -3,15 +3,7 @@ import { expect, it } from 'vitest';
 import { findJdk } from '../../../lab/tools.ts';
 import { eventually, type Member } from '../cluster.ts';
 import type { Release } from '../lines.ts';
-import {
-  canaryOf,
-  createObserver,
-  crossingOf,
-  healthOf,
-  partitionOf,
-  sightOf,
-  viewOf,
-} from '../observer.ts';
+import { canaryOf, createObserver, crossingOf, healthOf, partitionOf, sightOf, viewOf } from '../observer.ts';
 import { SOON_MS, type Stage } from '../stage.ts';
 
 /** Java's `Thread.suspend`, which blocks a member of 2.x. */
@@ -48,11 +40,7 @@ export const expectPartialStall = async (release: Release, member: Member): Prom
       turn += 1;
       return sightOf(await observer.see([member], { turn, confirm }), member).canary;
     };
-    await eventually(
-      SOON_MS,
-      'the stall is found',
-      async () => (await canaryBy()).answer === 'silent',
-    );
+    await eventually(SOON_MS, 'the stall is found', async () => (await canaryBy()).answer === 'silent');
     const found = await canaryBy();
     const confirmed = await canaryBy(newcomer, { [member.instanceId]: partitionOf(found) });
     for (const canary of [found, confirmed]) {

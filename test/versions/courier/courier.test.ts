@@ -24,8 +24,7 @@ const KEPT_MAPS = ['kept', 'kept-records'];
 
 type Sessions = IMap<string, string>;
 
-const keysOf = (kind: string): readonly string[] =>
-  Array.from({ length: EACH }, (_, n) => `${kind}-${n}`);
+const keysOf = (kind: string): readonly string[] => Array.from({ length: EACH }, (_, n) => `${kind}-${n}`);
 
 describe.skipIf(isMissing)('between two real clusters', () => {
   let sides: Sides;
@@ -135,11 +134,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
       (await copy.getAll(changed)).every(([, value]) => value === 'after'),
     );
     await Promise.all(ended.map(async (key) => await source.delete(key)));
-    await eventually(
-      SOON_MS,
-      'all logouts are copied',
-      async () => (await copy.size()) === EACH / 2,
-    );
+    await eventually(SOON_MS, 'all logouts are copied', async () => (await copy.size()) === EACH / 2);
 
     expect(relay.connections()).toBe(2);
     expect(await carrying.end()).toMatchObject({ unreachable: 0, conflicts: 0 });

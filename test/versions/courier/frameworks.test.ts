@@ -108,9 +108,7 @@ const entriesOf = async (side: Side, map: string): Promise<readonly Entry[]> => 
   const read = async (_: unknown, partition: number): Promise<readonly Entry[]> => {
     const page = await source.page(0, partition, null);
     const keys = page.ok ? page.value.keys : [];
-    const found = await Promise.all(
-      keys.map(async (key) => await source.entry({ map: 0, partition, key })),
-    );
+    const found = await Promise.all(keys.map(async (key) => await source.entry({ map: 0, partition, key })));
     return found.flatMap((entry) => (entry.ok ? (entry.value ?? []) : []));
   };
   const all = await Promise.all(Array.from({ length: source.partitionCount() }, read));

@@ -1,10 +1,5 @@
 /** Sessions as compact records with records inside, as an application writes them that knows their classes. */
-import {
-  Client,
-  type CompactReader,
-  type CompactSerializer,
-  type CompactWriter,
-} from 'hazelcast-client';
+import { Client, type CompactReader, type CompactSerializer, type CompactWriter } from 'hazelcast-client';
 import type { Side } from '../../../src/sessions/hazelcast/members.ts';
 
 export class Device {
@@ -50,19 +45,13 @@ class SessionSerializer implements CompactSerializer<Session> {
 }
 
 /** @param release its types have names of their own, which no cluster knows that has only met others */
-export const applicationOf = async (
-  { cluster, port, addresses }: Side,
-  release: string,
-): Promise<Client> =>
+export const applicationOf = async ({ cluster, port, addresses }: Side, release: string): Promise<Client> =>
   await Client.newHazelcastClient({
     clusterName: cluster,
     network: { clusterMembers: addresses.map((address) => `${address}:${port}`) },
     serialization: {
       compact: {
-        serializers: [
-          new DeviceSerializer(`device-${release}`),
-          new SessionSerializer(`session-${release}`),
-        ],
+        serializers: [new DeviceSerializer(`device-${release}`), new SessionSerializer(`session-${release}`)],
       },
     },
     properties: { 'hazelcast.logging.level': 'OFF' },

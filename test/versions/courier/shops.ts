@@ -81,22 +81,17 @@ export const startShop = async (
   const own = { ADDRESS: address, CLUSTER_NAME: cluster, RUNNING_INSTANCES: peers };
   // Hazelcast would refuse a loopback address that no interface lists.
   const local = `-Dhazelcast.local.localAddress=${address}`;
-  const child = spawn(
-    'setpriv',
-    ['--pdeathsig', 'KILL', java, ...FLAGS, local, '-cp', classPath, mainClass],
-    {
-      cwd: folder,
-      env: { PATH: process.env['PATH'], FAULT_SWITCHES: 'off', ...own, ...environment },
-      stdio: ['ignore', log.fd, log.fd],
-    },
-  );
+  const child = spawn('setpriv', ['--pdeathsig', 'KILL', java, ...FLAGS, local, '-cp', classPath, mainClass], {
+    cwd: folder,
+    env: { PATH: process.env['PATH'], FAULT_SWITCHES: 'off', ...own, ...environment },
+    stdio: ['ignore', log.fd, log.fd],
+  });
   const ended = once(child, 'exit');
   await log.close();
   const to = { address, port: PLAN.applicationPort };
   const fixed = { to, agent: new Agent(), timeoutMs: REQUEST_MS };
   const isUp = async (): Promise<boolean> => {
-    if (child.exitCode !== null)
-      throw new Error((await readFile(logFile, 'utf8')).replaceAll(NOISE, ''));
+    if (child.exitCode !== null) throw new Error((await readFile(logFile, 'utf8')).replaceAll(NOISE, ''));
     const about = { method: 'GET', path: SPRING.publicPath, jar: new Map() } as const;
     return (await call({ ...fixed, ...about })).result === 200;
   };

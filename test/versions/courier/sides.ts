@@ -72,10 +72,7 @@ export const startSides = async (net: number): Promise<Sides> => {
 export interface Running {
   readonly memory: MemoryRow;
   readonly word: () => ReplicationReport;
-  readonly until: (
-    what: string,
-    isTrue: (word: ReplicationReport) => boolean,
-  ) => Promise<ReplicationReport>;
+  readonly until: (what: string, isTrue: (word: ReplicationReport) => boolean) => Promise<ReplicationReport>;
   readonly end: () => Promise<ReplicationReport>;
 }
 

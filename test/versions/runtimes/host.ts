@@ -53,16 +53,10 @@ export const canBoot =
   spawnSync('unshare', ['-mnpiuCf', 'true']).status === 0;
 
 /** Runs the remaining arguments in the control group. */
-const inGroup = (group: string): readonly string[] => [
-  '-c',
-  'echo $$ >"$0/cgroup.procs" && exec "$@"',
-  group,
-];
+const inGroup = (group: string): readonly string[] => ['-c', 'echo $$ >"$0/cgroup.procs" && exec "$@"', group];
 
 /** @param folders are copied to /opt/test, by their new names */
-export const bootRealHost = async (
-  folders: Readonly<Record<string, string>>,
-): Promise<RealHost> => {
+export const bootRealHost = async (folders: Readonly<Record<string, string>>): Promise<RealHost> => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-runtimes-'));
   for (const [name, source] of Object.entries(folders)) {
     cpSync(source, join(folder, 'files/opt/test', name), { recursive: true });
@@ -85,8 +79,7 @@ export const bootRealHost = async (
     await removeGroup(group);
     rmSync(folder, { recursive: true });
   };
-  const initOf = (): string =>
-    readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').trim();
+  const initOf = (): string => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').trim();
   const host: RealHost = {
     stop,
     run: async (script, variables = {}) => {
@@ -99,8 +92,7 @@ export const bootRealHost = async (
   };
   // Only systemd creates init.scope, so no script runs before the host has left the machine's file system.
   const isUp = async (): Promise<boolean> =>
-    existsSync(join(group, 'init.scope')) &&
-    (await host.run('systemctl is-active test.target')).exitCode === 0;
+    existsSync(join(group, 'init.scope')) && (await host.run('systemctl is-active test.target')).exitCode === 0;
   await eventually(BOOT_DEADLINE_MS, 'systemd has booted', isUp).catch(async (error: unknown) => {
     await stop();
     throw error;

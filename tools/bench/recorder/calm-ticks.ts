@@ -36,8 +36,7 @@ export const measureCalmTicks = async (): Promise<CalmTicks> => {
   const clients = createClients();
   try {
     const samples = (await invocations(clients)).slice(WARM_UP);
-    const middle = (field: keyof CalmTicks): number =>
-      median(samples.map((sample) => sample[field])) ?? Number.NaN;
+    const middle = (field: keyof CalmTicks): number => median(samples.map((sample) => sample[field])) ?? Number.NaN;
     return {
       tickCpuMs: middle('tickCpuMs'),
       recorderCpuMs: middle('recorderCpuMs'),

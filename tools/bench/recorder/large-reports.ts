@@ -47,22 +47,18 @@ export const measureLargeReports = async (): Promise<readonly LargeReport[]> => 
   }
 };
 
-const hex = (seed: string, length: number): string =>
-  createHash('sha256').update(seed).digest('hex').slice(0, length);
+const hex = (seed: string, length: number): string => createHash('sha256').update(seed).digest('hex').slice(0, length);
 
 /** Gives the simulated world the ids of AWS and Hazelcast, and latencies that vary, one in twenty of them slow. */
 const lifelike = (text: string): string => {
   const names = new Map<string, string>();
   const nameOf = (short: string): string => {
-    const name =
-      names.get(short) ?? (short.startsWith('i-') ? `i-${hex(short, 17)}` : hex(short, 36));
+    const name = names.get(short) ?? (short.startsWith('i-') ? `i-${hex(short, 17)}` : hex(short, 36));
     names.set(short, name);
     return name;
   };
   const latency = (): number => Math.round(Math.random() * (Math.random() < 0.05 ? 400 : 9));
-  return text
-    .replace(/\b(?:i|uuid)-\d+\b/g, nameOf)
-    .replace(/ in \d ms/g, () => ` in ${latency()} ms`);
+  return text.replace(/\b(?:i|uuid)-\d+\b/g, nameOf).replace(/ in \d ms/g, () => ` in ${latency()} ms`);
 };
 
 const shifted = (text: string, byMs: number): string =>
@@ -71,10 +67,7 @@ const shifted = (text: string, byMs: number): string =>
 /** Makes Node print its CPU time in microseconds as it exits. */
 const PRINT_CPU = `data:text/javascript,process.on('exit', () => console.log('cpu', process.cpuUsage().user + process.cpuUsage().system))`;
 
-const timeReport = async (
-  file: string,
-  page: string,
-): Promise<Pick<LargeReport, 'cpuMs' | 'bytes'>> => {
+const timeReport = async (file: string, page: string): Promise<Pick<LargeReport, 'cpuMs' | 'bytes'>> => {
   const times: number[] = [];
   for (let run = 0; run < RUNS; run += 1) {
     const args = ['--import', PRINT_CPU, BUILT_CLI, 'report', file, '--out', page];

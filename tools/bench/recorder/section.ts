@@ -62,12 +62,7 @@ export const recorderSection = (report: Pick<Report, 'recorder'>): readonly stri
     '',
     ...table(
       ['what', 'measured', 'goal', 'met'],
-      recorderRows(report).map(({ what, measured, goal, isMet }) => [
-        what,
-        measured,
-        goal,
-        isMet ? 'yes' : '**no**',
-      ]),
+      recorderRows(report).map(({ what, measured, goal, isMet }) => [what, measured, goal, isMet ? 'yes' : '**no**']),
     ),
   ];
 };

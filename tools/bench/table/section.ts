@@ -38,8 +38,7 @@ const verdictOf = (runs: readonly PlayedRun[]): readonly string[] => {
 
 const distinct = (words: readonly string[]): string => [...new Set(words)].join('; ');
 
-const ranQuorate = ({ runs }: Session): boolean =>
-  runs.some(({ controller }) => controller === 'on');
+const ranQuorate = ({ runs }: Session): boolean => runs.some(({ controller }) => controller === 'on');
 
 /** The first commit stands for the table. Each later one is named with its rows, if Quorate ran in them. */
 const commitsOf = (sessions: readonly Session[]): string =>
@@ -51,9 +50,7 @@ const commitsOf = (sessions: readonly Session[]): string =>
   ]
     .map(([commit, ofCommit], index) => {
       const scenarios = new Set(runsOf({ sessions: ofCommit }).map(({ scenario }) => scenario));
-      const faults = ROWS.filter(({ scenario }) => scenarios.has(scenario)).map(
-        ({ fault }) => fault,
-      );
+      const faults = ROWS.filter(({ scenario }) => scenarios.has(scenario)).map(({ fault }) => fault);
       return index === 0 ? `at commit ${commit}` : `cells of ${faults.join(', ')} at ${commit}`;
     })
     .join('; ');
@@ -82,10 +79,7 @@ export const tableSection = (report: Report): readonly string[] => {
   const heading = ['## With and without Quorate', ''];
   const rest = '`npm run bench -- --section table --publish --missing` measures';
   if (measured === 0) {
-    return [
-      ...heading,
-      `**The comparison described under [Method](#method) has not been measured yet.** ${rest} it.`,
-    ];
+    return [...heading, `**The comparison described under [Method](#method) has not been measured yet.** ${rest} it.`];
   }
   const watchS = Math.min(...runs.map(({ offCapMs }) => offCapMs)) / 1_000;
   return [

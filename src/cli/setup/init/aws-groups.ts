@@ -1,13 +1,6 @@
 /** Reads the Auto Scaling groups of an account and what surrounds one, so that `quorate init` can propose it. */
-import {
-  type AutoScalingGroup,
-  paginateDescribeAutoScalingGroups,
-} from '@aws-sdk/client-auto-scaling';
-import {
-  DescribeInstancesCommand,
-  DescribeSecurityGroupsCommand,
-  DescribeSubnetsCommand,
-} from '@aws-sdk/client-ec2';
+import { type AutoScalingGroup, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
+import { DescribeInstancesCommand, DescribeSecurityGroupsCommand, DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { targetGroupArnsOf } from '../../../aws/inventory/group.ts';
 import { readTargetGroups } from '../../../aws/inventory/target-groups.ts';
@@ -90,10 +83,7 @@ export const readSurroundings = async (
 type Network = Pick<Surroundings, 'vpc' | 'networks' | 'subnets'>;
 const NO_NETWORK: Network = { vpc: '', networks: [], subnets: [] };
 
-const readNetwork = async (
-  { VPCZoneIdentifier = '' }: AutoScalingGroup,
-  { retried }: AwsClients,
-): Promise<Network> => {
+const readNetwork = async ({ VPCZoneIdentifier = '' }: AutoScalingGroup, { retried }: AwsClients): Promise<Network> => {
   const SubnetIds = VPCZoneIdentifier.split(',').filter((id) => id !== '');
   if (SubnetIds.length === 0) return NO_NETWORK;
   const { Subnets = [] } = await call(
@@ -108,10 +98,7 @@ const readNetwork = async (
   };
 };
 
-const readHosts = async (
-  { Instances = [] }: AutoScalingGroup,
-  { retried }: AwsClients,
-): Promise<readonly Host[]> => {
+const readHosts = async ({ Instances = [] }: AutoScalingGroup, { retried }: AwsClients): Promise<readonly Host[]> => {
   const serving = Instances.filter(({ LifecycleState }) => LifecycleState === 'InService');
   const InstanceIds = serving.flatMap(({ InstanceId }) => InstanceId ?? []);
   if (InstanceIds.length === 0) return [];
@@ -142,9 +129,7 @@ export const groupAdmitting = async (
   );
   const admitting = SecurityGroups.flatMap(({ GroupId = '', IpPermissions = [] }) =>
     IpPermissions.map(({ IpProtocol, FromPort = 0, ToPort = LAST_PORT }) =>
-      IpProtocol === '-1'
-        ? { GroupId, from: 0, to: LAST_PORT }
-        : { GroupId, from: FromPort, to: ToPort },
+      IpProtocol === '-1' ? { GroupId, from: 0, to: LAST_PORT } : { GroupId, from: FromPort, to: ToPort },
     ),
   ).filter(({ from, to }) => from <= port && port <= to);
   const [narrowest] = admitting.toSorted((a, b) => a.to - a.from - (b.to - b.from));

@@ -12,10 +12,10 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .argument('[folder]', 'target folder, created if missing', '.')
     .option('--staging', 'a fleet to rehearse on: sets mode act and the rehearsal tag')
     .addOption(
-      new Option(
-        '--standby',
-        'add a standby group to the fleets file, with its template',
-      ).conflicts(['staging', 'aws']),
+      new Option('--standby', 'add a standby group to the fleets file, with its template').conflicts([
+        'staging',
+        'aws',
+      ]),
     )
     .option('--terraform', 'print Terraform for tags and security groups instead of changing them')
     .option('--yes', 'accept every proposal, including reading a host and setting tags')
@@ -23,10 +23,10 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .optionsGroup('Answers (also --fleet, --region and --stage):')
     .option('--group <name>', 'Auto Scaling group')
     .addOption(
-      new Option(
-        '--follow',
-        'select the group by tag, because each deployment replaces it',
-      ).conflicts(['standby', 'standbyGroup']),
+      new Option('--follow', 'select the group by tag, because each deployment replaces it').conflicts([
+        'standby',
+        'standbyGroup',
+      ]),
     )
     .option('--read-host', 'run a read-only SSM command on one instance')
     .option('--no-read-host', 'run nothing on an instance')
@@ -45,12 +45,7 @@ export const addInit = (program: Command, { terminal, setExit }: Run): void => {
     .option('--balancer-security-group <id>', 'of the load balancer; gets an ingress rule')
     .option('--email <addresses>', 'for notifications, separated by commas')
     .addOption(new Option('--failover <how>', 'when quorum is lost').choices(['tell', 'act']))
-    .addOption(
-      new Option('--prefer <what>', 'when several members fail together').choices([
-        'mitigation',
-        'data',
-      ]),
-    )
+    .addOption(new Option('--prefer <what>', 'when several members fail together').choices(['mitigation', 'data']))
     .option('--standby-group <name>', 'standby Auto Scaling group')
     .option('--standby-cluster <name>', "Hazelcast's cluster name in the standby group")
     .option('--launch-template <id>', "with --standby: its launch template (default: the fleet's)")

@@ -12,10 +12,7 @@ export interface Dialogue {
   readonly notes: string[];
   readonly ask: (given: string | undefined, question: string, proposal: string) => Promise<string>;
   /** As `ask`, for an answer that is `none` or has a syntax. @throws WrongUsage */
-  readonly askFor: <T>(
-    syntax: Syntax<T>,
-    ...question: Parameters<Dialogue['ask']>
-  ) => Promise<T | null>;
+  readonly askFor: <T>(syntax: Syntax<T>, ...question: Parameters<Dialogue['ask']>) => Promise<T | null>;
   /** For anything that touches the account. Without a person, a flag or `--yes`, the answer is no. */
   readonly permits: (given: boolean | undefined, question: string) => Promise<boolean>;
 }
@@ -54,8 +51,7 @@ export const createDialogue = (options: InitOptions, terminal: Session): Dialogu
       }
     },
     permits: async (given, question) =>
-      given ??
-      (isInteractive ? /^y/i.test(await ask(undefined, question, 'yes')) : options.yes === true),
+      given ?? (isInteractive ? /^y/i.test(await ask(undefined, question, 'yes')) : options.yes === true),
   };
 };
 

@@ -27,16 +27,14 @@ export const HEALTH: Syntax<Application> = {
 export const METRICS: Syntax<Metrics> = {
   example: 'prometheus:8080/metrics',
   parse: (text) => {
-    const [, format = '', port, path] =
-      /^(prometheus|actuator|jolokia):(\d{1,5})(\/[!-~]*)$/.exec(text) ?? [];
+    const [, format = '', port, path] = /^(prometheus|actuator|jolokia):(\d{1,5})(\/[!-~]*)$/.exec(text) ?? [];
     return path === undefined ? null : { format, port: Number(port), path };
   },
 };
 
 /** The target group that carries users' requests. */
 export const mainTargetGroup = ({ routes, targetGroups }: Surroundings): TargetGroup | undefined =>
-  targetGroups.find(({ TargetGroupArn }) => TargetGroupArn === routes[0]?.targetGroups[0]) ??
-  targetGroups[0];
+  targetGroups.find(({ TargetGroupArn }) => TargetGroupArn === routes[0]?.targetGroups[0]) ?? targetGroups[0];
 
 export interface HealthCheck {
   /** `PROTOCOL:PORT` of the health check, then of the traffic. */

@@ -42,20 +42,14 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
   if (isScalar(key)) key.value = fleet;
   const text = textOf(document)
     .replace(/(\$schema=).*/, `$1${SCHEMA}`)
-    .replace(
-      /^(# What Quorate watches\.).*/m,
-      '$1 After each change: npx --no-install quorate check',
-    )
+    .replace(/^(# What Quorate watches\.).*/m, '$1 After each change: npx --no-install quorate check')
     .replaceAll('quorate:fleet=api', `quorate:fleet=${fleet}`);
-  return memory === null
-    ? text
-    : text.replace(/^ +# JVM memory metrics \(.*\n +# memory:.*\n/m, '');
+  return memory === null ? text : text.replace(/^ +# JVM memory metrics \(.*\n +# memory:.*\n/m, '');
 };
 
 const setPlace = (document: Document, answers: Answers, createsGroup: boolean): void => {
   const { region, stage, subnets, securityGroup, vpc, account, email } = answers;
-  const set = (name: string, value: unknown): void =>
-    document.setIn(['deploy', name], inline(document, value));
+  const set = (name: string, value: unknown): void => document.setIn(['deploy', name], inline(document, value));
   const add = (...field: Field): void => addField(document, ['deploy'], field);
   set('region', region);
   set('stage', stage);

@@ -12,11 +12,7 @@ export const inline = (document: Document, value: unknown): unknown => {
 };
 
 /** Adds a field below the others of a block, with its comment above it. */
-export const addField = (
-  document: Document,
-  path: readonly string[],
-  [name, value, comment]: Field,
-): void => {
+export const addField = (document: Document, path: readonly string[], [name, value, comment]: Field): void => {
   const block = document.getIn(path);
   if (!isMap(block)) throw new Error(`the fleets file has no block ${path.join('.')}`);
   const pair = document.createPair(name, inline(document, value));
@@ -27,11 +23,7 @@ export const addField = (
 export const sideFields = ({ standby, routing, maps }: SideAnswers): readonly Field[] => {
   const sessions: Field = ['sessions', { maps }, 'Maps that are copied to the new cluster.'];
   return [
-    [
-      'standby',
-      standby,
-      'The failover target: an empty group whose members use a different cluster name.',
-    ],
+    ['standby', standby, 'The failover target: an empty group whose members use a different cluster name.'],
     ['routing', routing, 'The listener or rule that routes traffic to the active group.'],
     ...(maps.length === 0 ? [] : [sessions]),
   ];

@@ -26,10 +26,8 @@ export const endpointLines = async (
   );
   // A subnet without a table of its own uses the VPC's main one.
   const tableOf = (subnet: string): string | undefined =>
-    (
-      associations.find(({ SubnetId }) => SubnetId === subnet) ??
-      associations.find(({ Main }) => Main === true)
-    )?.RouteTableId;
+    (associations.find(({ SubnetId }) => SubnetId === subnet) ?? associations.find(({ Main }) => Main === true))
+      ?.RouteTableId;
   const served = VpcEndpoints.filter(({ ServiceName }) => ServiceName === service).flatMap(
     ({ RouteTableIds = [] }) => RouteTableIds,
   );

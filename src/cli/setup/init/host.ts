@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { readAgents } from '../../../aws/inventory/agents.ts';
 import { AnswerUnusable } from '../../../aws/inventory/group.ts';
 import { within } from '../../../aws/sdk/call.ts';
-import { runDocument, outputOf } from '../../../aws/ssm/run-document.ts';
+import { outputOf, runDocument } from '../../../aws/ssm/run-document.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
@@ -57,12 +57,7 @@ export const readHost = async (
 
 /** The owner of each member by its port. The script lists them only if there are several. */
 const membersIn = (output: string): ReadonlyMap<string, string> =>
-  new Map(
-    [...output.matchAll(/^member=(\d{1,5}) ([\w:.@-]+)$/gm)].map(([, port = '', owner = '']) => [
-      port,
-      owner,
-    ]),
-  );
+  new Map([...output.matchAll(/^member=(\d{1,5}) ([\w:.@-]+)$/gm)].map(([, port = '', owner = '']) => [port, owner]));
 
 /** Nothing is proposed, because a wrong guess would make Quorate kill a member of another cluster. */
 const choose = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): Promise<string> => {
@@ -113,8 +108,7 @@ const OUTPUT_CHARS_MAX = 2_400;
 export const parseHostReport = (output: string): HostReport => {
   const lines = output.slice(0, OUTPUT_CHARS_MAX).split('\n');
   if (output.length > OUTPUT_CHARS_MAX) lines.pop();
-  const all = (pattern: RegExp): readonly string[] =>
-    lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
+  const all = (pattern: RegExp): readonly string[] => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
   const [major] = all(/^version=([2-5])\./);
   const hasNoUnit = all(/^owner=(docker|podman|process)$/).length > 0;
   const isAsked = lines.includes('http=asked');

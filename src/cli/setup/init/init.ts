@@ -25,11 +25,7 @@ import { NOTHING_TAGGED, offerTags, otherRoutes, resourcesOf, type Tagging } fro
 import { ruleLines, securityGroupLines } from './terraform.ts';
 
 /** @throws WrongUsage where there is a fleets file, and in Quorate's own folder */
-export const init = async (
-  folder: string,
-  options: InitOptions,
-  terminal: Session,
-): Promise<Exit> => {
+export const init = async (folder: string, options: InitOptions, terminal: Session): Promise<Exit> => {
   if (resolve(folder) === HOME) {
     throw new WrongUsage('this is where Quorate itself is: name a folder, as in ../our-quorate');
   }
@@ -82,10 +78,7 @@ const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise
   const account = clients === null ? null : await askAws(clients, dialogue);
   if (account !== null) await warnOfQuota(account.clients, dialogue);
   const group = await askGroup(dialogue, account);
-  const around =
-    account === null
-      ? null
-      : await withProgress('AWS', readSurroundings(account, group, notes), terminal);
+  const around = account === null ? null : await withProgress('AWS', readSurroundings(account, group, notes), terminal);
   if (account !== null && around === null) {
     const missing = `there is no Auto Scaling group "${group}" in ${account.region}`;
     if (options.staging === true || options.group !== undefined) throw new WrongUsage(missing);
@@ -102,10 +95,7 @@ const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise
   return { account, group, around };
 };
 
-const askAws = async (
-  clients: AwsClients,
-  { options, terminal }: Dialogue,
-): Promise<Account | null> => {
+const askAws = async (clients: AwsClients, { options, terminal }: Dialogue): Promise<Account | null> => {
   const account = await withProgress('AWS', readingOf(readAccount(clients)), terminal);
   if (account.ok) return account.value;
   const problem = `AWS cannot be asked which groups there are: ${byHand(account.error)}`;
@@ -124,8 +114,7 @@ const tag = async (
     dialogue.notes.push(`nothing is tagged yet: see ${join(HOME, 'docs/deploy.md')}`);
     return NOTHING_TAGGED;
   }
-  const standby =
-    side === null ? null : await readSurroundings(account, side.standby.group, dialogue.notes);
+  const standby = side === null ? null : await readSurroundings(account, side.standby.group, dialogue.notes);
   const resources = resourcesOf(standby === null ? [around] : [around, standby]);
   const routes = side === null ? [] : otherRoutes(around, side.route);
   const balancing = [...resources.balancing, ...routes];

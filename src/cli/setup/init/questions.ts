@@ -129,10 +129,7 @@ const canRestart = ({ service }: Member, { isContainer }: HostReport, notes: str
 };
 
 /** The tag's value decides what a deployment may terminate, so two fleets must never share one. @throws WrongUsage */
-const askName = async (
-  { ask, options }: Dialogue,
-  { account, group }: Discovered,
-): Promise<string> => {
+const askName = async ({ ask, options }: Dialogue, { account, group }: Discovered): Promise<string> => {
   const names = new Map(
     (account?.groups ?? []).map(({ AutoScalingGroupName, Tags = [] }) => [
       AutoScalingGroupName,
@@ -145,8 +142,7 @@ const askName = async (
   if (own !== undefined && own !== name) {
     throw new WrongUsage(`${group} has the tag ${FLEET_TAG}=${own}: use that name, or remove it`);
   }
-  const [other] =
-    [...names].find(([each, tag]) => tag === name && each !== options.standbyGroup) ?? [];
+  const [other] = [...names].find(([each, tag]) => tag === name && each !== options.standbyGroup) ?? [];
   if (own === undefined && other !== undefined) {
     throw new WrongUsage(`${other} is fleet ${name} already: choose another name with --fleet`);
   }
@@ -158,15 +154,10 @@ const isReplacedByDeployments = ({ group }: Surroundings): boolean =>
   /\d{18}[0-9a-f]{8}$/.test(group.AutoScalingGroupName ?? '') ||
   (group.Tags ?? []).some(({ Key = '' }) => /^(CodeDeploy|elasticbeanstalk:)/.test(Key));
 
-const askFollow = async (
-  { ask, options, notes }: Dialogue,
-  around: Surroundings | null,
-): Promise<boolean> => {
-  const isLikely =
-    around !== null && isReplacedByDeployments(around) && options.standbyGroup === undefined;
+const askFollow = async ({ ask, options, notes }: Dialogue, around: Surroundings | null): Promise<boolean> => {
+  const isLikely = around !== null && isReplacedByDeployments(around) && options.standbyGroup === undefined;
   const question = 'Deployments seem to replace this group. Follow the one that receives traffic?';
-  const follows =
-    options.follow === true || (isLikely && /^y/i.test(await ask(undefined, question, 'no')));
+  const follows = options.follow === true || (isLikely && /^y/i.test(await ask(undefined, question, 'no')));
   if (follows) {
     notes.push(
       `each deployment must put the tag ${FLEET_TAG} on its new group (propagated at launch) and target groups`,
@@ -273,9 +264,7 @@ const askIngress = async (
   const nodes = await ask(
     options.nodesSecurityGroup,
     "The instances' security group, which gets rules for the probers",
-    around === null
-      ? ''
-      : await orElse(groupAdmitting(around.clients, shared, Number(member.port)), '', notes),
+    around === null ? '' : await orElse(groupAdmitting(around.clients, shared, Number(member.port)), '', notes),
   );
   if (nodes === '') {
     notes.push("the instances' security group is not known: set ingress.nodes in the fleets file");
@@ -284,8 +273,6 @@ const askIngress = async (
   // Without a standby, the probers still need the load balancer for their self-test.
   const route = side?.route ?? around?.routes[0]?.arn;
   const balancer =
-    route === undefined
-      ? (options.balancerSecurityGroup ?? '')
-      : await askBalancerGroup(dialogue, around, route);
+    route === undefined ? (options.balancerSecurityGroup ?? '') : await askBalancerGroup(dialogue, around, route);
   return { nodes, ...(balancer !== '' && { balancer }) };
 };

@@ -8,16 +8,11 @@ import type { Dialogue } from './dialogue.ts';
 const DEADLINE_MS = 5_000;
 
 /** A quota that cannot be read is passed over, because `deploy` checks it again. */
-export const warnOfQuota = async (
-  { once }: AwsClients,
-  { terminal, notes }: Dialogue,
-): Promise<void> => {
+export const warnOfQuota = async ({ once }: AwsClients, { terminal, notes }: Dialogue): Promise<void> => {
   const abortSignal = within(DEADLINE_MS);
   const sent = once.lambda.send(new GetAccountSettingsCommand({}), { abortSignal });
   const settings = await readingOf(call('lambda:GetAccountSettings', sent));
-  const free = settings.ok
-    ? settings.value.AccountLimit?.UnreservedConcurrentExecutions
-    : undefined;
+  const free = settings.ok ? settings.value.AccountLimit?.UnreservedConcurrentExecutions : undefined;
   if (free === undefined || free >= LEAST_CONCURRENCY) return;
   const warning = `this account has ${free} unreserved concurrent executions, and Quorate needs at least ${LEAST_CONCURRENCY}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions"), or for a trial set reserveConcurrency: false under deploy: in fleets.yml`;
   if (terminal.isJson !== true) terminal.error(`Warning: ${warning}`);

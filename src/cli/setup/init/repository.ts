@@ -79,8 +79,7 @@ npx --no-install quorate deploy
 How the clusters are: \`npx --no-install quorate status\`. All pages: \`node_modules/quorate/docs\`.
 `;
 
-const writeReadme = (folder: string): readonly string[] =>
-  writeNew(join(folder, 'README.md'), () => README);
+const writeReadme = (folder: string): readonly string[] => writeNew(join(folder, 'README.md'), () => README);
 
 const writeNew = (file: string, content: () => string): readonly string[] => {
   if (existsSync(file)) return [];

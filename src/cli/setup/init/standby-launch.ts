@@ -42,16 +42,13 @@ export const copyLaunch = async (
     );
   }
   const parameters = parametersOf('', await resolve(clients, named));
-  if (mixed === undefined)
-    return { parameters, properties: { LaunchTemplate: referenceTo('') }, omitted: [] };
+  if (mixed === undefined) return { parameters, properties: { LaunchTemplate: referenceTo('') }, omitted: [] };
   const omitted: string[] = [];
   const Overrides: object[] = [];
   for (const [index, override] of (mixed.LaunchTemplate?.Overrides ?? []).entries()) {
     const { LaunchTemplateSpecification: own, ...rest } = override;
     const prefix = `Override${index + 1}`;
-    Overrides.push(
-      own === undefined ? rest : { ...rest, LaunchTemplateSpecification: referenceTo(prefix) },
-    );
+    Overrides.push(own === undefined ? rest : { ...rest, LaunchTemplateSpecification: referenceTo(prefix) });
     if (own === undefined) continue;
     // A team that names another template keeps the cluster name in it, so the live one would join the live cluster.
     const resolved = other === undefined ? await resolve(clients, own) : null;

@@ -8,30 +8,22 @@ const DISCOVERY_VALUE = /hazelcast|(^|[^a-z])hz([^a-z]|$)/i;
 
 /** With a tag that members discover each other by, the standby's members would find the live ones. AWS does not say which tag that is. */
 const mayBeForDiscovery = ({ Key = '', Value = '' }: TagDescription, cluster: string): boolean =>
-  !RESERVED_KEY.test(Key) &&
-  (DISCOVERY_KEY.test(Key) || DISCOVERY_VALUE.test(Value) || Value === cluster);
+  !RESERVED_KEY.test(Key) && (DISCOVERY_KEY.test(Key) || DISCOVERY_VALUE.test(Value) || Value === cluster);
 
-export const copiedTags = (
-  { Tags = [] }: AutoScalingGroup,
-  cluster: string,
-): readonly TagDescription[] =>
+export const copiedTags = ({ Tags = [] }: AutoScalingGroup, cluster: string): readonly TagDescription[] =>
   Tags.filter(({ Key = '' }) => Key === REHEARSAL_TAG || !RESERVED_KEY.test(Key)).filter(
     (tag) => !mayBeForDiscovery(tag, cluster),
   );
 
 const SETTINGS: readonly (readonly [keyof AutoScalingGroup, string])[] = [
-  [
-    'NewInstancesProtectedFromScaleIn',
-    'scale-in protection, which would keep the group from being emptied',
-  ],
+  ['NewInstancesProtectedFromScaleIn', 'scale-in protection, which would keep the group from being emptied'],
   ['PlacementGroup', 'the placement group'],
   ['LoadBalancerNames', 'Classic Load Balancers'],
   ['EnabledMetrics', 'group metrics'],
   ['SuspendedProcesses', 'suspended processes'],
 ];
 
-const isSet = (value: unknown): boolean =>
-  Array.isArray(value) ? value.length > 0 : Boolean(value);
+const isSet = (value: unknown): boolean => (Array.isArray(value) ? value.length > 0 : Boolean(value));
 
 export const omissionLines = (
   live: AutoScalingGroup,

@@ -39,9 +39,7 @@ export const askSide = async (
   if (isInteractive && host.maps.length > 0) terminal.error(`Maps: ${host.maps.join(', ')}`);
   const question = 'Session maps to copy in a failover, separated by commas';
   const canCopy = line !== '2.x' && line !== '3.x';
-  const maps = namesIn(
-    canCopy ? await ask(options.maps, question, sessionMaps(host).join(', ')) : '',
-  );
+  const maps = namesIn(canCopy ? await ask(options.maps, question, sessionMaps(host).join(', ')) : '');
   if (maps.length === 0) notes.push('no session map is copied: a failover logs all users out');
   return {
     standby: { group, cluster: standbyCluster },

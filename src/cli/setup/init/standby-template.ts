@@ -1,9 +1,6 @@
 /** The CloudFormation template of an empty standby group and its target groups, copied from the live ones. */
 import type { AutoScalingGroup } from '@aws-sdk/client-auto-scaling';
-import {
-  DescribeTargetGroupAttributesCommand,
-  type TargetGroup,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { DescribeTargetGroupAttributesCommand, type TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { stringify } from 'yaml';
 import { FLEET_TAG } from '../../../aws/inventory/group.ts';
 import { call } from '../../../aws/sdk/call.ts';
@@ -58,11 +55,7 @@ export const standbyTemplate = async (
 const pick = <T extends object>(from: T, names: readonly (keyof T)[]): object =>
   Object.fromEntries(names.flatMap((name) => (from[name] ? [[name, from[name]]] : [])));
 
-const copyTargetGroup = async (
-  { retried }: AwsClients,
-  live: TargetGroup,
-  fleet: string,
-): Promise<object> => {
+const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroup, fleet: string): Promise<object> => {
   const request = new DescribeTargetGroupAttributesCommand({ TargetGroupArn: live.TargetGroupArn });
   const { Attributes = [] } = await call(
     'elasticloadbalancing:DescribeTargetGroupAttributes',
@@ -101,9 +94,11 @@ const copyGroup = (
   targetGroupIds: readonly string[],
 ): object => {
   const { VPCZoneIdentifier = '' } = live;
-  const kept = copiedTags(live, liveCluster).map(
-    ({ Key, Value = '', PropagateAtLaunch = false }) => ({ Key, Value, PropagateAtLaunch }),
-  );
+  const kept = copiedTags(live, liveCluster).map(({ Key, Value = '', PropagateAtLaunch = false }) => ({
+    Key,
+    Value,
+    PropagateAtLaunch,
+  }));
   return {
     Type: 'AWS::AutoScaling::AutoScalingGroup',
     Properties: {

@@ -24,11 +24,7 @@ import { offerTags, otherRoutes } from './tags.ts';
 import { ruleLines } from './terraform.ts';
 
 /** @throws WrongUsage, ConfigInvalid, QuorateError; nothing is written then */
-export const initStandby = async (
-  folder: string,
-  given: InitOptions,
-  terminal: Session,
-): Promise<Exit> => {
+export const initStandby = async (folder: string, given: InitOptions, terminal: Session): Promise<Exit> => {
   const options = resolveOptions({ ...given, fleets: given.fleets ?? join(folder, 'fleets.yml') });
   const fleet = chooseFleet(options);
   const file = join(dirname(options.fleets), `standby-${fleet.name}.yml`);
@@ -71,10 +67,7 @@ const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Prom
   if (account.groups.some(({ AutoScalingGroupName }) => AutoScalingGroupName === group)) {
     throw new WrongUsage(`${group} exists already: choose another name with --standby-group`);
   }
-  const host =
-    flags.maps === undefined
-      ? await readHost(around, dialogue, `${fleet.member.port}`)
-      : UNREAD_HOST;
+  const host = flags.maps === undefined ? await readHost(around, dialogue, `${fleet.member.port}`) : UNREAD_HOST;
   const { cluster, version: line } = fleet.member;
   const side = await askSide(dialogue, { around, host, group, cluster, line });
   const balancer = await askBalancerGroup(dialogue, around, side.route);
@@ -83,11 +76,7 @@ const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Prom
   const template = await standbyTemplate(around, wanted);
   const text = withSide(job, side, { balancer, failover: flags.failover });
   const changed = readFleets(text, options.fleets).filter(({ name }) => name === fleet.name);
-  const duties = [
-    teamLines(fleet, side, launchTemplate),
-    template.omissions,
-    driftLines(fleet, side),
-  ];
+  const duties = [teamLines(fleet, side, launchTemplate), template.omissions, driftLines(fleet, side)];
   writeFileSync(file, `${duties.flat().join('\n')}\n${template.text}`);
   writeFileSync(options.fleets, text);
   const { region } = account;
@@ -163,18 +152,15 @@ const networkLines = async (
     ? await orElse(endpointLines(around, { region, subnets, isTerraform }), [], notes)
     : [];
   if (fleet.ingress !== undefined || balancer === '') return [endpoint];
-  const rules = ingressRules(
-    changed.map((each) => ({ ...each, ingress: { nodes: '', balancer } })),
-  ).filter(({ group }) => group === balancer);
+  const rules = ingressRules(changed.map((each) => ({ ...each, ingress: { nodes: '', balancer } }))).filter(
+    ({ group }) => group === balancer,
+  );
   const commands = rules.map(
     ({ fromPort }) =>
       `aws ec2 authorize-security-group-ingress --group-id ${balancer} --protocol tcp --port ${fromPort} --source-group ${securityGroup ?? 'PROBERS'} --region ${region}`,
   );
   const lines = isTerraform ? ruleLines(rules, securityGroup) : commands;
-  return [
-    endpoint,
-    rules.length === 0 ? [] : ['# The load balancer must admit the probers:', ...lines],
-  ];
+  return [endpoint, rules.length === 0 ? [] : ['# The load balancer must admit the probers:', ...lines]];
 };
 
 const nextSteps = ({ fleet, file, options }: Job, region: string): readonly string[] => {

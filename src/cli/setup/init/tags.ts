@@ -22,17 +22,13 @@ export interface TagPlan {
   readonly balancing: readonly string[];
 }
 
-export const resourcesOf = (
-  all: readonly Surroundings[],
-): Pick<TagPlan, 'groups' | 'instances' | 'balancing'> => ({
+export const resourcesOf = (all: readonly Surroundings[]): Pick<TagPlan, 'groups' | 'instances' | 'balancing'> => ({
   groups: all.flatMap(({ group }) => group.AutoScalingGroupName ?? []),
   instances: all
     .flatMap(({ group }) => group.Instances ?? [])
     .filter(({ LifecycleState = '' }) => !LifecycleState.startsWith('Terminat'))
     .flatMap(({ InstanceId }) => InstanceId ?? []),
-  balancing: all
-    .flatMap(({ targetGroups }) => targetGroups)
-    .flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []),
+  balancing: all.flatMap(({ targetGroups }) => targetGroups).flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []),
 });
 
 /** A failover switches every other route to the group as well, and only if it has the tag. */
@@ -104,17 +100,11 @@ const commandLines = (plan: TagPlan): readonly string[] => {
   const { region, groups, instances, balancing } = plan;
   const tags = tagsOf(plan).map(({ Key, Value }) => `Key=${Key},Value=${Value}`);
   const onGroups = groups.flatMap((group) =>
-    tags.map((tag) =>
-      quoted(`ResourceId=${group},ResourceType=auto-scaling-group,${tag},PropagateAtLaunch=true`),
-    ),
+    tags.map((tag) => quoted(`ResourceId=${group},ResourceType=auto-scaling-group,${tag},PropagateAtLaunch=true`)),
   );
   return [
-    ...(groups.length === 0
-      ? []
-      : [`autoscaling create-or-update-tags --tags ${onGroups.join(' ')}`]),
-    ...(instances.length === 0
-      ? []
-      : [`ec2 create-tags --tags ${tags.join(' ')} --resources ${instances.join(' ')}`]),
+    ...(groups.length === 0 ? [] : [`autoscaling create-or-update-tags --tags ${onGroups.join(' ')}`]),
+    ...(instances.length === 0 ? [] : [`ec2 create-tags --tags ${tags.join(' ')} --resources ${instances.join(' ')}`]),
     ...balancing.map((arn) => `elbv2 add-tags --tags ${tags[0]} --resource-arns ${arn}`),
   ].map((command) => `aws ${command} --region ${region}`);
 };
@@ -132,10 +122,7 @@ const terraformLines = (plan: TagPlan): readonly string[] => [
       '}',
     ]),
   ]),
-  ...plan.balancing.flatMap((arn) => [
-    `# In ${arn}:`,
-    `tags = { "${FLEET_TAG}" = "${plan.fleet}" }`,
-  ]),
+  ...plan.balancing.flatMap((arn) => [`# In ${arn}:`, `tags = { "${FLEET_TAG}" = "${plan.fleet}" }`]),
   ...commandLines({ ...plan, groups: [], balancing: [] }).map(
     (command) => `# Running instances do not inherit a new tag. Once: ${command}`,
   ),

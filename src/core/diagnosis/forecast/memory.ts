@@ -92,10 +92,7 @@ interface Levels {
 const NO_LEVELS: Levels = { classes: null, heap: null };
 
 /** The memory usage that the member's metrics report; `null`: none. */
-export const memoryLevelsFromMetrics = (
-  instanceId: InstanceId,
-  rounds: readonly Round[],
-): Levels | null => {
+export const memoryLevelsFromMetrics = (instanceId: InstanceId, rounds: readonly Round[]): Levels | null => {
   const all = rounds.filter(passedSelfTest).flatMap(({ findings }): readonly Levels[] => {
     const memory = findings[instanceId]?.memory;
     if (memory?.answer !== 'ok') return [];
@@ -226,8 +223,7 @@ export const withReading = (
 ): readonly MemorySample[] => {
   const atS = Math.round(nowMs / 1000);
   const [last] = before;
-  if (full === null || (last !== undefined && Math.abs(atS - last.atS) < READING_INTERVAL_S))
-    return before;
+  if (full === null || (last !== undefined && Math.abs(atS - last.atS) < READING_INTERVAL_S)) return before;
   // After a drop in usage (such as class unloading) or a clock change, earlier readings predict nothing.
   const isOther = last !== undefined && (full < 0.9 * last.full || atS < last.atS);
   const kept: MemorySample[] = [{ atS, full }];
@@ -235,8 +231,7 @@ export const withReading = (
     const next = before[at + 1];
     const ageS = atS - (kept.at(-1)?.atS ?? atS);
     // A reading is dropped when the next older one is close enough to the last one kept.
-    const isNeeded =
-      next === undefined || atS - next.atS > Math.max(2 * ageS, 2 * READING_INTERVAL_S);
+    const isNeeded = next === undefined || atS - next.atS > Math.max(2 * ageS, 2 * READING_INTERVAL_S);
     if (isNeeded && atS - each.atS <= MAX_READING_AGE_S) kept.push(each);
   }
   return kept;
@@ -274,10 +269,7 @@ const HORIZON_RATIO = 0.5;
 const MIN_EARLIER_SPAN_RATIO = 0.6;
 
 /** Usage grew steadily: not in one burst (as when a new page loads its classes), and without large drops. */
-const isSteady = (
-  readings: readonly MemorySample[],
-  { now, middle, first }: Intervals,
-): boolean => {
+const isSteady = (readings: readonly MemorySample[], { now, middle, first }: Intervals): boolean => {
   const spanS = now.atS - middle.atS;
   const between = readings.find(({ atS }) => now.atS - atS >= spanS / 4);
   const least = (now.full - middle.full) / 8;
@@ -285,27 +277,20 @@ const isSteady = (
     between !== undefined &&
     between.atS > middle.atS &&
     (now.full - between.full < least || between.full - middle.full < least);
-  const falls = readings.map((each, at) =>
-    each.atS > first.atS ? (readings[at + 1]?.full ?? 0) - each.full : 0,
-  );
+  const falls = readings.map((each, at) => (each.atS > first.atS ? (readings[at + 1]?.full ?? 0) - each.full : 0));
   return !isBurst && Math.max(...falls) <= (now.full - first.full) / 4;
 };
 
 /** Two consecutive intervals: from `first` to `middle`, and from `middle` to `now`. */
 type Intervals = Readonly<Record<'now' | 'middle' | 'first', MemorySample>>;
 
-const forecast = (
-  { now, middle, first }: Intervals,
-  ahead: number,
-  full: number,
-): number | null => {
+const forecast = ({ now, middle, first }: Intervals, ahead: number, full: number): number | null => {
   const spanS = now.atS - middle.atS;
   // Readings may be hours apart, so a few minutes of growth must not count as hours of growth.
   const seenS = Math.min(now.atS - first.atS, 3 * spanS);
   const grown = now.full - middle.full;
   const grownBefore = middle.full - first.full;
-  if (seenS < MIN_GROWTH_SPAN_S || grown < MIN_MEMORY_GROWTH || grownBefore < MIN_MEMORY_GROWTH)
-    return null;
+  if (seenS < MIN_GROWTH_SPAN_S || grown < MIN_MEMORY_GROWTH || grownBefore < MIN_MEMORY_GROWTH) return null;
   const rate = grown / spanS;
   // Each interval is assumed to grow by this fraction of the previous one. Accelerating growth is extrapolated
   // linearly.
@@ -350,18 +335,12 @@ export const shortageOf = (
  * Whether load may explain the growth when most members are filling up: only this member's heap is affected, and it
  * still has room.
  */
-export const mayBeLoad = (
-  { filling = EMPTY_MEMORY_HISTORY, condition }: Member,
-  nowMs: number,
-): boolean =>
+export const mayBeLoad = ({ filling = EMPTY_MEMORY_HISTORY, condition }: Member, nowMs: number): boolean =>
   (filling.heap[0]?.full ?? filling.g1Old?.[0]?.full ?? 0) < HEAP_FLOOR.shared &&
   shortageOf({ filling: { ...filling, heap: [], g1Old: [] }, condition }, nowMs) === null;
 
 /** Whether more than half of the members, and at least two, are forecast to run out of memory. */
-export const areMostRunningOutOfMemory = (
-  judged: readonly { readonly memory: Member }[],
-  nowMs: number,
-): boolean => {
+export const areMostRunningOutOfMemory = (judged: readonly { readonly memory: Member }[], nowMs: number): boolean => {
   const filling = judged.filter(({ memory }) => shortageOf(memory, nowMs, true) !== null).length;
   return filling > 1 && filling * 2 > judged.length;
 };
@@ -371,21 +350,14 @@ interface Asked {
 }
 
 /** The output of the host query for this member, if it succeeded in this tick; otherwise empty. */
-export const answerOf = (
-  { asked = [] }: Asked,
-  results: readonly CommandResult[],
-  instanceId: InstanceId,
-): string => {
+export const answerOf = ({ asked = [] }: Asked, results: readonly CommandResult[], instanceId: InstanceId): string => {
   const host = asked.find((each) => each.instanceId === instanceId);
   const result = results.find(({ commandId }) => commandId === host?.commandId);
   return result?.status === 'succeeded' ? result.detail : '';
 };
 
 /** Applies the results of completed SSM commands to the host records. */
-const withAnswers = (
-  { asked = [] }: Asked,
-  results: readonly CommandResult[],
-): readonly HostRecord[] =>
+const withAnswers = ({ asked = [] }: Asked, results: readonly CommandResult[]): readonly HostRecord[] =>
   asked.map((host) => {
     const result = results.find(({ commandId }) => commandId === host.commandId);
     if (result === undefined || result.status === 'pending') return host;

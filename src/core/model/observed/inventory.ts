@@ -130,9 +130,7 @@ export const withOwnStandby = (
 ): Inventory => ({
   ...inventory,
   instances: inventory.instances.map((each) =>
-    each.instanceId === retirement?.instanceId && STANDBY.test(each.lifecycle)
-      ? { ...each, isRetiring: true }
-      : each,
+    each.instanceId === retirement?.instanceId && STANDBY.test(each.lifecycle) ? { ...each, isRetiring: true } : each,
   ),
 });
 

@@ -5,14 +5,7 @@ import type { Instance, Inventory } from './inventory.ts';
  * `leaving`: Auto Scaling is removing it. `gone`: EC2 has ended it, whatever Auto Scaling lists. `setAside`: a person or a warm pool
  * keeps it out of service. `stopped`: it is in service, but EC2 has stopped it.
  */
-export type Standing =
-  | 'serving'
-  | 'starting'
-  | 'leaving'
-  | 'gone'
-  | 'setAside'
-  | 'stopped'
-  | 'unknown';
+export type Standing = 'serving' | 'starting' | 'leaving' | 'gone' | 'setAside' | 'stopped' | 'unknown';
 
 type States = Pick<Instance, 'lifecycle' | 'ec2State' | 'isRetiring'>;
 
@@ -43,16 +36,13 @@ const BY_EC2_STATE: ReadonlyMap<string, Standing> = new Map([
 export const standingOf = ({ lifecycle, ec2State, isRetiring }: States): Standing => {
   if (ec2State === 'terminated' || ec2State === 'shutting-down') return 'gone';
   // Quorate's own Standby keeps the member in the cluster.
-  const own = isRetiring
-    ? 'serving'
-    : (BY_LIFECYCLE.get(lifecycle.split(':')[0] ?? '') ?? 'unknown');
+  const own = isRetiring ? 'serving' : (BY_LIFECYCLE.get(lifecycle.split(':')[0] ?? '') ?? 'unknown');
   if (ec2State === 'running' || (own !== 'serving' && own !== 'starting')) return own;
   return BY_EC2_STATE.get(ec2State) ?? 'unknown';
 };
 
 /** The instance is no expected member any more: it is leaving, gone or set aside. */
-export const isLeaving = (instance: States): boolean =>
-  ['leaving', 'gone', 'setAside'].includes(standingOf(instance));
+export const isLeaving = (instance: States): boolean => ['leaving', 'gone', 'setAside'].includes(standingOf(instance));
 
 /**
  * Auto Scaling is terminating the instance, but its process still runs: while the load balancer drains it (300 s by default), in a
@@ -84,8 +74,7 @@ export const departureOf = (
   if (instance.ec2State !== 'running') return null;
   const announced = instance.impairments.filter(
     ({ kind, atMs }) =>
-      kind === 'spotNotice' ||
-      (kind === 'scheduledEvent' && (atMs ?? Infinity) - readAtMs < IMMINENT_MS),
+      kind === 'spotNotice' || (kind === 'scheduledEvent' && (atMs ?? Infinity) - readAtMs < IMMINENT_MS),
   );
   if (announced.length === 0 && !isDraining(instance)) return null;
   const isTimed = isDraining(instance) && deregistrationDelayMs !== undefined;

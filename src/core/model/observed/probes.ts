@@ -189,9 +189,7 @@ export const failingApplications = (rounds: readonly Round[]): readonly Instance
   const sighted = rounds.filter(passedSelfTest);
   const asked = new Set(sighted.flatMap(({ findings }) => Object.keys(findings)));
   return [...asked].filter((id) =>
-    sighted.every(
-      ({ findings }) => findings[id] === undefined || findings[id].application.answer !== 'ok',
-    ),
+    sighted.every(({ findings }) => findings[id] === undefined || findings[id].application.answer !== 'ok'),
   );
 };
 

@@ -21,9 +21,7 @@ export const Handover = v.looseObject({
       /** Since when it gets no new requests; absent until the load balancer has confirmed that. */
       outSinceMs: v.exactOptional(Ms),
       /** Recorded before the stop is sent. `commandId` is `null` until SSM has accepted it. */
-      stop: v.exactOptional(
-        v.looseObject({ fence: Integer, atMs: Ms, commandId: v.nullable(v.string()) }),
-      ),
+      stop: v.exactOptional(v.looseObject({ fence: Integer, atMs: Ms, commandId: v.nullable(v.string()) })),
     }),
   ),
 });

@@ -118,10 +118,8 @@ export const Remedy = v.looseObject({
   seenAtMs: Ms,
 });
 
-export const evictionStepOf = (
-  eviction: Eviction,
-  name: EvictionStepName,
-): EvictionStep | undefined => eviction.rungs.find(({ rung }) => rung === name);
+export const evictionStepOf = (eviction: Eviction, name: EvictionStepName): EvictionStep | undefined =>
+  eviction.rungs.find(({ rung }) => rung === name);
 
 /** The id of the kill's SSM command, while its result is pending. */
 export const commandInFlight = (eviction: Eviction): string | null => {

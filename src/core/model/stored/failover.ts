@@ -17,26 +17,13 @@ export const PREPARING_PHASES = ['form', 'copy', 'isolate', 'level', 'restore', 
  *
  * A rebuild in place uses only `replace`, `form` and `settle`.
  */
-const FORWARD_PHASES = [
-  'launch',
-  'replace',
-  ...PREPARING_PHASES,
-  'switch',
-  'drain',
-  'retire',
-  'settle',
-] as const;
+const FORWARD_PHASES = ['launch', 'replace', ...PREPARING_PHASES, 'switch', 'drain', 'retire', 'settle'] as const;
 export type ForwardPhase = (typeof FORWARD_PHASES)[number];
 export const FAILOVER_PHASES = [...FORWARD_PHASES, 'undo'] as const;
 export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
 
 /** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
-export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = [
-  'drain',
-  'retire',
-  'settle',
-  'undo',
-];
+export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = ['drain', 'retire', 'settle', 'undo'];
 
 /** The failover only removes the old group and reverts its changes. */
 export const isEnding = ({ phase }: Pick<Failover, 'phase'>): boolean =>
@@ -146,13 +133,7 @@ export const toForwardPhase = (
   failover: Omit<Failover, 'phase'> & Partial<Omit<Undoing, 'phase'>>,
   phase: ForwardPhase,
 ): Failover => {
-  const {
-    undoneFor: _why,
-    isStandbyFit: _fit,
-    abortedFor: _by,
-    isSwitchAsked: _,
-    ...rest
-  } = failover;
+  const { undoneFor: _why, isStandbyFit: _fit, abortedFor: _by, isSwitchAsked: _, ...rest } = failover;
   return { ...rest, phase };
 };
 

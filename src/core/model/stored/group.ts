@@ -13,9 +13,8 @@ const Ms = v.number();
 const MsOrNull = v.nullable(Ms);
 
 /** The keys of a record, with their literal type. */
-export const namesOf = <Name extends string>(
-  set: Readonly<Record<Name, unknown>>,
-): readonly Name[] => Object.keys(set).filter((name): name is Name => name in set);
+export const namesOf = <Name extends string>(set: Readonly<Record<Name, unknown>>): readonly Name[] =>
+  Object.keys(set).filter((name): name is Name => name in set);
 
 /**
  * The conditions of a member and of a cluster, each with the description that `quorate explain` prints. Both sets are
@@ -245,8 +244,7 @@ const MemberState = v.looseObject({
 export type MemberState = DataOf<typeof MemberState>;
 
 /** The member answers probes again, but has not yet been healthy for as long as it had failed. */
-export const hasRecentFailures = ({ owed }: Pick<MemberState, 'owed'>): boolean =>
-  Object.keys(owed).length > 0;
+export const hasRecentFailures = ({ owed }: Pick<MemberState, 'owed'>): boolean => Object.keys(owed).length > 0;
 
 /** An instance missing from the inventory for this long is gone. Auto Scaling's responses lag by a second or two. */
 export const GONE_AFTER_MS = 5_000;

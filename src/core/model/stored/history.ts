@@ -92,9 +92,7 @@ export const Summary = v.looseObject({
   /** Instances protected by the tag `quorate:keep-until`, healthy or not. Absent: none. */
   kept: v.exactOptional(v.array(StoredBlock)),
   /** Members forecast to run out of memory, earliest first. Absent: none. */
-  fills: v.exactOptional(
-    v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms })),
-  ),
+  fills: v.exactOptional(v.array(v.looseObject({ instanceId: InstanceId, of: v.string(), atMs: Ms }))),
   /** The commands that would be accepted now. Present only while something is blocked, slow or without quorum. */
   accepted: v.exactOptional(
     v.looseObject({
@@ -130,9 +128,7 @@ export const Summary = v.looseObject({
   /** Auto Scaling replaces instances that fail the load balancer's health check, unless Quorate suspends that. */
   hasElbHealthChecks: v.exactOptional(v.literal(true)),
   /** Members within their tolerance. */
-  suspects: v.array(
-    v.looseObject({ instanceId: InstanceId, cause: v.string(), sinceMs: Ms, ripeAtMs: Ms }),
-  ),
+  suspects: v.array(v.looseObject({ instanceId: InstanceId, cause: v.string(), sinceMs: Ms, ripeAtMs: Ms })),
 });
 export type Summary = DataOf<typeof Summary>;
 

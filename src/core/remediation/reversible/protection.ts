@@ -53,9 +53,7 @@ export const protectionOf = (tick: PlanContext): Protection => {
   const fresh = { side, processes: [], untilMs: 0, ...still, badAtMs: nowMs, curingAtMs: nowMs };
   // While Quorate is paused or blind, a suspension that protects nobody is left to its schedule.
   if (tick.holds.length > 0)
-    return isProtecting && unchanged.processes.length > 0
-      ? { ...unchanged, still: fresh }
-      : { still, processes: [] };
+    return isProtecting && unchanged.processes.length > 0 ? { ...unchanged, still: fresh } : { still, processes: [] };
   // The changeover to the group that now receives the traffic waits for this suspension to end.
   if (hasTrafficLeft(inventory) && state.failover === null) return NONE;
   // The failures that a failover has dealt with are no reason to outlast it.
@@ -63,8 +61,7 @@ export const protectionOf = (tick: PlanContext): Protection => {
     return isProtecting ? { still: fresh, processes: HEALTH_CHECK_PROCESSES } : NONE;
   const isBad = isProtecting || failing.length > 1 || mayBeRestarting(tick, inventory.value);
   const isDraining = state.aside.some(({ isEarly, isOut }) => isEarly === true && !isOut);
-  if (still === null)
-    return isBad ? { still: fresh, processes: isDraining ? HEALTH_CHECK_PROCESSES : [] } : NONE;
+  if (still === null) return isBad ? { still: fresh, processes: isDraining ? HEALTH_CHECK_PROCESSES : [] } : NONE;
   const curingAtMs = isProtecting || isEvicting(tick) ? nowMs : (still.curingAtMs ?? nowMs);
   const now = { ...still, curingAtMs, ...(isBad && { badAtMs: nowMs }) };
   if (nowMs - now.badAtMs >= QUIET_MS) return { still: now, processes: [], isOver: true };
@@ -78,25 +75,18 @@ const isHeldByFailover =
     owner === 'failover' && side === active && processes.includes('ReplaceUnhealthy');
 
 /** Requests fail on several members, none of which Quorate protects, and for minutes it has evicted nothing. */
-export const isLeftToAutoScaling = ({
-  badAtMs,
-  curingAtMs = badAtMs,
-}: HealthCheckSuspension): boolean => badAtMs - curingAtMs >= RECHECK_MS;
+export const isLeftToAutoScaling = ({ badAtMs, curingAtMs = badAtMs }: HealthCheckSuspension): boolean =>
+  badAtMs - curingAtMs >= RECHECK_MS;
 
 /**
  * Whether Auto Scaling would replace members that must stay.
  * @param failing members that fail the application's check
  */
-const protectsMembers = (
-  tick: PlanContext,
-  { instances }: Inventory,
-  failing: readonly Instance[],
-): boolean => {
+const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: readonly Instance[]): boolean => {
   const { state, nodes } = tick;
   const staying = nodes.filter(
     (node) =>
-      (node.isResponsive === true ||
-        activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
+      (node.isResponsive === true || activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
   // A drained member that hangs past its tolerance is left to Auto Scaling, like one that was never drained.
@@ -109,31 +99,22 @@ const protectsMembers = (
           ((each.isEarly === true ? !isOverdue(node) : each.deregistrations !== undefined) &&
             each.service !== 'failed')),
     );
-  const isThreatened = (node: Diagnosis): boolean =>
-    node.suspicion !== null || failing.some(isSame(node));
-  const responsive = staying.filter(
-    (node) => node.isResponsive === true && failing.some(isSame(node)),
-  );
+  const isThreatened = (node: Diagnosis): boolean => node.suspicion !== null || failing.some(isSame(node));
+  const responsive = staying.filter((node) => node.isResponsive === true && failing.some(isSame(node)));
   // Load and long calls follow the data to the next member, and the remedy check would not see Auto Scaling's kill.
   const isBusy = ({ instanceId, suspicion }: Diagnosis): boolean =>
-    suspicion?.evidence === 'stuck' ||
-    activeGroupState(state).nodes[instanceId]?.late !== undefined;
+    suspicion?.evidence === 'stuck' || activeGroupState(state).nodes[instanceId]?.late !== undefined;
   return (
     responsive.length > 1 ||
     responsive.some(isBusy) ||
     staying.some(
-      (node) =>
-        isDeregistered(node) ||
-        (isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0),
+      (node) => isDeregistered(node) || (isThreatened(node) && blocksDestruction(tick, node.instanceId).length > 0),
     )
   );
 };
 
 /** Whether a member may be restarting. A check every 5 s makes its target unhealthy before its tolerance ends. */
-const mayBeRestarting = (
-  { state, nodes, observation: { nowMs } }: PlanContext,
-  { instances }: Inventory,
-): boolean =>
+const mayBeRestarting = ({ state, nodes, observation: { nowMs } }: PlanContext, { instances }: Inventory): boolean =>
   nodes.some(
     (node) =>
       node.suspicion?.evidence === 'fault' &&

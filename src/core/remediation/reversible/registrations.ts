@@ -20,7 +20,7 @@ import type {
 } from '../../model/actions.ts';
 import { clusterHasQuorum, type Diagnosis } from '../../model/diagnosis.ts';
 import { instanceIn, inventoryOf, isDeregistered } from '../../model/observation.ts';
-import { type InstanceId, isSame, type InstanceRef, targetOf } from '../../model/observed/identity.ts';
+import { type InstanceId, type InstanceRef, isSame, targetOf } from '../../model/observed/identity.ts';
 import { isLeaving } from '../../model/observed/lifecycle.ts';
 import { isRestarting } from '../../model/restarts.ts';
 import { activeGroupState, evictionsOf, type State } from '../../model/state.ts';
@@ -55,9 +55,7 @@ const claimOn = (
 
 /** With ELB health checks, Auto Scaling would replace a deregistered instance. protection.ts suspends them first. */
 const awaitsSuspension = ({ observation: { inventory } }: PlanContext): boolean =>
-  inventory.ok &&
-  inventory.value.isCheckedByBalancer === true &&
-  !inventory.value.suspended.includes('HealthCheck');
+  inventory.ok && inventory.value.isCheckedByBalancer === true && !inventory.value.suspended.includes('HealthCheck');
 
 /**
  * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to one
@@ -71,19 +69,14 @@ const isBack = (tick: PlanContext, node: Member): boolean => {
     nowMs >= (suspicion?.ripeAtMs ?? 0) &&
     (findingsOf(instanceId, rounds).some(({ judgement }) => judgement.says === 'works') ||
       peerVerdict(instanceId, rounds, tick.cluster.core) === 'reached');
-  return (
-    (suspicion === null || isOnlyUnreachable) && condition !== 'Starting' && !isUnlisted(tick, node)
-  );
+  return (suspicion === null || isOnlyUnreachable) && condition !== 'Starting' && !isUnlisted(tick, node);
 };
 
 /**
  * There is a healthy cluster, and it does not list the member. Without quorum the listing must have lasted, because an
  * island looks like the cluster whenever the others miss a probe.
  */
-const isUnlisted = (
-  { policy, state, cluster, observation }: PlanContext,
-  { instanceId }: Diagnosis,
-): boolean => {
+const isUnlisted = ({ policy, state, cluster, observation }: PlanContext, { instanceId }: Diagnosis): boolean => {
   const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs;
   if (cluster.core.length === 0 || sinceMs === undefined) return false;
   if (sinceMs === null) return true;
@@ -102,8 +95,7 @@ export const planRegistrations = (
   const updates = state.aside
     .filter((record) => !isRecordObsolete(tick, record))
     .map((record) => reconcile(tick, record, isBusy));
-  const isFailingBack =
-    tick.holds.length === 0 && PREPARING_PHASES.some((phase) => phase === failover?.phase);
+  const isFailingBack = tick.holds.length === 0 && PREPARING_PHASES.some((phase) => phase === failover?.phase);
   const returning = failover !== null && isFailingBack ? registerForFailback(tick, failover) : [];
   return {
     state: { ...state, aside: updates.flatMap(({ record }) => record ?? []) },
@@ -122,11 +114,9 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   const target = targetOf(record);
   const node = tick.nodes.find(isSame(record));
   const isEvicted = evictionsOf(tick.state).some(isSame(record));
-  if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true))
-    return { record };
+  if (node === undefined || tick.holds.length > 0 || (isEvicted && record.isKilled !== true)) return { record };
   const isBeingStopped =
-    isRestarting(tick.state, node.instanceId) ||
-    tick.state.handover?.turn?.instanceId === node.instanceId;
+    isRestarting(tick.state, node.instanceId) || tick.state.handover?.turn?.instanceId === node.instanceId;
   if (isBack(tick, node) && !isBeingStopped) {
     const isOurs = record.wasOut !== true && (record.isOut || record.deregistrations !== undefined);
     if (!isOurs) return { record: null };
@@ -144,11 +134,7 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
 };
 
 /** A member that was drained early waits until it is stable, unless the others need it. */
-const isDamped = (
-  tick: PlanContext,
-  node: Member,
-  { isEarly, failingSinceMs }: DeregisteredMember,
-): boolean =>
+const isDamped = (tick: PlanContext, node: Member, { isEarly, failingSinceMs }: DeregisteredMember): boolean =>
   isEarly === true && !isStableAgain(tick, node, failingSinceMs) && areOthersHealthy(tick, node);
 
 /**
@@ -168,10 +154,7 @@ const isRecordObsolete = ({ state, observation }: PlanContext, aside: Deregister
 /** EC2 lists a terminated instance for about an hour, so an instance that has been missing for longer is gone. */
 const EC2_RETENTION_MS = 3_600_000;
 
-export const isDeregisteredByOthers = (
-  { state, observation }: PlanContext,
-  instanceId: InstanceId,
-): boolean => {
+export const isDeregisteredByOthers = ({ state, observation }: PlanContext, instanceId: InstanceId): boolean => {
   const record = state.aside.find(isSame({ instanceId }));
   if (record?.deregistrations !== undefined) return record.wasOut === true;
   return isDeregistered(observation, instanceId);
@@ -215,10 +198,7 @@ export const withDeregisteredMembers = (
  * In a failback, registers those members again. They may have restarted since, and the load balancer's health checks
  * keep requests away from any that have not.
  */
-export const registerForFailback = (
-  tick: PlanContext,
-  { to, deregistered = [] }: Failover,
-): readonly Action[] => {
+export const registerForFailback = (tick: PlanContext, { to, deregistered = [] }: Failover): readonly Action[] => {
   const group = inventoryOf(tick, to);
   if (!group.ok) return [];
   return group.value.instances
@@ -229,13 +209,9 @@ export const registerForFailback = (
 };
 
 /** Applies the outcomes of the register and deregister calls to the records. */
-export const withRegistrationOutcomes = (
-  state: State,
-  outcomes: readonly ActionOutcome[],
-): State => {
+export const withRegistrationOutcomes = (state: State, outcomes: readonly ActionOutcome[]): State => {
   const { failover, aside } = state;
-  const isOut = (member: InstanceRef): boolean =>
-    !outcomes.filter(isSame(member)).some(isRegisterSettled);
+  const isOut = (member: InstanceRef): boolean => !outcomes.filter(isSame(member)).some(isRegisterSettled);
   return {
     ...state,
     aside: recordsAfter(aside, outcomes),
@@ -260,8 +236,6 @@ const recordsAfter = (
   });
 
 /** Whether a register call succeeded or failed permanently. A call that was lost or throttled is retried. */
-const isRegisterSettled = (outcome: ActionOutcome): boolean =>
-  outcome.kind === 'register' && isCertain(outcome);
+const isRegisterSettled = (outcome: ActionOutcome): boolean => outcome.kind === 'register' && isCertain(outcome);
 
-const isCertain = ({ outcome }: ActionOutcome): boolean =>
-  outcome !== 'deferred' && outcome !== 'unknown';
+const isCertain = ({ outcome }: ActionOutcome): boolean => outcome !== 'deferred' && outcome !== 'unknown';

@@ -25,8 +25,7 @@ export const membersAtRiskOnResume = (
     const isUnimpaired = each.impairments.length === 0 && !isLeaving(each);
     return isUnimpaired && (worksSinceMs !== null || isServing);
   });
-  const isFailing = ({ target }: Instance): boolean =>
-    isCheckedByBalancer && target === 'unhealthy';
+  const isFailing = ({ target }: Instance): boolean => isCheckedByBalancer && target === 'unhealthy';
   return {
     marked: working.filter((each) => each.isMarkedUnhealthy === true && !isFailing(each)),
     failing: working.filter(isFailing),
@@ -45,11 +44,7 @@ export const RECHECK_MS = 300_000;
  *
  * @param sinceMs an inventory read at or before this time is too old to decide on
  */
-export const actionsToResume = (
-  tick: PlanContext,
-  entry: Processes,
-  sinceMs: number,
-): readonly GroupAction[] => {
+export const actionsToResume = (tick: PlanContext, entry: Processes, sinceMs: number): readonly GroupAction[] => {
   const { side, processes } = entry;
   const inventory = inventoryOf(tick, side);
   // Auto Scaling may have marked an instance since the inventory was read.

@@ -26,15 +26,8 @@ const read = (owner: Owner, stored: Stored | null | undefined): readonly Suspens
   return [{ owner, side, processes, untilMs, ...(scheduleMisses && { scheduleMisses }) }];
 };
 
-export const suspensionsOf = ({
-  failover,
-  retained,
-  still,
-  refreshHold,
-}: State): readonly Suspension[] => [
-  ...(failover?.changed ?? []).flatMap((each) =>
-    each.what === 'processes' ? read('failover', each) : [],
-  ),
+export const suspensionsOf = ({ failover, retained, still, refreshHold }: State): readonly Suspension[] => [
+  ...(failover?.changed ?? []).flatMap((each) => (each.what === 'processes' ? read('failover', each) : [])),
   ...read('retained', retained),
   ...read('protection', still),
   ...read('refresh', refreshHold),

@@ -17,19 +17,9 @@ import type { GroupColor } from '../../model/observed/identity.ts';
 import type { State } from '../../model/state.ts';
 import { type Failover, isEnding } from '../../model/stored/failover.ts';
 import { isHolding, REFRESH_PROCESS, withRefreshHold } from '../refresh-hold.ts';
-import {
-  HEALTH_CHECK_PROCESSES,
-  isLeftToAutoScaling,
-  type Protection,
-  protectionOf,
-} from './protection.ts';
+import { HEALTH_CHECK_PROCESSES, isLeftToAutoScaling, type Protection, protectionOf } from './protection.ts';
 import { actionsToResume } from './resuming.ts';
-import {
-  hasPlaceFor,
-  type Suspension,
-  suspensionsOf,
-  withSuspensions,
-} from './suspension-records.ts';
+import { hasPlaceFor, type Suspension, suspensionsOf, withSuspensions } from './suspension-records.ts';
 
 /** The time from a suspension, or its last renewal, until the schedule resumes the processes. */
 export const SUSPENDED_MS = 600_000;
@@ -51,11 +41,7 @@ interface Claim extends Pick<Suspension, 'owner' | 'side' | 'processes'> {
 }
 
 /** What should be suspended now. A process that several claims name is recorded with the first. */
-const claimsOf = (
-  tick: PlanContext,
-  protection: Protection,
-  ledger: readonly Suspension[],
-): readonly Claim[] => {
+const claimsOf = (tick: PlanContext, protection: Protection, ledger: readonly Suspension[]): readonly Claim[] => {
   const { failover, retained, active, refreshHold } = tick.state;
   const failingOver =
     failover === null || (isEnding(failover) && !mayHaveSwitched(tick, failover))
@@ -85,8 +71,7 @@ const claimsOf = (
       side: protection.still?.side ?? active,
       processes: protection.processes,
       retryAfterMs: RETRY_AFTER_MS,
-      reason:
-        'suspend Auto Scaling health checks, which would replace healthy or restarting members',
+      reason: 'suspend Auto Scaling health checks, which would replace healthy or restarting members',
     },
     {
       owner: 'refresh',
@@ -101,8 +86,7 @@ const claimsOf = (
 /** A rollback does not know which group has the traffic until it reads that the routing is back. */
 const mayHaveSwitched = ({ observation }: PlanContext, failover: Failover): boolean => {
   const routing = observation.move?.routing;
-  const isBack =
-    routing?.ok === true && routing.value.side === failover.from && routing.value.isHalf !== true;
+  const isBack = routing?.ok === true && routing.value.side === failover.from && routing.value.isHalf !== true;
   return failover.phase === 'undo' && failover.isSwitchAsked && !isBack;
 };
 
@@ -128,9 +112,7 @@ export const planSuspensions = (
   const ledger = [
     ...suspensionsOf(tick.state),
     // A failover ends only after its suspensions have. The other records may have been dropped in this tick.
-    ...suspensionsOf(given.state).filter(
-      (each) => each.owner !== 'failover' && !hasPlaceFor(tick.state, each),
-    ),
+    ...suspensionsOf(given.state).filter((each) => each.owner !== 'failover' && !hasPlaceFor(tick.state, each)),
   ];
   const claims = claimsOf(tick, protection, ledger);
   // A refusal that concerns the group without traffic must not cancel an action elsewhere.
@@ -176,8 +158,7 @@ const reconcile = (
   const ours = processesIn(recorded);
   // Processes that others have suspended are not Quorate's to resume.
   const isOurs = (process: string): boolean =>
-    ours.includes(process) ||
-    (tick.holds.length === 0 && group?.suspended.includes(process) === false);
+    ours.includes(process) || (tick.holds.length === 0 && group?.suspended.includes(process) === false);
   const held = claims
     .map((claim, at) => {
       const taken = processesIn(claims.slice(0, at));
@@ -197,24 +178,20 @@ const reconcile = (
   );
   // While Quorate is paused or blind, it suspends nothing anew, and a protection that has ended is left to its schedule.
   const isFree = tick.holds.length === 0;
-  const processes = processesIn([
-    ...held,
-    ...waiting.filter(({ owner }) => isFree || owner === 'failover'),
-  ]).filter((each) => isFree || group?.suspended.includes(each) === true);
+  const processes = processesIn([...held, ...waiting.filter(({ owner }) => isFree || owner === 'failover')]).filter(
+    (each) => isFree || group?.suspended.includes(each) === true,
+  );
   const isNew = wanted.some((each) => !ours.includes(each));
   const untilMs = isNew ? 0 : Math.max(0, ...recorded.map((each) => each.untilMs));
   const misses = Math.max(0, ...recorded.map(({ scheduleMisses = 0 }) => scheduleMisses));
-  const lapsed = held.filter(
-    (each) => isFree && each.processes.some((p) => !group?.suspended.includes(p)),
-  );
+  const lapsed = held.filter((each) => isFree && each.processes.some((p) => !group?.suspended.includes(p)));
   // The first miss is retried in the next tick. Later ones wait, because each costs the tick a second.
   const afterMs = Math.min(
     [RENEW_AFTER_MS, 0][misses] ?? RETRY_AFTER_MS,
     ...lapsed.map(({ retryAfterMs }) => retryAfterMs),
   );
   const isAllowed = tick.policy.mode === 'act' && group !== null;
-  const isDue =
-    maySuspend && isAllowed && processes.length > 0 && nowMs - untilMs + SUSPENDED_MS >= afterMs;
+  const isDue = maySuspend && isAllowed && processes.length > 0 && nowMs - untilMs + SUSPENDED_MS >= afterMs;
   const schedule = {
     untilMs: isDue ? nowMs + SUSPENDED_MS : untilMs,
     ...(misses > 0 && { scheduleMisses: misses }),
@@ -243,8 +220,7 @@ const reconcile = (
   };
 };
 
-const isResume = (act: GroupAction): act is Extract<GroupAction, { kind: 'unsuspend' }> =>
-  act.kind === 'unsuspend';
+const isResume = (act: GroupAction): act is Extract<GroupAction, { kind: 'unsuspend' }> => act.kind === 'unsuspend';
 
 /** The next actions for processes that nothing claims any more, and what is left of their record. */
 const release = (
@@ -256,9 +232,7 @@ const release = (
   const inventory = inventoryOf(tick, side);
   if (!hasPlaceFor(tick.state, suspension)) {
     // Without a record there is a single call. If it fails or is not made, the schedule resumes the processes.
-    const isMoot =
-      (!inventory.ok && inventory.isGone === true) ||
-      (untilMs > 0 && untilMs <= tick.observation.nowMs);
+    const isMoot = (!inventory.ok && inventory.isGone === true) || (untilMs > 0 && untilMs <= tick.observation.nowMs);
     return {
       left: null,
       acts: mayResume && !isMoot ? [{ kind: 'unsuspend', side, processes }] : [],

@@ -30,19 +30,15 @@ export const mayBeRunning = (
 
 export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['absence'] => {
   const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
-  if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true)
-    return 'restarting';
-  if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node))
-    return null;
+  if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true) return 'restarting';
+  if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node)) return null;
   // The cluster waits for a member that it still lists, unless the host has already started another process.
   const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
   if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;
   // A restart that failed in this outage has stopped the service itself.
-  const isOurs =
-    outage.wasKilled || hasRestartFailedSince(diagnosed.state, node.instanceId, outage.sinceMs);
+  const isOurs = outage.wasKilled || hasRestartFailedSince(diagnosed.state, node.instanceId, outage.sinceMs);
   if (report?.service === 'inactive' && !isOurs) return 'stopped';
-  const isCurrent =
-    report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
+  const isCurrent = report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
   if (isCurrent && (report.service === 'failed' || report.service === 'inactive')) return null;
   return diagnosed.observation.nowMs < graceEndOf(diagnosed, node) ? 'restarting' : null;
 };
@@ -58,15 +54,11 @@ const isStillListed = (
 ): boolean => {
   const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
   const { masterFailedAtMs = -Infinity } = outage;
-  if (sinceMs === null || observation.nowMs - masterFailedAtMs < policy.faultToleranceMs)
-    return false;
+  if (sinceMs === null || observation.nowMs - masterFailedAtMs < policy.faultToleranceMs) return false;
   return sinceMs <= outage.sinceMs || observation.nowMs - sinceMs >= policy.faultToleranceMs;
 };
 
-export const graceEndOf = (
-  diagnosed: Diagnosed,
-  node: Pick<Diagnosis, 'instanceId' | 'suspicion'>,
-): number => {
+export const graceEndOf = (diagnosed: Diagnosed, node: Pick<Diagnosis, 'instanceId' | 'suspicion'>): number => {
   const { state, observation } = diagnosed;
   const restart = unfinishedRestarts(state).find(isSame(node));
   const fromMs = restart?.phaseSinceMs ?? hostOf(state, node.instanceId)?.outage?.graceFromMs;

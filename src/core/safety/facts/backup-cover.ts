@@ -8,17 +8,11 @@ import { activeGroupState } from '../../model/state.ts';
 import type { MemberState } from '../../model/stored/group.ts';
 import type { BackupCover, Facts, SyncedMember } from './facts.ts';
 
-export const backupCoverOf = (
-  diagnosed: Diagnosed,
-  instanceId: InstanceId,
-  memory: MemberState,
-): BackupCover => {
+export const backupCoverOf = (diagnosed: Diagnosed, instanceId: InstanceId, memory: MemberState): BackupCover => {
   const { members, covered } = backupsOf(activeGroupState(diagnosed.state));
   if (hasNeverJoined(diagnosed, instanceId, memory)) return 'empty';
   if (members.length === 0) return 'neverSynced';
-  const isMember = members.some(
-    ({ address, sinceMs }) => address === memory.address && sinceMs === memory.uuidSinceMs,
-  );
+  const isMember = members.some(({ address, sinceMs }) => address === memory.address && sinceMs === memory.uuidSinceMs);
   if (!isMember && !covered.includes(instanceId)) return 'unsynced';
   // In a split of two, neither member is the island: each may have served users alone.
   return isMember && members.length === 2 && memory.listedSinceMs === null ? 'apart' : 'synced';
@@ -31,8 +25,7 @@ const hasNeverJoined = (
   { listedSinceMs, coreUuid, uuid, uuidSinceMs }: MemberState,
 ): boolean => {
   if (cluster.core.length === 0 || listedSinceMs !== null || coreUuid === uuid) return false;
-  const startedAtMs =
-    coreUuid === null ? (instanceIn(observation, instanceId)?.launchedAtMs ?? 0) : uuidSinceMs;
+  const startedAtMs = coreUuid === null ? (instanceIn(observation, instanceId)?.launchedAtMs ?? 0) : uuidSinceMs;
   return startedAtMs > backupsOf(activeGroupState(state)).watchedSinceMs;
 };
 
@@ -44,8 +37,7 @@ export const syncedMembers = (
   return backupsOf(side).members.map(({ address, sinceMs }) => {
     const known = nodeAt(side.nodes, address);
     if (known === undefined) {
-      const isListed =
-        core.length > 0 && core.every((id) => side.nodes[id]?.lastView?.includes(address) === true);
+      const isListed = core.length > 0 && core.every((id) => side.nodes[id]?.lastView?.includes(address) === true);
       const isIntact = sinceMs === 0 && isListed;
       return { name: address, isSameProcess: isIntact, isIntact };
     }

@@ -4,7 +4,7 @@ import { backupsOf } from '../../diagnosis/backups.ts';
 import { severeLatencySuspicionOf } from '../../diagnosis/latency.ts';
 import { canServeWithoutMember, isRepairable } from '../../diagnosis/quorum-loss.ts';
 import { findingsOf } from '../../diagnosis/round.ts';
-import type { Diagnosed, Assessment } from '../../model/actions.ts';
+import type { Assessment, Diagnosed } from '../../model/actions.ts';
 import type { Diagnosis } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
@@ -24,10 +24,7 @@ export const withFacts = (diagnosed: Diagnosed): Assessment => {
   const side = activeGroupState(state);
   const diagnoses = new Map(nodes.map((node) => [node.instanceId, node]));
   const members = new Map(
-    Object.entries(side.nodes).map(([id, memory]) => [
-      id,
-      memberFacts(diagnosed, id, memory, diagnoses.get(id)),
-    ]),
+    Object.entries(side.nodes).map(([id, memory]) => [id, memberFacts(diagnosed, id, memory, diagnoses.get(id))]),
   );
   return {
     ...diagnosed,
@@ -78,10 +75,7 @@ const memberFacts = (
     isHealthy: isInMajority && node?.suspicion === null,
     // A member that one prober cannot reach may be in an isolated zone.
     countsForQuorumAtMs:
-      isInMajority &&
-      failingProbers === 0 &&
-      worksSinceMs !== null &&
-      !isEmptyAfterCrashes(state, instanceId)
+      isInMajority && failingProbers === 0 && worksSinceMs !== null && !isEmptyAfterCrashes(state, instanceId)
         ? worksSinceMs + policy.faultToleranceMs
         : null,
     isUnstable: isInMajority && nowMs - (worksSinceMs ?? nowMs) < policy.stableAfterMs,
@@ -89,9 +83,7 @@ const memberFacts = (
     isSilent:
       suspicion?.evidence === 'silence' &&
       isRunning &&
-      findings.some(
-        ({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence',
-      ),
+      findings.some(({ judgement }) => judgement.says === 'fails' && judgement.evidence === 'silence'),
     wasRechecked: memory.rechecks !== undefined,
     isTooSlow: findings.length > 1 && severeLatencySuspicionOf(memory) !== null,
     servesReads: findings.some(({ work }) => work === 'done'),

@@ -12,10 +12,7 @@ import { activeGroupState } from '../../model/state.ts';
  * The member's peers get no answer from it, its JVM is out of memory, or its instance is down. Such a member can
  * neither serve requests nor hand over data.
  */
-export const isCutOff = (
-  { state, cluster, observation }: Diagnosed,
-  instanceId: InstanceId,
-): boolean => {
+export const isCutOff = ({ state, cluster, observation }: Diagnosed, instanceId: InstanceId): boolean => {
   const { rounds, commands } = observation;
   const { ec2State = 'running' } = instanceIn(observation, instanceId) ?? {};
   const { uuidSinceMs = Infinity } = activeGroupState(state).nodes[instanceId] ?? {};
@@ -35,8 +32,7 @@ export const isIndependentlyConfirmed = (
   { instanceId, condition }: Pick<Diagnosis, 'instanceId' | 'condition'>,
 ): boolean => {
   const { cluster, observation } = diagnosed;
-  const isUnhealthy = (id: InstanceId): boolean =>
-    instanceIn(observation, id)?.target === 'unhealthy';
+  const isUnhealthy = (id: InstanceId): boolean => instanceIn(observation, id)?.target === 'unhealthy';
   return (
     // `Dead` means that no other member lists this one.
     condition === 'Dead' ||

@@ -7,12 +7,7 @@
 import { isNewProcess } from '../../diagnosis/host-reports.ts';
 import { isMemberListConfirmed } from '../../diagnosis/membership.ts';
 import type { Diagnosed } from '../../model/actions.ts';
-import {
-  type Diagnosis,
-  MIN_MEMBERS_FOR_QUORUM,
-  quorumOf,
-  toleratedSuspicion,
-} from '../../model/diagnosis.ts';
+import { type Diagnosis, MIN_MEMBERS_FOR_QUORUM, quorumOf, toleratedSuspicion } from '../../model/diagnosis.ts';
 import { instanceIn } from '../../model/observation.ts';
 import { type InstanceId, isSame } from '../../model/observed/identity.ts';
 import { passedSelfTest } from '../../model/observed/probes.ts';
@@ -52,10 +47,7 @@ export const runsOutsideCluster = (
 };
 
 /** The members that respond, and list each other without the hung one. Empty unless they are a quorum. */
-export const quorumThatDropped = (
-  diagnosed: Diagnosed,
-  instanceId: InstanceId,
-): readonly InstanceId[] => {
+export const quorumThatDropped = (diagnosed: Diagnosed, instanceId: InstanceId): readonly InstanceId[] => {
   const { seats, nodes } = activeGroupState(diagnosed.state);
   const victim = diagnosed.nodes.find(isSame({ instanceId }));
   if (victim === undefined || !hangsOutsideCluster(diagnosed, victim)) return [];
@@ -64,11 +56,8 @@ export const quorumThatDropped = (
   const working = seats
     .flatMap((seat) => seat.instanceId ?? [])
     .filter((id) => worksForOneProber(diagnosed, id) || isHeldUpBy(diagnosed, id, victim));
-  const isTogether = working.every(
-    (one) => !lists(one, instanceId) && working.every((other) => lists(one, other)),
-  );
-  const isQuorum =
-    seats.length >= MIN_MEMBERS_FOR_QUORUM && working.length >= quorumOf(seats.length);
+  const isTogether = working.every((one) => !lists(one, instanceId) && working.every((other) => lists(one, other)));
+  const isQuorum = seats.length >= MIN_MEMBERS_FOR_QUORUM && working.length >= quorumOf(seats.length);
   return isTogether && isQuorum ? working : [];
 };
 
@@ -94,8 +83,7 @@ const isHeldUpBy = (diagnosed: Diagnosed, id: InstanceId, victim: Diagnosis): bo
   if (node.suspicion !== null && toleratedSuspicion(node, observation.nowMs) === null) return false;
   const [streaks, debts] = [Object.values(memory.streaks), Object.values(memory.owed)];
   const hasAnsweredWrongly =
-    streaks.some(({ faultSinceMs }) => faultSinceMs !== null) ||
-    debts.some(({ faultMs }) => faultMs !== null);
+    streaks.some(({ faultSinceMs }) => faultSinceMs !== null) || debts.some(({ faultMs }) => faultMs !== null);
   const sinceMs = Math.min(
     memory.failingSinceMs ?? Infinity,
     ...streaks.map((streak) => streak.sinceMs),

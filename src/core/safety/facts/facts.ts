@@ -6,8 +6,7 @@
 import type { ClusterDiagnosis, Diagnosis } from '../../model/diagnosis.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
 
-export interface MemberFacts
-  extends Pick<Diagnosis, 'instanceId' | 'address' | 'condition' | 'suspicion'> {
+export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 'condition' | 'suspicion'> {
   /*
    * Health. The four notions ask different questions, from the weakest to the strictest.
    */

@@ -14,11 +14,7 @@ export const hasJoined = ({ coreUuid, listedSinceMs, hasWorked, uuid }: MemberSt
   coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === '');
 
 /** Applies to an instance without a member slot. */
-export const isFailedLaunch = (
-  diagnosed: Diagnosed,
-  instanceId: InstanceId,
-  memory: MemberState,
-): boolean => {
+export const isFailedLaunch = (diagnosed: Diagnosed, instanceId: InstanceId, memory: MemberState): boolean => {
   const { state, cluster, observation } = diagnosed;
   if (memory.condition !== 'Dead') return false;
   if (cluster.core.length === 0) return failsInEmptyGroup(diagnosed, instanceId, memory);
@@ -31,22 +27,14 @@ export const isFailedLaunch = (
  * So no target may be healthy, and the host must report the service as failed, or the load balancer must fail an instance whose whole
  * life Quorate has watched.
  */
-const failsInEmptyGroup = (
-  { state, observation }: Diagnosed,
-  instanceId: InstanceId,
-  memory: MemberState,
-): boolean => {
+const failsInEmptyGroup = ({ state, observation }: Diagnosed, instanceId: InstanceId, memory: MemberState): boolean => {
   const side = activeGroupState(state);
   const instance = instanceIn(observation, instanceId);
   const { inventory } = observation;
   if (side.seats.length > 0 || hasJoined(memory) || memory.hasWorked) return false;
-  if (!inventory.ok || inventory.value.instances.some(({ target }) => target === 'healthy'))
-    return false;
+  if (!inventory.ok || inventory.value.instances.some(({ target }) => target === 'healthy')) return false;
   const isWatched = (instance?.launchedAtMs ?? 0) > backupsOf(side).watchedSinceMs;
-  return (
-    hostOf(state, instanceId)?.report?.service === 'failed' ||
-    (isWatched && instance?.target === 'unhealthy')
-  );
+  return hostOf(state, instanceId)?.report?.service === 'failed' || (isWatched && instance?.target === 'unhealthy');
 };
 
 /** Without quorum we cannot tell which partition is the real cluster, so a member that another one lists is not gone. */
@@ -57,8 +45,7 @@ export const isGone = (
 ): boolean =>
   (condition === 'Dead' || condition === 'Ghost') &&
   !Object.entries(activeGroupState(state).nodes).some(
-    ([id, { lastView }]) =>
-      id !== instanceId && !cluster.core.includes(id) && lastView?.includes(address) === true,
+    ([id, { lastView }]) => id !== instanceId && !cluster.core.includes(id) && lastView?.includes(address) === true,
   );
 
 /**
@@ -77,9 +64,7 @@ export const isOneOfTwo = ({ state, cluster }: Diagnosed, instanceId: InstanceId
     (seats.length === 3 &&
       members.length === 2 &&
       members.every(({ address }) => pair.includes(address)) &&
-      members.some(
-        ({ address, sinceMs }) => address === pair[0] && sinceMs === nodes[survivor]?.uuidSinceMs,
-      ))
+      members.some(({ address, sinceMs }) => address === pair[0] && sinceMs === nodes[survivor]?.uuidSinceMs))
   );
 };
 
@@ -99,9 +84,7 @@ export const holdsUpSplit = (
   const { seats, nodes } = activeGroupState(state);
   const victim = nodes[instanceId];
   if (!mayBeSplit(cluster) || victim === undefined) return false;
-  const others = seats.flatMap(({ instanceId: id }) =>
-    id === null || id === instanceId ? [] : (nodes[id] ?? []),
-  );
+  const others = seats.flatMap(({ instanceId: id }) => (id === null || id === instanceId ? [] : (nodes[id] ?? [])));
   return (
     others.length >= quorumOf(seats.length) &&
     others.every(

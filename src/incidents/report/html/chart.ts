@@ -73,18 +73,12 @@ const plot = (description: string, scale: readonly string[], paths: readonly Mar
 
 const countScale = (max: number): readonly string[] => [count(Math.max(1, max)), '0'];
 
-const columns = (
-  kind: string,
-  values: readonly (Period & { value: number })[],
-  max: number,
-  x: Position,
-): Markup => {
+const columns = (kind: string, values: readonly (Period & { value: number })[], max: number, x: Position): Markup => {
   const y = scaleLinear([0, Math.max(1, max)], [100, 0]).clamp(true);
   const merged: (Period & { value: number })[] = [];
   for (const each of values) if (each.value > 0) extend(merged, each);
   const path = merged.map(
-    ({ fromMs, toMs, value }) =>
-      `M${x(fromMs)} 100V${Math.min(100 - COLUMN_MIN, y(value)).toFixed(1)}H${x(toMs)}V100Z`,
+    ({ fromMs, toMs, value }) => `M${x(fromMs)} 100V${Math.min(100 - COLUMN_MIN, y(value)).toFixed(1)}H${x(toMs)}V100Z`,
   );
   return html`<path class="${kind}" d="${path.join('')}"/>`;
 };
@@ -116,13 +110,7 @@ const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly 
       return columns(field, values, max, x);
     };
     const name = html`Failed requests<small>per second</small>`;
-    rows.push(
-      row(
-        'plot',
-        name,
-        plot('Requests per second', countScale(max), [series('total'), series('failed')]),
-      ),
-    );
+    rows.push(row('plot', name, plot('Requests per second', countScale(max), [series('total'), series('failed')])));
   }
   if (moments.length > 0) {
     const max = maxOf(moments.map(({ members }) => members));
@@ -132,9 +120,7 @@ const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly 
     };
     const name = html`Failing app checks<small>members</small>`;
     const paths = [series('total', 'members'), series('failed', 'failingChecks')];
-    rows.push(
-      row('plot', name, plot('Members that fail their application check', countScale(max), paths)),
-    );
+    rows.push(row('plot', name, plot('Members that fail their application check', countScale(max), paths)));
   }
   return rows;
 };
@@ -194,10 +180,7 @@ const isAffected = ({ incident }: IncidentReport, { instanceId }: Member): boole
   incident?.members.some((each) => each.instanceId === instanceId) ?? false;
 
 /** The summary's start, duration and status on the time axis. */
-const incidentRows = (
-  { incident, summary, toMs }: IncidentReport,
-  x: Position,
-): readonly Markup[] => {
+const incidentRows = ({ incident, summary, toMs }: IncidentReport, x: Position): readonly Markup[] => {
   if (incident === null) return [];
   const { startedAtMs, durationMs } = summary;
   const endMs = durationMs === null ? toMs : startedAtMs + durationMs;
@@ -216,8 +199,7 @@ const memberRows = (report: IncidentReport, x: Position): readonly Markup[] => {
   });
   const hasTwoGroups = new Set(members.map(({ group }) => group)).size > 1;
   const isCrowded = members.length > ROOMY_MEMBERS_MAX;
-  const rank = (member: Member): number =>
-    isAffected(report, member) ? 0 : isCrowded && isEventful(member) ? 1 : 2;
+  const rank = (member: Member): number => (isAffected(report, member) ? 0 : isCrowded && isEventful(member) ? 1 : 2);
   const lanes = members
     .toSorted((a, b) => rank(a) - rank(b))
     .map((member) => {

@@ -60,14 +60,12 @@ const header = ({ summary, fleet, mode, origin, account, region }: IncidentRepor
 <p class="meta"><span class="badge ${tone}">${status}</span><span>Fleet <b>${fleet}</b></span>${account !== null && html`<span>Account <b>${account}</b></span>`}${region !== null && html`<span>Region <b>${region}</b></span>`}<span>${dateTime(summary.startedAtMs)}</span>${mode !== null && html`<span>${mode} mode</span>`}${origin !== null && html`<span>${origin}</span>`}</p>
 ${summary.caveats.map((caveat) => html`<p class="caveat" role="note">${caveat}</p>`)}
 <dl class="figures">${summary.figures.map(
-    ({ label, value, note }) =>
-      html`<div><dt>${label}</dt><dd><b>${value}</b> <small>${note}</small></dd></div>`,
+    ({ label, value, note }) => html`<div><dt>${label}</dt><dd><b>${value}</b> <small>${note}</small></dd></div>`,
   )}</dl>
 </header>`;
 };
 
-const items = (texts: readonly string[]): readonly Markup[] =>
-  texts.map((text) => html`<li>${text}</li>`);
+const items = (texts: readonly string[]): readonly Markup[] => texts.map((text) => html`<li>${text}</li>`);
 
 const cause = ({ title, instanceIds, evidence, frame }: Cause): Markup =>
   html`<div class="finding"><p class="verdict">${title}</p><p class="who"><code>${names(instanceIds)}</code></p>${frame !== undefined && html`<pre>${frame}</pre>`}<ul>${items(evidence)}</ul></div>`;
@@ -88,8 +86,7 @@ const answers = ({ happened, impact, causes, changes, status }: Summary): Markup
   return html`<div class="answers">${cards}</div>`;
 };
 
-const card = (title: string, body: Markup): Markup =>
-  html`<section class="card"><h2>${title}</h2>${body}</section>\n`;
+const card = (title: string, body: Markup): Markup => html`<section class="card"><h2>${title}</h2>${body}</section>\n`;
 
 const LEGEND: readonly (readonly [string, string])[] = [
   ['swatch good', 'healthy'],

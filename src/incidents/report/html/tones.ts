@@ -16,6 +16,4 @@ export const toneOf = (condition: string): Tone =>
 
 /** The controller does not judge an instance that drains, and calls it `Unknown`. Its lane says what AWS does with it. */
 export const laneLabelOf = (status: MemberStatus): string =>
-  status.condition === 'Unknown' && /Terminat|shutting-down/.test(status.aws)
-    ? 'Terminating'
-    : labelOf(status);
+  status.condition === 'Unknown' && /Terminat|shutting-down/.test(status.aws) ? 'Terminating' : labelOf(status);
