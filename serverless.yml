@@ -8,7 +8,7 @@ params:
   default:
     # Placeholders, which deploying refuses. Where the observers run: two subnets in different zones that reach the
     # nodes, and a security group that may leave towards them. No NAT gateway: observers call the nodes alone.
-    # With `deploy.vpc` the stack creates the security group instead (infra/plumbing.cjs).
+    # With `deploy.vpc` the stack creates the security group instead (infra/stack/finalize-template.cjs).
     subnetA: ${file(dist/fleets.json):deploy.subnets.0, 'subnet-0000000a'}
     subnetB: ${file(dist/fleets.json):deploy.subnets.1, 'subnet-0000000b'}
     securityGroup: ${file(dist/fleets.json):deploy.securityGroup, 'sg-00000000'}
@@ -20,7 +20,7 @@ params:
     # MB of the function that watches: more for a fleet of more than 20 nodes.
     watcherMemory: ${file(dist/fleets.json):deploy.watcherMemory, 192}
 
-plugins: [./infra/refuse.cjs, ./infra/plumbing.cjs, ./infra/deployed.cjs]
+plugins: [./infra/stack/preflight.cjs, ./infra/stack/finalize-template.cjs, ./infra/stack/read-deployed.cjs]
 custom:
   # What it looks at before a deploy.
   network:
@@ -44,7 +44,7 @@ provider:
   logs:
     lambda: { logFormat: JSON, applicationLogLevel: INFO, systemLogLevel: WARN }
   deploymentBucket: { blockPublicAccess: true, serverSideEncryption: AES256 }
-  stackTags: ${file(infra/fleets.cjs):tags}
+  stackTags: ${file(infra/stack/fleets.cjs):tags}
 
 package:
   individually: true
@@ -63,8 +63,8 @@ functions:
       memorySize: ${param:watcherMemory}
       # It watches for 120 s; what is left is for the act under way.
       timeout: 150
-      # Guaranteed, and no more: see infra/fleets.cjs.
-      reservedConcurrency: ${file(infra/fleets.cjs):concurrency.schedule}
+      # Guaranteed, and no more: see infra/stack/fleets.cjs.
+      reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.schedule}
       # A repeated or late start knows nothing that the next minute's does not know better.
       maximumRetryAttempts: 0
       maximumEventAge: 60
@@ -74,19 +74,19 @@ functions:
         EVENT_BUS: !Ref Bus
         PROBERS: !Join [',', [!Ref ProbeDashaLambdaFunction, !Ref ProbeDashbLambdaFunction]]
         DOCUMENTS: ${self:service}-${sls:stage}
-        COURIER: ${file(infra/fleets.cjs):courierName}
+        COURIER: ${file(infra/stack/fleets.cjs):courierName}
         RESUMER: !GetAtt ResumerRole.Arn
         ACCOUNT: !Ref AWS::AccountId
         STAGE: ${sls:stage}
         RECORDINGS: !Ref Recordings
       package: { patterns: ['dist/schedule/*'] }
-    # The same, woken by alarms and notices of EC2 (infra/entries.yml).
+    # The same, woken by alarms and notices of EC2 (infra/stack/triggers.yml).
     alarm:
       description: Looks when an alarm says so, and watches if no other function does
       handler: dist/alarm/index.handler
       role: AlarmRole
       timeout: 150
-      reservedConcurrency: ${file(infra/fleets.cjs):concurrency.alarm}
+      reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.alarm}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       destinations: { onFailure: { type: sqs, arn: !GetAtt DeadLetters.Arn } }
@@ -99,7 +99,7 @@ functions:
       role: QueryRole
       # AWS's inventory and one round of probes, both slow, take 13 s.
       timeout: 30
-      reservedConcurrency: ${file(infra/fleets.cjs):concurrency.people}
+      reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.people}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: *controller
@@ -111,7 +111,7 @@ functions:
       role: CommandRole
       # It answers after 25 s; what is left is for the act under way when it had to tick itself.
       timeout: 60
-      reservedConcurrency: ${file(infra/fleets.cjs):concurrency.people}
+      reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.people}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: *controller
@@ -123,7 +123,7 @@ functions:
       role: PauseRole
       # The row is read and written in milliseconds; the store's deadlines come to this when it fails.
       timeout: 15
-      reservedConcurrency: ${file(infra/fleets.cjs):concurrency.people}
+      reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.people}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: { TABLE: !Ref StateTable }
@@ -146,7 +146,7 @@ functions:
         MAIL: !GetAtt Mail.Arn
         STACK: !Ref AWS::StackId
         DEAD_LETTERS: !Ref DeadLetters
-        CONCURRENCY: ${file(infra/fleets.cjs):concurrency.kind}
+        CONCURRENCY: ${file(infra/stack/fleets.cjs):concurrency.kind}
       package: { patterns: ['dist/doctor/*'] }
     # Inside the VPC, one a zone: they reach the nodes, and have no rights.
     probe-a: &probe
@@ -154,7 +154,7 @@ functions:
       handler: dist/probe/index.handler
       role: ProbeARole
       timeout: 15
-      reservedConcurrency: ${file(infra/fleets.cjs):concurrency.probe}
+      reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.probe}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       vpc: { securityGroupIds: ['${param:securityGroup}'], subnetIds: ['${param:subnetA}'] }
@@ -163,19 +163,19 @@ functions:
       <<: *probe
       role: ProbeBRole
       vpc: { securityGroupIds: ['${param:securityGroup}'], subnetIds: ['${param:subnetB}'] }
-  # Where a fleet has sessions to carry: the courier (infra/sides.cjs).
-  - ${file(infra/fleets.cjs):couriers}
+  # Where a fleet has sessions to carry: the courier (infra/stack/standby.cjs).
+  - ${file(infra/stack/fleets.cjs):couriers}
 
 resources:
-  - Outputs: ${file(infra/fleets.cjs):outputs}
-  - ${file(infra/state.yml)}
-  - ${file(infra/telling.yml)}
-  - ${file(infra/roles.yml)}
-  - Resources: ${file(infra/fleets.cjs):sides}
-  - Resources: ${file(infra/fleets.cjs):announcing}
-  - ${file(infra/entries.yml)}
-  - ${file(infra/alarms.yml)}
-  - Resources: ${file(infra/fleets.cjs):aliases}
-  - Resources: ${file(infra/fleets.cjs):schedules}
-  - Resources: ${file(infra/fleets.cjs):alarms}
-  - Resources: ${file(infra/fleets.cjs):dashboard}
+  - Outputs: ${file(infra/stack/fleets.cjs):outputs}
+  - ${file(infra/stack/state.yml)}
+  - ${file(infra/stack/notifications.yml)}
+  - ${file(infra/stack/roles.yml)}
+  - Resources: ${file(infra/stack/fleets.cjs):sides}
+  - Resources: ${file(infra/stack/fleets.cjs):announcing}
+  - ${file(infra/stack/triggers.yml)}
+  - ${file(infra/stack/alarms.yml)}
+  - Resources: ${file(infra/stack/fleets.cjs):aliases}
+  - Resources: ${file(infra/stack/fleets.cjs):schedules}
+  - Resources: ${file(infra/stack/fleets.cjs):alarms}
+  - Resources: ${file(infra/stack/fleets.cjs):dashboard}

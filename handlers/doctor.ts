@@ -9,7 +9,7 @@ import { auditFleets } from '../src/wiring/audits.ts';
 import { composeDoctors } from '../src/wiring/doctor.ts';
 import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 
-/** The event of `awakeOf` in infra/fleets.cjs. */
+/** The event of `awakeOf` in infra/stack/fleets.cjs. */
 const Daily = v.object({ awake: v.string() });
 
 /** The daily run creates no listener rule, so it is all that the scheduler may ask for. */

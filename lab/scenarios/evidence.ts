@@ -45,7 +45,7 @@ export const wake = ({ region }: Stage): void => {
   for (const name of everyMinute) region.schedules.fire(name);
 };
 
-/** infra/fleets.cjs, awakeOf. */
+/** infra/stack/fleets.cjs, awakeOf. */
 export const isDaily = (schedule: string): boolean => schedule.includes('Awake');
 
 /** Lets something happen beside the run. It ends with it. */

@@ -1,4 +1,4 @@
-/** The Lambda alias through which a function answers only checks. infra/checks-alias.cjs creates it. */
+/** The Lambda alias through which a function answers only checks. infra/stack/checks-alias.cjs creates it. */
 const ALIAS = 'checks';
 
 export const withChecksAlias = (functionName: string): string => `${functionName}:${ALIAS}`;

@@ -1,7 +1,7 @@
 /** Time-outs that do not fit together were half of the incident: settings are checked against each other. */
 import type { Policy } from '../core/policy.ts';
 
-/** infra/documents/fence-peer.sh refuses more. */
+/** infra/host/fence-peer.sh refuses more. */
 const FENCE_MAX_MS = 600_000;
 
 /** Settings that cannot work together. */

@@ -9,7 +9,7 @@ import { TEMPLATE } from './package.ts';
 import { type StackChanges, StackTemplate, stackChanges } from './stack-changes.ts';
 
 const Tags = v.record(v.string(), v.string());
-/** infra/deployed.cjs writes this file. */
+/** infra/stack/read-deployed.cjs writes this file. */
 const Saved = v.object({
   deployed: v.nullable(v.object({ template: v.string(), tags: Tags })),
   tags: Tags,

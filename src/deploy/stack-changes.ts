@@ -68,7 +68,7 @@ const settingChanges = (before: StackVersion['tags'], after: StackVersion['tags'
     .filter((name) => before[name] !== after[name])
     .map((name) => ({ name, from: before[name] ?? null, to: after[name] ?? null }));
 
-/** Every version describes a fleet's schedule in these words (infra/fleets.cjs). */
+/** Every version describes a fleet's schedule in these words (infra/stack/fleets.cjs). */
 const SCHEDULE = /^Quorate watches fleet (\S+) \((\w+)\)$/;
 
 const modesOf = (resources: Resources): StackVersion['tags'] =>

@@ -1,4 +1,4 @@
-/** Evaluates what infra/documents/check-host.sh reports: whether kill, stop and fence would pass their preconditions in time. */
+/** Evaluates what infra/host/check-host.sh reports: whether kill, stop and fence would pass their preconditions in time. */
 
 import type { Fleet } from '../config/fleet.ts';
 import { seconds } from '../core/seconds.ts';

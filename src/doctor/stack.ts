@@ -15,7 +15,7 @@ export interface StackCheck extends Check {
 /** Lambda allows an account 15 such reads a second, and a function takes two. */
 const AT_ONCE = 4;
 
-/** The logical ids of a channel's rules and connection begin with its name (infra/announcing.cjs). */
+/** The logical ids of a channel's rules and connection begin with its name (infra/stack/webhooks.cjs). */
 const CHANNELS: readonly string[] = ['Slack', 'PagerDuty', 'Webhook'];
 
 /** By type and logical id; the first match counts. Whatever is not listed serves detection. */

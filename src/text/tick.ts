@@ -182,7 +182,7 @@ export const describeAside = (
   return `${place}${left} (${SERVICE_WORDS[service ?? ''] ?? UNTOLD})`;
 };
 
-/** By the words of infra/documents/ask-host.sh. */
+/** By the words of infra/host/ask-host.sh. */
 const SERVICE_WORDS: Readonly<Record<string, string>> = {
   running: 'its service is running',
   starting: 'its service is starting',

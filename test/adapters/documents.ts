@@ -43,10 +43,10 @@ const Document = v.strictObject({
 });
 
 export const readDocument = (name: DocumentName): v.InferOutput<typeof Document> => {
-  const file = resolve(CHECKOUT, `infra/documents/${name}.yml`);
+  const file = resolve(CHECKOUT, `infra/host/${name}.yml`);
   const document = v.parse(Document, parse(readFileSync(file, 'utf8')));
   const filled = (line: string): string =>
-    line.replace(/^\$\{file\((infra\/documents\/[a-z-]+\.sh)\)\}$/, (_, script: string) =>
+    line.replace(/^\$\{file\((infra\/host\/[a-z-]+\.sh)\)\}$/, (_, script: string) =>
       readFileSync(resolve(CHECKOUT, script), 'utf8'),
     );
   return {

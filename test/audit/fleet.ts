@@ -5,7 +5,7 @@ import type { Facts, HostFacts } from '../../src/doctor/audit/facts.ts';
 import { readHostText } from '../../src/doctor/audit/host-text.ts';
 import { BLUE, FLEET, IDS } from '../adapters/wire-fleet.ts';
 
-/** As infra/documents/read-member.sh prints it. */
+/** As infra/host/read-member.sh prints it. */
 export const GOOD_HOST = `refuses=yes
 TimeoutStopUSec=1min 30s
 memory=8000000k

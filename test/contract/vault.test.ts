@@ -29,7 +29,7 @@ const PLACE = { bucket: BUCKET, key: keyOf('own') };
 const FLEET = { name: 'api', routing: null, policy: { mode: 'act' }, sessions: { vault: PLACE } };
 
 const statements = (): readonly Statement[] => {
-  const { sideResources } = createRequire(import.meta.url)('../../infra/sides.cjs') as Sides;
+  const { sideResources } = createRequire(import.meta.url)('../../infra/stack/standby.cjs') as Sides;
   const { CourierRole } = sideResources({ fleets: [FLEET], stack: 'quorate-test' });
   const [policy] = CourierRole.Properties.Policies;
   return policy.PolicyDocument.Statement.filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));

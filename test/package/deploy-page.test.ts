@@ -47,8 +47,8 @@ describe('the manual', () => {
 
   it('has a row for every statement of the roles', () => {
     const sids = [
-      ...readFileSync('infra/roles.yml', 'utf8').matchAll(/Sid: (\w+)/g),
-      ...readFileSync('infra/sides.cjs', 'utf8').matchAll(/allow\(\s*'(\w+)'/g),
+      ...readFileSync('infra/stack/roles.yml', 'utf8').matchAll(/Sid: (\w+)/g),
+      ...readFileSync('infra/stack/standby.cjs', 'utf8').matchAll(/allow\(\s*'(\w+)'/g),
     ].map(([, sid]) => sid);
     expect(sids.length).toBeGreaterThan(10);
     const security = page('docs/security.md');

@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
 
-const { quotaProblem } = createRequire(import.meta.url)('../../infra/refuse.cjs') as {
+const { quotaProblem } = createRequire(import.meta.url)('../../infra/stack/preflight.cjs') as {
   readonly quotaProblem: (
     needed: number,
     held: number | null,

@@ -244,7 +244,7 @@ describe('rights', () => {
   });
 
   it('name adapters that exist', () => {
-    const named = ['infra/roles.yml', 'infra/sides.cjs', 'infra/routing.cjs'].flatMap(
+    const named = ['infra/stack/roles.yml', 'infra/stack/standby.cjs', 'infra/stack/routing-permissions.cjs'].flatMap(
       (file) => readFileSync(file, 'utf8').match(/\b[a-z-]+\.ts\b/g) ?? [],
     );
     const files = new Set(

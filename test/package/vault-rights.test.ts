@@ -21,7 +21,7 @@ interface Infra {
     network: object,
   ) => { readonly courier: { readonly reservedConcurrency: number } };
 }
-const infra = createRequire(import.meta.url)('../../infra/sides.cjs') as Infra;
+const infra = createRequire(import.meta.url)('../../infra/stack/standby.cjs') as Infra;
 
 const KEY = 'arn:aws:kms:eu-central-1:123456789012:key/1a2b';
 const fleetOf = (name: string, vault: object | null) => ({

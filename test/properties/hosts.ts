@@ -1,4 +1,4 @@
-/** SSM and the hosts behind it, which behave as infra/documents/ask-host.sh, kill-member.sh and stop-member.sh do. */
+/** SSM and the hosts behind it, which behave as infra/host/ask-host.sh, kill-member.sh and stop-member.sh do. */
 import type { Action, HostQuery, MemberAction } from '../../src/core/model/actions.ts';
 import type { CommandStatus } from '../../src/core/model/observed/commands.ts';
 import { isHostUp, isWorking, NEVER, type Node, SSM_MS } from './node.ts';

@@ -1,4 +1,4 @@
-/** The parameters by which every host document finds the member (infra/documents/owner.sh). */
+/** The parameters by which every host document finds the member (infra/host/owner.sh). */
 import type { Fleet } from '../../config/fleet.ts';
 import { isMembersPort } from '../../config/member-port.ts';
 

@@ -28,7 +28,7 @@ interface Change {
   readonly update: string;
   /** Those that neither of the two uses are not sent: DynamoDB would refuse them. */
   readonly values: Readonly<Record<string, AttributeValue | string | number | undefined>>;
-  /** To be told the item as it is then. The right to pause does not go so far (infra/roles.yml). */
+  /** To be told the item as it is then. The right to pause does not go so far (infra/stack/roles.yml). */
   readonly isTold?: true;
 }
 

@@ -28,7 +28,7 @@ import { actsStartedIn, EMPTY_TALLY, emptied, metricsOf, type Tally, tallied } f
 const SEND_DEADLINE_MS = 1_000;
 /** Custom metrics cost by the call as well; alarms look at minutes. */
 const METRICS_EVERY_MS = 60_000;
-/** Of a fleet that is looked at once a minute: its alarm for silence waits longer too (infra/alarms.cjs). */
+/** Of a fleet that is looked at once a minute: its alarm for silence waits longer too (infra/stack/alarms.cjs). */
 const FRUGAL_METRICS_EVERY_MS = 300_000;
 /** An invocation may begin a moment before its minute. */
 const EARLY_MS = 5_000;
@@ -144,7 +144,7 @@ const sendOne = async (
 
 /** With stage, region and account, a command reaches this deployment or none, whatever the folder and the credentials. */
 const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
-  // The bus is named after its stage (infra/telling.yml).
+  // The bus is named after its stage (infra/stack/notifications.yml).
   const stage = target?.stage ?? /^quorate-(.+)$/.exec(eventBus)?.[1] ?? 'prod';
   const region = target?.region ?? null;
   const account = target?.account ?? null;

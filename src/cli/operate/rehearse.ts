@@ -37,7 +37,7 @@ export interface RehearseOptions extends GlobalOptions {
 
 /** A staging fleet has it, on its group and on each instance: a person who rehearses needs rights on those alone (docs/security.md). */
 const TAG = 'quorate:rehearsal';
-/** As the host has it, too (infra/documents/hang-member.sh). */
+/** As the host has it, too (infra/host/hang-member.sh). */
 const LONGEST_MS = 600_000;
 const LOOK_MS = 1_000;
 /** With slow boots: then the newcomer has its seat, or something is wrong with the group. */

@@ -9,7 +9,7 @@ import { WrongUsage } from '../shared/options.ts';
 import { tellInvalid } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 
-/** The largest fleet: a prober looks at 50 nodes at a time, and has room for four such looks (infra/fleets.cjs). */
+/** The largest fleet: a prober looks at 50 nodes at a time, and has room for four such looks (infra/stack/fleets.cjs). */
 const NODES_MAX = 200;
 
 export interface CostOptions {

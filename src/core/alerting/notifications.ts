@@ -3,7 +3,7 @@
  * wording is in message.ts.
  *
  * Impact (core/alerting/impact.ts) always produces a message, whatever Quorate does about it. This file adds what Quorate does or is blocked from
- * doing. Alarms report that Quorate is not running (infra/alarms.cjs).
+ * doing. Alarms report that Quorate is not running (infra/stack/alarms.cjs).
  */
 
 import { isPartlyServed, requestsFailingSince } from '../diagnosis/request-failures.ts';

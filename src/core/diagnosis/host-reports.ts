@@ -19,7 +19,7 @@ import { isOtherProcess } from './timers.ts';
 
 /** SSM dispatches and reports in 3 s; a busy host takes longer. */
 export const HOST_ANSWER_MS = 10_000;
-/** The exit code of a host that refuses a kill because the process is newer than the fault (infra/documents/kill-member.sh). */
+/** The exit code of a host that refuses a kill because the process is newer than the fault (infra/host/kill-member.sh). */
 export const NEWER_PROCESS = 14;
 /** A failure is detected up to two probe rounds (at the normal interval) after it began. */
 const DETECTION_DELAY_MS = 5_000;

@@ -53,7 +53,7 @@ export const refusalForFence = (peers: Peers, seats: number): string | null => {
   return without.length === 0 ? null : `${without.join(', ')} must fence it, but cannot run SSM commands`;
 };
 
-/** A host refuses to fence more than a minority of the members (infra/documents/fence-peer.sh). */
+/** A host refuses to fence more than a minority of the members (infra/host/fence-peer.sh). */
 const FENCE_MEMBERS_MIN = 3;
 
 /** The peers that must apply the fence for all members to drop the victim. */

@@ -9,7 +9,7 @@ import type { EvictionStep } from '../model/stored/eviction.ts';
 /** Weakest first. A victim that is out of memory gives bad responses before the kill too, so each stronger sign counts anew. */
 const SIGNS: readonly string[] = ['badResponse', 'refusal', 'hostResult'];
 
-/** A host refuses a kill after its deadline, and gives the process this long to die (infra/documents/kill-member.sh). */
+/** A host refuses a kill after its deadline, and gives the process this long to die (infra/host/kill-member.sh). */
 const DIES_WITHIN_MS = 2_000;
 /** Peers drop a member this long after its connections have closed (measured). */
 const PEERS_DROP_MS = 400;

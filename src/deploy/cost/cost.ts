@@ -37,7 +37,7 @@ export interface CostLine {
 /** A fleet that is looked at once a minute and not watched in between (controller/loop.ts). */
 export const isFrugal = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
 
-/** In low-cost mode the reads would cost more than everything else together. infra/plumbing.cjs repeats this rule. */
+/** In low-cost mode the reads would cost more than everything else together. infra/stack/finalize-template.cjs repeats this rule. */
 export const readsBalancerMetrics = (fleet: Fleet): boolean => fleet.balancerMetrics ?? !isFrugal(fleet);
 
 interface Fleetwise {

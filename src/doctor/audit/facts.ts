@@ -65,7 +65,7 @@ export interface TargetGroupFacts {
   readonly healthyPercent: number;
 }
 
-/** What infra/documents/read-member.sh prints. */
+/** What infra/host/read-member.sh prints. */
 export interface HostFacts {
   readonly instanceId: InstanceId;
   readonly settings: Readonly<Record<string, string>>;

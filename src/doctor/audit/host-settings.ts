@@ -1,4 +1,4 @@
-/** The settings of hosts, JVMs and members, as infra/documents/read-member.sh prints them. */
+/** The settings of hosts, JVMs and members, as infra/host/read-member.sh prints them. */
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts, MapFacts } from './facts.ts';

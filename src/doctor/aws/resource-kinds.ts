@@ -138,7 +138,7 @@ const readConnection: Read = async ({ name }, { clients, abortSignal }) => {
   return [{ name: 'ConnectionState', deployed: 'AUTHORIZED', now: ConnectionState }];
 };
 
-/** infra/doctor-reads.cjs has the permissions for these. */
+/** infra/stack/doctor-permissions.cjs has the permissions for these. */
 export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: Read }>> = {
   'AWS::Lambda::Function': { noun: 'function', read: readFunction },
   'AWS::Events::Rule': { noun: 'rule', read: readRule },

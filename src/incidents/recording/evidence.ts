@@ -1,5 +1,5 @@
 /**
- * The evidence summary that the kill command prints (infra/documents/evidence.sh), as data. The host is not trusted: only numbers,
+ * The evidence summary that the kill command prints (infra/host/evidence.sh), as data. The host is not trusted: only numbers,
  * JVM keywords and stack frames are kept, and every list is bounded.
  */
 import * as v from 'valibot';

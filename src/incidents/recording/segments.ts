@@ -20,7 +20,7 @@ export interface Period {
 }
 
 export const DAY_MS = 86_400_000;
-/** Recordings expire when their incident leaves the history. The bucket's lifecycle rule in infra/state.yml repeats this number. */
+/** Recordings expire when their incident leaves the history. The bucket's lifecycle rule in infra/stack/state.yml repeats this number. */
 export const RETENTION_DAYS = 90;
 
 export const dayFolder = (fleet: string, atMs: number): string =>

@@ -15,7 +15,7 @@ interface Facts {
   readonly missing: string;
 }
 
-/** The thresholds of infra/documents/counters.sh: a JVM whose committed Metaspace or old generation is this full collects all the time. */
+/** The thresholds of infra/host/counters.sh: a JVM whose committed Metaspace or old generation is this full collects all the time. */
 const EXHAUSTED = 0.9;
 /** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (diagnosis/forecast/memory.ts). */
 const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;

@@ -1,4 +1,4 @@
-/** Asks one host about its member, by a read-only script (infra/discover-member.sh). */
+/** Asks one host about its member, by a read-only script (infra/host/discover-member.sh). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readAgents } from '../../../aws/inventory/agents.ts';
@@ -27,9 +27,9 @@ export interface HostReport {
 
 export const UNREAD_HOST: HostReport = { maps: [] };
 
-const SCRIPT = 'infra/discover-member.sh';
-const LIBRARIES = ['order', 'processes', 'containers', 'owner-unit', 'client-protocol'].map(
-  (name) => `infra/documents/${name}.sh`,
+const SCRIPT = 'infra/host/discover-member.sh';
+const LIBRARIES = ['command-guard', 'processes', 'containers', 'owner-unit', 'client-protocol'].map(
+  (name) => `infra/host/${name}.sh`,
 );
 const AGENTS_DEADLINE_MS = 10_000;
 

@@ -19,7 +19,7 @@ import type { HostRecord } from '../../model/stored/host-record.ts';
 const FULL_LEVEL = {
   /** A JVM cannot load another class at 83 % usage (measured), because the rest is fragmented. */
   classes: 8_000,
-  /** At this level the JVM collects garbage continuously (infra/documents/counters.sh). */
+  /** At this level the JVM collects garbage continuously (infra/host/counters.sh). */
   heap: 9_000,
   g1Old: 9_000,
 } as const;
@@ -115,7 +115,7 @@ const retainedLevelOf = (pool: Pool | null): number | null => {
     : null;
 };
 
-/** Parses the memory fields of a host report (`memory_of` in infra/documents/counters.sh); `null`: the report has none. */
+/** Parses the memory fields of a host report (`memory_of` in infra/host/counters.sh); `null`: the report has none. */
 export const memoryLevelsFromHost = (words: string): Levels | null => {
   const reported = new Map(
     [...words.matchAll(/ (classes|heap|collections|since|g1)=(free|\d{1,5})\b/g)].map(

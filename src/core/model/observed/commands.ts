@@ -7,7 +7,7 @@ import { InstanceId } from './identity.ts';
 export type CommandStatus =
   | { readonly status: 'pending' }
   | { readonly status: 'succeeded'; readonly detail: string }
-  /** The host refused or failed. `detail` is the last output line of the script in infra/documents. */
+  /** The host refused or failed. `detail` is the last output line of the script in infra/host. */
   | { readonly status: 'failed'; readonly detail: string; readonly exitCode?: number }
   | { readonly status: 'unknown'; readonly detail: string };
 

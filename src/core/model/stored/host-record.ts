@@ -5,7 +5,7 @@ import type { DataOf } from './fields.ts';
 
 const Ms = v.number();
 
-/** A host's report on the member's service, with the values of infra/documents/ask-host.sh. */
+/** A host's report on the member's service, with the values of infra/host/ask-host.sh. */
 const HostReport = v.looseObject({
   askedAtMs: Ms,
   service: v.string(),

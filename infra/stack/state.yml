@@ -53,7 +53,7 @@ Resources:
       TargetType: /AWS::EC2::Instance
       # A change becomes the default version at once; the name, which IAM knows, stays.
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/kill-member.yml)}
+      Content: ${file(infra/host/kill-member.yml)}
   FenceDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -62,7 +62,7 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/fence-peer.yml)}
+      Content: ${file(infra/host/fence-peer.yml)}
   StopDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -71,7 +71,7 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/stop-member.yml)}
+      Content: ${file(infra/host/stop-member.yml)}
   StartDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -80,7 +80,7 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/start-member.yml)}
+      Content: ${file(infra/host/start-member.yml)}
   AskDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -89,7 +89,7 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/ask-host.yml)}
+      Content: ${file(infra/host/ask-host.yml)}
   # People run it: `quorate rehearse`. No function may.
   HangDocument:
     Type: AWS::SSM::Document
@@ -99,7 +99,7 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/hang-member.yml)}
+      Content: ${file(infra/host/hang-member.yml)}
   # `quorate doctor`. It changes nothing.
   CheckDocument:
     Type: AWS::SSM::Document
@@ -109,7 +109,7 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/check-host.yml)}
+      Content: ${file(infra/host/check-host.yml)}
   # `quorate audit`, and once a day the function for alarms.
   ReadDocument:
     Type: AWS::SSM::Document
@@ -119,4 +119,4 @@ Resources:
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
-      Content: ${file(infra/documents/read-member.yml)}
+      Content: ${file(infra/host/read-member.yml)}

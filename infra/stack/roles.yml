@@ -1,5 +1,5 @@
 # Who may do what. Rights or reach, never both: the watcher acts and reaches no node, observers reach nodes and may do nothing.
-# What only fleets with a second side need is in sides.cjs. Each statement names the function that needs it. `*` stands only where AWS knows nothing narrower.
+# What only fleets with a second side need is in standby.cjs. Each statement names the function that needs it. `*` stands only where AWS knows nothing narrower.
 Resources:
   ScheduleRole:
     Type: AWS::IAM::Role
@@ -54,7 +54,7 @@ Resources:
                 Effect: Allow
                 Action: [elasticloadbalancing:DeregisterTargets, elasticloadbalancing:RegisterTargets]
                 Resource: !Sub 'arn:${AWS::Partition}:elasticloadbalancing:${AWS::Region}:${AWS::AccountId}:targetgroup/*'
-                Condition: &tagged { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/fleets.cjs):acting}' } }
+                Condition: &tagged { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):acting}' } }
               # host-commands.ts orderHosts, askHost: our own documents ...
               - Sid: OrderDocument
                 Effect: Allow
@@ -70,7 +70,7 @@ Resources:
                 Effect: Allow
                 Action: ssm:SendCommand
                 Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
-                Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/fleets.cjs):acting}' } }
+                Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):acting}' } }
               # command-results.ts readCommandResults. `*`: no resource level.
               - &killOutcome
                 Sid: KillOutcome
@@ -133,7 +133,7 @@ Resources:
                 Action: cloudwatch:PutMetricData
                 Resource: '*'
                 Condition: { StringEquals: { cloudwatch:namespace: Quorate } }
-              # balancer-metrics.ts. `*`: no resource level, and no key for the namespace. plumbing.cjs removes it if no fleet reads them.
+              # balancer-metrics.ts. `*`: no resource level, and no key for the namespace. finalize-template.cjs removes it if no fleet reads them.
               - Sid: ReadMetrics
                 Effect: Allow
                 Action: cloudwatch:GetMetricData
@@ -228,8 +228,8 @@ Resources:
                 Effect: Allow
                 Action: ec2:DescribeInstanceAttribute
                 Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
-                Condition: { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/fleets.cjs):known}' } }
-              # resource-kinds.ts, subnets.ts and the audit. infra/doctor-reads.cjs adds the stack's other resources.
+                Condition: { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):known}' } }
+              # resource-kinds.ts, subnets.ts and the audit. infra/stack/doctor-permissions.cjs adds the stack's other resources.
               - Sid: SeeFunctions
                 Effect: Allow
                 Action: [lambda:GetFunctionConcurrency, lambda:GetFunctionConfiguration]
@@ -244,7 +244,7 @@ Resources:
                 Effect: Allow
                 Action: ssm:SendCommand
                 Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
-                Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/fleets.cjs):known}' } }
+                Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):known}' } }
               # exercise-call.ts.
               - Sid: Exercise
                 Effect: Allow
@@ -423,11 +423,11 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # The schedules of infra/fleets.cjs.
+              # The schedules of infra/stack/fleets.cjs.
               - Sid: Tick
                 Effect: Allow
                 Action: lambda:InvokeFunction
-                Resource: ${file(infra/fleets.cjs):scheduled}
+                Resource: ${file(infra/stack/fleets.cjs):scheduled}
               - Sid: Undelivered
                 Effect: Allow
                 Action: sqs:SendMessage

@@ -76,6 +76,6 @@ mainSteps:
       # Each of three ways may wait for its proof, at most about 25 s together.
       timeoutSeconds: '60'
       runCommand:
-        - ${file(infra/documents/order.sh)}
-        - ${file(infra/documents/fence-ways.sh)}
-        - ${file(infra/documents/fence-peer.sh)}
+        - ${file(infra/host/command-guard.sh)}
+        - ${file(infra/host/fence-methods.sh)}
+        - ${file(infra/host/fence-peer.sh)}

@@ -3,9 +3,9 @@
  * permissions boundary, and a trial without reserved concurrency. It is a plugin that changes the finished template, so that no new role or function can be forgotten.
  */
 const { createHash } = require('node:crypto');
-const doctorReads = require('./doctor-reads.cjs');
+const doctorReads = require('./doctor-permissions.cjs');
 const { isFrugal } = require('./alarms.cjs');
-const { readBuilt } = require('./refuse.cjs');
+const { readBuilt } = require('./preflight.cjs');
 
 const GROUP = 'ProbersSecurityGroup';
 const GROUP_ID = { 'Fn::GetAtt': [GROUP, 'GroupId'] };

@@ -1,8 +1,8 @@
 # SSM command document. Parameters are data and never text of the script: environment variables, patterns besides.
 schemaVersion: '2.2'
 description: >-
-  Quorate: stops the cluster member on this instance in good order, proves it, and keeps it from starting again. Refuses
-  what is late, meant for another instance, or older than an earlier order. Kills no process.
+  Quorate: kills the cluster member on this instance and proves it. Refuses what is late, meant for another instance,
+  older than an earlier order, or aimed at a process that started after the fault.
 parameters:
   InstanceId:
     type: String
@@ -19,10 +19,10 @@ parameters:
     description: Milliseconds since the epoch after which the order is refused.
     allowedPattern: '^[0-9]{13}$'
     interpolationType: ENV_VAR
-  StopMs:
+  StartedBefore:
     type: String
-    description: How long the member may take, in milliseconds, at most 15 minutes.
-    allowedPattern: '^([0-9]{1,5}|[1-8][0-9]{5}|900000)$'
+    description: Milliseconds since the epoch; a process that started later is not the one that misbehaved.
+    allowedPattern: '^[0-9]{13}$'
     interpolationType: ENV_VAR
   Service:
     type: String
@@ -40,20 +40,34 @@ parameters:
     default: 'no'
     allowedPattern: '^(yes|no)$'
     interpolationType: ENV_VAR
+  CaptureMs:
+    type: String
+    description: How long evidence may be gathered before the kill, in milliseconds.
+    allowedPattern: '^[0-9]{1,4}$'
+    interpolationType: ENV_VAR
+  IfSilentAt:
+    type: String
+    description: Milliseconds since the epoch; the host waits until then, and kills only a member that is silent and idle. 0 kills at once.
+    default: '0'
+    allowedPattern: '^(0|[0-9]{13})$'
+    interpolationType: ENV_VAR
 mainSteps:
   - action: aws:runShellScript
-    name: stopMember
+    name: killMember
     precondition:
       StringEquals: [platformType, Linux]
     inputs:
-      # The longest StopMs, and what comes before and after it.
-      timeoutSeconds: '930'
+      # Capture, kill, proof and mask take at most about 20 s together, and the wait for IfSilentAt 10 s.
+      timeoutSeconds: '40'
       runCommand:
-        - ${file(infra/documents/order.sh)}
-        - ${file(infra/documents/processes.sh)}
-        - ${file(infra/documents/containers.sh)}
-        - ${file(infra/documents/owner.sh)}
-        - ${file(infra/documents/owner-unit.sh)}
-        - ${file(infra/documents/owner-container.sh)}
-        - ${file(infra/documents/owner-process.sh)}
-        - ${file(infra/documents/stop-member.sh)}
+        - ${file(infra/host/command-guard.sh)}
+        - ${file(infra/host/processes.sh)}
+        - ${file(infra/host/containers.sh)}
+        - ${file(infra/host/owner.sh)}
+        - ${file(infra/host/owner-unit.sh)}
+        - ${file(infra/host/owner-container.sh)}
+        - ${file(infra/host/owner-process.sh)}
+        - ${file(infra/host/counters.sh)}
+        - ${file(infra/host/evidence.sh)}
+        - ${file(infra/host/witness.sh)}
+        - ${file(infra/host/kill-member.sh)}

@@ -2,12 +2,12 @@
  * What the template takes from the fleets file, by way of dist/fleets.json: so that schedules and rights are those of
  * the fleets in the bundles. CommonJS, because that is what the Serverless Framework loads.
  */
-const announcing = require('./announcing.cjs');
+const announcing = require('./webhooks.cjs');
 const { fleetAlarms, isFrugal, proberAlarms } = require('./alarms.cjs');
 const { aliasArnOf, aliasesOf } = require('./checks-alias.cjs');
 const dashboardOf = require('./dashboard.cjs');
-const { readBuilt } = require('./refuse.cjs');
-const { courierName, couriers, sideResources } = require('./sides.cjs');
+const { readBuilt } = require('./preflight.cjs');
+const { courierName, couriers, sideResources } = require('./standby.cjs');
 
 /** No tag has this value: parentheses are not allowed in a fleet's name. */
 const NO_FLEET = '(no fleet acts)';
@@ -128,7 +128,7 @@ module.exports = async ({ resolveVariable }) => {
       alarm: 2 * fleets.length,
       // Two people at once; a third one has to repeat the command.
       people: 2,
-      // Doctor warns of a stack whose reservations plumbing.cjs has removed.
+      // Doctor warns of a stack whose reservations finalize-template.cjs has removed.
       kind: deploy.reserveConcurrency === false ? 'shared' : 'reserved',
     },
     tags: { app: 'quorate', ...deploy.tags },

@@ -4,12 +4,12 @@
  */
 
 const { aliasArnOf } = require('./checks-alias.cjs');
-const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routing.cjs');
+const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routing-permissions.cjs');
 
 const LEADERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
 const COURIER = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] };
 
-/** On groups, by the tag of a fleet that acts; on what leads users, as routing.cjs says. */
+/** On groups, by the tag of a fleet that acts; on what leads users, as routing-permissions.cjs says. */
 const leadStatements = (moving) => {
   const tagged = taggedAs(moving);
   return [

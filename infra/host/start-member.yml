@@ -43,11 +43,11 @@ mainSteps:
     inputs:
       timeoutSeconds: '45'
       runCommand:
-        - ${file(infra/documents/order.sh)}
-        - ${file(infra/documents/processes.sh)}
-        - ${file(infra/documents/containers.sh)}
-        - ${file(infra/documents/owner.sh)}
-        - ${file(infra/documents/owner-unit.sh)}
-        - ${file(infra/documents/owner-container.sh)}
-        - ${file(infra/documents/owner-process.sh)}
-        - ${file(infra/documents/start-member.sh)}
+        - ${file(infra/host/command-guard.sh)}
+        - ${file(infra/host/processes.sh)}
+        - ${file(infra/host/containers.sh)}
+        - ${file(infra/host/owner.sh)}
+        - ${file(infra/host/owner-unit.sh)}
+        - ${file(infra/host/owner-container.sh)}
+        - ${file(infra/host/owner-process.sh)}
+        - ${file(infra/host/start-member.sh)}

@@ -1,4 +1,4 @@
-# The alarm of the deployment as a whole; those of fleets and probers come from infra/alarms.cjs.
+# The alarm of the deployment as a whole; those of fleets and probers come from infra/stack/alarms.cjs.
 Resources:
   # An invocation that failed, a tick that could not be delivered, an event that grew too old. Who has read them empties it.
   UndeliveredAlarm:

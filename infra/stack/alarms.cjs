@@ -95,7 +95,7 @@ const isFrugal = ({ policy }) => policy.tickEveryMs >= 60_000;
 /** `quorum-at-risk` -> `QuorumAtRisk`. */
 const pascal = (text) => text.replaceAll(/(^|-)([a-z])/g, (_, _dash, letter) => letter.toUpperCase());
 
-/** The rules in announcing.cjs select alarms by the start of their description. A name's prefix would also match the stage `prod-2`. */
+/** The rules in webhooks.cjs select alarms by the start of their description. A name's prefix would also match the stage `prod-2`. */
 const told = (stack, name, properties) => ({
   Type: 'AWS::CloudWatch::Alarm',
   Properties: {

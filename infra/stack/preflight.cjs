@@ -6,7 +6,7 @@ const { createHash } = require('node:crypto');
 const { existsSync, readFileSync } = require('node:fs');
 const { join, resolve } = require('node:path');
 
-const SERVICE = resolve(__dirname, '..');
+const SERVICE = resolve(__dirname, '../..');
 const BUILT = join(SERVICE, 'dist', 'fleets.json');
 
 /** What the bundles were built for; `null`: nothing was built. */

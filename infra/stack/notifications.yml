@@ -17,7 +17,7 @@ Resources:
         Principal: { AWS: '*' }
         Action: events:PutEvents
         Resource: !GetAtt Bus.Arn
-        Condition: { ArnNotEquals: { aws:PrincipalArn: '${file(infra/fleets.cjs):watchers}' } }
+        Condition: { ArnNotEquals: { aws:PrincipalArn: '${file(infra/stack/fleets.cjs):watchers}' } }
   # Subscribe an address, a chat or a pager: aws sns subscribe --topic-arn (output PeopleTopic) ...
   PeopleTopic:
     Type: AWS::SNS::Topic

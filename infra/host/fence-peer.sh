@@ -1,5 +1,5 @@
 # Makes this host refuse one peer of its member, or stop refusing it, and proves it. Run by the SSM agent as root on
-# the hosts of the core, behind order.sh and fence-ways.sh, when the victim's own host does not execute orders.
+# the hosts of the core, behind command-guard.sh and fence-methods.sh, when the victim's own host does not execute orders.
 #
 # Its own exit codes:
 #
