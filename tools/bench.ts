@@ -1,8 +1,8 @@
 /** `npm run bench`: measures every figure that the project publishes. `--help` tells how to play a part of it. */
 import { resolve } from 'node:path';
-import { createPackages, packageQuorate } from '../lab/packages.ts';
-import { prepare } from '../lab/prepare.ts';
-import { canRehearse } from '../lab/rehearse.ts';
+import { canRehearse } from '../lab/run/launch.ts';
+import { createPackages, packageQuorate } from '../lab/setup/packages.ts';
+import { prepare } from '../lab/setup/prepare.ts';
 import { timeCommand } from './bench/commands.ts';
 import { describeMachine } from './bench/machine.ts';
 import { commandOf, type Options, readOptions, USAGE } from './bench/options.ts';

@@ -2,7 +2,7 @@
 import { readFile } from 'node:fs/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
-import { findBrowser } from '../lab/tools.ts';
+import { findBrowser } from '../lab/setup/tools.ts';
 import { pageOf } from '../src/cli/incidents/report.ts';
 import { readRecording } from '../src/incidents/recording/read.ts';
 import { reportOf } from '../src/incidents/report/summary.ts';

@@ -1,10 +1,10 @@
 /** `npm run demo:record [-- SCENARIO]`: plays the demo's scenarios in the lab, and replaces their recordings and the README's picture. */
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
-import { createPackages } from '../lab/packages.ts';
-import { canRehearse, rehearseWithFiles } from '../lab/rehearse.ts';
+import { shortcomings } from '../lab/measure/verdict.ts';
+import { canRehearse, rehearseWithFiles } from '../lab/run/launch.ts';
 import { heartbeatOf, packageOf } from '../lab/scenarios/all.ts';
-import { shortcomings } from '../lab/verdict.ts';
+import { createPackages } from '../lab/setup/packages.ts';
 import { DEMOS } from '../src/cli/incidents/commands.ts';
 import { HOME } from '../src/deploy/home.ts';
 import { takePicture } from './demo-picture.ts';

@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs';
 import { join, matchesGlob, relative } from 'node:path';
 import { Command } from 'commander';
-import { PATHS } from '../lab/paths.ts';
+import { PATHS } from '../lab/setup/paths.ts';
 import { type Job, jobsUpTo } from './test/jobs.ts';
 import { CHECKOUT } from './test/projects.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';

@@ -1,6 +1,6 @@
 /** How the checks look at hosts from the router, with deadlines. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PLAN } from '../parts.ts';
+import { PLAN } from '../run/interfaces.ts';
 
 const ASK_DEADLINE_MS = 1_000;
 const POLL_MS = 100;

@@ -1,9 +1,9 @@
 /** One of the members hangs, and the document that fences runs on the master alone. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createFaults } from '../faults.ts';
-import type { LabHypervisor } from '../host/hypervisor.ts';
-import type { Network } from '../network.ts';
-import { type HostSpec, PLAN, type ScriptResult } from '../parts.ts';
+import { createFaults } from '../hosts/faults.ts';
+import type { LabHypervisor } from '../hosts/hypervisor.ts';
+import { type HostSpec, PLAN, type ScriptResult } from '../run/interfaces.ts';
+import type { Network } from '../sandbox/network.ts';
 import { listed, until } from './ask.ts';
 
 /** Long enough for a fence that does not work to show: the hung member stays for 300 s. */

@@ -6,11 +6,11 @@ import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { run } from '../command.ts';
-import { createHypervisor, type LabHypervisor } from '../host/hypervisor.ts';
-import { createNetwork } from '../network.ts';
-import { type HostSpec, NAMESPACES, PLAN } from '../parts.ts';
-import { findJdk } from '../tools.ts';
+import { createHypervisor, type LabHypervisor } from '../hosts/hypervisor.ts';
+import { type HostSpec, NAMESPACES, PLAN } from '../run/interfaces.ts';
+import { run } from '../sandbox/command.ts';
+import { createNetwork } from '../sandbox/network.ts';
+import { findJdk } from '../setup/tools.ts';
 import { listed, listedByAge, until } from './ask.ts';
 import { type FenceResult, fenceOne } from './fence.ts';
 

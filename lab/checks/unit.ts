@@ -4,9 +4,9 @@
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import type { UnitSettings } from '../host/host.ts';
-import { createHypervisor, type LabHypervisor } from '../host/hypervisor.ts';
-import { createNetwork } from '../network.ts';
+import type { UnitSettings } from '../hosts/host.ts';
+import { createHypervisor, type LabHypervisor } from '../hosts/hypervisor.ts';
+import { createNetwork } from '../sandbox/network.ts';
 
 /** Prints one line a case: the words that `show` has for the unit afterwards. */
 const SCRIPT = `

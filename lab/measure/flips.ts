@@ -1,5 +1,5 @@
 /** How often users were moved from one side to the other, as their own calls tell. Pure. */
-import type { Call } from '../clients/call.ts';
+import type { Call } from '../traffic/clients/call.ts';
 
 /**
  * Calls that were under way while users were moved may end on the side they began on: a flip needs a call that began after

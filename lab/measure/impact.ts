@@ -1,5 +1,5 @@
 /** What a fault cost the users, over the whole run. Pure. */
-import type { Call, Census, Session } from '../clients/call.ts';
+import type { Call, Census, Session } from '../traffic/clients/call.ts';
 import { mitigatedAt } from './mitigation.ts';
 import type { ScenarioResult } from './result.ts';
 

@@ -1,5 +1,5 @@
 /** From what a scenario left behind to its result. Pure. Times come in since the epoch and go out from the scenario's start. */
-import type { Call, Census } from '../clients/call.ts';
+import type { Call, Census } from '../traffic/clients/call.ts';
 import { impactOf } from './impact.ts';
 import { mitigatedAt } from './mitigation.ts';
 import type { ScenarioResult } from './result.ts';

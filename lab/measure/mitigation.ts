@@ -1,5 +1,5 @@
 /** When users' calls succeed again. */
-import type { Call } from '../clients/call.ts';
+import type { Call } from '../traffic/clients/call.ts';
 
 const CALM_MS = 3_000;
 

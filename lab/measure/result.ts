@@ -1,8 +1,8 @@
 /** The file format of a scenario's result (`npm run lab -- SCENARIO --json FILE`): exact names, checked when it is written. */
 import { writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
-import { CONTROLLERS } from '../controllers.ts';
-import { HOST_KINDS } from '../host/kinds.ts';
+import { HOST_KINDS } from '../hosts/kinds.ts';
+import { CONTROLLERS } from '../run/controllers.ts';
 import type { Rule } from '../user-judge/view.ts';
 
 export const PROFILES = ['careful', 'balanced', 'eager', 'fast'] as const;

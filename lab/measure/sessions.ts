@@ -1,5 +1,5 @@
 /** What became of the sessions that were open when the fault struck. */
-import type { Census, Session } from '../clients/call.ts';
+import type { Census, Session } from '../traffic/clients/call.ts';
 import type { ScenarioResult } from './result.ts';
 
 export interface SessionTruth {

@@ -1,5 +1,5 @@
 /** Whether SSM confirmed a kill too late for a restart, by the emulator's own times. Pure. */
-import type { Invocation } from '../cloud/ssm/ssm-command.ts';
+import type { Invocation } from '../aws/ssm/ssm-command.ts';
 
 /** The manual's default of `fenceAfter`. A member that is fenced is replaced, and not restarted. */
 export const FENCE_AFTER_MS = 4_000;

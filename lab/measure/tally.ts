@@ -1,5 +1,5 @@
 /** Users' calls of the last second, for the live story. */
-import type { Call } from '../clients/call.ts';
+import type { Call } from '../traffic/clients/call.ts';
 
 export interface UsersView {
   /** Calls that came back. */

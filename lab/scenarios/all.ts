@@ -1,7 +1,7 @@
 /** Every scenario there is, by theme. */
-import type { Line } from '../lines.ts';
-import { NEWEST } from '../lines.ts';
-import type { Wanted } from '../packages.ts';
+import type { Line } from '../apps/release-lines.ts';
+import { NEWEST } from '../apps/release-lines.ts';
+import type { Wanted } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
 import { BOUNDED_HARM } from './bounded-harm.ts';
 import { CUT_OFF } from './cut-off.ts';
@@ -10,10 +10,10 @@ import { DISTURBED } from './disturbed.ts';
 import { doctorFindsMistakes } from './doctor.ts';
 import { DOORS } from './doors.ts';
 import { ec2Terminates, ec2TerminatesSuspended } from './ec2-terminates.ts';
+import { MOVING } from './failover.ts';
 import { HOST } from './host.ts';
 import { IMPACT } from './impact.ts';
 import { INCIDENT } from './incident.ts';
-import { MOVING } from './moving.ts';
 import { databaseDown } from './outage.ts';
 import { PAGED } from './paged.ts';
 import { QUORUM } from './quorum.ts';
@@ -21,11 +21,11 @@ import { RESTARTED } from './restarted.ts';
 import { RESTARTS } from './restarts.ts';
 import type { Scenario, Theme } from './scenario.ts';
 import { SINGLE_NODE } from './single-node.ts';
+import { totalLossVault } from './snapshots.ts';
 import { SPARE } from './spare.ts';
 import { SSM } from './ssm.ts';
 import { TAKEN_OUT } from './taken-out.ts';
 import { TOGETHER } from './together.ts';
-import { totalLossVault } from './vault.ts';
 
 const replacing = (scenarios: readonly Scenario[]): readonly Scenario[] =>
   scenarios.map((scenario) => ({ ...scenario, replaces: true }));

@@ -5,13 +5,13 @@ import {
   makeSticky,
   requireLogin,
   routeByFirstRule,
-} from '../cloud/world/balancer-set-ups.ts';
-import { PLAN } from '../parts.ts';
+} from '../aws/world/balancer-set-ups.ts';
+import { PLAN } from '../run/interfaces.ts';
 import { calls, said } from './evidence.ts';
-import { plannedMove } from './moving.ts';
+import { plannedMove } from './failover.ts';
 import { quorumLoss } from './quorum.ts';
 import type { Played, Scenario } from './scenario.ts';
-import { moved } from './sides.ts';
+import { moved } from './standby.ts';
 
 const DIRECTLY = 'nodes verified directly, because';
 

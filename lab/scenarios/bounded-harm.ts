@@ -1,12 +1,12 @@
 /** Faults that look like sick members, but where replacing members would destroy data. A wrong diagnosis may cost one member and no session. */
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
 import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
 import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
 import { all } from './quorum.ts';
 import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
-import { isSettled, leftovers } from './sides.ts';
+import { isSettled, leftovers } from './standby.ts';
 
 const everyone = ({ victims, peers }: Cast): readonly Node[] => [...victims, ...peers];
 

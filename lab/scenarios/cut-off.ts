@@ -1,7 +1,7 @@
 /** Links are cut, so that members or probers do not see each other: what they say of those beyond must cost no member that works. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NAMESPACES, type Zone } from '../parts.ts';
-import type { Stage } from '../stage/stage.ts';
+import { NAMESPACES, type Zone } from '../run/interfaces.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { said, soon } from './evidence.ts';
 import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';

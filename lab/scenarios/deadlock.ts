@@ -1,13 +1,13 @@
 /** A deadlock takes the quorum for good. Quorate fails over, and keeps the old members until an operator retires them. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { STANDBY } from '../cloud/world/world.ts';
-import { actsOf } from '../stage/controller-acts.ts';
-import type { Stage } from '../stage/stage.ts';
+import { STANDBY } from '../aws/world/world.ts';
+import { actsOf } from '../run/stage/controller-acts.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { soon } from './evidence.ts';
 import { mailed, paged } from './notifications.ts';
 import { all, quorumLoss } from './quorum.ts';
 import { at, type Cast, type Played, type Scenario } from './scenario.ts';
-import { isSettled, moved } from './sides.ts';
+import { isSettled, moved } from './standby.ts';
 import { type } from './typed.ts';
 
 /** The default is 5 min. This is still longer than an ordinary failover waits (5 s of tolerance and 10 s of confirmation). */

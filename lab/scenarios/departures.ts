@@ -4,20 +4,20 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { StartInstanceRefreshCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
-import { carryOut } from '../aws-cli.ts';
-import { findGroup } from '../cloud/autoscaling/auto-scaling.ts';
-import type { Group } from '../cloud/autoscaling/group.ts';
-import { fullestFirst } from '../cloud/autoscaling/group-choice.ts';
-import { SPOT_NOTICE_MS } from '../cloud/ec2/spot.ts';
-import { AWS_PACE } from '../cloud/pace.ts';
-import { changeUserData, GROUP } from '../cloud/world/world.ts';
-import { readUserData } from '../host/user-data.ts';
+import { findGroup } from '../aws/autoscaling/auto-scaling.ts';
+import type { Group } from '../aws/autoscaling/group.ts';
+import { fullestFirst } from '../aws/autoscaling/group-choice.ts';
+import { carryOut } from '../aws/cli-commands.ts';
+import { SPOT_NOTICE_MS } from '../aws/ec2/spot.ts';
+import { AWS_PACE } from '../aws/pace.ts';
+import { changeUserData, GROUP } from '../aws/world/world.ts';
+import { readUserData } from '../hosts/user-data.ts';
 import { forcedLogouts } from '../measure/sessions.ts';
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { calls, onlyActs, ordered, soon } from './evidence.ts';
 import { notPaged, paged } from './notifications.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
-import { leftovers } from './sides.ts';
+import { leftovers } from './standby.ts';
 
 const LOOK_EVERY_MS = 200;
 

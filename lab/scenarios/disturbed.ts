@@ -1,8 +1,8 @@
 /** A member hangs, and AWS's interfaces or the controller itself fail as well. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeInstanceRefreshesCommand, StartInstanceRefreshCommand } from '@aws-sdk/client-auto-scaling';
-import { GROUP } from '../cloud/world/world.ts';
-import { isWhole, type Stage } from '../stage/stage.ts';
+import { GROUP } from '../aws/world/world.ts';
+import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { calls, controllerOf, KILL, kills, LADDER, once, type Step, said, soon, wake } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';

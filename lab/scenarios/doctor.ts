@@ -4,11 +4,11 @@ import { once } from 'node:events';
 import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fleetsFileOf, PATHS } from '../paths.ts';
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { fleetsFileOf, PATHS } from '../setup/paths.ts';
 import { type Examined, IN_AWS, IN_NETWORK, playRound } from './mistakes.ts';
 import type { Played, Scenario } from './scenario.ts';
-import { leftovers } from './sides.ts';
+import { leftovers } from './standby.ts';
 import { ENVIRONMENT, type } from './typed.ts';
 
 const PREFIX = 'quorate-prod';

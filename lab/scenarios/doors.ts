@@ -1,6 +1,6 @@
 /** The schedule is down and there is no watcher: the loop is begun by an alarm, or by a person. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { functionOf, kills, LADDER, once, ordered, type Step, soon, wake } from './evidence.ts';
 import { command, commandUntilDone, UNDER_WAY } from './people.ts';
 import type { Cast, Scenario } from './scenario.ts';

@@ -1,12 +1,12 @@
 /** EC2 ends instances, as after a Spot interruption. Auto Scaling lists them as in service until it notices, two minutes later. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { actsOf } from '../stage/controller-acts.ts';
-import type { Stage } from '../stage/stage.ts';
+import { actsOf } from '../run/stage/controller-acts.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { once } from './evidence.ts';
 import { all, totalLoss } from './quorum.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
-import { isSettled, leftovers, moved } from './sides.ts';
+import { isSettled, leftovers, moved } from './standby.ts';
 
 const terminateVictims: Scenario['strike'] = async ({ region }, { victims }) => {
   const InstanceIds = victims.map(({ instanceId }) => instanceId);
@@ -42,7 +42,7 @@ export const ec2Terminates: Scenario = {
   expect: (played) => [...failedOverInTime(played), ...moved(played)],
 };
 
-/** Auto Scaling alone launches after 132 s: 120 s to notice, and 12 s to act (cloud/pace.ts). */
+/** Auto Scaling alone launches after 132 s: 120 s to notice, and 12 s to act (aws/pace.ts). */
 const LAUNCH_WITHIN_MS = 140_000;
 /** The database is down for longer than that, so that Quorate has no reason to resume the health checks before. */
 const DATABASE_DOWN_MS = 150_000;

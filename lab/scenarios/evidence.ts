@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import type { JournalEntry } from '../cloud/gateway/journal.ts';
-import type { Invocation } from '../cloud/ssm/ssm.ts';
-import { mustRun } from '../command.ts';
-import { actsOf } from '../stage/controller-acts.ts';
-import type { Stage } from '../stage/stage.ts';
+import type { JournalEntry } from '../aws/gateway/journal.ts';
+import type { Invocation } from '../aws/ssm/ssm.ts';
+import { actsOf } from '../run/stage/controller-acts.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { mustRun } from '../sandbox/command.ts';
 import type { Played } from './scenario.ts';
 
 /** A call that changes something: faults are put on it, and the journal is searched for it. */

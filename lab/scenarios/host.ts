@@ -1,8 +1,8 @@
 /** A host goes bad or away, and with it the way to its member. */
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { loseOrders } from './commands.ts';
 import { commands, each, fenced, named, noFenceLeft, once, ordered } from './evidence.ts';
-import { loseOrders } from './orders.ts';
 import { at, type Cast, FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 /** Not a packet gets through any more, SSM's included. */

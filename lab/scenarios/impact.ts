@@ -1,8 +1,8 @@
 /** Users suffer, but evicting a member would not help. Quorate must measure the impact and report it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunInstancesCommand } from '@aws-sdk/client-ec2';
-import { CLUSTER, changeUserData, GROUP } from '../cloud/world/world.ts';
-import { isWhole, type Stage } from '../stage/stage.ts';
+import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
+import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { SAYS_LOSS, SAYS_REQUESTS_FAIL } from '../user-judge/phrases.ts';
 import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
 import { isResolved, mailed, paged, resolved } from './notifications.ts';
@@ -10,8 +10,8 @@ import { nothingReplaced } from './outage.ts';
 import { all, notMoved } from './quorum.ts';
 import { onHost } from './restarts.ts';
 import { at, type Scenario } from './scenario.ts';
-import { isSettled } from './sides.ts';
 import { hang } from './single-node.ts';
+import { isSettled } from './standby.ts';
 
 const THREE = 3;
 const JOINED_WITHIN_MS = 120_000;

@@ -5,10 +5,10 @@ import { LambdaClient } from '@aws-sdk/client-lambda';
 import { SchedulerClient } from '@aws-sdk/client-scheduler';
 import { SNSClient } from '@aws-sdk/client-sns';
 import { SQSClient } from '@aws-sdk/client-sqs';
-import { PERSON_KEY } from '../cloud/gateway/clients.ts';
-import type { Region } from '../cloud/region.ts';
-import { GROUP, type World } from '../cloud/world/world.ts';
-import { PLAN } from '../parts.ts';
+import { PERSON_KEY } from '../aws/gateway/clients.ts';
+import type { Region } from '../aws/region.ts';
+import { GROUP, type World } from '../aws/world/world.ts';
+import { PLAN } from '../run/interfaces.ts';
 
 /** A deployment in the lab's region. */
 export interface Site {

@@ -12,7 +12,7 @@ import { ModifyTargetGroupCommand } from '@aws-sdk/client-elastic-load-balancing
 import { DeauthorizeConnectionCommand, DisableRuleCommand, UpdateConnectionCommand } from '@aws-sdk/client-eventbridge';
 import { PutFunctionConcurrencyCommand } from '@aws-sdk/client-lambda';
 import { GetScheduleCommand, UpdateScheduleCommand } from '@aws-sdk/client-scheduler';
-import { GROUP, STANDBY } from '../cloud/world/world.ts';
+import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { clientsOf, instanceOf, type Mistake, type Site } from './mistake.ts';
 
 /** The name that the lab gives a resource of a template that it deploys at once. */

@@ -17,10 +17,10 @@ import {
 import { RemoveTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { DeleteRolePolicyCommand, PutRolePolicyCommand } from '@aws-sdk/client-iam';
 import { SendMessageCommand } from '@aws-sdk/client-sqs';
-import { carryOut } from '../aws-cli.ts';
-import { GROUP, STANDBY } from '../cloud/world/world.ts';
-import { toService } from '../cloud/world/world-security.ts';
-import { PLAN } from '../parts.ts';
+import { carryOut } from '../aws/cli-commands.ts';
+import { GROUP, STANDBY } from '../aws/world/world.ts';
+import { toService } from '../aws/world/world-security.ts';
+import { PLAN } from '../run/interfaces.ts';
 import { clientsOf, instanceOf, type Mistake, type Site } from './mistake.ts';
 import { IN_LAUNCH, IN_SAFETY, IN_STACK } from './mistakes-unseen.ts';
 

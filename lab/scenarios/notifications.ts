@@ -3,7 +3,7 @@
  * key facts and not for sentences, so that the wording can change.
  */
 import * as v from 'valibot';
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
 
 /** The part of a stage that records notifications. */
 export interface Inboxes {

@@ -3,8 +3,8 @@ import { onlyActs } from './evidence.ts';
 import { isToldOver, LAST, told } from './paged.ts';
 import { all } from './quorum.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
-import { leftovers } from './sides.ts';
 import { isResumed } from './single-node.ts';
+import { leftovers } from './standby.ts';
 
 /** Twice as long as it takes until people are told. */
 const OUTAGE_MS = 60_000;

@@ -2,11 +2,11 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
-import { CLUSTER, changeUserData, GROUP } from '../cloud/world/world.ts';
-import { PLAN } from '../parts.ts';
-import type { Stage } from '../stage/stage.ts';
+import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
+import { PLAN } from '../run/interfaces.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { documentsOf } from './commands.ts';
 import { soon } from './evidence.ts';
-import { documentsOf } from './orders.ts';
 import { all, quorumLoss } from './quorum.ts';
 import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';

@@ -1,8 +1,8 @@
 /** What people order, by the packaged function, and how they are answered. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FLEET } from '../cloud/world/world-balancing.ts';
-import type { Stage } from '../stage/stage.ts';
+import { FLEET } from '../aws/world/world-balancing.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { functionOf } from './evidence.ts';
 
 export interface Request {

@@ -1,7 +1,7 @@
 /** The cluster cannot be saved by evictions, or is gone: a new one takes over, or it is repaired or rebuilt where it is. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CLUSTER, changeUserData, GROUP, STANDBY } from '../cloud/world/world.ts';
-import type { Stage } from '../stage/stage.ts';
+import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import {
   at,
   type Cast,
@@ -11,7 +11,7 @@ import {
   type Scenario,
   TOTAL_LOSS_GOAL_MS,
 } from './scenario.ts';
-import { isSettled, leftovers, moved } from './sides.ts';
+import { isSettled, leftovers, moved } from './standby.ts';
 
 const MAJORITY_OF_THREE = 2;
 /** Boot, copy, switch, drain, and until the old side is gone. */

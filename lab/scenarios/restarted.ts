@@ -1,12 +1,12 @@
 /** Quorate starts a member again on its own host, and replaces the instance only if that does not last. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actsOf, wasStarted } from '../stage/controller-acts.ts';
-import { isWhole, type Stage } from '../stage/stage.ts';
+import { actsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { kills, once, ordered, soon } from './evidence.ts';
 import { totalLoss } from './quorum.ts';
 import { at, type Scenario } from './scenario.ts';
-import { leftovers } from './sides.ts';
 import { hang } from './single-node.ts';
+import { leftovers } from './standby.ts';
 
 const THREE = 3;
 const LOOK_EVERY_MS = 200;

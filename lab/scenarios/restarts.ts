@@ -1,7 +1,7 @@
 /** A member's process is started again on its host. That costs the others nothing: it may leave the load balancer, and no more. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actsOf } from '../stage/controller-acts.ts';
-import { isWhole, type Stage } from '../stage/stage.ts';
+import { actsOf } from '../run/stage/controller-acts.ts';
+import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { onlyActs, SETTING_ASIDE } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 

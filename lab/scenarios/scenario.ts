@@ -1,10 +1,11 @@
 /** What a scenario is: which member it strikes, how, and what is expected of a controller. */
-import type { Call, Census } from '../clients/call.ts';
-import type { ClientsOptions } from '../clients/clients.ts';
-import type { WorldOptions } from '../cloud/world/world.ts';
-import type { Line } from '../lines.ts';
+
+import type { Line } from '../apps/release-lines.ts';
+import type { WorldOptions } from '../aws/world/world.ts';
 import type { ScenarioResult } from '../measure/result.ts';
-import type { Stage } from '../stage/stage.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import type { Call, Census } from '../traffic/clients/call.ts';
+import type { ClientsOptions } from '../traffic/clients/clients.ts';
 
 /** A node of the fleet, by the names that AWS gives it. */
 export interface Node {

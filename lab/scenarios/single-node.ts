@@ -1,7 +1,7 @@
 /** A member goes bad, and its host does what it is told. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actsOf } from '../stage/controller-acts.ts';
-import type { Stage } from '../stage/stage.ts';
+import { actsOf } from '../run/stage/controller-acts.ts';
+import type { Stage } from '../run/stage/stage.ts';
 import { kills, named, once, ordered } from './evidence.ts';
 import { fullCollection } from './real-gc.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';

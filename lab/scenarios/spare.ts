@@ -1,7 +1,7 @@
 /** No member may be touched: what looks bad passes by itself, sits elsewhere, or is no fault at all. */
 import { SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
-import { GROUP } from '../cloud/world/world.ts';
-import { NAMESPACES } from '../parts.ts';
+import { GROUP } from '../aws/world/world.ts';
+import { NAMESPACES } from '../run/interfaces.ts';
 import { named, said } from './evidence.ts';
 import { realGc } from './real-gc.ts';
 import { at, type Played, type Scenario } from './scenario.ts';

@@ -1,7 +1,7 @@
 /** A member hangs, and SSM does not do its part: the host of the victim, or of a peer, executes nothing, or too late. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { failFences, holdKills } from './commands.ts';
 import { commands, fenced, KILL, kills, noFenceLeft, once, ordered, soon } from './evidence.ts';
-import { failFences, holdKills } from './orders.ts';
 import { FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 

@@ -1,11 +1,11 @@
 /** A person stops Quorate in the middle of an eviction, with nothing but the AWS CLI. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { printedCommand, updateItemByHand } from '../aws-cli.ts';
-import type { JournalEntry } from '../cloud/gateway/journal.ts';
-import { FLEET } from '../cloud/world/world-balancing.ts';
-import type { Stage } from '../stage/stage.ts';
+import { printedCommand, updateItemByHand } from '../aws/cli-commands.ts';
+import type { JournalEntry } from '../aws/gateway/journal.ts';
+import { FLEET } from '../aws/world/world-balancing.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { holdKills } from './commands.ts';
 import { controllerOf, functionOf, KILL, once, ordered, soon } from './evidence.ts';
-import { holdKills } from './orders.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 

@@ -1,8 +1,8 @@
 /** A person takes a working member out of the group. It stays a member of the cluster, and the others go on waiting for its answers. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DetachInstancesCommand, EnterStandbyCommand } from '@aws-sdk/client-auto-scaling';
-import { GROUP } from '../cloud/world/world.ts';
-import { isWhole, type Stage } from '../stage/stage.ts';
+import { GROUP } from '../aws/world/world.ts';
+import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { said, soon } from './evidence.ts';
 import { at, type Cast, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';

@@ -1,6 +1,6 @@
 /** More than one member goes bad: at the same time, or while the first one's instance still drains. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isWhole, type Stage } from '../stage/stage.ts';
+import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { ordered } from './evidence.ts';
 import { vanish } from './host.ts';
 import { command } from './people.ts';

@@ -1,9 +1,9 @@
 /** What a person types while the fault is there, at a terminal outside of the VPC, and what the command line answers. */
 import { join } from 'node:path';
-import { PERSON_KEY } from '../cloud/gateway/clients.ts';
-import { run } from '../command.ts';
-import { PLAN } from '../parts.ts';
-import { PATHS } from '../paths.ts';
+import { PERSON_KEY } from '../aws/gateway/clients.ts';
+import { PLAN } from '../run/interfaces.ts';
+import { run } from '../sandbox/command.ts';
+import { PATHS } from '../setup/paths.ts';
 
 const COLUMNS = 80;
 /** A rehearsal goes on until a newcomer has its place. */
@@ -33,7 +33,7 @@ export const type = async (...args: readonly string[]): Promise<Typed> => await 
 /** @param extraMs how much longer than usual the command may take */
 export const typeAndWait = async (extraMs: number, args: readonly string[]): Promise<Typed> => {
   const program = join(PATHS.lab, '../bin/quorate.js');
-  const fleets = join(PATHS.lab, 'fleets.balanced.yml');
+  const fleets = join(PATHS.lab, 'setup/fleets/balanced.yml');
   const beganAtMs = Date.now();
   const { exitCode, stdout, stderr } = await run(process.execPath, [program, '--fleets', fleets, ...args], {
     environment: ENVIRONMENT,

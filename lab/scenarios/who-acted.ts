@@ -1,6 +1,6 @@
 /** Which function did what, by the journal, and how it answered its callers. */
-import type { Journal } from '../cloud/gateway/journal.ts';
-import type { LabFunction } from '../cloud/lambda/lambda.ts';
+import type { Journal } from '../aws/gateway/journal.ts';
+import type { LabFunction } from '../aws/lambda/lambda.ts';
 import { functionOf, type Step } from './evidence.ts';
 
 type Doer = Pick<LabFunction, 'busy'> & {

@@ -1,5 +1,5 @@
 /** When the sessions of a run were lost. Pure. */
-import type { Session } from '../clients/call.ts';
+import type { Session } from '../traffic/clients/call.ts';
 
 /** A response that was on its way can arrive this long after its member left: the users' timeout. */
 const IN_FLIGHT_MS = 2_000;

@@ -1,6 +1,6 @@
 /** Samples `quorate status` during an outage. Each sample is a process that competes with the members for the CPU, so they are few. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Call } from '../clients/call.ts';
+import type { Call } from '../traffic/clients/call.ts';
 import type { SeenStatus } from '../user-judge/view.ts';
 
 /** The judge reads statuses from 30 s of failures on, and needs one from before a message at that time. */

@@ -3,7 +3,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { createWriteStream, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
-import { findJdk } from '../../lab/tools.ts';
+import { findJdk } from '../../lab/setup/tools.ts';
 import { EVIDENCE_MARK, parseEvidence } from '../../src/incidents/recording/evidence.ts';
 import { createHost, type Host } from './victim.ts';
 

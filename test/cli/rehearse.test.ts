@@ -1,8 +1,8 @@
 /** `quorate rehearse` at AWS's wire and a row that a watching invocation writes. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
-import { SSM_DELAY_MS } from '../../lab/cloud/services.ts';
-import { PRODUCTION } from '../../lab/conditions.ts';
+import { SSM_DELAY_MS } from '../../lab/aws/services.ts';
+import { PRODUCTION } from '../../lab/run/conditions.ts';
 import { LAB_TIMES } from '../../src/cli/operate/rehearsal-times.ts';
 import type { State } from '../../src/core/model/state.ts';
 import type { GroupState } from '../../src/core/model/stored/group.ts';

@@ -1,7 +1,7 @@
 /** From a fleet that nobody has tuned to an audit that finds nothing: each remedy as it is printed, at the lab's AWS. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { carryOut } from '../../lab/aws-cli.ts';
-import { createWorld, GROUP } from '../../lab/cloud/world/world.ts';
+import { carryOut } from '../../lab/aws/cli-commands.ts';
+import { createWorld, GROUP } from '../../lab/aws/world/world.ts';
 import { createClients } from '../../src/aws/sdk/clients.ts';
 import { auditOf } from '../../src/doctor/audit/audit.ts';
 import { readFacts } from '../../src/doctor/audit/read.ts';

@@ -2,9 +2,9 @@
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { startBalancer } from '../../lab/balancer/balancer.ts';
-import { createWorld, GROUP, STANDBY } from '../../lab/cloud/world/world.ts';
-import type { MinuteCounts } from '../../lab/parts.ts';
+import { createWorld, GROUP, STANDBY } from '../../lab/aws/world/world.ts';
+import type { MinuteCounts } from '../../lab/run/interfaces.ts';
+import { startBalancer } from '../../lab/traffic/balancer/balancer.ts';
 import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';
 import { createBalancerMetrics } from '../../src/aws/telemetry/balancer-metrics.ts';
 import type { GroupColor } from '../../src/core/model/observed/identity.ts';

@@ -3,11 +3,11 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { Template } from '../../lab/cloud/formation/intrinsics.ts';
-import { createWorld, GROUP } from '../../lab/cloud/world/world.ts';
-import { WATCHES } from '../../lab/controllers.ts';
-import { bundleDetach } from '../../lab/packages.ts';
-import { TEMPLATE } from '../../lab/paths.ts';
+import type { Template } from '../../lab/aws/cloudformation/intrinsics.ts';
+import { createWorld, GROUP } from '../../lab/aws/world/world.ts';
+import { WATCHES } from '../../lab/run/controllers.ts';
+import { bundleDetach } from '../../lab/setup/packages.ts';
+import { TEMPLATE } from '../../lab/setup/paths.ts';
 import { type Bench, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 const FUNCTION = 'detach-on-schedule';

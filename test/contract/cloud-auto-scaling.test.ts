@@ -20,7 +20,7 @@ import {
   RegisterTargetsCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorld, type World } from '../../lab/cloud/world/world.ts';
+import { createWorld, type World } from '../../lab/aws/world/world.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {

@@ -15,8 +15,8 @@ import { LambdaClient } from '@aws-sdk/client-lambda';
 import { S3Client } from '@aws-sdk/client-s3';
 import { SSMClient } from '@aws-sdk/client-ssm';
 import { inject } from 'vitest';
-import { type Region, type RegionOptions, startRegion } from '../../lab/cloud/region.ts';
-import type { Balancer, BalancerSpec, HostSpec, Hypervisor, TargetHealth } from '../../lab/parts.ts';
+import { type Region, type RegionOptions, startRegion } from '../../lab/aws/region.ts';
+import type { Balancer, BalancerSpec, HostSpec, Hypervisor, TargetHealth } from '../../lab/run/interfaces.ts';
 import { forkMoto, isMissing, python } from './warm-moto.ts';
 
 if (isMissing && process.env['CI'] === 'true') throw new Error(`${python} is missing`);

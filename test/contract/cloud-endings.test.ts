@@ -16,7 +16,7 @@ import {
 } from '@aws-sdk/client-ec2';
 import { CreateTargetGroupCommand, DeleteTargetGroupCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorld } from '../../lab/cloud/world/world.ts';
+import { createWorld } from '../../lab/aws/world/world.ts';
 import { createInventory } from '../../src/aws/inventory/inventory.ts';
 import { FLEET } from '../adapters/wire-fleet.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';

@@ -8,9 +8,9 @@ import { CreateSecurityGroupCommand, CreateSubnetCommand, CreateVpcCommand } fro
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { CreateBucketCommand, PutObjectCommand } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
-import { asRecord, record, records } from '../../lab/cloud/gateway/parameters.ts';
-import type { RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
-import { run } from '../../lab/command.ts';
+import { asRecord, record, records } from '../../lab/aws/gateway/parameters.ts';
+import type { RawCalls } from '../../lab/aws/gateway/raw-calls.ts';
+import { run } from '../../lab/sandbox/command.ts';
 import { openBuckets } from '../../src/aws/recording/bucket.ts';
 import { readDoctorSettings } from '../../src/config/settings.ts';
 import { PLAIN_FOLDER } from '../../src/deploy/plain-template.ts';

@@ -11,7 +11,7 @@ import {
   UpdateAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorld } from '../../lab/cloud/world/world.ts';
+import { createWorld } from '../../lab/aws/world/world.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 const AutoScalingGroupName = 'api-servers';

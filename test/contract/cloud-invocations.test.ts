@@ -2,8 +2,8 @@
 import { DescribeAlarmsCommand } from '@aws-sdk/client-cloudwatch';
 import { DeleteTagsCommand, RebootInstancesCommand } from '@aws-sdk/client-ec2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { busDetail, topicEvent } from '../../lab/cloud/cloudwatch/alarm-events.ts';
-import { isDenial } from '../../lab/cloud/iam/denial.ts';
+import { busDetail, topicEvent } from '../../lab/aws/cloudwatch/alarm-events.ts';
+import { isDenial } from '../../lab/aws/iam/denial.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 import { functionOf, roleOf, scheduleOf, writeEcho } from './cloud-functions.ts';
 

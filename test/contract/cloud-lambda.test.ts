@@ -5,7 +5,7 @@ import { DescribeTableCommand, ListTablesCommand } from '@aws-sdk/client-dynamod
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { GetFunctionConfigurationCommand, InvokeCommand } from '@aws-sdk/client-lambda';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Deployment } from '../../lab/cloud/formation/template.ts';
+import type { Deployment } from '../../lab/aws/cloudformation/template.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 import { functionOf, roleOf, scheduleOf, writeEcho } from './cloud-functions.ts';
 

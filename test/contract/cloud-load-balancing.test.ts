@@ -9,8 +9,8 @@ import {
   RegisterTargetsCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorld, type World } from '../../lab/cloud/world/world.ts';
-import { PLAN } from '../../lab/parts.ts';
+import { createWorld, type World } from '../../lab/aws/world/world.ts';
+import { PLAN } from '../../lab/run/interfaces.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 describe.skipIf(skipWithoutMoto)('the load balancer in the lab', () => {

@@ -38,8 +38,8 @@ import {
 } from '@aws-sdk/client-scheduler';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { parseDocument } from '../../lab/cloud/ssm/ssm-document.ts';
-import { createWorld, type World } from '../../lab/cloud/world/world.ts';
+import { parseDocument } from '../../lab/aws/ssm/ssm-document.ts';
+import { createWorld, type World } from '../../lab/aws/world/world.ts';
 import { createConnections } from '../../src/aws/sdk/connections.ts';
 import { packageInto, Template } from '../package/template.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
@@ -71,7 +71,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
   let foreign: string;
 
   beforeAll(async () => {
-    const { exit, output } = packageInto(out, 'lab/fleets.balanced.yml');
+    const { exit, output } = packageInto(out, 'lab/setup/fleets/balanced.yml');
     if (exit !== 0) throw new Error(`packaging failed:\n${output}`);
     bench = await startBench();
     bench.schedules.setPaused(true);

@@ -14,7 +14,7 @@ import {
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createWorld, STANDBY, type World } from '../../lab/cloud/world/world.ts';
+import { createWorld, STANDBY, type World } from '../../lab/aws/world/world.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench } from './cloud-bench.ts';
 import { functionOf, roleOf, writeEcho } from './cloud-functions.ts';
 

@@ -17,8 +17,8 @@ import {
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { changeUserData, createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
-import { PLAN } from '../../lab/parts.ts';
+import { changeUserData, createWorld, GROUP, STANDBY, type World } from '../../lab/aws/world/world.ts';
+import { PLAN } from '../../lab/run/interfaces.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 const HEADER = 'x-quorate-preview';

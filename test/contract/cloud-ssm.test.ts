@@ -8,8 +8,8 @@ import {
   SendCommandCommand,
 } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { parseDocument } from '../../lab/cloud/ssm/ssm-document.ts';
-import { createWorld } from '../../lab/cloud/world/world.ts';
+import { parseDocument } from '../../lab/aws/ssm/ssm-document.ts';
+import { createWorld } from '../../lab/aws/world/world.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 
 const DOCUMENT = {

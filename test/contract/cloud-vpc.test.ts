@@ -2,7 +2,7 @@
 import { CreateTableCommand, ListTablesCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import type { Template } from '../../lab/cloud/formation/intrinsics.ts';
+import type { Template } from '../../lab/aws/cloudformation/intrinsics.ts';
 import { type Bench, clientsOf, skipWithoutMoto, startBench, until } from './cloud-bench.ts';
 import { functionOf, roleOf, writeEcho } from './cloud-functions.ts';
 

@@ -2,8 +2,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { Template } from '../../lab/cloud/formation/intrinsics.ts';
-import { createWorld } from '../../lab/cloud/world/world.ts';
+import type { Template } from '../../lab/aws/cloudformation/intrinsics.ts';
+import { createWorld } from '../../lab/aws/world/world.ts';
 import { packageInto } from '../package/template.ts';
 import { type Bench, startBench } from './cloud-bench.ts';
 

@@ -2,9 +2,9 @@
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { createWorld, type World } from '../../lab/cloud/world/world.ts';
-import { run } from '../../lab/command.ts';
-import { PATHS } from '../../lab/paths.ts';
+import { createWorld, type World } from '../../lab/aws/world/world.ts';
+import { run } from '../../lab/sandbox/command.ts';
+import { PATHS } from '../../lab/setup/paths.ts';
 import { FLEETS } from '../package/fleets.ts';
 import { builtFunctions } from '../package/template.ts';
 import { type Bench, skipWithoutMoto, startBench } from './cloud-bench.ts';

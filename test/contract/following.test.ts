@@ -1,7 +1,7 @@
 /** A fleet that selects its group by tag, through a blue/green deployment: the packaged functions with their roles, on the AWS wire protocol. */
 import { CreateAutoScalingGroupCommand, DeleteAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { GROUP } from '../../lab/cloud/world/world.ts';
+import { GROUP } from '../../lab/aws/world/world.ts';
 import { BY_TAG } from '../../src/config/fleet.ts';
 import type { DoctorReport } from '../../src/doctor/report.ts';
 import { throughTopic } from '../wake/alarms.ts';

@@ -9,7 +9,7 @@ import {
   DescribeTargetGroupsCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, inject, it, vi } from 'vitest';
-import { createWorld, GROUP, type World } from '../../lab/cloud/world/world.ts';
+import { createWorld, GROUP, type World } from '../../lab/aws/world/world.ts';
 import { readDeployment, readFleetsFile } from '../../src/config/read-fleets.ts';
 import { quorateAt } from '../cli/cli.ts';
 import { type Bench, skipWithoutMoto, startBench, until } from './cloud-bench.ts';

@@ -7,7 +7,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import type { HostSpec, Hypervisor } from '../../lab/parts.ts';
+import type { HostSpec, Hypervisor } from '../../lab/run/interfaces.ts';
 
 /** 10.77.1.4 in the region is 127.77.1.4 here. */
 export const loopbackOf = (address: string): string => address.replace(/^10\./, '127.');

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
+import type { JournalEntry } from '../../lab/aws/gateway/journal.ts';
 import { clientsOf, endLease, skipWithoutMoto, until } from './cloud-bench.ts';
 import { type Ladder, POLICY, startLadder, type Watch } from './ladder-bench.ts';
 

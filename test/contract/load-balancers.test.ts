@@ -10,16 +10,11 @@ import {
   ModifyListenerCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { startBalancer } from '../../lab/balancer/balancer.ts';
-import { LOGIN_COOKIE } from '../../lab/balancer/cookie.ts';
-import {
-  MANAGEMENT_CHECK,
-  makeSticky,
-  requireLogin,
-  routeByFirstRule,
-} from '../../lab/cloud/world/balancer-set-ups.ts';
-import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
-import { type Balancer, PLAN } from '../../lab/parts.ts';
+import { MANAGEMENT_CHECK, makeSticky, requireLogin, routeByFirstRule } from '../../lab/aws/world/balancer-set-ups.ts';
+import { createWorld, GROUP, STANDBY, type World } from '../../lab/aws/world/world.ts';
+import { type Balancer, PLAN } from '../../lab/run/interfaces.ts';
+import { startBalancer } from '../../lab/traffic/balancer/balancer.ts';
+import { LOGIN_COOKIE } from '../../lab/traffic/balancer/cookie.ts';
 import { createRouter } from '../../src/aws/routing/router.ts';
 import { withToken } from '../../src/aws/routing/with-token.ts';
 import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';

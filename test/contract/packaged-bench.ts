@@ -7,10 +7,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { inject } from 'vitest';
-import type { Template } from '../../lab/cloud/formation/intrinsics.ts';
-import { asRecord } from '../../lab/cloud/gateway/parameters.ts';
-import type { RegionOptions } from '../../lab/cloud/region.ts';
-import { createWorld, type World, type WorldOptions } from '../../lab/cloud/world/world.ts';
+import type { Template } from '../../lab/aws/cloudformation/intrinsics.ts';
+import { asRecord } from '../../lab/aws/gateway/parameters.ts';
+import type { RegionOptions } from '../../lab/aws/region.ts';
+import { createWorld, type World, type WorldOptions } from '../../lab/aws/world/world.ts';
 import { packageInto } from '../package/template.ts';
 import { type Bench, clientsOf, startBench, until } from './cloud-bench.ts';
 

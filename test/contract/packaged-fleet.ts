@@ -1,10 +1,10 @@
 /** The package in the lab's region, with members to watch: processes on the loopback, and an instance of another owner. */
 import { CreateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
-import type { Template } from '../../lab/cloud/formation/intrinsics.ts';
-import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
-import { asRecord, type Parameters, record } from '../../lab/cloud/gateway/parameters.ts';
-import { GROUP, STANDBY } from '../../lab/cloud/world/world.ts';
-import { type Hypervisor, PLAN } from '../../lab/parts.ts';
+import type { Template } from '../../lab/aws/cloudformation/intrinsics.ts';
+import type { JournalEntry } from '../../lab/aws/gateway/journal.ts';
+import { asRecord, type Parameters, record } from '../../lab/aws/gateway/parameters.ts';
+import { GROUP, STANDBY } from '../../lab/aws/world/world.ts';
+import { type Hypervisor, PLAN } from '../../lab/run/interfaces.ts';
 import { until } from './cloud-bench.ts';
 import { createHosts, type Hosts } from './ladder-hosts.ts';
 import { type Packaged, PREFIX, startPackaged } from './packaged-bench.ts';

@@ -4,7 +4,7 @@ import type { Server } from 'node:http';
 import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { printedCommand, updateItemByHand } from '../../lab/aws-cli.ts';
+import { printedCommand, updateItemByHand } from '../../lab/aws/cli-commands.ts';
 import { pausesInForce } from '../../src/api/pause-list.ts';
 import { answerPause } from '../../src/api/pauses.ts';
 import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';

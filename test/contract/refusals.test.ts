@@ -4,9 +4,9 @@
  */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
-import { isDenial } from '../../lab/cloud/iam/denial.ts';
-import { surplusRights } from '../../lab/rights.ts';
+import type { JournalEntry } from '../../lab/aws/gateway/journal.ts';
+import { isDenial } from '../../lab/aws/iam/denial.ts';
+import { surplusRights } from '../../lab/measure/unused-permissions.ts';
 import { isDaily } from '../../lab/scenarios/evidence.ts';
 import { throughBus, throughTopic } from '../wake/alarms.ts';
 import { endLease, skipWithoutMoto, until } from './cloud-bench.ts';

@@ -13,9 +13,9 @@ import {
   Route53Client,
 } from '@aws-sdk/client-route-53';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
-import { createWorld, GROUP, STANDBY, type World } from '../../lab/cloud/world/world.ts';
-import { createOtherRule } from '../../lab/cloud/world/world-balancing.ts';
+import { createRawCalls, type RawCalls } from '../../lab/aws/gateway/raw-calls.ts';
+import { createWorld, GROUP, STANDBY, type World } from '../../lab/aws/world/world.ts';
+import { createOtherRule } from '../../lab/aws/world/world-balancing.ts';
 import { createActuator } from '../../src/aws/actions/actuator.ts';
 import { createMoveReader } from '../../src/aws/actions/failover-reader.ts';
 import { type AwsClients, createClients } from '../../src/aws/sdk/clients.ts';

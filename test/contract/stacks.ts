@@ -1,7 +1,7 @@
 /** Creates a stack as `aws cloudformation deploy` does: by a change set, over the wire. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { record, records } from '../../lab/cloud/gateway/parameters.ts';
-import { createRawCalls, type RawCalls } from '../../lab/cloud/gateway/raw-calls.ts';
+import { record, records } from '../../lab/aws/gateway/parameters.ts';
+import { createRawCalls, type RawCalls } from '../../lab/aws/gateway/raw-calls.ts';
 
 export const rawCallsTo = (endpoint: string): RawCalls =>
   createRawCalls(async ({ path, headers: all, body }) => {

@@ -7,8 +7,8 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { connect } from 'node:net';
 import type { TestProject } from 'vitest/node';
-import { type Moto, motoAt } from '../../lab/cloud/gateway/moto.ts';
-import { PLAN } from '../../lab/parts.ts';
+import { type Moto, motoAt } from '../../lab/aws/gateway/moto.ts';
+import { PLAN } from '../../lab/run/interfaces.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
@@ -24,7 +24,7 @@ export const isMissing = !existsSync(python);
 /** On a busy machine. */
 const soon = () => ({ signal: AbortSignal.timeout(120_000) });
 
-/** Who connects and names a log file is told the port of a fork, which ends with the connection. One thread each, as lab/cloud/gateway/moto.ts says. */
+/** Who connects and names a log file is told the port of a fork, which ends with the connection. One thread each, as lab/aws/gateway/moto.ts says. */
 const PROGRAM = `
 import gc, os, signal, socket, threading
 from moto import backends

@@ -2,11 +2,11 @@
 import { readFileSync } from 'node:fs';
 import type { UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
 import { describe, expect, it } from 'vitest';
-import type { Parameters } from '../../lab/cloud/gateway/parameters.ts';
-import { checkStatement } from '../../lab/cloud/iam/check-statement.ts';
-import { evaluate } from '../../lab/cloud/iam/evaluate.ts';
-import { parsePolicy, type Statement } from '../../lab/cloud/iam/policy.ts';
-import { requestsOf } from '../../lab/cloud/iam/requests.ts';
+import type { Parameters } from '../../lab/aws/gateway/parameters.ts';
+import { checkStatement } from '../../lab/aws/iam/check-statement.ts';
+import { evaluate } from '../../lab/aws/iam/evaluate.ts';
+import { parsePolicy, type Statement } from '../../lab/aws/iam/policy.ts';
+import { requestsOf } from '../../lab/aws/iam/requests.ts';
 import { createDynamoStore } from '../../src/aws/store/dynamo-store.ts';
 import type { StateStore } from '../../src/controller/ports.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { JournalEntry } from '../../lab/cloud/gateway/journal.ts';
-import { actsOf } from '../../lab/stage/controller-acts.ts';
-import { removalsOf, type Witness } from '../../lab/stage/removals.ts';
+import type { JournalEntry } from '../../lab/aws/gateway/journal.ts';
+import { actsOf } from '../../lab/run/stage/controller-acts.ts';
+import { removalsOf, type Witness } from '../../lab/run/stage/removals.ts';
 
 const entry = (action: string, parameters: object, other: Partial<JournalEntry> = {}) => ({
   atMs: 1_000,

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { afterCheck, type CheckResult, targetHealth, targetKey, UNCHECKED } from '../../lab/balancer/health.ts';
-import type { BalancerSpec } from '../../lab/parts.ts';
+import type { BalancerSpec } from '../../lab/run/interfaces.ts';
+import { afterCheck, type CheckResult, targetHealth, targetKey, UNCHECKED } from '../../lab/traffic/balancer/health.ts';
 
 const thresholds = { healthyThreshold: 3, unhealthyThreshold: 2 };
 const after = (...results: CheckResult[]): string => {

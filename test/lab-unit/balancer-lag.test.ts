@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { afterCheck, UNCHECKED } from '../../lab/balancer/health.ts';
-import { createLag } from '../../lab/balancer/lag.ts';
-import type { BalancerSpec } from '../../lab/parts.ts';
+import type { BalancerSpec } from '../../lab/run/interfaces.ts';
+import { afterCheck, UNCHECKED } from '../../lab/traffic/balancer/health.ts';
+import { createLag } from '../../lab/traffic/balancer/lag.ts';
 
 const LAG_MS = 5_000;
 const healthCheck = {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { readAffinity, writeAffinity } from '../../lab/balancer/cookie.ts';
-import { type Checks, targetKey } from '../../lab/balancer/health.ts';
-import { type Affinity, type Incoming, Router } from '../../lab/balancer/routing.ts';
-import type { BalancerSpec, RuleSpec, TargetGroupSpec } from '../../lab/parts.ts';
+import type { BalancerSpec, RuleSpec, TargetGroupSpec } from '../../lab/run/interfaces.ts';
+import { readAffinity, writeAffinity } from '../../lab/traffic/balancer/cookie.ts';
+import { type Checks, targetKey } from '../../lab/traffic/balancer/health.ts';
+import { type Affinity, type Incoming, Router } from '../../lab/traffic/balancer/routing.ts';
 
 const target = (instanceId: string) => ({ instanceId, address: `10.0.0.${instanceId}`, port: 80 });
 const group = (arn: string, ids: string[], more: Partial<TargetGroupSpec> = {}): TargetGroupSpec => ({

@@ -2,8 +2,8 @@
 import { request } from 'node:http';
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startBalancer } from '../../lab/balancer/balancer.ts';
-import type { Balancer, BalancerSpec, TargetGroupSpec } from '../../lab/parts.ts';
+import type { Balancer, BalancerSpec, TargetGroupSpec } from '../../lab/run/interfaces.ts';
+import { startBalancer } from '../../lab/traffic/balancer/balancer.ts';
 import { freePort } from '../adapters/listen.ts';
 import { eventually, startTarget, type TargetServer } from './target.ts';
 

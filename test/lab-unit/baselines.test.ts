@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { chooseToDetach } from '../../lab/baselines/detach/choose.ts';
-import { refusalOf, runOptionsOf } from '../../lab/options.ts';
+import { refusalOf, runOptionsOf } from '../../lab/cli/options.ts';
 
 const inService = (count: number): string[] => Array.from({ length: count }, (_, at) => `i-${at}`);
 

@@ -1,5 +1,5 @@
 /** A child that does as it is told, to test how its parent copes. */
-import { followParent } from '../../lab/child.ts';
+import { followParent } from '../../lab/sandbox/child.ts';
 
 export interface FixtureProtocol {
   readonly argument: { readonly start: 'ready' | 'exit' };

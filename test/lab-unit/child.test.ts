@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { type Child, startChild } from '../../lab/child.ts';
+import { type Child, startChild } from '../../lab/sandbox/child.ts';
 import type { FixtureProtocol } from './child-fixture.ts';
 import { eventually } from './target.ts';
 

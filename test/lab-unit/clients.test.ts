@@ -1,7 +1,7 @@
 /** The real client process against a real HTTP server that forgets, hangs, fails and disappears. */
 import { afterEach, describe, expect, it } from 'vitest';
-import type { Call } from '../../lab/clients/call.ts';
-import { type Clients, type ClientsOptions, startClients } from '../../lab/clients/clients.ts';
+import type { Call } from '../../lab/traffic/clients/call.ts';
+import { type Clients, type ClientsOptions, startClients } from '../../lab/traffic/clients/clients.ts';
 import { type SessionServer, startSessionServer } from './session-server.ts';
 import { eventually } from './target.ts';
 

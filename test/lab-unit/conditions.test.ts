@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest';
-import { PRODUCTION, QUICK } from '../../lab/conditions.ts';
-import { createStartDelays } from '../../lab/host/start-delays.ts';
-import { readLabOptions, runOptionsOf } from '../../lab/options.ts';
+import { readLabOptions, runOptionsOf } from '../../lab/cli/options.ts';
+import { createStartDelays } from '../../lab/hosts/start-delays.ts';
+import { PRODUCTION, QUICK } from '../../lab/run/conditions.ts';
 
 const runOf = (...flags: readonly string[]): ReturnType<typeof runOptionsOf> =>
   runOptionsOf('hung-member', readLabOptions(['hung-member', ...flags]), 0);

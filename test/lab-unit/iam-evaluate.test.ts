@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { evaluate } from '../../lab/cloud/iam/evaluate.ts';
-import { actionMatches, resourceMatches } from '../../lab/cloud/iam/match.ts';
-import { parsePolicy } from '../../lab/cloud/iam/policy.ts';
+import { evaluate } from '../../lab/aws/iam/evaluate.ts';
+import { actionMatches, resourceMatches } from '../../lab/aws/iam/match.ts';
+import { parsePolicy } from '../../lab/aws/iam/policy.ts';
 
 // biome-ignore lint/suspicious/noTemplateCurlyInString: IAM's own syntax
 const POLICY_VARIABLE = '${aws:userid}';

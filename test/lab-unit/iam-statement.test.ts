@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { checkStatement } from '../../lab/cloud/iam/check-statement.ts';
-import { parsePolicy } from '../../lab/cloud/iam/policy.ts';
-import { createRights } from '../../lab/cloud/iam/rights.ts';
-import { readRole } from '../../lab/cloud/iam/roles.ts';
-import { surplusRights } from '../../lab/rights.ts';
+import { checkStatement } from '../../lab/aws/iam/check-statement.ts';
+import { createRights } from '../../lab/aws/iam/permissions.ts';
+import { parsePolicy } from '../../lab/aws/iam/policy.ts';
+import { readRole } from '../../lab/aws/iam/roles.ts';
+import { surplusRights } from '../../lab/measure/unused-permissions.ts';
 
 const check = async (Action: string | readonly string[], Condition?: object): Promise<void> => {
   const statement = { Sid: 'S', Effect: 'Allow', Action, Resource: '*' };

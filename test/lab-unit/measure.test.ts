@@ -2,13 +2,13 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { Call, Census, Session, SessionEnd } from '../../lab/clients/call.ts';
 import { impactOf } from '../../lab/measure/impact.ts';
 import { type Evidence, measure, median } from '../../lab/measure/measure.ts';
 import { mitigatedAt } from '../../lab/measure/mitigation.ts';
 import { validate, writeResults } from '../../lab/measure/result.ts';
 import { sessionFates } from '../../lab/measure/sessions.ts';
 import { createTally } from '../../lab/measure/tally.ts';
+import type { Call, Census, Session, SessionEnd } from '../../lab/traffic/clients/call.ts';
 
 const call = (startMs: number, failed = false, durationMs = 5): Call => ({
   startMs,

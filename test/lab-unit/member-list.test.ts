@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { addressesIn } from '../../lab/stage/member-list.ts';
+import { addressesIn } from '../../lab/run/stage/member-list.ts';
 
 /** As a member of 2.6.10 answers, this one being the second. */
 const PLAIN = `Cluster [3] {

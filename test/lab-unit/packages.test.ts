@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { tolerancesOf } from '../../lab/measure/tolerances.ts';
-import { fleetsFor } from '../../lab/packages.ts';
-import { PLAN } from '../../lab/parts.ts';
+import { PLAN } from '../../lab/run/interfaces.ts';
+import { fleetsFor } from '../../lab/setup/packages.ts';
 import { readFleets } from '../../src/config/read-fleets.ts';
 import { DEFAULT_POLICY } from '../../src/core/policy.ts';
 

@@ -1,6 +1,6 @@
 /** What of the rails can be seen from outside. */
 import { describe, expect, it } from 'vitest';
-import { type Grounds, railsBroken } from '../../lab/measure/rails.ts';
+import { type Grounds, railsBroken } from '../../lab/measure/safety-rules.ts';
 
 const act = (atMs: number, kind: string, target: string) => ({
   atMs,

@@ -1,8 +1,8 @@
 /** What EC2 answers about security groups, as the lab's packet filter has it. */
 import { describe, expect, it } from 'vitest';
-import { doorsOf } from '../../lab/cloud/ec2/security-groups.ts';
-import { rulesetOf } from '../../lab/packet-filter.ts';
-import { PLAN } from '../../lab/parts.ts';
+import { doorsOf } from '../../lab/aws/ec2/security-groups.ts';
+import { PLAN } from '../../lab/run/interfaces.ts';
+import { rulesetOf } from '../../lab/sandbox/packet-filter.ts';
 
 const at = (PrivateIpAddress: string, ...groups: string[]) => ({
   PrivateIpAddress,

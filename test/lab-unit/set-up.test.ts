@@ -1,7 +1,7 @@
 /** What is said and done about tools that are missing. Nothing is installed here. */
 import { describe, expect, it } from 'vitest';
-import { commandFor } from '../../lab/system-packages.ts';
-import { describeMissing, type MissingTool, setUp } from '../../lab/tools.ts';
+import { commandFor } from '../../lab/setup/system-packages.ts';
+import { describeMissing, type MissingTool, setUp } from '../../lab/setup/tools.ts';
 
 describe('the command that installs packages', () => {
   it.each([

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { Call } from '../../lab/clients/call.ts';
+import { isSettled, watchCalm } from '../../lab/run/settled.ts';
+import type { Stage } from '../../lab/run/stage/stage.ts';
 import type { Cast, Scenario } from '../../lab/scenarios/scenario.ts';
-import { isSettled, watchCalm } from '../../lab/settled.ts';
-import type { Stage } from '../../lab/stage/stage.ts';
+import type { Call } from '../../lab/traffic/clients/call.ts';
 
 it('a failed request or an unsettled fleet restarts the wait', () => {
   const calls: Call[] = [];

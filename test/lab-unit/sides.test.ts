@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import { createBackOff } from '../../lab/clients/back-off.ts';
-import type { Call } from '../../lab/clients/call.ts';
-import type { LifecycleState } from '../../lab/cloud/autoscaling/group.ts';
-import { readUserData, writeUserData } from '../../lab/host/user-data.ts';
+import type { LifecycleState } from '../../lab/aws/autoscaling/group.ts';
+import { readUserData, writeUserData } from '../../lab/hosts/user-data.ts';
 import { flipsOf } from '../../lab/measure/flips.ts';
-import { leftovers, type Sides } from '../../lab/scenarios/sides.ts';
-import { createDepartures } from '../../lab/stage/departures.ts';
+import { createDepartures } from '../../lab/run/stage/departures.ts';
+import { leftovers, type Sides } from '../../lab/scenarios/standby.ts';
+import { createBackOff } from '../../lab/traffic/clients/back-off.ts';
+import type { Call } from '../../lab/traffic/clients/call.ts';
 
 const call = (servedBy: string | null, startMs: number, durationMs = 10): Call => ({
   startMs,

@@ -1,13 +1,13 @@
 /** `npm start` without the lab, and its short story. */
 import { PassThrough } from 'node:stream';
 import { expect, it } from 'vitest';
-import { run } from '../../lab/command.ts';
-import { brief } from '../../lab/story/brief.ts';
-import { createStory } from '../../lab/story/story.ts';
+import { brief } from '../../lab/report/brief.ts';
+import { createStory } from '../../lab/report/story.ts';
+import { run } from '../../lab/sandbox/command.ts';
 
 it('says why the lab cannot run on a Mac, and runs the demo', async () => {
   const mac = "data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})";
-  const { exitCode, stdout, stderr } = await run(process.execPath, ['--import', mac, 'lab/start.ts'], {
+  const { exitCode, stdout, stderr } = await run(process.execPath, ['--import', mac, 'lab/cli/start.ts'], {
     signal: AbortSignal.timeout(240_000),
   });
   expect(stderr).toContain('missing: Linux (this is darwin)');

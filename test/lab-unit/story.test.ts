@@ -2,9 +2,9 @@ import { PassThrough } from 'node:stream';
 import { stripVTControlCharacters } from 'node:util';
 import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
-import { createStory, type Story } from '../../lab/story/story.ts';
-import type { Out } from '../../lab/story/terminal.ts';
-import { bar, gist, wrap } from '../../lab/story/text.ts';
+import { createStory, type Story } from '../../lab/report/story.ts';
+import type { Out } from '../../lab/report/terminal.ts';
+import { bar, gist, wrap } from '../../lab/report/text.ts';
 
 const START_MS = 1_700_000_000_000;
 const VICTIM = 'i-0a1b2c3d4e5f67890';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { tallyOf } from '../../lab/tally.ts';
+import { tallyOf } from '../../lab/report/tally.ts';
 import { cured } from '../tools/results.ts';
 
 it('many runs end with a line each, those that came to nothing among them', () => {

@@ -1,7 +1,7 @@
 /** A target server as a process of its own, so that tests can kill and hang it for real. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import type { BalancerTarget } from '../../lab/parts.ts';
+import type { BalancerTarget } from '../../lab/run/interfaces.ts';
 
 const SERVER = `
 const http = require('node:http');

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, vi } from 'vitest';
-import type { Call, Session, SessionEnd } from '../../lab/clients/call.ts';
+import type { Call, Session, SessionEnd } from '../../lab/traffic/clients/call.ts';
 import { lossMoments } from '../../lab/user-view/losses.ts';
 import { isLongOutage, sampleStatuses } from '../../lab/user-view/statuses.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { shortcomings } from '../../lab/measure/verdict.ts';
 import { SCENARIOS, THEMES } from '../../lab/scenarios/all.ts';
-import { shortcomings } from '../../lab/verdict.ts';
 import { cured, untouched } from '../tools/results.ts';
 
 const spared = { evictedAtMs: null, replacedAtMs: null };

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createJournal } from '../../lab/cloud/gateway/journal.ts';
+import { createJournal } from '../../lab/aws/gateway/journal.ts';
 import { answered, answersOf, type Doers, takenBy, watches } from '../../lab/scenarios/who-acted.ts';
 
 type Call = readonly [who: string, action: string];

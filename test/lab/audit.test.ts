@@ -11,9 +11,9 @@ import { AutoScalingClient, DescribeAutoScalingGroupsCommand } from '@aws-sdk/cl
 import { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { GetCommandInvocationCommand, SendCommandCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { carryOut } from '../../lab/aws-cli.ts';
-import { run } from '../../lab/command.ts';
-import { missingTools } from '../../lab/tools.ts';
+import { carryOut } from '../../lab/aws/cli-commands.ts';
+import { run } from '../../lab/sandbox/command.ts';
+import { missingTools } from '../../lab/setup/tools.ts';
 import type { AuditReport } from '../../src/doctor/audit/audit.ts';
 import type { Finding } from '../../src/doctor/audit/evaluate.ts';
 import { isThorough } from '../versions/selection.ts';

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { HostsResult } from '../../lab/checks/hosts.ts';
 import type { UnitResult } from '../../lab/checks/unit.ts';
-import { enter } from '../../lab/enter.ts';
-import { PATHS } from '../../lab/paths.ts';
-import { prepare } from '../../lab/prepare.ts';
-import { describeMissing, missingTools } from '../../lab/tools.ts';
+import { enter } from '../../lab/sandbox/enter.ts';
+import { PATHS } from '../../lab/setup/paths.ts';
+import { prepare } from '../../lab/setup/prepare.ts';
+import { describeMissing, missingTools } from '../../lab/setup/tools.ts';
 import { scriptOf } from '../adapters/documents.ts';
 import { isThorough } from '../versions/selection.ts';
 
@@ -44,7 +44,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
   it('ends with the process that entered it, however that ends', async () => {
     const word = randomUUID();
     const inner = JSON.stringify(`console.log('inside'); setInterval(() => {}, 1000);`);
-    const outer = `import { enter } from ${JSON.stringify(join(PATHS.lab, 'enter.ts'))};
+    const outer = `import { enter } from ${JSON.stringify(join(PATHS.lab, 'sandbox/enter.ts'))};
       await enter('-e', [${inner}, '${word}']);`;
     const child = spawn(process.execPath, ['--input-type=module', '-e', outer], {
       stdio: ['ignore', 'pipe', 'inherit'],

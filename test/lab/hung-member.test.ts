@@ -1,6 +1,6 @@
 /** An eviction on real Hazelcast. That a member is spared which only pauses is shown in test/contract/ladder.test.ts. */
 import { expect, it } from 'vitest';
-import { isReplacedAfterSlowKill } from '../../lab/verdict.ts';
+import { isReplacedAfterSlowKill } from '../../lab/measure/verdict.ts';
 import { missing, played } from './played.ts';
 
 const RESTARTED = {

@@ -11,8 +11,8 @@ import {
   ModifyTargetGroupAttributesCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { mustRun, run } from '../../lab/command.ts';
-import { missingTools } from '../../lab/tools.ts';
+import { mustRun, run } from '../../lab/sandbox/command.ts';
+import { missingTools } from '../../lab/setup/tools.ts';
 import { isThorough } from '../versions/selection.ts';
 import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
 import { sameAsSourceCases } from './same-as-source.ts';

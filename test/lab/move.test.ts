@@ -2,11 +2,11 @@
 import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { MoveResult } from '../../lab/checks/move.ts';
-import { enter } from '../../lab/enter.ts';
-import { PATHS } from '../../lab/paths.ts';
-import { prepare } from '../../lab/prepare.ts';
-import { missingTools } from '../../lab/tools.ts';
+import type { MoveResult } from '../../lab/checks/failover.ts';
+import { enter } from '../../lab/sandbox/enter.ts';
+import { PATHS } from '../../lab/setup/paths.ts';
+import { prepare } from '../../lab/setup/prepare.ts';
+import { missingTools } from '../../lab/setup/tools.ts';
 import { isThorough } from '../versions/selection.ts';
 
 const move = async (): Promise<MoveResult> => {
@@ -14,7 +14,7 @@ const move = async (): Promise<MoveResult> => {
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, 'check-move-'));
   const result = join(logs, 'result.json');
-  const exitCode = await enter(join(PATHS.lab, 'checks/move.ts'), [logs, result]);
+  const exitCode = await enter(join(PATHS.lab, 'checks/failover.ts'), [logs, result]);
   if (exitCode !== 0) throw new Error(`the check ended with ${exitCode}; see ${logs}`);
   return JSON.parse(await readFile(result, 'utf8')) as MoveResult;
 };

@@ -1,14 +1,14 @@
 /** Plays a scenario with real members, the AWS wire protocol and the packaged functions, and checks what every run must show. */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
-import { mustRun } from '../../lab/command.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
-import { createPackages } from '../../lab/packages.ts';
-import { PATHS } from '../../lab/paths.ts';
-import { type RunOptions, rehearseWithFiles } from '../../lab/rehearse.ts';
+import { shortcomings } from '../../lab/measure/verdict.ts';
+import { type RunOptions, rehearseWithFiles } from '../../lab/run/launch.ts';
+import { mustRun } from '../../lab/sandbox/command.ts';
 import { packageOf } from '../../lab/scenarios/all.ts';
-import { describeMissing, missingTools } from '../../lab/tools.ts';
-import { shortcomings } from '../../lab/verdict.ts';
+import { createPackages } from '../../lab/setup/packages.ts';
+import { PATHS } from '../../lab/setup/paths.ts';
+import { describeMissing, missingTools } from '../../lab/setup/tools.ts';
 
 /** Empty if the lab can run. */
 export const missing = describeMissing(missingTools());

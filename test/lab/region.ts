@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 export type Told = Readonly<Record<string, string>>;
 
 export const startRegion = async (...options: readonly string[]): Promise<{ region: ChildProcess; told: Told }> => {
-  const lab = [process.execPath, 'lab/main.ts', 'cloud', '--port', '0', ...options];
+  const lab = [process.execPath, 'lab/cli/main.ts', 'cloud', '--port', '0', ...options];
   // It ends with this process, however that ends; and as a group, as by Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {
     stdio: ['ignore', 'pipe', 'inherit'],

@@ -1,7 +1,7 @@
 /** The settings and the creation order that matter in a new account. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
-import { earlyAlarms } from '../../lab/cloud/formation/early-alarms.ts';
+import { earlyAlarms } from '../../lab/aws/cloudformation/early-alarms.ts';
 import { LEAST_CONCURRENCY } from '../../src/deploy/concurrency.ts';
 import { quorate } from '../cli/cli.ts';
 import { packaged } from './packaged.ts';

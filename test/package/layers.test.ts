@@ -20,7 +20,7 @@ const PLANTED: readonly (readonly [file: string, line: string, rule: string])[] 
   ['src/core/x6.ts', 'export const r = Math.random();', 'core is deterministic'],
   ['src/controller/ports.ts', "import './watch.ts';", imports],
   ['src/controller/tick.ts', "import '../aws/actuator.ts';", imports],
-  ['src/controller/loop.ts', "import '../../lab/parts.ts';", imports],
+  ['src/controller/loop.ts', "import '../../lab/run/interfaces.ts';", imports],
   ['src/controller/observe.ts', 'export const e = process.env.X;', 'lint/style/noProcessEnv'],
   ['src/controller/alarms/x18.ts', "import '../../aws/actuator.ts';", imports],
   ['src/api/x19.ts', "import '../config/settings.ts';", imports],
@@ -32,10 +32,10 @@ const PLANTED: readonly (readonly [file: string, line: string, rule: string])[] 
   ['src/prober/x10.ts', "import '../aws/actuator.ts';", imports],
   ['src/prober/x11.ts', "import '@aws-sdk/client-ec2';", imports],
   ['src/system/x12.ts', "import '../aws/actuator.ts';", imports],
-  ['src/system/x13.ts', "import '../../lab/parts.ts';", imports],
-  ['src/cli/x14.ts', "import '../../lab/parts.ts';", imports],
-  ['handlers/x15.ts', "import '../lab/parts.ts';", imports],
-  ['lab/cloud/x16.ts', "import '../../src/controller/loop.ts';", imports],
+  ['src/system/x13.ts', "import '../../lab/run/interfaces.ts';", imports],
+  ['src/cli/x14.ts', "import '../../lab/run/interfaces.ts';", imports],
+  ['handlers/x15.ts', "import '../lab/run/interfaces.ts';", imports],
+  ['lab/aws/x16.ts', "import '../../src/controller/loop.ts';", imports],
   ['lab/x17.ts', "import '../handlers/probe.ts';", imports],
 ];
 

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { checkPattern, factsOf, hasKey } from '../../lab/cloud/iam/catalogue.ts';
-import { arnMatches } from '../../lab/cloud/iam/match.ts';
+import { checkPattern, factsOf, hasKey } from '../../lab/aws/iam/catalogue.ts';
+import { arnMatches } from '../../lab/aws/iam/match.ts';
 import { readFleets } from '../../src/config/read-fleets.ts';
 import { TYPE_GRANTS } from '../../src/deploy/deployer-actions.ts';
 import type { PolicyDocument } from '../../src/deploy/deployer-policy.ts';

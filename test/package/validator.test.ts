@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { TEMPLATE } from '../../lab/paths.ts';
+import { TEMPLATE } from '../../lab/setup/paths.ts';
 import { useMixedStandby } from '../cli/mixed-group.ts';
 import { packaged } from './packaged.ts';
 

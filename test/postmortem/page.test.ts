@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { findBrowser } from '../../lab/tools.ts';
+import { findBrowser } from '../../lab/setup/tools.ts';
 import { pageOf } from '../../src/cli/incidents/report.ts';
 import { readRecording } from '../../src/incidents/recording/read.ts';
 import { reportOf } from '../../src/incidents/report/summary.ts';

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { PRODUCTION } from '../../lab/conditions.ts';
-import { profileRefusalOf, refusalOf } from '../../lab/options.ts';
+import { PRODUCTION } from '../../lab/run/conditions.ts';
+import { profileRefusalOf, refusalOf } from '../../lab/cli/options.ts';
 import { findScenario } from '../../lab/scenarios/all.ts';
 import { readOptions } from '../../tools/bench/options.ts';
 import { pageOf } from '../../tools/bench/page.ts';

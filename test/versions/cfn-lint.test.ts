@@ -2,9 +2,9 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, inject, it } from 'vitest';
-import { mustRun, run } from '../../lab/command.ts';
-import { TEMPLATE } from '../../lab/paths.ts';
-import { findPython } from '../../lab/tools.ts';
+import { mustRun, run } from '../../lab/sandbox/command.ts';
+import { TEMPLATE } from '../../lab/setup/paths.ts';
+import { findPython } from '../../lab/setup/tools.ts';
 import { useMixedStandby } from '../cli/mixed-group.ts';
 import { packaged } from '../package/packaged.ts';
 import { isThorough } from './selection.ts';

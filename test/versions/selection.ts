@@ -1,5 +1,5 @@
 /** Which releases a run plays, and whether this machine can play any. */
-import { describeMissing, missingTools } from '../../lab/tools.ts';
+import { describeMissing, missingTools } from '../../lab/setup/tools.ts';
 import { RELEASES, type Release } from './lines.ts';
 
 /** What a JVM on this machine needs; of the lab's tools also Maven, for the jars. */

@@ -1,6 +1,6 @@
 /** The command line of the benchmark. */
 import { parseArgs } from 'node:util';
-import { CONTROLLERS, type Controller } from '../../lab/controllers.ts';
+import { CONTROLLERS, type Controller } from '../../lab/run/controllers.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { SECTIONS, type Section } from './plan.ts';
 import { WATCH_S } from './table/layout.ts';

@@ -1,6 +1,6 @@
 /** Renders the runs outside the comparison table, which `--only` and `--section` play, and the runs that went wrong. Pure. */
 import type { ScenarioResult } from '../../lab/measure/result.ts';
-import { shortcomings } from '../../lab/verdict.ts';
+import { shortcomings } from '../../lab/measure/verdict.ts';
 import { COUNT, SECONDS, sinceFaultMs, spread, table } from './figures.ts';
 import { nameOf } from './plan.ts';
 import { type PlayedRun, type Report, runsOf } from './report.ts';

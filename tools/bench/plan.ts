@@ -1,14 +1,15 @@
 /** Which runs a benchmark consists of: the comparison table, and on request the lab's scenarios by section. */
-import type { Controller } from '../../lab/controllers.ts';
+
+import { OFF_CAP_S, refusalOf } from '../../lab/cli/options.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
-import { OFF_CAP_S, refusalOf } from '../../lab/options.ts';
+import type { Controller } from '../../lab/run/controllers.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { BALANCERS } from '../../lab/scenarios/balancers.ts';
 import { DOORS } from '../../lab/scenarios/doors.ts';
+import { MOVING } from '../../lab/scenarios/failover.ts';
 import { INCIDENT } from '../../lab/scenarios/incident.ts';
-import { MOVING } from '../../lab/scenarios/moving.ts';
 import { QUORUM } from '../../lab/scenarios/quorum.ts';
-import { totalLossVault } from '../../lab/scenarios/vault.ts';
+import { totalLossVault } from '../../lab/scenarios/snapshots.ts';
 import type { PlayedRun } from './report.ts';
 import { CELLS, profileOf, type Settings, WATCH_S } from './table/layout.ts';
 

@@ -1,8 +1,8 @@
 /** Everything that benchmarks measured: the file of `--json`, and all that the page is made of. */
 import { readFile, writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
-import { CONTROLLERS } from '../../lab/controllers.ts';
 import { PROFILES, validate } from '../../lab/measure/result.ts';
+import { CONTROLLERS } from '../../lab/run/controllers.ts';
 import { keyOf } from './plan.ts';
 import { SETTINGS } from './table/layout.ts';
 

@@ -1,10 +1,11 @@
 /** Plays the planned runs, one after the other, and says how far it is. A run that fails is kept as one. */
+
+import { runOptionsOf } from '../../lab/cli/options.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
-import { runOptionsOf } from '../../lab/options.ts';
-import type { Packages } from '../../lab/packages.ts';
-import { type RunOptions, rehearse } from '../../lab/rehearse.ts';
+import { shortcomings } from '../../lab/measure/verdict.ts';
+import { type RunOptions, rehearse } from '../../lab/run/launch.ts';
 import { findScenario, packageOf } from '../../lab/scenarios/all.ts';
-import { shortcomings } from '../../lab/verdict.ts';
+import type { Packages } from '../../lab/setup/packages.ts';
 import { seconds } from './figures.ts';
 import { watchLoad } from './machine.ts';
 import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUORUM_SCENARIOS } from './plan.ts';

@@ -1,10 +1,10 @@
 /** What the goals are, and whether they were met. Pure. */
 
-import type { Controller } from '../../lab/controllers.ts';
 import { median } from '../../lab/measure/measure.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
+import { shortcomings } from '../../lab/measure/verdict.ts';
+import type { Controller } from '../../lab/run/controllers.ts';
 import { findScenario } from '../../lab/scenarios/all.ts';
-import { shortcomings } from '../../lab/verdict.ts';
 import { medianSinceFaultMs } from './figures.ts';
 import { EAGER_SCENARIOS, nameOf } from './plan.ts';
 import { recorderRows } from './recorder/section.ts';

@@ -1,8 +1,8 @@
 /** What a test job can need of the machine: how to find what is missing, and what to download or build first. */
 import { join } from 'node:path';
-import { mustRun } from '../../lab/command.ts';
-import { PATHS } from '../../lab/paths.ts';
-import { prepare, prepareMoto } from '../../lab/prepare.ts';
+import { mustRun } from '../../lab/sandbox/command.ts';
+import { PATHS } from '../../lab/setup/paths.ts';
+import { prepare, prepareMoto } from '../../lab/setup/prepare.ts';
 import {
   type MissingTool,
   missingAwsCli,
@@ -12,7 +12,7 @@ import {
   missingPython,
   missingTools,
   setUp,
-} from '../../lab/tools.ts';
+} from '../../lab/setup/tools.ts';
 import { CHECKOUT } from './projects.ts';
 
 /** Where the functions are built, once for all jobs of a run. Jobs get this path in `BUILT_FUNCTIONS`. */

@@ -1,8 +1,8 @@
 /** Runs test jobs one after the other, and each of them once. Tests with real deadlines must have the machine to themselves. */
 import { join } from 'node:path';
-import { reasonOf } from '../../lab/command.ts';
-import { PATHS } from '../../lab/paths.ts';
-import { describeMissing } from '../../lab/tools.ts';
+import { reasonOf } from '../../lab/sandbox/command.ts';
+import { PATHS } from '../../lab/setup/paths.ts';
+import { describeMissing } from '../../lab/setup/tools.ts';
 import { filesOf, isVitestJob, type Job } from './jobs.ts';
 import { BUILT_FUNCTIONS, createProvider, type Provide } from './requirements.ts';
 import { type Options, runScript } from './run-script.ts';

@@ -15,7 +15,7 @@ export const scenarioJobs = (folder: string): readonly Job[] => [
       title,
       tier: 'scenarios',
       needs: ['lab', 'filters', 'functions'],
-      script: ['lab/main.ts', name, '--json', measurementsOf(folder, name)],
+      script: ['lab/cli/main.ts', name, '--json', measurementsOf(folder, name)],
     }),
   ),
   {

@@ -1,7 +1,7 @@
 /** `node unused-permissions.ts FOLDER`: the check with which `npm run lab -- all` ends, on the stored results of the scenario jobs. */
 import { existsSync, readFileSync } from 'node:fs';
 import { validate } from '../../lab/measure/result.ts';
-import { surplusRights } from '../../lab/rights.ts';
+import { surplusRights } from '../../lab/measure/unused-permissions.ts';
 import { SCENARIOS } from '../../lab/scenarios/all.ts';
 import { measurementsOf } from './scenario-jobs.ts';
 

@@ -1,4 +1,4 @@
-/** What a rehearsal measures in this account, beside what the lab assumes for production (lab/conditions.ts). */
+/** What a rehearsal measures in this account, beside what the lab assumes for production (lab/run/conditions.ts). */
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { readTargetHealth } from '../../aws/inventory/target-health.ts';
 import { readingOf, within } from '../../aws/sdk/call.ts';

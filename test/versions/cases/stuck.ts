@@ -1,6 +1,6 @@
 /** The third member's partition threads never come back: what a deadlock looks like from outside. */
 import { expect, it } from 'vitest';
-import { findJdk } from '../../../lab/tools.ts';
+import { findJdk } from '../../../lab/setup/tools.ts';
 import { eventually, type Member } from '../cluster.ts';
 import type { Release } from '../lines.ts';
 import { canaryOf, createObserver, crossingOf, healthOf, partitionOf, sightOf, viewOf } from '../observer.ts';

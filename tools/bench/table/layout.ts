@@ -2,7 +2,7 @@
 
 /** Long enough for Hazelcast's first merge attempt, which comes 300 s after a member starts or splits off. */
 export const WATCH_S = 360;
-/** A run ends this long after recovery, unless a dropped member is left that could still merge (lab/settled.ts). */
+/** A run ends this long after recovery, unless a dropped member is left that could still merge (lab/run/settled.ts). */
 export const SETTLE_S = 60;
 
 export const ROWS = [

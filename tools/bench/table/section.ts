@@ -1,7 +1,8 @@
 /** Renders the comparison table, its verdict and its method. Pure. */
-import { PRODUCTION } from '../../../lab/conditions.ts';
+
+import { TUNING } from '../../../lab/hosts/tuning.ts';
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
-import { TUNING } from '../../../lab/tuning.ts';
+import { PRODUCTION } from '../../../lab/run/conditions.ts';
 import { seconds, table, thousands } from '../figures.ts';
 import { type PlayedRun, type Report, runsOf, type Session } from '../report.ts';
 import { type Impact, resultOf } from './cells.ts';

@@ -1,0 +1,142 @@
+/**
+ * Commands of the AWS CLI as docs and `quorate audit` print them for people to copy, carried out without the AWS CLI: Bash takes the line
+ * apart, as it does for people, and the SDK sends what the options say.
+ */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import * as autoScaling from '@aws-sdk/client-auto-scaling';
+import * as cloudWatch from '@aws-sdk/client-cloudwatch';
+import { type DynamoDBClient, GetItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
+import * as ec2 from '@aws-sdk/client-ec2';
+import * as balancing from '@aws-sdk/client-elastic-load-balancing-v2';
+import * as events from '@aws-sdk/client-eventbridge';
+import * as lambda from '@aws-sdk/client-lambda';
+import * as scheduler from '@aws-sdk/client-scheduler';
+import * as sns from '@aws-sdk/client-sns';
+import * as sqs from '@aws-sdk/client-sqs';
+import { mustRun } from '../sandbox/command.ts';
+import type { Clients } from './gateway/clients.ts';
+
+const CHECKOUT = join(import.meta.dirname, '../..');
+const BLOCK = /^```\w*\n([\s\S]*?)^```$/gm;
+
+/** @param words that its code block has in it. @throws Error when the page has no such command, or two. */
+export const printedCommand = (page: string, words: string): string => {
+  const blocks = [...readFileSync(join(CHECKOUT, page), 'utf8').matchAll(BLOCK)];
+  const found = blocks.map(([, text = '']) => text).filter((text) => text.includes(words));
+  const [command, ...others] = found;
+  if (command === undefined || others.length > 0) {
+    throw new Error(`${page} has ${found.length} commands with ${words}, not one`);
+  }
+  return command;
+};
+
+/**
+ * `aws dynamodb update-item ...`, which may take in the row's pause: `get-item` prints nothing else here.
+ * @throws Error for another command, or an option that is not known here.
+ */
+export const updateItemByHand = async (command: string, client: DynamoDBClient): Promise<void> => {
+  const { TableName, Key } = await updateIn(command, null);
+  const { Item: item } = await client.send(new GetItemCommand({ TableName, Key }));
+  await client.send(new UpdateItemCommand(await updateIn(command, item?.['pause']?.S ?? null)));
+};
+
+const AWS = `aws() {
+  case $2 in get-item) printf '%s\\n' "$PAUSE" ;; *) printf '%s\\0' "$@" ;; esac
+}`;
+
+const updateIn = async (command: string, pause: string | null) => {
+  const environment = { PATH: process.env['PATH'] ?? '', PAUSE: JSON.stringify(pause) };
+  const told = await mustRun('bash', ['-c', `${AWS}\n${command}`], { environment });
+  const [service, action, ...options] = told.split('\0').slice(0, -1);
+  if (service !== 'dynamodb' || action !== 'update-item') {
+    throw new Error(`not aws dynamodb update-item: ${command}`);
+  }
+  const given = new Map<string, string>();
+  for (let at = 0; at < options.length; at += 2) given.set(options[at] ?? '', options[at + 1] ?? '');
+  const take = (name: string): string => {
+    const value = given.get(name) ?? '';
+    given.delete(name);
+    return value;
+  };
+  const input = {
+    TableName: take('--table-name'),
+    Key: JSON.parse(take('--key')),
+    ConditionExpression: take('--condition-expression'),
+    UpdateExpression: take('--update-expression'),
+    ExpressionAttributeValues: JSON.parse(take('--expression-attribute-values')),
+  };
+  if (given.size > 0) throw new Error(`unknown here: ${[...given.keys()].join(', ')}`);
+  return input;
+};
+
+/** The SDK's commands and the client of each service, by its name in the AWS CLI. */
+const SERVICES: Readonly<Record<string, readonly [commands: object, client: string]>> = {
+  autoscaling: [autoScaling, 'autoScaling'],
+  cloudwatch: [cloudWatch, 'cloudWatch'],
+  lambda: [lambda, 'lambda'],
+  scheduler: [scheduler, 'scheduler'],
+  ec2: [ec2, 'ec2'],
+  elbv2: [balancing, 'elb'],
+  events: [events, 'events'],
+  sns: [sns, 'sns'],
+  sqs: [sqs, 'sqs'],
+};
+
+interface Sender {
+  readonly send: (command: never) => Promise<unknown>;
+}
+
+/** An `aws` command that the audit or doctor prints. @throws Error for another service, region or action. */
+export const carryOut = async (
+  command: string,
+  clients: Pick<Clients, 'elb'> & Readonly<Record<string, Sender>>,
+): Promise<void> => {
+  const script = `aws() { printf '%s\\0' "$@"; }\n${command}`;
+  const environment = { PATH: process.env['PATH'] ?? '' };
+  const told = await mustRun('bash', ['-c', script], { environment });
+  const [service = '', action = '', ...words] = told.split('\0').slice(0, -1);
+  const { Region, ...input } = inputOf(words);
+  if (Region !== (await clients.elb.config.region())) throw new Error(`another region: ${command}`);
+  const [commands, name = ''] = SERVICES[service] ?? [];
+  const client = clients[name];
+  if (commands === undefined || client === undefined) throw new Error(`unknown here: ${command}`);
+  await client.send(new (commandOf(commands, action))(asInApi(input)));
+};
+
+/** Options that take a list of plain words. */
+const LISTS = ['Resources', 'ResourceArns', 'ScalingProcesses', 'MessageAttributeNames', 'AlarmNames'];
+
+const inputOf = (words: readonly string[]): Readonly<Record<string, unknown>> => {
+  const input: Record<string, unknown> = {};
+  let option = '';
+  for (const word of words) {
+    if (word.startsWith('--no-')) input[pascal(word.slice('--no-'.length))] = { Value: false };
+    else if (word.startsWith('--')) option = pascal(word.slice(2));
+    else if (LISTS.includes(option)) input[option] = [input[option] ?? [], word].flat();
+    else input[option] = argumentOf(word, input[option]);
+  }
+  return input;
+};
+
+/** Translates the options that the AWS CLI names differently from the API. */
+const asInApi = (input: Readonly<Record<string, unknown>>): object => {
+  const { SourceGroup, Port, Protocol, NotificationEndpoint, ...others } = input;
+  if (NotificationEndpoint !== undefined) return { ...others, Protocol, Endpoint: NotificationEndpoint };
+  if (SourceGroup === undefined) return input;
+  const ports = { IpProtocol: Protocol, FromPort: Port, ToPort: Port };
+  return { ...others, IpPermissions: [{ ...ports, UserIdGroupPairs: [{ GroupId: SourceGroup }] }] };
+};
+
+const pascal = (words: string): string => words.replaceAll(/(?:^|-)(\w)/g, (_, first: string) => first.toUpperCase());
+
+const commandOf = (sdk: object, action: string): (new (input: object) => never) =>
+  Object.entries(sdk).find(([name]) => name === `${pascal(action)}Command`)?.[1];
+
+/** A number, a word, JSON, or one more pair of a list. */
+const argumentOf = (word: string, before: unknown): unknown => {
+  if (/^[[{]/.test(word)) return JSON.parse(word);
+  if (!/^\w+=/.test(word)) return /^\d+$/.test(word) ? Number(word) : word;
+  const pairs = word.split(',').map((pair) => pair.split('='));
+  return [...(Array.isArray(before) ? before : []), Object.fromEntries(pairs)];
+};

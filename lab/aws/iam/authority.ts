@@ -1,0 +1,173 @@
+/**
+ * Who may do what: the roles of the template and the functions' own policies, asked for every call that carries a
+ * function's credentials and for whatever AWS's services do in a role's name. Calls of the lab itself are not asked about.
+ */
+import { PLAN } from '../../run/interfaces.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import { optionalText, type Parameters } from '../gateway/parameters.ts';
+import type { Call } from '../gateway/wire.ts';
+import type { FunctionSpec } from '../lambda/lambda.ts';
+import { CANNOT_JUDGE, denialOf, OF_RESOURCE, type Refusal, sentenceOf } from './denial.ts';
+import { evaluate, type Request, type Verdict } from './evaluate.ts';
+import { actionMatches } from './match.ts';
+import { createRights, type Rights } from './permissions.ts';
+import { parsePolicy, type Statement } from './policy.ts';
+import { actionOf, requestsOf } from './requests.ts';
+import { mayAssume, type Role, readRole } from './roles.ts';
+import type { Lookup, Tags } from './touched.ts';
+
+export interface Authority {
+  readonly rights: Rights;
+  /** @throws Error for a policy that the lab cannot judge. */
+  addRole: (id: string, arn: string, properties: Parameters) => Promise<void>;
+  /** `AWS::Events::EventBusPolicy`, of which only what it denies counts. @throws Error for one that allows. */
+  addBusPolicy: (id: string, properties: Parameters) => void;
+  /** `AWS::Lambda::Permission`. */
+  addPermission: (id: string, functionArn: string, properties: Parameters) => void;
+  /** A role by its ARN, a policy or permission by the id that it was added with. */
+  forget: (idOrArn: string) => void;
+  /** `null`: it may. @throws AwsError for a call that the lab cannot judge. */
+  refusalOf: (call: Call, caller: FunctionSpec, callerArn: string) => Promise<AwsError | null>;
+  /** What a service does in a role's name. @returns AWS's sentence, `null` when it may. */
+  serviceRefusal: (act: ServiceAct) => string | null;
+  /** What IAM's policy simulator says; it uses no right. @throws AwsError for an unknown role */
+  simulate: (roleArn: string, request: Request) => Verdict;
+  /** Replaces one inline policy of a role. @throws AwsError for an unknown role */
+  setPolicy: (roleName: string, policy: string, document: unknown) => void;
+  /** A service that invokes a function by the function's own policy. @returns AWS's sentence, `null` when it may. */
+  invokeRefusal: (invocation: Invocation) => string | null;
+}
+
+export interface ServiceAct {
+  /** `scheduler.amazonaws.com` */
+  readonly service: string;
+  readonly roleArn: string | null;
+  /** `service:Action` */
+  readonly action: string;
+  readonly resource: string;
+  /** Of the resource. */
+  readonly tags?: Tags;
+}
+
+export interface Invocation {
+  readonly service: string;
+  readonly sourceArn: string;
+  readonly functionArn: string;
+}
+
+export const createAuthority = (lookup: Lookup): Authority => {
+  const roles = new Map<string, Role>();
+  const permissions = new Map<string, readonly Statement[]>();
+  const denials = new Map<string, readonly Statement[]>();
+  const rights = createRights();
+
+  const refusal = (
+    role: Role | undefined,
+    requests: readonly Request[],
+  ): { request: Request; verdict: Refusal } | null => {
+    const allowed: { by: readonly Statement[]; action: string }[] = [];
+    for (const request of requests) {
+      const values = new Map([...request.values, ['aws:principalarn', [role?.arn ?? 'none']]]);
+      const statements = [...(role?.statements ?? []), ...[...denials.values()].flat()];
+      const verdict = evaluate(statements, { ...request, values });
+      if (verdict.kind !== 'allowed') return { request, verdict };
+      allowed.push({ by: verdict.by, action: request.action });
+    }
+    // Only now: a call that is refused made no use of anything.
+    for (const { by, action } of allowed) rights.use(by, action);
+    return null;
+  };
+  return {
+    rights,
+    addRole: async (id, arn, properties) => {
+      const role = await readRole(id, arn, properties);
+      roles.set(arn, role);
+      rights.grant(role.statements);
+    },
+    addBusPolicy: (id, properties) => {
+      const statements = parsePolicy(id, OF_RESOURCE, { Statement: properties['Statement'] });
+      if (statements.some(({ effect }) => effect !== 'Deny')) {
+        throw new Error(`${id}: the lab knows no callers from other accounts that it could allow`);
+      }
+      denials.set(id, statements);
+    },
+    addPermission: (id, functionArn, properties) => void permissions.set(id, permissionOf(functionArn, properties)),
+    forget: (idOrArn) => {
+      for (const known of [roles, permissions, denials]) known.delete(idOrArn);
+    },
+    refusalOf: async (call, caller, callerArn) => {
+      const role = roles.get(caller.role ?? '');
+      const requests = await requestsOf(call, callerArn, lookup).catch((error: unknown) => {
+        // Whatever it touches: no policy speaks of it.
+        const action = actionOf(call);
+        if (!names(role, action)) return [{ action, resource: '*', values: new Map() }];
+        throw new AwsError(CANNOT_JUDGE, String(error), 500);
+      });
+      const refused = refusal(role, requests);
+      if (refused === null) return null;
+      const user = sessionArn(caller.role, caller.name);
+      return denialOf(call, sentenceOf(user, refused.request, refused.verdict));
+    },
+    serviceRefusal: ({ service, roleArn, action, resource, tags = {} }) => {
+      const role = roles.get(roleArn ?? '');
+      if (role === undefined || !mayAssume(role, service, PLAN.account)) {
+        return `${service} is not authorized to perform: sts:AssumeRole on resource: ${roleArn ?? 'no role'}`;
+      }
+      const values = new Map(Object.entries(tags).map(([tag, value]) => [`aws:resourcetag/${tag}`, [value]]));
+      const refused = refusal(role, [{ action, resource, values }]);
+      if (refused === null) return null;
+      const user = sessionArn(roleArn, service.split('.')[0] ?? service);
+      return sentenceOf(user, refused.request, refused.verdict);
+    },
+    simulate: (roleArn, request) => evaluate(roleNamed(roles, roleArn).statements, request),
+    setPolicy: (roleName, policy, document) => {
+      const role = withPolicy(roleNamed(roles, roleName), policy, document);
+      roles.set(role.arn, role);
+    },
+    invokeRefusal: ({ service, sourceArn, functionArn }) => {
+      const speaking = [...permissions.values()].flat().filter(({ services }) => services.includes(service));
+      const values = new Map([
+        ['aws:sourcearn', [sourceArn]],
+        ['aws:sourceaccount', [PLAN.account]],
+      ]);
+      const request = { action: 'lambda:InvokeFunction', resource: functionArn, values };
+      return evaluate(speaking, request).kind === 'allowed'
+        ? null
+        : `User: ${service} is not authorized to perform: lambda:InvokeFunction on resource: ${functionArn} because no resource-based policy allows the lambda:InvokeFunction action`;
+    },
+  };
+};
+
+const withPolicy = (role: Role, policy: string, document: unknown): Role => {
+  const others = role.statements.filter((each) => each.policy !== policy);
+  return { ...role, statements: [...others, ...parsePolicy(role.id, policy, document)] };
+};
+
+const roleNamed = (roles: ReadonlyMap<string, Role>, nameOrArn: string): Role => {
+  const role = [...roles.values()].find(({ arn }) => `/${arn}`.endsWith(`/${nameOrArn}`));
+  if (role !== undefined) return role;
+  throw new AwsError('NoSuchEntity', `The role with name ${nameOrArn} cannot be found.`, 404);
+};
+
+const names = (role: Role | undefined, action: string): boolean =>
+  role?.statements.some(({ actions }) => actions.some((pattern) => actionMatches(pattern, action))) === true;
+
+const sessionArn = (roleArn: string | null, session: string): string =>
+  `arn:aws:sts::${PLAN.account}:assumed-role/${roleArn?.split('/').at(-1) ?? 'none'}/${session}`;
+
+/** As Lambda's AddPermission writes it into the function's policy. */
+const permissionOf = (functionArn: string, properties: Parameters): readonly Statement[] => {
+  const sourceArn = optionalText(properties, 'SourceArn');
+  const account = optionalText(properties, 'SourceAccount');
+  const statement = {
+    Effect: 'Allow',
+    Principal: { Service: optionalText(properties, 'Principal') },
+    Action: optionalText(properties, 'Action'),
+    Resource: functionArn,
+    Condition: {
+      ...(sourceArn === undefined ? {} : { ArnLike: { 'AWS:SourceArn': sourceArn } }),
+      ...(account === undefined ? {} : { StringEquals: { 'AWS:SourceAccount': account } }),
+    },
+  };
+  return parsePolicy(functionArn, 'permission', { Statement: [statement] });
+};

@@ -1,0 +1,255 @@
+/** Lambda: functions as processes, with cold starts, one event at a time per environment, and limits. */
+import { randomUUID } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { PLAN } from '../../run/interfaces.ts';
+import { AwsError } from '../gateway/aws-error.ts';
+import { type Answer, type Environment, startEnvironment } from './environment.ts';
+
+export interface FunctionSpec {
+  readonly name: string;
+  /** `path/to/module.export`, below `codeDirectory`. */
+  readonly handler: string;
+  readonly codeDirectory: string;
+  readonly memoryMb: number;
+  readonly timeoutS: number;
+  /** Network namespace; `null` runs in the lab's own. */
+  readonly namespace: string | null;
+  readonly isInVpc: boolean;
+  /** Of a function in a VPC. */
+  readonly securityGroups?: readonly string[];
+  readonly subnets?: readonly string[];
+  readonly variables: Readonly<Record<string, string>>;
+  /** ARN; the rights of its calls are found there. */
+  readonly role: string | null;
+  /** `null`: the account's. */
+  readonly reservedConcurrency: number | null;
+  readonly retriesMax: number;
+  readonly eventAgeMaxMs: number;
+  /** ARN that gets failed events. */
+  readonly onFailure: string | null;
+}
+
+export interface InvokeResult {
+  readonly requestId: string;
+  /** JSON: the result, or the error. */
+  readonly payload: string;
+  /** `Unhandled` when the function failed. */
+  readonly functionError: 'Unhandled' | null;
+  readonly log: string;
+  readonly isCold: boolean;
+  readonly ms: number;
+}
+
+export interface LabFunction {
+  readonly spec: FunctionSpec;
+  /** The key that its credentials carry: tells callers apart. */
+  readonly accessKeyId: string;
+  readonly invocations: readonly InvokeResult[];
+  readonly modifiedAtMs: number;
+  readonly busy: () => number;
+  /** The most resident memory that one of its running environments has used. */
+  readonly peakMb: () => number;
+}
+
+export interface Lambda {
+  readonly functions: ReadonlyMap<string, LabFunction>;
+  /** In place of one that has its name; what that one is about, it finishes. */
+  create: (spec: FunctionSpec) => LabFunction;
+  remove: (name: string) => Promise<void>;
+  /** Concurrent executions that functions have to themselves, `except` left out. */
+  reserved: (except?: string) => number;
+  /** By name or ARN. @throws AwsError when there is none. */
+  find: (nameOrArn: string) => LabFunction;
+  /** @throws AwsError when the function has no free environment left. */
+  invoke: (nameOrArn: string, event: string) => Promise<InvokeResult>;
+  /** Kills the environments in the middle of what they do. @returns how many. */
+  kill: (name: string) => Promise<number>;
+  /** Ends all idle environments, so that the next invocation starts cold. */
+  chill: (name: string) => Promise<void>;
+  stop: () => Promise<void>;
+}
+
+/** Where functions call AWS: URLs. */
+export interface Endpoints {
+  readonly all: string;
+  /** The gateway endpoints of those in the VPC, who reach no other. */
+  readonly dynamodb: string;
+  readonly s3: string;
+}
+
+export interface LambdaParts {
+  readonly endpoints: () => Endpoints;
+  /** One log file a function; `null` keeps only the tails. */
+  readonly logFolder: string | null;
+}
+
+interface Slot {
+  readonly environment: Environment;
+  isBusy: boolean;
+}
+
+interface Running extends LabFunction {
+  readonly slots: Set<Slot>;
+  readonly invocations: InvokeResult[];
+  output: string;
+}
+
+/** What `LogType: Tail` returns. */
+const LOG_TAIL_LENGTH = 4096;
+
+export const lambdaArn = (name: string): string => `arn:aws:lambda:${PLAN.region}:${PLAN.account}:function:${name}`;
+
+/** The ARN as IAM and the function see it: with the alias, if the caller named one. */
+export const invokedArn = (nameOrArn: string): string =>
+  nameOrArn.startsWith('arn:') ? nameOrArn : lambdaArn(nameOrArn);
+
+export const createLambda = (parts: LambdaParts): Lambda => {
+  const functions = new Map<string, Running>();
+  /** Those that were replaced, too: what they were about may last. */
+  const ever = new Set<Running>();
+  const find = (nameOrArn: string): Running => {
+    const name = nameOrArn.startsWith('arn:') ? (nameOrArn.split(':')[6] ?? '') : nameOrArn;
+    const found = functions.get(name.split(':')[0] ?? '');
+    if (found) return found;
+    throw new AwsError('ResourceNotFoundException', `Function not found: ${lambdaArn(name)}`, 404);
+  };
+  const log = (target: Running, text: string): void => {
+    target.output = (target.output + text).slice(-LOG_TAIL_LENGTH);
+    if (parts.logFolder === null) return;
+    appendFileSync(join(parts.logFolder, `${target.spec.name}.log`), text);
+  };
+  const claim = (target: Running): { slot: Slot; isCold: boolean } => {
+    const idle = [...target.slots].find((slot) => !slot.isBusy && slot.environment.isAlive());
+    if (idle) {
+      idle.isBusy = true;
+      return { slot: idle, isCold: false };
+    }
+    const { spec } = target;
+    if (spec.reservedConcurrency !== null && target.busy() >= spec.reservedConcurrency) {
+      throw new AwsError('TooManyRequestsException', 'Rate Exceeded.', 429);
+    }
+    const variables = variablesOf(target, parts.endpoints());
+    const onOutput = (text: string): void => log(target, text);
+    const environment = startEnvironment({ ...spec, variables, onOutput });
+    const slot = { environment, isBusy: true };
+    target.slots.add(slot);
+    return { slot, isCold: true };
+  };
+  const invoke: Lambda['invoke'] = async (nameOrArn, event) => {
+    const target = find(nameOrArn);
+    const { slot, isCold } = claim(target);
+    const startedMs = Date.now();
+    target.output = '';
+    const answer = await run(target, slot, { event, arn: invokedArn(nameOrArn) }, log);
+    slot.isBusy = false;
+    if (answer.kind === 'died' || functions.get(target.spec.name) !== target) {
+      target.slots.delete(slot);
+      await slot.environment.kill();
+    }
+    const ms = Date.now() - startedMs;
+    const { requestId } = answer;
+    if (answer.kind !== 'result') log(target, `${answer.error.errorMessage}\n`);
+    log(target, `END RequestId: ${requestId}\nREPORT RequestId: ${requestId} Duration: ${ms} ms\n`);
+    const result = { ...outcomeOf(answer), requestId, log: target.output, isCold, ms };
+    target.invocations.push(result);
+    return result;
+  };
+  return {
+    functions,
+    find,
+    invoke,
+    create: (spec) => {
+      const former = functions.get(spec.name);
+      if (former) void end(former, (slot) => !slot.isBusy);
+      const created = idle(spec);
+      functions.set(spec.name, created);
+      ever.add(created);
+      return created;
+    },
+    remove: async (name) => {
+      const former = functions.get(name);
+      functions.delete(name);
+      if (former) await end(former, () => true);
+    },
+    reserved: (except) =>
+      [...functions.values()]
+        .filter(({ spec }) => spec.name !== except)
+        .reduce((sum, { spec }) => sum + (spec.reservedConcurrency ?? 0), 0),
+    kill: async (name) => await end(find(name), (slot) => slot.isBusy),
+    chill: async (name) => void (await end(find(name), (slot) => !slot.isBusy)),
+    stop: async () => {
+      await Promise.all([...ever].map(async (each) => await end(each, () => true)));
+    },
+  };
+};
+
+const idle = (spec: FunctionSpec): Running => {
+  const slots = new Set<Slot>();
+  return {
+    spec,
+    accessKeyId: `ASIA${spec.name.replaceAll(/\W/g, '').toUpperCase()}`,
+    modifiedAtMs: Date.now(),
+    slots,
+    busy: () => [...slots].filter((slot) => slot.isBusy).length,
+    peakMb: () => Math.max(0, ...[...slots].map(({ environment }) => environment.peakMb())),
+    invocations: [],
+    output: '',
+  };
+};
+
+/** @returns how many environments were killed */
+const end = async (target: Running, isMeant: (slot: Slot) => boolean): Promise<number> => {
+  const meant = [...target.slots].filter(isMeant);
+  for (const slot of meant) target.slots.delete(slot);
+  await Promise.all(meant.map(async (slot) => await slot.environment.kill()));
+  return meant.length;
+};
+
+type Answered = Answer & { readonly requestId: string };
+
+const run = async (
+  target: Running,
+  slot: Slot,
+  { event, arn }: { readonly event: string; readonly arn: string },
+  log: (target: Running, text: string) => void,
+): Promise<Answered> => {
+  const requestId = randomUUID();
+  const { timeoutS } = target.spec;
+  const ready = await slot.environment.ready;
+  if ('error' in ready) return { requestId, kind: 'died', error: ready.error };
+  log(target, `START RequestId: ${requestId} Version: $LATEST\n`);
+  const deadlineMs = Date.now() + timeoutS * 1000;
+  const about = { requestId, arn, deadlineMs, timeoutS };
+  return { requestId, ...(await slot.environment.invoke(event, about)) };
+};
+
+const outcomeOf = (answer: Answer): Pick<InvokeResult, 'payload' | 'functionError'> =>
+  answer.kind === 'result'
+    ? { payload: answer.payload, functionError: null }
+    : { payload: JSON.stringify(answer.error), functionError: 'Unhandled' };
+
+/** Lambda's reserved variables, the function's own, and the way to the lab instead of AWS. */
+const variablesOf = ({ spec, accessKeyId }: Running, endpoints: Endpoints): Record<string, string> => ({
+  ...spec.variables,
+  AWS_REGION: PLAN.region,
+  AWS_DEFAULT_REGION: PLAN.region,
+  AWS_ENDPOINT_URL: endpoints.all,
+  ...(spec.isInVpc ? { AWS_ENDPOINT_URL_DYNAMODB: endpoints.dynamodb, AWS_ENDPOINT_URL_S3: endpoints.s3 } : {}),
+  AWS_ACCESS_KEY_ID: accessKeyId,
+  AWS_SECRET_ACCESS_KEY: 'lab',
+  AWS_SESSION_TOKEN: 'lab',
+  AWS_EXECUTION_ENV: 'AWS_Lambda_nodejs24.x',
+  AWS_LAMBDA_FUNCTION_NAME: spec.name,
+  AWS_LAMBDA_FUNCTION_VERSION: '$LATEST',
+  AWS_LAMBDA_FUNCTION_MEMORY_SIZE: String(spec.memoryMb),
+  AWS_LAMBDA_INITIALIZATION_TYPE: 'on-demand',
+  AWS_LAMBDA_LOG_GROUP_NAME: `/aws/lambda/${spec.name}`,
+  AWS_LAMBDA_LOG_STREAM_NAME: `lab/[$LATEST]${randomUUID()}`,
+  LAMBDA_TASK_ROOT: spec.codeDirectory,
+  _HANDLER: spec.handler,
+  LANG: 'en_US.UTF-8',
+  TZ: ':UTC',
+  // `ip` is needed on the way in, hence the last two.
+  PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin',
+});

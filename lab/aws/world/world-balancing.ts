@@ -1,0 +1,174 @@
+/** The load balancer of the world: its network interfaces, its listener, and a target group for each side. */
+import { AttachLoadBalancerTargetGroupsCommand } from '@aws-sdk/client-auto-scaling';
+import { CreateNetworkInterfaceCommand } from '@aws-sdk/client-ec2';
+import {
+  CreateListenerCommand,
+  CreateLoadBalancerCommand,
+  CreateRuleCommand,
+  CreateTargetGroupCommand,
+  type CreateTargetGroupCommandInput,
+  DeleteTargetGroupCommand,
+  ModifyTargetGroupAttributesCommand,
+  type TargetGroupAttribute,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { PLAN, ZONES } from '../../run/interfaces.ts';
+import type { Clients } from '../gateway/clients.ts';
+import type { Net, WorldOptions } from './world-options.ts';
+
+export const FLEET = 'api';
+
+/** As the group and its instances: without it Quorate has no right to touch them. */
+const Tags = [{ Key: 'quorate:fleet', Value: FLEET }];
+
+export interface Means {
+  readonly net: Net;
+  readonly options: WorldOptions;
+}
+
+/** Of one side: that of its users, and where there are two sides one for the admin port. @returns their ARNs; no listener leads to them yet */
+export const createTargetGroups = async (
+  clients: Clients,
+  name: string,
+  means: Means,
+): Promise<{ readonly targetGroupArn: string; readonly adminGroupArn: string | null }> => {
+  const { healthCheck, standby } = means.options;
+  return {
+    targetGroupArn: await createTargetGroup(clients, means, {
+      Name: name,
+      Port: PLAN.applicationPort,
+      HealthCheckPath: healthCheck?.path ?? '/health',
+      HealthCheckPort: healthCheck === undefined ? 'traffic-port' : String(healthCheck.port),
+    }),
+    adminGroupArn:
+      standby === undefined
+        ? null
+        : await createTargetGroup(clients, means, {
+            Name: `${name}-admin`,
+            Port: PLAN.adminPort,
+            HealthCheckPath: '/hazelcast/rest/cluster',
+          }),
+  };
+};
+
+/** One that was deleted stays attached to its Auto Scaling group, for ever. */
+export const attachDeleted = async (clients: Clients, AutoScalingGroupName: string, means: Means): Promise<void> => {
+  const own = { Name: 'former', Port: PLAN.applicationPort };
+  const TargetGroupArn = await createTargetGroup(clients, means, own);
+  const attached = { AutoScalingGroupName, TargetGroupARNs: [TargetGroupArn] };
+  await clients.autoScaling.send(new AttachLoadBalancerTargetGroupsCommand(attached));
+  await clients.elb.send(new DeleteTargetGroupCommand({ TargetGroupArn }));
+};
+
+export const createTargetGroup = async (
+  { elb }: Clients,
+  { net, options }: Means,
+  own: Pick<CreateTargetGroupCommandInput, 'Name' | 'Port' | 'HealthCheckPath' | 'HealthCheckPort'>,
+): Promise<string> => {
+  const { TargetGroups } = await elb.send(
+    new CreateTargetGroupCommand({
+      ...own,
+      Protocol: 'HTTP',
+      VpcId: net.vpcId,
+      HealthCheckIntervalSeconds: 5,
+      HealthCheckTimeoutSeconds: 2,
+      HealthyThresholdCount: 2,
+      UnhealthyThresholdCount: 2,
+      ...(!options.isUnprepared && { Tags }),
+    }),
+  );
+  const TargetGroupArn = TargetGroups?.[0]?.TargetGroupArn ?? '';
+  const Attributes = attributesOf(options);
+  if (Attributes.length > 0) {
+    await elb.send(new ModifyTargetGroupAttributesCommand({ TargetGroupArn, Attributes }));
+  }
+  return TargetGroupArn;
+};
+
+interface BalancerWanted {
+  readonly name: string;
+  readonly port: number;
+  readonly targetGroupArn: string;
+}
+
+/** A load balancer whose listener leads to the group. */
+export const createBalancer = async (
+  clients: Clients,
+  net: Net,
+  { name, port, targetGroupArn }: BalancerWanted,
+): Promise<{ readonly loadBalancerArn: string; readonly listenerArn: string }> => {
+  const { elb } = clients;
+  const { LoadBalancers } = await elb.send(
+    new CreateLoadBalancerCommand({
+      Name: name,
+      Type: 'application',
+      Subnets: Object.values(net.balancerSubnets),
+      SecurityGroups: [net.securityGroups.balancer],
+    }),
+  );
+  const loadBalancerArn = LoadBalancers?.[0]?.LoadBalancerArn ?? '';
+  await createInterfaces(clients, net, loadBalancerArn);
+  const { Listeners } = await elb.send(
+    new CreateListenerCommand({
+      LoadBalancerArn: loadBalancerArn,
+      Protocol: 'HTTP',
+      Port: port,
+      DefaultActions: [{ Type: 'forward', TargetGroupArn: targetGroupArn }],
+      Tags,
+    }),
+  );
+  return { loadBalancerArn, listenerArn: Listeners?.[0]?.ListenerArn ?? '' };
+};
+
+/** Calls of one customer go to the same servers by a rule of their own, as paths and host names do elsewhere. */
+export const createOtherRule = async (
+  { elb }: Clients,
+  ListenerArn: string,
+  TargetGroupArn: string,
+  Priority = 100,
+): Promise<void> => {
+  await elb.send(
+    new CreateRuleCommand({
+      ListenerArn,
+      Priority,
+      Conditions: [
+        {
+          Field: 'http-header',
+          HttpHeaderConfig: { HttpHeaderName: 'x-customer', Values: ['acme'] },
+        },
+      ],
+      Actions: [{ Type: 'forward', TargetGroupArn }],
+      Tags,
+    }),
+  );
+};
+
+export const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions): TargetGroupAttribute[] => {
+  const Key = 'deregistration_delay.timeout_seconds';
+  const draining = deregistrationDelayS === undefined ? [] : [{ Key, Value: String(deregistrationDelayS) }];
+  if (stickinessS === undefined) return draining;
+  return [
+    ...draining,
+    { Key: 'stickiness.enabled', Value: 'true' },
+    { Key: 'stickiness.type', Value: 'lb_cookie' },
+    { Key: 'stickiness.lb_cookie.duration_seconds', Value: String(stickinessS) },
+  ];
+};
+
+/** ELB puts one into every zone, and describes it by the ARN's tail; moto does not. */
+const createInterfaces = async (
+  clients: Clients,
+  { balancerSubnets, securityGroups }: Net,
+  loadBalancerArn: string,
+): Promise<void> => {
+  const tail = loadBalancerArn.split(':loadbalancer/')[1] ?? '';
+  for (const zone of ZONES) {
+    await clients.ec2.send(
+      new CreateNetworkInterfaceCommand({
+        SubnetId: balancerSubnets[zone],
+        Groups: [securityGroups.balancer],
+        PrivateIpAddress: PLAN.balancer(zone),
+        Description: `ELB ${tail}`,
+      }),
+    );
+  }
+};

@@ -1,0 +1,69 @@
+/** The security groups of the world: what docs/deploy.md asks for, and nothing beyond. */
+import {
+  AuthorizeSecurityGroupEgressCommand,
+  AuthorizeSecurityGroupIngressCommand,
+  CreateSecurityGroupCommand,
+  DescribeManagedPrefixListsCommand,
+  type IpPermission,
+  RevokeSecurityGroupEgressCommand,
+} from '@aws-sdk/client-ec2';
+import { PLAN } from '../../run/interfaces.ts';
+import type { Clients } from '../gateway/clients.ts';
+import type { SecurityGroups, WorldOptions } from './world-options.ts';
+
+const EVERYTHING: IpPermission = { IpProtocol: '-1', IpRanges: [{ CidrIp: '0.0.0.0/0' }] };
+
+export const createSecurityGroups = async (
+  { ec2 }: Clients,
+  VpcId: string,
+  {
+    healthCheck,
+    isUnprepared = false,
+    memberPort = PLAN.memberPort,
+  }: Pick<WorldOptions, 'healthCheck' | 'isUnprepared' | 'memberPort'>,
+): Promise<SecurityGroups> => {
+  const checked = healthCheck === undefined ? [] : [healthCheck.port];
+  const create = async (GroupName: string, Description: string): Promise<string> => {
+    const group = new CreateSecurityGroupCommand({ VpcId, GroupName, Description });
+    return (await ec2.send(group)).GroupId ?? '';
+  };
+  const nodes = await create('nodes', 'The members');
+  const balancer = await create('balancer', 'The load balancers');
+  const observers = await create('observers', 'Quorate in the VPC');
+  const letIn = async (GroupId: string, IpPermissions: IpPermission[]): Promise<void> => {
+    await ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions }));
+  };
+  // The probers may ask whatever the load balancer checks.
+  const probed = new Set([PLAN.memberPort, memberPort, PLAN.applicationPort, ...checked]);
+  await letIn(nodes, [...tcp(nodes, memberPort), ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked)]);
+  if (isUnprepared) return { nodes, balancer, observers };
+  await letIn(nodes, tcp(observers, ...probed));
+  await letIn(balancer, tcp(observers, 80));
+  // A new group may leave to everywhere.
+  const all = { GroupId: observers, IpPermissions: [EVERYTHING] };
+  await ec2.send(new RevokeSecurityGroupEgressCommand(all));
+  const out = [
+    ...tcp(nodes, ...probed),
+    ...tcp(balancer, 80),
+    await toService({ ec2 }, 'dynamodb'),
+    await toService({ ec2 }, 's3'),
+  ];
+  await ec2.send(new AuthorizeSecurityGroupEgressCommand({ GroupId: observers, IpPermissions: out }));
+  return { nodes, balancer, observers };
+};
+
+export const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[] =>
+  ports.map((port) => ({
+    IpProtocol: 'tcp',
+    FromPort: port,
+    ToPort: port,
+    UserIdGroupPairs: [{ GroupId }],
+  }));
+
+/** To AWS's own addresses of a service. */
+export const toService = async ({ ec2 }: Pick<Clients, 'ec2'>, service: 'dynamodb' | 's3'): Promise<IpPermission> => {
+  const { PrefixLists = [] } = await ec2.send(new DescribeManagedPrefixListsCommand({}));
+  const name = `com.amazonaws.${PLAN.region}.${service}`;
+  const PrefixListId = PrefixLists.find((each) => each.PrefixListName === name)?.PrefixListId;
+  return { IpProtocol: 'tcp', FromPort: 443, ToPort: 443, PrefixListIds: [{ PrefixListId }] };
+};

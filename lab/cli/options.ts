@@ -1,0 +1,228 @@
+/** The command line of the lab, and what it means for each run. */
+import { Command, InvalidArgumentError, Option } from 'commander';
+import { APP_NAMES, type AppName, SESSION_FORMATS, type SessionFormat } from '../apps/apps.ts';
+import { HOST_KINDS, type HostKind } from '../hosts/kinds.ts';
+import { TUNING } from '../hosts/tuning.ts';
+import { PROFILES } from '../measure/result.ts';
+import { type Conditions, extraBootMsOf, PRODUCTION, QUICK } from '../run/conditions.ts';
+import { CONTROLLERS, type Controller } from '../run/controllers.ts';
+import { PLAN } from '../run/interfaces.ts';
+import type { RunOptions } from '../run/launch.ts';
+import { findScenario, heartbeatOf, lineOf } from '../scenarios/all.ts';
+
+/** The figures are in seconds, and each replaces that of `--production` or of the quick lab. */
+interface ConditionOptions {
+  readonly production?: boolean;
+  readonly instanceBoot?: number;
+  readonly appStart?: number;
+  readonly deregistrationLag?: number;
+  readonly registrationLag?: number;
+}
+
+export interface LabOptions extends ConditionOptions {
+  /** Scenario name, `list`, `all`, or `cloud`: the region alone, for other programs. */
+  readonly scenario: string;
+  readonly controller: Controller;
+  readonly profile: (typeof PROFILES)[number];
+  /** `false` with `--no-restart`. */
+  readonly restart?: boolean;
+  readonly app?: AppName;
+  readonly host?: HostKind;
+  readonly sessionFormat?: SessionFormat;
+  readonly runs: number;
+  /** The scenario's own, or the incident's, when absent. */
+  readonly heartbeat?: number;
+  readonly ssmDelay: number;
+  readonly elb?: boolean;
+  readonly restOff?: boolean;
+  readonly tuned?: boolean;
+  readonly icmp?: boolean;
+  readonly watch?: number;
+  readonly settle?: number;
+  readonly seed: number;
+  /** The controller's own when absent. */
+  readonly cap?: number;
+  readonly json?: string;
+  /** Of `cloud`. */
+  readonly port: number;
+  readonly untuned?: boolean;
+  readonly unprepared?: boolean;
+}
+
+/** How long a run without Quorate continues after the fault: what AWS does takes minutes, and the incident's took five. */
+export const OFF_CAP_S: Readonly<Record<Controller, number>> = {
+  on: 0,
+  off: 60,
+  'aws-only': 360,
+  'aws-only-deep': 360,
+  detach: 360,
+};
+
+const count = (text: string): number => {
+  const value = Number(text);
+  if (!Number.isInteger(value) || value < 0) throw new InvalidArgumentError('Not a whole number.');
+  return value;
+};
+
+/** A larger figure was probably meant as milliseconds. */
+const DELAY_MAX_S = 900;
+
+const delay = (text: string): number => {
+  if (!/^\d+(\.\d+)?$/.test(text) || Number(text) > DELAY_MAX_S) {
+    throw new InvalidArgumentError(`Expected seconds from 0 to ${DELAY_MAX_S}, such as 5 or 2.5.`);
+  }
+  return Number(text);
+};
+
+const delayOption = (flag: string, meaning: string, productionMs: number): Option =>
+  new Option(`${flag} <s>`, `${meaning} (default: 0, or ${productionMs / 1_000} with --production)`).argParser(delay);
+
+const conditionOptions = (): readonly Option[] => [
+  new Option('--production', 'slow boots and a load balancer that lags: the next four options'),
+  delayOption('--instance-boot', "from a new instance's launch until its service starts", PRODUCTION.instanceBootMs),
+  delayOption('--app-start', 'what the application needs at every start', PRODUCTION.appStartMs),
+  delayOption(
+    '--deregistration-lag',
+    'how long a deregistered target still gets requests',
+    PRODUCTION.deregistrationLagMs,
+  ),
+  delayOption(
+    '--registration-lag',
+    'how long a target that is registered again waits for the health check that admits it',
+    PRODUCTION.registrationLagMs,
+  ),
+];
+
+export const ssmDelayOption = (): Option =>
+  new Option('--ssm-delay <ms>', 'SSM delay, applied to dispatch and again to the result')
+    .argParser(count)
+    .default(1_500);
+
+const hostOption = (): Option =>
+  new Option(
+    '--host <kind>',
+    'what runs the member: a systemd unit (default), a container with a restart policy on a moved port, or a script',
+  ).choices(HOST_KINDS);
+
+const msOr = (seconds: number | undefined, usualMs: number): number =>
+  seconds === undefined ? usualMs : Math.round(seconds * 1_000);
+
+/** @returns no field where the lab stays quick */
+export const conditionsOf = (options: ConditionOptions): { readonly conditions?: Conditions } => {
+  const usual = options.production === true ? PRODUCTION : QUICK;
+  const conditions = {
+    instanceBootMs: msOr(options.instanceBoot, usual.instanceBootMs),
+    appStartMs: msOr(options.appStart, usual.appStartMs),
+    deregistrationLagMs: msOr(options.deregistrationLag, usual.deregistrationLagMs),
+    registrationLagMs: msOr(options.registrationLag, usual.registrationLagMs),
+  };
+  return Object.values(conditions).some((ms) => ms > 0) ? { conditions } : {};
+};
+
+const LONGEST_CAP_S = OFF_CAP_S['aws-only'];
+
+/** Prints help or the mistake and ends the process with 0 or 2. */
+export const readLabOptions = (argv: readonly string[]): LabOptions => {
+  const program = new Command('npm run lab --')
+    .description('Injects faults into real Hazelcast members behind an emulated AWS endpoint.')
+    .argument('<scenario>', 'a scenario, "all", "list", or "cloud": a region to deploy into')
+    .addOption(
+      new Option('--controller <who>', 'Quorate, no controller, or a baseline (lab/run/controllers.ts)')
+        .choices([...CONTROLLERS])
+        .default('on'),
+    )
+    .addOption(new Option('--profile <profile>', 'tolerances of the controller').choices(PROFILES).default('balanced'))
+    .addOption(
+      new Option('--app <app>', 'a plain API server (default), or Spring Boot with a form login').choices(APP_NAMES),
+    )
+    .addOption(
+      new Option('--session-format <format>', "the session map's in-memory-format (default: BINARY)").choices(
+        SESSION_FORMATS,
+      ),
+    )
+    .addOption(hostOption())
+    .option('--runs <n>', 'number of runs', count, 1)
+    .option(
+      '--heartbeat <s>',
+      "Hazelcast's max.no.heartbeat.seconds (default: the scenario's value, or 300 as in the incident)",
+      count,
+    )
+    .addOption(ssmDelayOption())
+    .option('--elb', 'Auto Scaling replaces instances that fail the ELB health check')
+    .option('--rest-off', "disable the members' REST API (Hazelcast's default)")
+    .option('--tuned', 'heartbeat every 1 s with a 10 s timeout, ExitOnOutOfMemoryError, and a unit that restarts')
+    .option('--icmp', "enable Hazelcast's ICMP failure detector")
+    .option('--no-restart', 'Quorate replaces a failed member instead of restarting it on its host')
+    .option('--watch <s>', 'end the run this long after the fault, to compare controllers', count)
+    .option('--settle <s>', 'with --watch: end sooner, this long after recovery', count)
+    .option('--seed <n>', 'random seed for simulated users', count, 1)
+    .option(
+      '--cap <s>',
+      `how long a run without Quorate continues after the fault (default: ${OFF_CAP_S.off} without a controller, ${LONGEST_CAP_S} with AWS, plus --instance-boot and --app-start)`,
+      count,
+    )
+    .option('--json <file>', 'write the result as JSON (an array for several runs)')
+    .option('--port <n>', 'for "cloud": the endpoint port on 127.0.0.1; 0 takes a free one', count, PLAN.endpointPort)
+    .option('--untuned', 'for "cloud": use untuned settings, to try quorate audit')
+    .option('--unprepared', 'for "cloud": no tags and closed security groups, to try quorate init')
+    .exitOverride((error) => process.exit(error.exitCode === 0 ? 0 : 2));
+  for (const option of conditionOptions()) program.addOption(option);
+  program.parse([...argv], { from: 'user' });
+  const [scenario = ''] = program.args;
+  const options = program.opts<Omit<LabOptions, 'scenario'>>();
+  if (options.settle !== undefined && options.watch === undefined)
+    program.error('error: --settle needs --watch, which limits a run that does not recover');
+  return { scenario, ...options };
+};
+
+/** @param run counts the runs of one scenario, from 0 */
+export const runOptionsOf = (
+  name: string,
+  options: Omit<LabOptions, 'scenario' | 'runs' | 'port' | 'untuned'>,
+  run: number,
+): Omit<RunOptions, 'build'> => ({
+  controller: options.controller,
+  profile: options.profile,
+  heartbeatS: heartbeatOf(name, options.heartbeat ?? (options.tuned ? TUNING.heartbeatS : undefined)),
+  ssmDelayMs: options.ssmDelay,
+  hasElbChecks: options.elb === true,
+  ...(options.app && { app: options.app }),
+  ...(options.host && { host: options.host }),
+  ...(options.sessionFormat && { sessionFormat: options.sessionFormat }),
+  ...(options.restOff && { isRestOff: true }),
+  ...(options.tuned && { isTuned: true }),
+  ...(options.icmp && { hasIcmp: true }),
+  ...(options.restart === false && { restart: false }),
+  ...(options.watch !== undefined && { watchMs: options.watch * 1_000 }),
+  ...(options.settle !== undefined && { settleMs: options.settle * 1_000 }),
+  seed: options.seed + run,
+  ...conditionsOf(options),
+  offCapMs: msOr(
+    options.cap,
+    usualCapS(name, options.controller) * 1_000 + extraBootMsOf(conditionsOf(options).conditions),
+  ),
+});
+
+const usualCapS = (name: string, controller: Controller): number =>
+  Math.max(OFF_CAP_S[controller], findScenario(name)?.offCapS ?? 0);
+
+/** The profile `fast` always restarts. @returns `null` when the scenario can be played with these options */
+export const profileRefusalOf = (
+  name: string,
+  { profile, restart }: Pick<LabOptions, 'profile' | 'restart'>,
+): string | null =>
+  profile === 'fast' && (restart === false || findScenario(name)?.replaces === true)
+    ? `${name}: this run needs policy.restart off, which the profile fast does not allow`
+    : null;
+
+/** Why a scenario cannot be played with this controller, application and host, in words; `null` when it can. */
+export const refusalOf = (name: string, controller: Controller, app?: AppName, host?: HostKind): string | null => {
+  if (host === 'container' && (lineOf(name) === '2.6' || controller === 'aws-only-deep')) {
+    return `${name}: --host container moves the member's port, which 2.6 and aws-only-deep do not follow`;
+  }
+  if (lineOf(name) !== '2.6') return null;
+  if (app === 'spring') return `${name}: Spring Session does not run on Hazelcast 2.6`;
+  return controller === 'aws-only-deep'
+    ? `${name}: Hazelcast 2.6 has no health endpoint for a load balancer to check`
+    : null;
+};

@@ -1,0 +1,60 @@
+/** Inside the lab's namespaces: a fleet of real members, and the region's endpoint at a socket that the machine reaches. */
+import { UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
+import { PERSON_KEY } from '../aws/gateway/clients.ts';
+import { GROUP } from '../aws/world/world.ts';
+import { PLAN } from '../run/interfaces.ts';
+import { openStage, type Stage, untilFormed } from '../run/stage/stage.ts';
+import { startRelay } from '../sandbox/relay.ts';
+import type { Served } from './serve.ts';
+
+const SIZE = 3;
+
+// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by serve.ts, the same program
+const served = JSON.parse(process.argv[2] ?? '{}') as Served;
+const { logs, socket, endpoint, isUntuned, isUnprepared, host, conditions } = served;
+
+/** A JVM as it comes, and Auto Scaling that believes a load balancer which asks the whole cluster. */
+const UNTUNED = { controller: 'aws-only-deep', javaOptions: '' } as const;
+
+/** With AWS's default deregistration delay, a first rehearsal would wait five minutes for the replacement. */
+const UNPREPARED = { isUnprepared: true, drainS: 5 } as const;
+
+/** People shrink it at night. */
+const letShrink = async ({ region }: Stage): Promise<void> => {
+  const least = { AutoScalingGroupName: GROUP, MinSize: 1 };
+  await region.clients.autoScaling.send(new UpdateAutoScalingGroupCommand(least));
+};
+
+try {
+  console.log(`${SIZE} API servers boot ...`);
+  const stage = await openStage({
+    size: SIZE,
+    line: undefined,
+    controller: 'on',
+    heartbeatS: 300,
+    ssmDelayMs: 1_500,
+    seed: 1,
+    host,
+    logs,
+    onCalls: () => {},
+    ...(conditions && { conditions }),
+    ...(isUnprepared && UNPREPARED),
+    ...(isUntuned && UNTUNED),
+  });
+  await untilFormed(stage, SIZE);
+  if (isUntuned) await letShrink(stage);
+  await startRelay({ path: socket }, { host: PLAN.endpoint, port: PLAN.endpointPort });
+  const { subnets, securityGroups } = stage.world;
+  const network = `subnetA=${subnets.a} subnetB=${subnets.b} securityGroup=${securityGroups.observers}`;
+  console.log(`
+The region answers. Its Auto Scaling group is ${GROUP}, the members' cluster lab, ${host === 'unit' ? 'their service api-server.service' : `each run by a ${host}`}.
+Logs: ${logs}. To use it, in another terminal:
+
+  export AWS_ENDPOINT_URL=${endpoint} AWS_REGION=${PLAN.region} AWS_ACCESS_KEY_ID=${PERSON_KEY} AWS_SECRET_ACCESS_KEY=lab
+  npx quorate init --staging    # in a folder of your own; then follow docs/getting-started.md
+${isUnprepared ? '' : `\nFor a fleets file of your own: ${network}\n`}
+Ctrl+C ends it, with everything in it.`);
+} catch (error) {
+  console.error(error);
+  process.exit(1);
+}

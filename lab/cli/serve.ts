@@ -1,0 +1,59 @@
+/** `npm run lab -- cloud`: the lab's region with a fleet in it, for any program of this machine, until it is interrupted. */
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { HostKind } from '../hosts/kinds.ts';
+import type { Conditions } from '../run/conditions.ts';
+import { canRehearse } from '../run/launch.ts';
+import { enter } from '../sandbox/enter.ts';
+import { startRelay } from '../sandbox/relay.ts';
+import { PATHS } from '../setup/paths.ts';
+import { prepare } from '../setup/prepare.ts';
+import { conditionsOf, type LabOptions } from './options.ts';
+
+/** What `serve-inside.ts` is told. */
+export interface Served {
+  readonly logs: string;
+  /** Its end of the way in; a path is short enough for a socket in the machine's own folder only. */
+  readonly socket: string;
+  /** As programs outside write it. */
+  readonly endpoint: string;
+  /** A fleet whose settings nobody has looked at. */
+  readonly isUntuned: boolean;
+  /** A fleet without tags, whose security groups do not admit the probers. */
+  readonly isUnprepared: boolean;
+  readonly host: HostKind;
+  readonly conditions?: Conditions;
+}
+
+/** By number: the SDK then names buckets in the path. */
+const HOST = '127.0.0.1';
+
+/** @returns the exit code. @throws Error when the port is taken. */
+export const serve = async (options: LabOptions): Promise<number> => {
+  const { port, untuned: isUntuned = false, unprepared: isUnprepared = false } = options;
+  if (!canRehearse()) return 2;
+  await prepare();
+  await mkdir(PATHS.logs, { recursive: true });
+  const logs = await mkdtemp(join(PATHS.logs, 'cloud-'));
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-lab-'));
+  const socket = join(folder, 'aws');
+  // What is inside ends by itself then, and this process after it, with the folder.
+  process.once('SIGINT', () => {});
+  try {
+    const bound = await startRelay({ host: HOST, port }, { path: socket });
+    const endpoint = `http://${HOST}:${bound}`;
+    const told: Served = {
+      logs,
+      socket,
+      endpoint,
+      isUntuned,
+      isUnprepared,
+      host: options.host ?? 'unit',
+      ...conditionsOf(options),
+    };
+    return await enter(join(PATHS.lab, 'cli/serve-inside.ts'), [JSON.stringify(told)]);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
+};

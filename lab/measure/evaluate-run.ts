@@ -1,0 +1,199 @@
+/** From what a run left behind to its result. */
+
+import { isDenial } from '../aws/iam/denial.ts';
+import { GROUP } from '../aws/world/world.ts';
+import { mayRestart, type Outcome, type Run } from '../run/run.ts';
+import { containerProblems } from '../run/stage/containers.ts';
+import { actsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { removalsOf, witnessedKills } from '../run/stage/removals.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { isGoing } from '../run/watch-recovery.ts';
+import type { Call, Census } from '../traffic/clients/call.ts';
+import { type Marks, measure, type Setting } from './measure.ts';
+import type { ScenarioResult } from './result.ts';
+import { railsBroken } from './safety-rules.ts';
+import { slowKillMsOf } from './slow-kill.ts';
+import { tolerancesOf } from './tolerances.ts';
+
+/** Sessions live for 30 min (lab/apps/member). */
+const SESSION_TTL_MS = 1_800_000;
+
+/** A member that Quorate has restarted is listed again, but has been out all the same. */
+const truthOf = ({ truth, region }: Stage): Pick<Stage['truth'], 'goneAtMs'> => {
+  const acts = actsOf(region.journal.find());
+  const started = region.instances.all().filter(({ id }) => wasStarted(acts, id));
+  return {
+    goneAtMs: (address) =>
+      started.some((each) => each.address === address) ? truth.firstGoneAtMs(address) : truth.goneAtMs(address),
+  };
+};
+
+export const judge = async (
+  stage: Stage,
+  run: Run,
+  outcome: Outcome & { readonly census: Census },
+): Promise<ScenarioResult> => {
+  const { scenario, options, calls } = run;
+  const { cast, faultAtMs, faults, newcomer, census, copies } = outcome;
+  const { victims } = cast;
+  const acts = actsOf(stage.region.journal.find());
+  const instances = stage.region.instances.all();
+  const unexpected = options.controller === 'on' ? await surprises(stage, run, outcome) : [];
+  const measured = measure({
+    setting: settingOf(run, {
+      bootMs: newcomer === null ? null : newcomer.workedAtMs - newcomer.sinceMs,
+      ...(mayRestart(run) && { restart: true }),
+      realMembers: stage.region.instances.all().length,
+    }),
+    marks: marksOf(stage, run, outcome),
+    calls: scenario.misleads === true ? misled(calls, cast.victim.address, faultAtMs) : calls,
+    census,
+    acts,
+    truth: {
+      hadCopy: (session) => (copies === null ? scenario.logsOut !== true : copies.has(session)),
+      ttlMs: SESSION_TTL_MS,
+      newClusterAddresses: addressesElsewhere(stage),
+      faults: scenario.serves === true ? {} : faults,
+      removals: removalsOf(
+        { ...stage, truth: truthOf(stage) },
+        [...acts, ...witnessedKills(stage.region.ssm.all(), acts)],
+        {
+          removesItself: scenario.removesItself,
+          victims,
+          isLeftToAws: options.controller !== 'on',
+        },
+      ),
+      patienceMs: tolerancesOf(options.profile, scenario.evidence).patienceMs,
+      railsBroken: railsBroken(acts, {
+        own: instances.map(({ id }) => id),
+        outAtMs: (instanceId) => {
+          const address = instances.find(({ id }) => id === instanceId)?.address;
+          return address === undefined ? null : truthOf(stage).goneAtMs(address);
+        },
+        isSick: (instanceId, atMs) => (faults[instanceId] ?? Infinity) <= atMs,
+        isFailover: isFailover(stage),
+      }),
+    },
+  });
+  const slowKillMs = slowKillMsOf(stage.region.ssm.all(), cast.victim.instanceId);
+  return {
+    ...measured,
+    ...(slowKillMs !== null && { slowKillMs }),
+    ...scenario.measured?.(),
+    ...rightsOf(stage),
+    ...(options.controller === 'on' && { functions: memoryOf(stage) }),
+    ...(unexpected.length === 0 ? {} : { unexpected: [...unexpected] }),
+  };
+};
+
+/** Only a failover keeps Auto Scaling from moving instances between zones, or changes a group's size. */
+const isFailover = ({ region: { journal } }: Stage): boolean =>
+  journal
+    .find()
+    .some(
+      ({ who, action, parameters }) =>
+        who !== 'lab' &&
+        (action === 'UpdateAutoScalingGroup' || (action === 'SuspendProcesses' && parameters.includes('AZRebalance'))),
+    );
+
+/** What a member answers that is on a wrong cluster is no answer, whatever its status. */
+const misled = (calls: readonly Call[], address: string, faultAtMs: number): readonly Call[] =>
+  calls.map((call) => (call.servedBy === address && call.startMs >= faultAtMs ? { ...call, failed: true } : call));
+
+/** Of instances on another side than the one that every scenario begins on. */
+const addressesElsewhere = ({ region }: Stage): readonly string[] =>
+  region.instances
+    .all()
+    .filter(({ group }) => group !== GROUP)
+    .map(({ address }) => address);
+
+const memoryOf = ({ region }: Stage): NonNullable<ScenarioResult['functions']> =>
+  Object.fromEntries(
+    [...region.lambda.functions.values()]
+      .map(({ spec, peakMb }) => [spec.name, { peakMb: peakMb(), limitMb: spec.memoryMb }] as const)
+      .filter(([, { peakMb }]) => peakMb > 0),
+  );
+
+const rightsOf = ({ region: { rights } }: Stage): Pick<ScenarioResult, 'rights'> => {
+  const granted = [...rights.granted()];
+  return granted.length === 0 ? {} : { rights: { granted, used: [...rights.used()] } };
+};
+
+/** A missing right means that a role does not fit its code; a scenario may mean that. */
+const denials = ({ region }: Stage, { scenario }: Run): readonly string[] => {
+  const meant = scenario.mayBeDenied ?? [];
+  const denied = region.journal
+    .find()
+    .filter(({ code, service, action }) => isDenial(code) && !meant.includes(`${service}:${action}`))
+    .map(({ who, service, action, code }) => `${who} was denied ${service}:${action} (${code ?? ''})`);
+  return [...new Set(denied)];
+};
+
+const surprises = async (
+  stage: Stage,
+  run: Run,
+  { cast, faultAtMs, launched, census }: Outcome & { readonly census: Census },
+): Promise<readonly string[]> => {
+  const { scenario, options, ticks, calls } = run;
+  // Expectations assume the scenario's own settings and end, and some act on instances that are gone after a fixed watch.
+  if (options.watchMs !== undefined) return denials(stage, run);
+  const sentences = ticks.filter(({ atMs }) => atMs >= faultAtMs).map(({ sentence }) => sentence);
+  const unexpected =
+    (await scenario.expect?.({
+      ...cast,
+      stage,
+      launched,
+      sentences,
+      faultAtMs,
+      userCalls: calls,
+      census,
+    })) ?? [];
+  const harm = options.host === 'container' ? await containerProblems(stage, options.logs) : [];
+  return [...denials(stage, run), ...unexpected, ...harm];
+};
+
+const settingOf = ({ scenario, options }: Run, seen: Pick<Setting, 'bootMs' | 'realMembers' | 'restart'>): Setting => ({
+  scenario: scenario.name,
+  controller: options.controller,
+  profile: options.profile,
+  heartbeatS: options.heartbeatS,
+  ...(options.isTuned && { tuned: true }),
+  ...(options.hasIcmp && { icmp: true }),
+  ...(options.host && { host: options.host }),
+  ...(options.conditions && { conditions: options.conditions }),
+  ssmDelayMs: options.ssmDelayMs,
+  toleranceMs: tolerancesOf(options.profile, scenario.evidence).goalMs,
+  seed: options.seed,
+  ...seen,
+});
+
+const marksOf = (
+  stage: Stage,
+  { startedAtMs, ticks }: Run,
+  { cast: { victims }, faultAtMs, endedAtMs, recoveredAtMs, newcomer }: Outcome,
+): Marks => {
+  const { region, routing } = stage;
+  const truth = truthOf(stage);
+  const acts = actsOf(region.journal.find());
+  const suspicion = ticks.find(
+    ({ atMs, suspects }) => atMs >= faultAtMs && victims.some(({ instanceId }) => suspects.includes(instanceId)),
+  );
+  const areGoing = victims.every(({ instanceId }) => isGoing(region, instanceId, routing.now()));
+  const areRestarted = victims.every(
+    ({ instanceId }) => wasStarted(acts, instanceId) && !isGoing(region, instanceId, routing.now()),
+  );
+  return {
+    ...(areRestarted && recoveredAtMs !== null && { restartedAtMs: recoveredAtMs }),
+    startedAtMs,
+    endedAtMs,
+    faultAtMs,
+    detectedAtMs: suspicion?.atMs ?? null,
+    evictedAtMs: latest(victims.map(({ address }) => truth.goneAtMs(address))),
+    replacedAtMs: areGoing ? (newcomer?.workedAtMs ?? null) : null,
+    recoveredAtMs,
+  };
+};
+
+/** `null` when one of them never came. */
+const latest = (moments: readonly (number | null)[]): number | null =>
+  moments.reduce<number | null>((last, each) => (last === null || each === null ? null : Math.max(last, each)), 0);

@@ -1,0 +1,77 @@
+/** Whether a run went as a controller promises. */
+
+import { findScenario } from '../scenarios/all.ts';
+import { SETTING_ASIDE } from '../scenarios/evidence.ts';
+import type { Scenario } from '../scenarios/scenario.ts';
+import { describeBreach } from '../user-judge/view.ts';
+import type { ScenarioResult } from './result.ts';
+
+/** What is wrong with a result, in words; empty when all is well. A run without Quorate promises nothing. */
+export const shortcomings = (result: ScenarioResult): readonly string[] => {
+  if (result.controller !== 'on') return [];
+  const scenario = findScenario(result.scenario, result.tuned);
+  return [
+    ...(scenario?.mustSpare === true
+      ? meddling(result, scenario.mayDrain === true)
+      : [...uncured(result, scenario?.mayStay === true), ...unremedied(result, scenario)]),
+    ...(scenario?.mustNotFail === true ? failing(result) : []),
+    ...harm(result, scenario?.bringsBack === true),
+    ...(result.unexpected ?? []),
+    ...(result.breaches ?? []).filter(({ knownCause }) => knownCause === undefined).map(describeBreach),
+  ];
+};
+
+/** The sentences whose condition does not hold. */
+const unmet = (needs: readonly (readonly [boolean, string])[]): readonly string[] =>
+  needs.filter(([holds]) => !holds).map(([, sentence]) => sentence);
+
+/** @param mayStay no member has to be out of the cluster */
+const uncured = (result: ScenarioResult, mayStay: boolean): readonly string[] =>
+  unmet([
+    [mayStay || result.evictedAtMs !== null, 'the victim is still in the cluster'],
+    [result.mitigatedAtMs !== null, 'requests still fail'],
+    [result.recoveredAtMs !== null, 'the fleet has not recovered'],
+  ]);
+
+/** Whether the scenario accepts that this run replaced the instance, although the fleet allows a restart. */
+export const isReplacedAfterSlowKill = (result: ScenarioResult): boolean =>
+  findScenario(result.scenario, result.tuned)?.mayReplaceAfterSlowKill === true &&
+  result.restart === true &&
+  result.slowKillMs !== undefined &&
+  result.replacedAtMs !== null;
+
+const unremedied = (result: ScenarioResult, scenario: Scenario | undefined): readonly string[] => {
+  const { restart, tuned, host, restartedAtMs, replacedAtMs } = result;
+  // With `--tuned` systemd may restart it first, and nothing can start the member of a script again.
+  if (tuned && scenario?.mayStay) return [];
+  return restart && scenario?.restarts && host !== 'script' && !isReplacedAfterSlowKill(result)
+    ? unmet([[restartedAtMs !== undefined, 'the member was not restarted on its host']])
+    : unmet([[scenario?.mayStay === true || replacedAtMs !== null, 'the instance was not replaced']]);
+};
+
+/** The host may be asked for an early kill. If it kills, the member leaves the cluster. */
+const DRAINING = [...SETTING_ASIDE, 'killIfSilent'];
+
+/** @param mayDrain a recovered fleet has the member registered again */
+const meddling = (result: ScenarioResult, mayDrain: boolean): readonly string[] => {
+  const kinds = result.acts.map(({ kind }) => kind).filter((kind) => !(mayDrain && DRAINING.includes(kind)));
+  return unmet([
+    [result.mitigatedAtMs !== null, 'requests still fail'],
+    [result.recoveredAtMs !== null, 'the fleet has not recovered'],
+    [!mayDrain || result.evictedAtMs === null, 'the member was evicted'],
+    [kinds.length === 0, `expected no action, but Quorate took: ${kinds.join(', ')}`],
+  ]);
+};
+
+const failing = ({ calls }: ScenarioResult): readonly string[] =>
+  unmet([[calls.failed === 0, `${calls.failed} requests failed, expected none`]]);
+
+/** @param bringsBack sessions that came back are counted, and expected */
+const harm = (result: ScenarioResult, bringsBack: boolean): readonly string[] =>
+  unmet([
+    [result.wronglyEvicted === 0, `${result.wronglyEvicted} members were wrongly evicted`],
+    [result.wronglyKilled === 0, `${result.wronglyKilled} members were wrongly killed`],
+    [result.sessions.lost === 0, `${result.sessions.lost} sessions with a live copy were lost`],
+    [bringsBack || result.sessions.resurrected === 0, `${result.sessions.resurrected} ended sessions came back`],
+    [result.railsBroken.length === 0, `safety rules were violated: ${result.railsBroken.join(', ')}`],
+  ]);

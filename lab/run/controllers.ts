@@ -1,0 +1,54 @@
+/** What watches the fleet in a run: Quorate, nothing, or what teams have today (the baselines). */
+import type { WorldOptions } from '../aws/world/world.ts';
+import { PLAN } from './interfaces.ts';
+
+export const CONTROLLERS = ['on', 'off', 'aws-only', 'aws-only-deep', 'detach'] as const;
+export type Controller = (typeof CONTROLLERS)[number];
+
+export interface Watch {
+  /** How its runs are headed. */
+  readonly heading: string;
+  /** What is set up, for a first-time reader. */
+  readonly note: string;
+  /** How the group and its load balancer differ from the usual. */
+  readonly world: WorldOptions;
+}
+
+/**
+ * AWS's console proposes 300 s; hosts of the lab boot in seconds, so a fifth of that is ample. The instances that a
+ * fault strikes are past it, as they would be on any other day.
+ */
+const GRACE_PERIOD_S = 60;
+
+export const ELB_CHECKS: WorldOptions = { healthCheckType: 'ELB', gracePeriodS: GRACE_PERIOD_S };
+
+export const WATCHES: Readonly<Record<Controller, Watch>> = {
+  on: {
+    heading: 'With Quorate',
+    note: 'Quorate is deployed from its package: a scheduled controller, and a prober in each of two zones.',
+    world: {},
+  },
+  off: {
+    heading: 'Without Quorate',
+    note: 'No controller: only Auto Scaling and the load balancer.',
+    world: {},
+  },
+  'aws-only': {
+    heading: "With Auto Scaling's health checks alone",
+    note: `Auto Scaling replaces instances that fail the ELB health check: GET /health on the application, every 5 s, twice. The grace period is ${GRACE_PERIOD_S} s.`,
+    world: ELB_CHECKS,
+  },
+  'aws-only-deep': {
+    heading: "With Auto Scaling's health checks on Hazelcast's own health",
+    note: `Auto Scaling replaces instances that fail the ELB health check: GET /hazelcast/health on the member, every 5 s, twice. The grace period is ${GRACE_PERIOD_S} s.`,
+    world: {
+      ...ELB_CHECKS,
+      healthCheck: { port: PLAN.memberPort, path: '/hazelcast/health' },
+    },
+  },
+  detach: {
+    heading: 'With a function that detaches unhealthy instances',
+    note: "Modeled on AWS's sample remediation: once a minute, a function detaches unhealthy targets (one instance in ten, at least one), and Auto Scaling replaces them.",
+    world: {},
+  },
+};

@@ -1,0 +1,75 @@
+/** The fault: which member has which part, what happens to them, and how it passes where it passes by itself. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cast, Node, Scenario } from '../scenarios/scenario.ts';
+import type { Run } from './run.ts';
+import { copiesOn } from './stage/copies.ts';
+import type { Stage } from './stage/stage.ts';
+
+export interface Struck {
+  readonly cast: Cast;
+  readonly faultAtMs: number;
+  /** Since when each victim is sick, by instance id. */
+  readonly faults: Readonly<Record<string, number>>;
+  /** Sessions of which a live member holds a copy; `null`: no member was asked. */
+  readonly copies: ReadonlySet<string> | null;
+}
+
+/** @throws Error when the cluster is not whole, or the fault cannot be made. */
+export const strike = async (stage: Stage, { scenario, story }: Run): Promise<Struck> => {
+  const cast = castOf(stage, scenario);
+  story.phase(scenario.title);
+  story.note(scenario.story);
+  await scenario.disturb?.(stage, cast);
+  const struck = await scenario.strike(stage, cast);
+  const faults =
+    typeof struck === 'number'
+      ? Object.fromEntries(cast.victims.map(({ instanceId }) => [instanceId, struck]))
+      : struck;
+  if (scenario.strikes !== 'none') {
+    for (const { instanceId } of cast.victims) story.fault(scenario.name, instanceId);
+  }
+  return {
+    cast,
+    faultAtMs: Math.max(...Object.values(faults)),
+    faults,
+    copies: scenario.countsCopies ? await copiesOn(stage.hypervisor, aliveOf(cast, scenario)) : null,
+  };
+};
+
+/** Where no member is struck, the victim is the one that it is about. */
+const aliveOf = ({ peers, victims }: Cast, { strikes }: Scenario): readonly string[] =>
+  (strikes === 'none' ? [...victims, ...peers] : peers).map(({ instanceId }) => instanceId);
+
+/** Unless the scenario chooses them, the victims follow each other by age, the oldest after the youngest. */
+const castOf = (stage: Stage, scenario: Scenario): Cast => {
+  const { truth, region } = stage;
+  const chosen = scenario.chooseVictims?.(stage);
+  const place = scenario.strikes === 'master' ? 0 : 1;
+  const count = chosen?.length ?? scenario.victims ?? 1;
+  const nodes = truth.cluster().map((address): Node => {
+    const instance = region.instances.all().find((each) => each.address === address);
+    if (instance === undefined) throw new Error(`a member at ${address}, where no instance is`);
+    return { instanceId: instance.id, address };
+  });
+  const victims = [...nodes.slice(place), ...nodes.slice(0, place)]
+    .filter(({ instanceId }) => chosen?.includes(instanceId) ?? true)
+    .slice(0, count);
+  const [victim] = victims;
+  if (victim === undefined || victims.length < count) {
+    throw new Error('the cluster fell apart before the fault');
+  }
+  const peers = nodes.filter((node) => !victims.includes(node));
+  return { victim, victims, isMaster: victims.includes(nodes[0] ?? victim), peers };
+};
+
+/** Ends a fault that passes by itself, when its time has come. Never rejects: the victim may be gone by then. */
+export const letPass = async (stage: Stage, { scenario, story }: Run, { cast, faultAtMs }: Struck): Promise<void> => {
+  if (scenario.passes === undefined) return;
+  await sleep(Math.max(0, faultAtMs + scenario.passes.afterMs - Date.now()));
+  try {
+    await scenario.passes.end(stage, cast);
+    story.note('The fault clears by itself.');
+  } catch {
+    story.note('The fault would have cleared by itself now.');
+  }
+};

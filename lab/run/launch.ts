@@ -1,0 +1,76 @@
+/** Before and around a run: what it needs is checked, downloaded and built outside; the run itself happens inside. */
+import { mkdir, mkdtemp, open, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { type ScenarioResult, validate } from '../measure/result.ts';
+import { RECORDING, writeReport } from '../report/recording.ts';
+import { enter } from '../sandbox/enter.ts';
+import { PATHS } from '../setup/paths.ts';
+import { describeMissing, setUp } from '../setup/tools.ts';
+import { extraCapMsOf } from './conditions.ts';
+import type { PlayOptions } from './run.ts';
+
+/** More than all deadlines of a run together, but for how long it is watched: one that hangs in spite of them. */
+const RUN_DEADLINE_MS = 1_200_000;
+
+/** What `inside.ts` is sent to do. */
+export interface Errand {
+  readonly scenario: string;
+  readonly play: PlayOptions;
+  /** File for the result. */
+  readonly result: string;
+}
+
+export type RunOptions = Omit<PlayOptions, 'logs'>;
+
+/** Installs what is missing where it can, else names it on standard error. @returns whether the lab can run here */
+export const canRehearse = (): boolean => {
+  const missing = setUp();
+  if (missing.length > 0) console.error(describeMissing(missing));
+  return missing.length === 0;
+};
+
+export interface Rehearsed {
+  readonly result: ScenarioResult;
+  /** Paths among the logs of the run. */
+  readonly recording: string;
+  readonly report: string | null;
+}
+
+/** As `rehearseWithFiles`, for callers that only measure. */
+export const rehearse = async (...args: Parameters<typeof rehearseWithFiles>): Promise<ScenarioResult> =>
+  (await rehearseWithFiles(...args)).result;
+
+/**
+ * Plays a scenario inside, and writes its report.
+ * @param told where its story goes: `file` is story.txt among the logs of the run.
+ * @throws Error when the run came to no result; it names the folder with its logs.
+ */
+export const rehearseWithFiles = async (
+  scenario: string,
+  options: RunOptions,
+  told: 'terminal' | 'file' = 'terminal',
+): Promise<Rehearsed> => {
+  await mkdir(PATHS.logs, { recursive: true });
+  const logs = await mkdtemp(join(PATHS.logs, `${scenario}-${options.controller}-`));
+  const result = join(logs, 'result.json');
+  const errand: Errand = { scenario, play: { ...options, logs }, result };
+  const story = told === 'file' ? await open(join(logs, 'story.txt'), 'w') : null;
+  // The conditions lengthen both the preparation of a fault and its remediation.
+  const deadlineMs = RUN_DEADLINE_MS + options.offCapMs + 2 * extraCapMsOf(options.conditions);
+  try {
+    const code = await enter(join(PATHS.lab, 'run/inside.ts'), [JSON.stringify(errand)], {
+      stdio: story === null ? 'inherit' : ['ignore', story.fd, story.fd],
+      signal: AbortSignal.timeout(deadlineMs),
+    });
+    if (code !== 0) throw new Error(`it ended with code ${code}`);
+    return {
+      result: validate(JSON.parse(await readFile(result, 'utf8'))),
+      recording: join(logs, RECORDING),
+      report: await writeReport(logs),
+    };
+  } catch (error) {
+    throw new Error(`the run came to no result; its logs are in ${logs}`, { cause: error });
+  } finally {
+    await story?.close();
+  }
+};

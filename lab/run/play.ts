@@ -1,0 +1,208 @@
+/** Plays one scenario once, from an empty region to its result. Runs inside the lab's namespaces. */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { SPRING } from '../apps/apps.ts';
+import { createOtherRule } from '../aws/world/world-balancing.ts';
+import { judge } from '../measure/evaluate-run.ts';
+import type { ScenarioResult } from '../measure/result.ts';
+import { createTally } from '../measure/tally.ts';
+import { brief } from '../report/brief.ts';
+import { saveRecording, untilRecorded } from '../report/recording.ts';
+import { createStory, type Player, type Story } from '../report/story.ts';
+import type { Scenario } from '../scenarios/scenario.ts';
+import { DEFAULT_MIX } from '../traffic/clients/clients.ts';
+import { untilClosed, watchUserView } from '../user-view/watch.ts';
+import { extraBootMsOf, extraCapMsOf } from './conditions.ts';
+import { WATCHES } from './controllers.ts';
+import { fractionOf } from './fraction.ts';
+import { letPass, strike } from './inject-fault.ts';
+import { PLAN } from './interfaces.ts';
+import type { Outcome, PlayOptions, Run } from './run.ts';
+import { isSettled, watchCalm } from './settled.ts';
+import { untilBackupsSeen } from './stage/backups.ts';
+import { startController } from './stage/controller.ts';
+import type { TickLine } from './stage/controller-log.ts';
+import { watchNewcomers } from './stage/newcomers.ts';
+import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.ts';
+import { type Cure, isGoing, watchCure } from './watch-recovery.ts';
+
+const SIZE = 3;
+const LOGIN_PATIENCE_MS = 120_000;
+/**
+ * Users call for a while before the fault, so that it is seen what was lost; by the seed a little longer, so
+ * that the fault falls anywhere between two ticks of the controller.
+ */
+const CALM_BEFORE_MS = 5_000;
+const CALM_SPREAD_MS = 2_500;
+/** A run with Quorate that has not cured by then has failed. */
+const CURE_CAP_MS = 150_000;
+const CENSUS_PATIENCE_MS = 10_000;
+
+/** @throws Error when it came to no result: a part did not start, the cluster did not form, the users' process was lost. */
+export const play = async (scenario: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
+  const startedAtMs = Date.now();
+  const load = loadOf(scenario, options);
+  const { perSecond } = load ?? {};
+  const full = createStory(process.stdout, {
+    startedAtMs,
+    ...(perSecond !== undefined && { fullPerSecond: perSecond }),
+  });
+  const story = options.isBrief === true ? brief(full) : full;
+  const tally = createTally(startedAtMs);
+  const run: Run = { scenario, options, story, startedAtMs, calls: [], ticks: [] };
+  const size = scenario.size ?? SIZE;
+  tellOpening(story, run, size);
+  const { line, standby, javaOptions, countsCopies = false, hasVault = false } = scenario;
+  const { drainS } = options.toTheEnd ?? scenario;
+  const hasElbChecks = scenario.hasElbChecks === true || options.hasElbChecks === true;
+  const stage = await openStage({
+    ...options,
+    size,
+    line,
+    backsOff: countsCopies,
+    ...(standby && { standby }),
+    ...(drainS !== undefined && { drainS }),
+    hasVault,
+    hasElbChecks,
+    load: { ...load, ...(options.watchMs !== undefined && { mix: { ...DEFAULT_MIX, logout: 0 } }) },
+    ...(javaOptions !== undefined && { javaOptions }),
+    onCalls: (calls) => {
+      run.calls.push(...calls);
+      tally.add(calls);
+    },
+  });
+  try {
+    await untilFormed(stage, size);
+    if (standby) await leadByTwoRules(stage);
+    await scenario.arrange?.(stage);
+    letGracePass(stage);
+    story.cast(playersOf(stage));
+    await stage.clients.logIn(LOGIN_PATIENCE_MS);
+    const stopListening = await bringController(stage, run);
+    const { controller, build } = options;
+    const judgeUsers = controller === 'on' && build !== null ? watchUserView(stage, run, build) : null;
+    stage.clients.begin();
+    const users = setInterval(() => story.users(tally.take(Date.now())), 1_000);
+    const outcome = await strikeAndWatch(stage, run).finally(() => clearInterval(users));
+    const census = await stage.clients.finish(CENSUS_PATIENCE_MS);
+    const breaches = await judgeUsers?.(outcome, census);
+    await stopListening();
+    await keepNotifications(stage, options.logs);
+    const result = {
+      ...(await judge(stage, run, { ...outcome, census })),
+      ...(breaches && { breaches }),
+    };
+    await saveRecording(stage.region.clients.s3, run, result);
+    return result;
+  } finally {
+    await stage.close();
+  }
+};
+
+const loadOf = ({ load }: Scenario, { app }: PlayOptions): Scenario['load'] =>
+  load?.perSecond !== undefined && app === 'spring'
+    ? { ...load, perSecond: Math.min(load.perSecond, SPRING.maxPerSecond) }
+    : load;
+
+/** Saves the mails and webhook requests among the logs of the run. */
+const keepNotifications = async ({ region: { mails, posted } }: Stage, logs: string): Promise<void> =>
+  await writeFile(join(logs, 'notifications.json'), JSON.stringify({ mails, posted }, null, 2));
+
+/** All is well again, except that an instance that leaves still drains, which takes minutes. */
+const isContent = ({ region, routing }: Stage, tick: TickLine | undefined): boolean =>
+  tick?.cluster === 'Quorate' ||
+  (tick?.cluster === 'Degraded' && tick.suspects.every((id) => isGoing(region, id, routing.now())));
+
+/** What else leads to the first side has to be led along when users move. */
+const leadByTwoRules = async ({ region }: Stage): Promise<void> => {
+  const [targetGroupArn = ''] = region.usersGo();
+  await createOtherRule(region.clients, PLAN.listener, targetGroupArn);
+};
+
+const tellOpening = (story: Story, { scenario, options }: Run, size: number): void => {
+  story.phase(`${WATCHES[options.controller].heading} (${scenario.name})`);
+  const software = scenario.line === undefined ? '' : ` of version ${scenario.line}`;
+  story.note(`${size} API servers start in three zones, each with an embedded Hazelcast member${software}.`);
+};
+
+const playersOf = ({ truth, region }: Stage): readonly Player[] => {
+  const [master] = truth.cluster();
+  return region.instances
+    .all()
+    .filter(({ state }) => state === 'running')
+    .map(({ id, zone, address }) => {
+      const role = address === master ? 'master' : 'member';
+      return { instanceId: id, zone, address, role };
+    });
+};
+
+/** @returns a function that resolves when everything the controller said was told */
+const bringController = async (stage: Stage, { options, story, ticks }: Run): Promise<() => Promise<void>> => {
+  story.note(WATCHES[options.controller].note);
+  const { build } = options;
+  if (build !== null && options.controller === 'on') {
+    return await startController(stage, build, (tick) => {
+      ticks.push(tick);
+      story.sentence(tick.atMs, tick.sentence);
+    });
+  }
+  if (build !== null) await stage.deploy(build);
+  return async () => await Promise.resolve();
+};
+
+const durationOf = ({ scenario, options }: Run): Pick<Cure, 'watchMs' | 'capMs'> => {
+  if (options.watchMs !== undefined) {
+    const exactMs = (scenario.latentMs ?? 0) + options.watchMs;
+    return { watchMs: exactMs, capMs: exactMs };
+  }
+  const cureCapMs = (scenario.cureCapMs ?? CURE_CAP_MS) + extraCapMsOf(options.conditions);
+  return {
+    // What a scenario still watches for comes after a new instance has started.
+    watchMs: scenario.watchMs === undefined ? 0 : scenario.watchMs + extraBootMsOf(options.conditions),
+    capMs: options.controller === 'on' ? cureCapMs : options.offCapMs,
+  };
+};
+
+const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
+  const { scenario, options, story, ticks, calls } = run;
+  const isQuorate = options.controller === 'on';
+  await sleep(CALM_BEFORE_MS);
+  // The lab's members report on backups only by the REST API of 5.x. For the others Quorate takes 5 min, which the lab does not wait for.
+  const reportsBackups = scenario.line !== '2.6' && options.isRestOff !== true;
+  if (isQuorate && reportsBackups) await untilBackupsSeen(stage, scenario.size ?? SIZE);
+  await sleep(fractionOf(options.seed) * CALM_SPREAD_MS);
+  await scenario.prelude?.(stage);
+  const newcomers = watchNewcomers(stage, ({ id, zone, address }) => {
+    story.note('Auto Scaling launches a new instance.');
+    story.cast([{ instanceId: id, zone, address, role: 'member' }]);
+  });
+  const struck = await strike(stage, run);
+  void letPass(stage, run, struck);
+  const size = scenario.sizeAfter ?? scenario.size ?? SIZE;
+  const isQuiet = (): boolean => !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
+  const { recoveredAtMs } = await watchCure(story, stage, {
+    victims: struck.cast.victims,
+    isPassing: scenario.passes !== undefined || scenario.serves === true,
+    restarts: scenario.restarts === true,
+    faultAtMs: struck.faultAtMs,
+    lastsMs: scenario.passes?.afterMs ?? 0,
+    ...durationOf(run),
+    size,
+    calls,
+    newcomers,
+    isQuiet,
+    isSettled: watchCalm(
+      () => isSettled(stage, scenario, struck.cast, size) && isQuiet(),
+      calls,
+      options.settleMs ?? Infinity,
+    ),
+  });
+  if (options.toTheEnd !== undefined) {
+    await untilClosed(stage, CURE_CAP_MS);
+    await untilRecorded(stage.region.clients.s3);
+  }
+  const endedAtMs = Date.now();
+  const launched = newcomers.ids();
+  return { ...struck, endedAtMs, recoveredAtMs, launched, newcomer: newcomers.working() };
+};

@@ -1,0 +1,73 @@
+/** What the controller did to the world, read from the API journal: its own words play no part in it. Pure. */
+import { LAB_KEY, PERSON_KEY } from '../../aws/gateway/clients.ts';
+import type { JournalEntry } from '../../aws/gateway/journal.ts';
+import type { JournalAct } from '../../measure/measure.ts';
+
+/** The calls that change something, by the name that Quorate gives them; `DetachInstances` is a baseline's. */
+const KINDS: Readonly<Record<string, string>> = {
+  UpdateAutoScalingGroup: 'scale',
+  SuspendProcesses: 'suspend',
+  ResumeProcesses: 'unsuspend',
+  SetInstanceHealth: 'markHealthy',
+  CreateRule: 'preview',
+  DeleteRule: 'endPreview',
+  ModifyListener: 'switch',
+  ModifyRule: 'switch',
+  Invoke: 'carry',
+  DeregisterTargets: 'deregister',
+  RegisterTargets: 'register',
+  SendCommand: 'kill',
+  EnterStandby: 'enterStandby',
+  ExitStandby: 'exitStandby',
+  SetDesiredCapacity: 'resize',
+  TerminateInstanceInAutoScalingGroup: 'replace',
+  TerminateInstances: 'terminate',
+  DetachInstances: 'detach',
+};
+
+/** The order to a host, by the end of the document's name; a fence and its lifting share one. */
+const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
+  // The host decides on this one, so it counts as a kill only by its result (removals.ts).
+  [/"IfSilentAt":/, 'killIfSilent'],
+  [/"DocumentName":"[^"]*kill-member"/, 'kill'],
+  [/"DocumentName":"[^"]*stop-member"/, 'stop'],
+  [/"DocumentName":"[^"]*start-member"/, 'start'],
+  [/"Action":\["lift"\]/, 'lift'],
+  [/"DocumentName":"[^"]*fence-peer"/, 'fence'],
+];
+
+export const actsOf = (entries: readonly JournalEntry[]): readonly JournalAct[] =>
+  entries
+    .filter(({ who, action }) => ![LAB_KEY, PERSON_KEY].includes(who) && action in KINDS)
+    // Doctor only reads, and a dry run changes nothing.
+    .filter(({ who, parameters }) => !who.endsWith('-doctor') && !parameters.includes('"DryRun"'))
+    // Probers are invoked all the time, and change nothing.
+    .filter(({ action, parameters }) => action !== 'Invoke' || COURIER.test(parameters))
+    // A question to a host changes nothing either.
+    .filter(({ parameters }) => !/"DocumentName":"[^"]*ask-host"/.test(parameters))
+    .map(({ atMs, action, parameters, status, code }) => ({
+      atMs,
+      kind: kindOf(action, parameters),
+      target: targetOf(parameters),
+      outcome: code ?? (status === null ? 'unknown' : 'done'),
+    }));
+
+const kindOf = (action: string, parameters: string): string =>
+  (action === 'SendCommand' ? ORDERS.find(([document]) => document.test(parameters))?.[1] : undefined) ??
+  KINDS[action] ??
+  action;
+
+const COURIER = /"FunctionName":"[^"]*courier"/;
+
+/** A fence names its victim as the peer; others name the instance that they act on first, or the group, or where users are sent. */
+const targetOf = (parameters: string): string =>
+  /"PeerId":\["(i-[0-9a-z]+)"\]/.exec(parameters)?.[1] ??
+  /\bi-[0-9a-z]+/.exec(parameters)?.[0] ??
+  /"AutoScalingGroupName":"([^"]+)"/.exec(parameters)?.[1] ??
+  /:targetgroup\/([^/]+)\//.exec(parameters)?.[1] ??
+  /:listener-rule\/app\/([^/]+)\//.exec(parameters)?.[1] ??
+  /"FunctionName":"([^"]+)"/.exec(parameters)?.[1] ??
+  '?';
+
+export const wasStarted = (acts: readonly JournalAct[], instanceId: string): boolean =>
+  acts.some(({ kind, target }) => kind === 'start' && target === instanceId);

@@ -1,0 +1,261 @@
+/** Everything that a scenario plays on: network, hosts, region, balancer, users, and the eyes of the lab. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import * as v from 'valibot';
+import { type AppName, type SessionFormat, SPRING } from '../../apps/apps.ts';
+import type { Line } from '../../apps/release-lines.ts';
+import type { Pace } from '../../aws/pace.ts';
+import { type Region, startRegion } from '../../aws/region.ts';
+import { createWorld, type World, type WorldOptions } from '../../aws/world/world.ts';
+import { createFaults, type Faults } from '../../hosts/faults.ts';
+import { createHypervisor, type LabHypervisor } from '../../hosts/hypervisor.ts';
+import { type HostKind, memberPortOf } from '../../hosts/kinds.ts';
+import { createStartDelays } from '../../hosts/start-delays.ts';
+import { TUNING } from '../../hosts/tuning.ts';
+import { createNetwork } from '../../sandbox/network.ts';
+import { createPacketFilter } from '../../sandbox/packet-filter.ts';
+import { PATHS, TEMPLATE } from '../../setup/paths.ts';
+import { findJdk } from '../../setup/tools.ts';
+import { LAB_BALANCER, startBalancer } from '../../traffic/balancer/balancer.ts';
+import type { Call } from '../../traffic/clients/call.ts';
+import { type Clients, type ClientsOptions, LAB_CLIENTS, startClients } from '../../traffic/clients/clients.ts';
+import { type Conditions, extraBootMsOf, QUICK } from '../conditions.ts';
+import { type Controller, ELB_CHECKS, WATCHES } from '../controllers.ts';
+import { fractionOf } from '../fraction.ts';
+import { type Balancer, PLAN } from '../interfaces.ts';
+import { type Routing, watchRouting } from './routing.ts';
+import { type Truth, watchTruth } from './truth.ts';
+
+export interface StageOptions {
+  /** Members at the start. */
+  readonly size: number;
+  /** Of Hazelcast; the newest when undefined. */
+  readonly line: Line | undefined;
+  /** Who watches decides on health checks, too. */
+  readonly controller: Controller;
+  readonly heartbeatS: number;
+  /** To dispatch a command, and again to report. */
+  readonly ssmDelayMs: number;
+  /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
+  readonly pace?: Partial<Pace>;
+  /** Absent: hosts start and the load balancer obeys at once. */
+  readonly conditions?: Conditions;
+  /** `JAVA_OPTS` of the members; the incident's when absent. */
+  readonly javaOptions?: string;
+  /** Members as Hazelcast sets them up: with their REST API off. */
+  readonly isRestOff?: boolean;
+  /** Members and their units have the settings of tuning.ts. */
+  readonly isTuned?: boolean;
+  /** Members have Hazelcast's ICMP failure detector. */
+  readonly hasIcmp?: boolean;
+  /** The plain API server when absent. */
+  readonly app?: AppName;
+  /** A systemd unit when absent. */
+  readonly host?: HostKind;
+  /** BINARY when absent. */
+  readonly sessionFormat?: SessionFormat;
+  readonly seed: number;
+  /** Logs of this run. */
+  readonly logs: string;
+  /** A second side; absent: there is none. */
+  readonly standby?: WorldOptions['standby'];
+  /** Auto Scaling replaces what the load balancer finds unhealthy, with every controller and without one. */
+  readonly hasElbChecks?: boolean;
+  /** Deregistration delay; AWS's when absent. */
+  readonly drainS?: number;
+  /** No tags, and no security group that admits the probers. */
+  readonly isUnprepared?: boolean;
+  /** A bucket for the sessions; there is none when absent. */
+  readonly hasVault?: boolean;
+  /** How many users call how often; the lab's usual ones when absent. */
+  readonly load?: Pick<ClientsOptions, 'users' | 'perSecond' | 'mix'>;
+  /** Whether users who are logged out rest before they try again (clients/back-off.ts). */
+  readonly backsOff?: boolean;
+  readonly onCalls: (calls: readonly Call[]) => void;
+}
+
+export interface Stage {
+  readonly host: HostKind;
+  readonly hypervisor: LabHypervisor;
+  readonly region: Region;
+  /** What was there first. */
+  readonly world: World;
+  readonly balancer: Balancer;
+  readonly faults: Faults;
+  readonly clients: Clients;
+  readonly truth: Truth;
+  readonly routing: Routing;
+  /** What the run's conditions add to the start of a new instance. A wait for a new or restarted member must add it. */
+  readonly extraBootMs: number;
+  /**
+   * Deploys a template; its schedule starts soon.
+   * @param build folder with the template, and the bundles that it names
+   * @returns log files of the functions that may watch over the fleet; one that was never invoked has written none
+   */
+  deploy(build: string): Promise<readonly string[]>;
+  close(): Promise<void>;
+}
+
+/** The lab does not make a scenario wait for the minute. */
+const FIRST_TICK_IN_MS = 200;
+/** Except where the minute is what is measured: then the fault falls anywhere in it, by the seed. */
+const firstTickInMs = ({ controller, seed }: StageOptions): number =>
+  controller === 'detach' ? fractionOf(seed) * 60_000 : FIRST_TICK_IN_MS;
+/** Three Spring servers have needed 115 s on two busy cores. */
+const CLUSTER_DEADLINE_MS = 240_000;
+
+/** @throws when a part does not start or the cluster does not form in time. */
+export const openStage = async (options: StageOptions): Promise<Stage> => {
+  const jdk = findJdk();
+  if (jdk === null) throw new Error('no suitable JDK: see the missing tools');
+  const { conditions = QUICK } = options;
+  const extraBootMs = extraBootMsOf(conditions);
+  const network = await createNetwork();
+  const hypervisor = createHypervisor({
+    network,
+    ...(options.line && { line: options.line }),
+    ...(options.app && { app: options.app }),
+    ...(options.host && { host: options.host }),
+    javaHome: jdk.home,
+    logs: options.logs,
+    delays: createStartDelays(conditions, options.size),
+    environment: () => environmentOf(options),
+    ...(options.isTuned && { unit: () => TUNING.unit }),
+  });
+  const balancer = await startBalancer({ ...LAB_BALANCER, lags: conditions });
+  const { ssmDelayMs } = options;
+  const region = await startRegion({
+    hypervisor,
+    balancer,
+    enforce: await createPacketFilter(options.hasIcmp),
+    python: join(PATHS.venv, 'bin/python'),
+    logFolder: options.logs,
+    ssmDelayMs: { dispatch: ssmDelayMs, report: ssmDelayMs },
+    firstTickInMs: firstTickInMs(options),
+    deliversLater: true,
+    ...(options.pace && { pace: options.pace }),
+  });
+  const { size, standby, drainS, hasVault = false } = options;
+  const world = await createWorld(region.clients, {
+    size,
+    memberPort: memberPortOf(options.host),
+    ...(options.app === 'spring' && { healthCheck: SPRING.health }),
+    ...healthChecksOf(options, extraBootMs),
+    ...(standby && { standby }),
+    ...(options.isUnprepared && { isUnprepared: true }),
+    ...(drainS !== undefined && { deregistrationDelayS: drainS }),
+    hasVault,
+  });
+  const routing = watchRouting(region);
+  const truth = watchTruth(
+    () => region.instances.all().filter(({ id }) => hypervisor.isOn(id)),
+    options.isRestOff ? PLAN.adminPort : memberPortOf(options.host),
+  );
+  const clients = await startClients({
+    ...LAB_CLIENTS,
+    ...options.load,
+    ...(options.app && { app: options.app }),
+    ...(options.backsOff && { backsOff: true }),
+    onCalls: options.onCalls,
+    seed: options.seed,
+  });
+  return {
+    host: options.host ?? 'unit',
+    hypervisor,
+    region,
+    world,
+    balancer,
+    faults: createFaults(network, hypervisor),
+    clients,
+    truth,
+    routing,
+    extraBootMs,
+    deploy: async (build) => await deploy(region, world, { build, logs: options.logs }),
+    close: async () => {
+      routing.stop();
+      await Promise.all([truth.stop(), clients.stop()]);
+      await region.stop();
+      await balancer.stop();
+    },
+  };
+};
+
+const environmentOf = (options: StageOptions): Readonly<Record<string, string>> => ({
+  MAX_NO_HEARTBEAT_SECONDS: String(options.heartbeatS),
+  ...(options.javaOptions !== undefined && { JAVA_OPTS: options.javaOptions }),
+  ...(options.app === 'spring' && SPRING.environment),
+  ...(options.sessionFormat && { SESSION_FORMAT: options.sessionFormat }),
+  ...(options.isRestOff && { REST_API: 'off' }),
+  ...(options.hasIcmp && { ICMP: 'on' }),
+  ...(options.isTuned && { TUNING_OPTS: TUNING.javaOptions }),
+});
+
+/** A team fits the health check grace period to its boot time, so the period grows with it. */
+const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOptions => {
+  const checks = { ...(options.hasElbChecks && ELB_CHECKS), ...WATCHES[options.controller].world };
+  return checks.gracePeriodS === undefined
+    ? checks
+    : { ...checks, gracePeriodS: checks.gracePeriodS + Math.ceil(extraBootMs / 1_000) };
+};
+
+/** What osls writes; the resources are read where they are deployed. */
+const generated = v.pipe(v.string(), v.parseJson(), v.looseObject({ Resources: v.record(v.string(), v.unknown()) }));
+
+/** By the ends of their names: they all run the same loop. */
+const WATCHERS = ['schedule', 'alarm', 'command'];
+
+const deploy = async (
+  region: Region,
+  { subnets, securityGroups }: World,
+  { build, logs }: { readonly build: string; readonly logs: string },
+): Promise<readonly string[]> => {
+  const packaged = await readFile(join(build, TEMPLATE), 'utf8');
+  // What the package is told while it is deployed, in place of what stands there until then.
+  const told = packaged
+    .replaceAll('subnet-0000000a', subnets.a)
+    .replaceAll('subnet-0000000b', subnets.b)
+    .replaceAll('sg-00000000', securityGroups.observers);
+  const template = v.parse(generated, told);
+  const { functions } = await region.deployTemplate(template, { codeDirectory: build });
+  const watchers = functions.filter((name) => WATCHERS.some((end) => name.endsWith(end)));
+  if (watchers.length === 0) throw new Error(`no watcher among ${functions.join(', ')}`);
+  return watchers.map((name) => join(logs, `${name}.log`));
+};
+
+/** Waits until `size` members agree on each other and all of them are healthy targets. */
+export const untilFormed = async (stage: Stage, size: number): Promise<void> => {
+  const deadlineMs = Date.now() + CLUSTER_DEADLINE_MS;
+  while (!isWhole(stage, size)) {
+    if (Date.now() > deadlineMs) throw new Error(`the cluster of ${size} did not form in time`);
+    await sleep(100);
+  }
+};
+
+/** A fault strikes instances that started long ago: whatever grace the group gives to newcomers is over for them. */
+export const letGracePass = ({ region }: Pick<Stage, 'region'>): void => {
+  for (const { members, gracePeriodS } of region.scaling.groups.values()) {
+    for (const member of members.values()) {
+      if (member.inServiceAtMs !== null) member.inServiceAtMs -= gracePeriodS * 1_000;
+    }
+  }
+};
+
+/** Where users go, the desired number of nodes works together, is in service and is a healthy target. */
+export const isWhole = (
+  { truth, balancer, routing, region }: Pick<Stage, 'truth' | 'balancer' | 'routing' | 'region'>,
+  size: number,
+): boolean => {
+  const arns = region.usersGo();
+  const healthy = balancer
+    .health()
+    .filter(({ state, targetGroupArn }) => state === 'healthy' && arns.includes(targetGroupArn));
+  const group = routing.now();
+  const members = region.scaling.groups.get(group ?? '')?.members;
+  // One that stands by or was detached may go on as a member.
+  const serving = truth.cluster(group).filter((address) => {
+    const id = region.instances.all().find((each) => each.address === address)?.id ?? '';
+    return members?.get(id)?.lifecycle === 'InService';
+  });
+  return serving.length === size && healthy.length === size;
+};

@@ -1,0 +1,295 @@
+/** A fleet moves to its other side, and something else goes wrong, or nothing is wrong at all. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RevokeSecurityGroupEgressCommand } from '@aws-sdk/client-ec2';
+import { CLUSTER, GROUP, STANDBY } from '../aws/world/world.ts';
+import { toService } from '../aws/world/world-security.ts';
+import { PLAN } from '../run/interfaces.ts';
+import type { Stage } from '../run/stage/stage.ts';
+import { controllerOf, each, KILL, ordered, type Step, said, soon, wake } from './evidence.ts';
+import { all, quorumLoss } from './quorum.ts';
+import type { Played, Scenario } from './scenario.ts';
+import { courierOf, ended, leftovers, moved, order, stayed } from './standby.ts';
+
+const LONG_CAP_MS = 360_000;
+
+const standbyFailsToForm: Scenario = {
+  ...quorumLoss,
+  name: 'standby-fails-to-form',
+  title: 'Two of three members hang, and the standby cluster fails to form',
+  story:
+    'Two of three members hang. The standby members search for a tag that no instance has, so each forms its own cluster. No traffic ' +
+    'may be routed to them. Quorate rolls back the failover, reports the reason and repairs the fleet in place.',
+  standby: { userData: { DISCOVER_GROUP: 'no-such-group' } },
+  cureCapMs: LONG_CAP_MS,
+  expect: (played) => [...stayed(played), ...said(played, /do not find each other/)],
+};
+
+const standbyJoinsTheOldCluster: Scenario = {
+  ...quorumLoss,
+  name: 'standby-joins-the-old-cluster',
+  title: 'Two of three members hang, and the standby joins the old cluster',
+  story:
+    'Two of three members hang. A misconfigured launch template makes the standby members join the cluster that they should replace. ' +
+    'Quorate reports this and routes no traffic to them. They leave one at a time, because they now hold backups, and the fleet is ' +
+    'repaired in place.',
+  // The master is left: a newcomer cannot join a master that hangs.
+  strikes: 'member',
+  standby: { userData: { CLUSTER_NAME: CLUSTER, DISCOVER_GROUP: GROUP } },
+  // Each of the members that joined is drained before the next one leaves.
+  drainS: 10,
+  cureCapMs: LONG_CAP_MS,
+  expect: (played) => [
+    ...stayed(played),
+    ...said(played, /the standby joined the old cluster .* another cluster name/),
+  ],
+};
+
+/** After the tolerance, the confirmation and Auto Scaling's 15 s, before the new members have booted and the sessions are copied. */
+const RECOVERS_AFTER_MS = 42_000;
+
+const oldClusterRecovers: Scenario = {
+  ...quorumLoss,
+  name: 'old-cluster-recovers-midway',
+  title: 'Two of three members hang, then recover during the failover',
+  story:
+    'Two of three members hang for 42 s and then recover. A new cluster is launching by then, but no old member has been killed, ' +
+    'because the fleets file prefers data. Quorate cancels the failover and empties the standby group. No member is replaced, and no ' +
+    'session is lost.',
+  prefer: 'data',
+  passes: {
+    afterMs: RECOVERS_AFTER_MS,
+    end: async ({ faults }, { victims }) => await all(victims, (id) => faults.resume(id)),
+  },
+  mayStay: true,
+  expect: (played) => [
+    ...stayed(played),
+    ...said(played, /the old cluster has recovered/),
+    ...(played.launched.length > 0 ? [] : ['no new cluster was ever on its way']),
+    ...(ordered(played, 'kill').length > 0 ? ['a member that works was killed'] : []),
+  ],
+};
+
+/** Not at once: the schedule does not know that its controller is dead. */
+const WAKE_AFTER_DEATH_MS = 2_000;
+
+/** The event that tells that a phase begins: it is recorded by then, and nothing of it is done. */
+const begins = (phase: string): Step => ({
+  action: 'PutEvents',
+  about: new RegExp(String.raw`\\"phase\\":\\"${phase}\\",\\"act\\":null`),
+});
+
+/**
+ * The controller does not survive any of them: where a step does something, that is done, and the answer is lost.
+ * `form`, `isolate`, `level` and `verify` have no beginning of their own where all that they prove is there by then; what they
+ * rest on is done before.
+ */
+const STEPS: Readonly<Record<string, Step>> = {
+  launch: { action: 'UpdateAutoScalingGroup', about: new RegExp(`"${STANDBY}"`) },
+  'the kill of the sick': KILL,
+  'the rule for verifying': { action: 'CreateRule' },
+  copy: { action: 'Invoke', about: /courier"/ },
+  'the word before the switch': begins('switch'),
+  'the lead of the admin port': { action: 'ModifyListener', about: /listener\/app\/api-admin/ },
+  switch: { action: 'ModifyListener', about: /listener\/app\/api\// },
+  drain: begins('drain'),
+  'the end of the courier': { service: 'dynamodb', action: 'UpdateItem', about: /"endJob"/ },
+  retire: { action: 'UpdateAutoScalingGroup', about: new RegExp(`"${GROUP}"`) },
+};
+
+const deathsOf = new WeakMap<Stage, string[]>();
+
+const controllerKilled: Scenario = {
+  ...quorumLoss,
+  name: 'controller-killed-during-failover',
+  title: 'Two of three members hang, and the controller crashes at every failover step',
+  story:
+    'Two of three members hang. At every failover step, the API call succeeds but the controller crashes before the response. The next ' +
+    'controller reads the record, checks the current state and resumes. In the end one cluster serves all traffic, the old group is ' +
+    'retired, and no process stays suspended.',
+  cureCapMs: LONG_CAP_MS,
+  disturb: async (stage) => {
+    const { faults, lambda } = stage.region;
+    const who = controllerOf(stage);
+    const deaths: string[] = [];
+    deathsOf.set(stage, deaths);
+    for (const [name, step] of Object.entries(STEPS)) {
+      const onHit = (): void => {
+        deaths.push(name);
+        void lambda.kill(who);
+        soon(async () => {
+          await sleep(WAKE_AFTER_DEATH_MS);
+          wake(stage);
+        });
+      };
+      faults.add({ ...step, who, kind: 'lost-reply', count: 1, onHit });
+    }
+    await Promise.resolve();
+  },
+  expect: (played) => {
+    const deaths = deathsOf.get(played.stage) ?? [];
+    return [...moved(played), ...each(Object.keys(STEPS), (name) => deaths.includes(name), 'killed no controller')];
+  },
+};
+
+const COURIER_DEATHS = 2;
+const LOOK_EVERY_MS = 100;
+const LIVES_FOR_MS = 1_500;
+
+const courierKilled: Scenario = {
+  ...quorumLoss,
+  name: 'courier-killed',
+  title: 'Two of three members hang, and session replication crashes',
+  story:
+    'Two of three members hang. The function that replicates sessions to the new cluster is killed twice. Each time another invocation ' +
+    'resumes from the state table. No session is lost, no ended session reappears, and traffic is not switched until replication has ' +
+    'caught up.',
+  cureCapMs: LONG_CAP_MS,
+  disturb: async (stage) => {
+    soon(async () => {
+      for (let deaths = 0; deaths < COURIER_DEATHS; ) {
+        await sleep(LOOK_EVERY_MS);
+        const courier = courierOf(stage);
+        if (courier === null || stage.region.lambda.find(courier).busy() === 0) continue;
+        await sleep(LIVES_FOR_MS);
+        if ((await stage.region.lambda.kill(courier)) > 0) deaths += 1;
+      }
+    });
+    await Promise.resolve();
+  },
+  expect: (played) => {
+    const courier = courierOf(played.stage);
+    const lives = courier === null ? [] : played.stage.region.lambda.find(courier).invocations;
+    const deaths = lives.filter(({ functionError }) => functionError !== null).length;
+    const last = lives.at(-1)?.payload ?? '';
+    return [
+      ...moved(played),
+      ...(deaths === COURIER_DEATHS ? [] : [`the courier died ${deaths} times, not twice`]),
+      ...(/"phase":"ended"/.test(last) ? [] : [`the last courier said ${last}`]),
+    ];
+  },
+};
+
+const NO_ROOM_FOR_MS = 40_000;
+
+const noCapacity: Scenario = {
+  ...quorumLoss,
+  name: 'no-capacity',
+  title: 'Two of three members hang, and EC2 has insufficient capacity',
+  story:
+    'Two of three members hang, and for 40 s no zone has capacity for the new cluster. Quorate reports this, leaves the members that ' +
+    'still serve requests alone, and continues the failover when capacity is available.',
+  cureCapMs: LONG_CAP_MS,
+  disturb: async ({ region }) => {
+    const giveBack = region.capacity.exhaust();
+    soon(async () => {
+      await sleep(NO_ROOM_FOR_MS);
+      giveBack();
+    });
+    await Promise.resolve();
+  },
+  expect: (played) => [...moved(played), ...said(played, /waiting for the standby instances, 0 of 3 launched/)],
+};
+
+/** A move of a cluster that works: the measure is that no user notices. */
+export const plannedMove: Scenario = {
+  name: 'planned-move',
+  title: 'A planned switchover to a new cluster',
+  story:
+    'An operator starts a switchover, as for a new version or instance type. All three members are healthy and serve 200 users ' +
+    'while sessions are replicated and traffic is switched in one step. No request may fail, no session may be lost, and no ' +
+    'ended session may reappear.',
+  evidence: 'notice',
+  removesItself: false,
+  strikes: 'none',
+  serves: true,
+  standby: {},
+  countsCopies: true,
+  load: { users: 200, perSecond: 200 },
+  mustNotFail: true,
+  // No member is struck; that the old side is empty is asked of its group, whose members need not have seen the last one go.
+  mayStay: true,
+  cureCapMs: LONG_CAP_MS,
+  isOver: (stage) => stage.routing.now() === STANDBY && leftovers(stage).length === 0,
+  strike: async (stage) => await Promise.resolve(order(stage, 'move')),
+  expect: moved,
+};
+
+const SWITCHED_WITHIN_MS = 240_000;
+/** Users have written on the new side by then. */
+const ABORTED_AFTER_MS = 3_000;
+
+const abortAfterSwitch: Scenario = {
+  ...plannedMove,
+  name: 'abort-after-switch',
+  title: 'A switchover is aborted after traffic has been switched',
+  story:
+    'An operator aborts a switchover after users have written to the new cluster. Quorate first replicates those writes back, then ' +
+    'switches traffic back in one step. No session is lost, and the new cluster is removed.',
+  isOver: (stage) => wasElsewhere(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
+  strike: async (stage) => {
+    const orderedAtMs = order(stage, 'move');
+    soon(async () => {
+      const deadlineMs = Date.now() + SWITCHED_WITHIN_MS + stage.extraBootMs;
+      while (stage.routing.now() !== STANDBY && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+      await sleep(ABORTED_AFTER_MS);
+      order(stage, 'abort');
+    });
+    return await Promise.resolve(orderedAtMs);
+  },
+  expect: (played: Played) => [...ended(played, GROUP, 2), ...said(played, /abort/i)],
+};
+
+/** Twice: there and back. */
+const wasElsewhere = ({ region }: Stage): boolean =>
+  region.journal.find({ action: 'ModifyListener' }).filter(({ parameters }) => parameters.includes(PLAN.listener))
+    .length >= 2;
+
+/** The first look after it is asked for, a cold start and what the controller waits before it says so. */
+const MUTE_FOR_MS = 60_000;
+const ABORT_WITHIN_MS = 240_000;
+
+const courierShutOff: Scenario = {
+  ...plannedMove,
+  name: 'courier-shut-off',
+  title: 'A security group blocks session replication from reaching DynamoDB',
+  story:
+    "An operator starts a switchover, but the functions' security group blocks DynamoDB, so session replication cannot report its " +
+    'progress. Quorate reports the problem and its fix, and does not switch traffic. An abort restores the original state.',
+  prelude: async ({ region, world }) => {
+    const IpPermissions = [await toService(region.clients, 'dynamodb')];
+    const GroupId = world.securityGroups.observers;
+    await region.clients.ec2.send(new RevokeSecurityGroupEgressCommand({ GroupId, IpPermissions }));
+  },
+  isOver: (stage) => isAborted(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
+  strike: async (stage) => {
+    const orderedAtMs = order(stage, 'move');
+    soon(async () => {
+      const deadlineMs = Date.now() + ABORT_WITHIN_MS + stage.extraBootMs;
+      while (!isCourierAsked(stage) && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+      await sleep(MUTE_FOR_MS);
+      order(stage, 'abort');
+    });
+    return await Promise.resolve(orderedAtMs);
+  },
+  expect: (played) => [
+    ...stayed(played),
+    ...said(played, /session replication has not reported for .* a gateway endpoint for DynamoDB/),
+  ],
+};
+
+const isCourierAsked = ({ region }: Stage): boolean =>
+  region.journal.find({ action: 'Invoke' }).some(({ parameters }) => /courier"/.test(parameters));
+
+const isAborted = ({ region }: Stage): boolean => region.journal.find({ action: 'UpdateAutoScalingGroup' }).length >= 2;
+
+export const MOVING: readonly Scenario[] = [
+  plannedMove,
+  abortAfterSwitch,
+  courierShutOff,
+  standbyFailsToForm,
+  standbyJoinsTheOldCluster,
+  oldClusterRecovers,
+  controllerKilled,
+  courierKilled,
+  noCapacity,
+];

@@ -1,0 +1,177 @@
+/** What is deployed for a run: Quorate's own package, or the function of a baseline. Made outside of the lab, once each. */
+import { hash } from 'node:crypto';
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { build } from 'esbuild';
+import { type Document, parseDocument } from 'yaml';
+import { type AppName, SPRING } from '../apps/apps.ts';
+import { LINES, type Line } from '../apps/release-lines.ts';
+import { STANDBY } from '../aws/world/world.ts';
+import type { HostKind } from '../hosts/kinds.ts';
+import type { ScenarioResult } from '../measure/result.ts';
+import type { Controller } from '../run/controllers.ts';
+import { PLAN } from '../run/interfaces.ts';
+import { run } from '../sandbox/command.ts';
+import { fleetsFileOf, PATHS, TEMPLATE } from './paths.ts';
+import { prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
+
+const BUILD_DEADLINE_MS = 180_000;
+
+export interface Wanted {
+  readonly controller: Controller;
+  readonly profile: ScenarioResult['profile'];
+  /** `false`: without `policy.restart`. */
+  readonly restart?: boolean;
+  readonly line: Line;
+  /** The plain API server when absent. */
+  readonly app?: AppName;
+  /** A systemd unit when absent. */
+  readonly host?: HostKind;
+  /** Whether the fleet may move to a second group. */
+  readonly hasStandby: boolean;
+  /** What the fleets file says counts for more; absent: nothing, so that users get the default. */
+  readonly prefer?: 'data';
+  /** Whether its sessions are kept outside of the cluster, too. */
+  readonly hasVault?: boolean;
+  /** What it does not do by itself; absent: nothing of that kind. */
+  readonly restraint?: 'shadow' | 'tell';
+  /** Whether pages go to PagerDuty, which in the lab means that the region records them. */
+  readonly hasPager?: boolean;
+  /** The policy field `stallFailover`, in seconds; the default when absent. */
+  readonly stallFailoverS?: number;
+  /** Fields of the fleet's entry that replace the usual ones. */
+  readonly fleetFields?: Readonly<Record<string, unknown>>;
+}
+
+export interface Packages {
+  /** Downloads and builds what a run needs. @returns the folder to deploy; `null`: nothing is deployed */
+  for(wanted: Wanted): Promise<string | null>;
+}
+
+export const createPackages = (): Packages => {
+  const made = new Map<string, Promise<string | null>>();
+  return {
+    for: async (wanted) => {
+      await prepare([wanted.line]);
+      if (wanted.app === 'spring') await prepareProject(SPRING_PROJECT);
+      const { controller } = wanted;
+      const key = controller === 'on' ? nameOf(wanted) : controller;
+      const folder = made.get(key) ?? make(wanted);
+      made.set(key, folder);
+      return await folder;
+    },
+  };
+};
+
+const make = async (wanted: Wanted): Promise<string | null> => {
+  if (wanted.controller === 'on') return await packageQuorate(wanted);
+  return wanted.controller === 'detach' ? await bundleDetach() : null;
+};
+
+const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
+  const { profile, line, hasStandby, hasVault = false, prefer, restraint } = wanted;
+  const moved = [hasStandby ? 'standby' : [], hasVault ? 'vault' : []].flat();
+  const pager = wanted.hasPager === true ? 'pager' : [];
+  const stall = wanted.stallFailoverS ?? [];
+  const { fleetFields } = wanted;
+  const own = fleetFields ? hash('sha256', JSON.stringify(fleetFields)).slice(0, 8) : [];
+  const app = wanted.app === 'spring' ? 'spring' : [];
+  const unit = (wanted.host ?? 'unit') === 'unit' ? [] : 'unitless';
+  const replacing = wanted.restart === false ? 'replacing' : [];
+  return [profile, replacing, line, app, unit, ...moved, prefer ?? [], restraint ?? [], pager, stall, own]
+    .flat()
+    .join('-');
+};
+
+/** @returns the folder with the package of Quorate as it is now. @throws Error with what packaging said. */
+export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promise<string> => {
+  const { profile, line } = wanted;
+  console.log(`packaging Quorate (${profile} profile, Hazelcast ${line}) ...`);
+  const out = join(PATHS.work, `package-${nameOf(wanted)}`);
+  const fleets = fleetsFileOf(out);
+  await writeFile(fleets, await fleetsFor(wanted));
+  const script = join(PATHS.lab, '../tools/package.ts');
+  const signal = AbortSignal.timeout(BUILD_DEADLINE_MS);
+  const { exitCode, stdout, stderr } = await run(process.execPath, [script, '--fleets', fleets, '--out', out], {
+    signal,
+  });
+  if (exitCode !== 0) throw new Error(`packaging failed:\n${stdout}${stderr}`);
+  return out;
+};
+
+/** The lab's fleets file for a profile, told which line of Hazelcast its members are, and where it may move to. */
+export const fleetsFor = async ({
+  profile,
+  restart = true,
+  line,
+  app,
+  host = 'unit',
+  hasStandby,
+  prefer,
+  hasVault = false,
+  restraint,
+  hasPager = false,
+  stallFailoverS,
+  fleetFields = {},
+}: Omit<Wanted, 'controller'>): Promise<string> => {
+  const file = join(PATHS.lab, `setup/fleets/${profile}.yml`);
+  const document = parseDocument(await readFile(file, 'utf8'));
+  document.setIn(['fleets', 'api', 'member', 'version'], LINES[line].inFleets);
+  document.setIn(['fleets', 'api', 'failover'], restraint === 'tell' ? 'tell' : 'act');
+  if (host !== 'unit') document.deleteIn(['fleets', 'api', 'member', 'service']);
+  if (restraint === 'shadow') document.setIn(['fleets', 'api', 'mode'], 'shadow');
+  if (prefer !== undefined) document.setIn(['fleets', 'api', 'prefer'], prefer);
+  for (const [name, value] of Object.entries({ ...(hasStandby && MOVING), ...fleetFields })) {
+    document.setIn(['fleets', 'api', name], document.createNode(value));
+  }
+  document.setIn(['fleets', 'api', 'policy', 'restart'], restart);
+  if (app === 'spring') describeSpring(document, hasStandby);
+  if (hasVault) {
+    document.setIn(['fleets', 'api', 'sessions', 'vault'], document.createNode(PLAN.vault));
+  }
+  if (stallFailoverS !== undefined) {
+    document.setIn(['fleets', 'api', 'policy', 'stallFailover'], `${stallFailoverS}s`);
+  }
+  if (hasPager) document.setIn(['deploy', 'pagerduty'], 'lab/pagerduty');
+  return document.toString();
+};
+
+const describeSpring = (document: Document, hasStandby: boolean): void => {
+  const set = (path: readonly string[], value: unknown): void =>
+    document.setIn(['fleets', 'api', ...path], document.createNode(value));
+  set(['application'], SPRING.health);
+  set(['memory'], SPRING.metrics);
+  if (!hasStandby) return;
+  set(['sessions', 'maps'], [SPRING.sessionMap]);
+  set(['routing', 'verify'], { path: SPRING.publicPath });
+};
+
+/** The map is that of lab/apps/member. */
+const MOVING = {
+  standby: { group: STANDBY, cluster: STANDBY },
+  routing: { listener: PLAN.listener },
+  sessions: { maps: ['sessions'] },
+};
+
+/** @returns the folder with the function and its template */
+export const bundleDetach = async (): Promise<string> => {
+  const source = join(PATHS.lab, 'baselines/detach');
+  const out = join(PATHS.work, 'package-detach');
+  await mkdir(out, { recursive: true });
+  await build({
+    entryPoints: [join(source, 'index.ts')],
+    outfile: join(out, 'index.mjs'),
+    bundle: true,
+    platform: 'node',
+    target: 'node24',
+    format: 'esm',
+    mainFields: ['module', 'main'],
+    // A CommonJS dependency calls `require`, which a module does not have.
+    banner: {
+      js: "import{createRequire as __createRequire}from'node:module';const require=__createRequire(import.meta.url);",
+    },
+    logLevel: 'warning',
+  });
+  await copyFile(join(source, 'template.json'), join(out, TEMPLATE));
+  return out;
+};

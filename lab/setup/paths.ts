@@ -1,0 +1,26 @@
+/** Where the lab keeps what it downloads, builds and logs. All of it can be deleted at any time. */
+import { dirname, join } from 'node:path';
+import type { Line } from '../apps/release-lines.ts';
+
+const LAB = dirname(import.meta.dirname);
+const WORK = join(dirname(LAB), '.lab');
+
+export const PATHS = {
+  lab: LAB,
+  work: WORK,
+  /** The command line, which the lab only runs as a process. */
+  cli: join(dirname(LAB), 'bin/quorate.js'),
+  /** The API server on a line of Hazelcast: `member.jar` and `lib/`. */
+  member: (line: Line): string => join(WORK, `member-${line}`),
+  /** The Spring Boot application, in the same layout. */
+  spring: join(WORK, 'spring'),
+  /** Python with moto. */
+  venv: join(WORK, 'venv'),
+  logs: join(WORK, 'logs'),
+} as const;
+
+/** The template in a package: as osls names it. */
+export const TEMPLATE = 'cloudformation-template-update-stack.json';
+
+/** The fleets file from which the package in this folder was built. */
+export const fleetsFileOf = (build: string): string => `${build}.yml`;

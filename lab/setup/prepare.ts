@@ -1,0 +1,191 @@
+/**
+ * Everything that the lab must download or build, done before it enters its namespaces: inside there is
+ * no network. Each part carries a stamp of what it was made from, and is made again only when that changed.
+ */
+import { spawn } from 'node:child_process';
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { LINES, type Line, NEWEST } from '../apps/release-lines.ts';
+import { mustRun, run } from '../sandbox/command.ts';
+import { PATHS } from './paths.ts';
+import { findJdk, findPython } from './tools.ts';
+
+const DOWNLOAD_DEADLINE_MS = 600_000;
+const MEMBER_SOURCE = join(PATHS.lab, 'apps/member');
+const REQUIREMENTS = join(PATHS.lab, 'setup/requirements.txt');
+
+/** Told one line of progress. */
+export type Say = (line: string) => void;
+
+interface Part {
+  readonly folder: string;
+  readonly sources: readonly string[];
+  readonly announcement: string;
+  readonly make: (signal: AbortSignal) => Promise<void>;
+}
+
+/**
+ * Makes the members and the Python environment if needed. Safe to run twice at a time.
+ * @param lines of which members are needed: another one than the newest only for a scenario that plays on it.
+ * @throws Error with the failing tool's own words; the next run starts that part again.
+ */
+export const prepare = async (lines: readonly Line[] = [NEWEST], say: Say = console.log): Promise<void> => {
+  await exclusively(async () => {
+    await Promise.all([makeMembers(lines, say), makeIfChanged(ENVIRONMENT, say)]);
+  });
+};
+
+/** Makes only the Python environment, for tests of the AWS wire protocol. @throws Error with pip's own words */
+export const prepareMoto = async (): Promise<void> =>
+  await exclusively(async () => await makeIfChanged(ENVIRONMENT, console.log));
+
+export interface MavenProject {
+  /** The folder with `pom.xml`. */
+  readonly source: string;
+  /** Where `member.jar` and `lib/` go. */
+  readonly folder: string;
+  /** What is built, for people. */
+  readonly title: string;
+  /** Folders of Java sources outside the project's own `src/main`. */
+  readonly shared?: readonly string[];
+  readonly properties?: readonly string[];
+}
+
+/** Builds a project unless its sources are unchanged. @throws Error with Maven's own words */
+export const prepareProject = async (project: MavenProject, say: Say = console.log): Promise<void> =>
+  await exclusively(async () => await makeIfChanged(await partOf(project), say));
+
+export const SPRING_PROJECT: MavenProject = {
+  source: join(PATHS.lab, 'apps/spring'),
+  folder: PATHS.spring,
+  title: 'the Spring Boot application',
+  shared: [join(MEMBER_SOURCE, 'src/main'), join(MEMBER_SOURCE, `src/line-${NEWEST}`)],
+  properties: [`-Dhazelcast.version=${LINES[NEWEST].version}`],
+};
+
+const exclusively = async (work: () => Promise<void>): Promise<void> => {
+  await mkdir(PATHS.work, { recursive: true });
+  const unlock = await lock(join(PATHS.work, 'prepare.lock'));
+  try {
+    await work();
+  } finally {
+    unlock();
+  }
+};
+
+/** One after the other: they share Maven's folder of downloads. */
+const makeMembers = async (lines: readonly Line[], say: Say): Promise<void> => {
+  for (const line of lines) await makeIfChanged(await partOf(memberOf(line)), say);
+};
+
+const memberOf = (line: Line): MavenProject => ({
+  source: MEMBER_SOURCE,
+  folder: PATHS.member(line),
+  title: `the API server with Hazelcast ${LINES[line].version}`,
+  shared: [join(MEMBER_SOURCE, `src/line-${line}`)],
+  properties: [`-Dlab.line=${line}`, `-Dhazelcast.version=${LINES[line].version}`],
+});
+
+const partOf = async (project: MavenProject): Promise<Part> => {
+  const { source, folder, title, shared = [] } = project;
+  const files = await Promise.all([join(source, 'src/main'), ...shared].map(filesBelow));
+  return {
+    folder,
+    sources: [join(source, 'pom.xml'), ...files.flat()],
+    announcement: `building ${title} (Maven)`,
+    make: async (signal) => await runMaven(project, signal),
+  };
+};
+
+const filesBelow = async (folder: string): Promise<readonly string[]> => {
+  const entries = await readdir(folder, { recursive: true, withFileTypes: true });
+  const files = entries.filter((entry) => entry.isFile());
+  return files.map((file) => join(file.parentPath, file.name)).sort();
+};
+
+const makeIfChanged = async (part: Part, say: Say): Promise<void> => {
+  const stampFile = join(part.folder, 'made-from.sha256');
+  const stamp = await stampOf(part.sources);
+  if ((await readFile(stampFile, 'utf8').catch(() => '')) === stamp) return;
+  say(`first time only: ${part.announcement} ...`);
+  const startedAtMs = Date.now();
+  await rm(part.folder, { recursive: true, force: true });
+  await mkdir(part.folder, { recursive: true });
+  await part.make(AbortSignal.timeout(DOWNLOAD_DEADLINE_MS));
+  // Last: a part that was interrupted has no stamp.
+  await writeFile(stampFile, stamp);
+  say(`first time only: done in ${Math.round((Date.now() - startedAtMs) / 1000)} s`);
+};
+
+const stampOf = async (files: readonly string[]): Promise<string> => {
+  const hash = createHash('sha256');
+  for (const file of files) hash.update(`${file}\0`).update(await readFile(file));
+  return hash.digest('hex');
+};
+
+const runMaven = async ({ source, folder, properties = [] }: MavenProject, signal: AbortSignal): Promise<void> => {
+  const jdk = findJdk();
+  const environment = { ...ownEnvironment(), ...(jdk && { JAVA_HOME: jdk.home }) };
+  const options = { cwd: source, environment, signal };
+  const goals = ['-B', '-q', '-ntp', 'package', `-Dlab.output=${folder}`, ...properties];
+  // What an earlier build downloaded is enough for a change of the sources.
+  const offline = await run('mvn', ['-o', ...goals], options);
+  if (offline.exitCode === 0) return;
+  const { exitCode, stdout, stderr } = await run('mvn', goals, options);
+  if (exitCode !== 0) throw new Error(mavenFailure(`${stdout}${stderr}`));
+};
+
+const UNREACHED = /Could not transfer|Unknown host|Connection refused|timed out/i;
+
+/** What Maven says first, and a remedy where it reached no repository: it does not read the proxy that npm and pip use. */
+const mavenFailure = (said: string): string => {
+  const [first = said] = /\[ERROR\].*/.exec(said) ?? [];
+  if (!UNREACHED.test(said)) return `Maven failed: ${first}`;
+  const proxy = process.env['HTTPS_PROXY'] ?? process.env['https_proxy'] ?? '';
+  const { hostname = 'HOST', port = 'PORT' } = URL.parse(proxy) ?? {};
+  const options = `-Dhttps.proxyHost=${hostname} -Dhttps.proxyPort=${port || '80'}`;
+  return `Maven reaches no repository. Behind a proxy: export MAVEN_OPTS="${options}", then again. It said: ${first}`;
+};
+
+const makeVenv = async (signal: AbortSignal): Promise<void> => {
+  const python = findPython();
+  if (python === null) throw new Error('no suitable Python: see the missing tools');
+  await mustRun(python, ['-m', 'venv', PATHS.venv], { signal });
+  const pip = ['-m', 'pip', 'install', '--quiet', '--disable-pip-version-check'];
+  const options = [...pip, '-r', REQUIREMENTS];
+  const { exitCode, stderr } = await run(join(PATHS.venv, 'bin/python'), options, { signal });
+  if (exitCode === 0) return;
+  const said = stderr.match(/^ERROR.*/gm)?.at(-1) ?? stderr;
+  throw new Error(`pip cannot install moto. Behind a proxy it needs HTTPS_PROXY. It said: ${said}`);
+};
+
+const ENVIRONMENT: Part = {
+  folder: PATHS.venv,
+  sources: [REQUIREMENTS],
+  announcement: 'installing moto (pip)',
+  make: makeVenv,
+};
+
+const ownEnvironment = (): Record<string, string> =>
+  Object.fromEntries(Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined));
+
+/**
+ * One holder at a time, over processes. `flock` holds it as long as its own standard input is open, so
+ * the lock goes with this process, however it ends.
+ * @returns a function that gives it back.
+ */
+const lock = async (file: string): Promise<() => void> => {
+  const holder = spawn('flock', [file, 'sh', '-c', 'echo locked; exec cat'], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
+  const signal = AbortSignal.timeout(DOWNLOAD_DEADLINE_MS);
+  const ended = once(holder, 'exit', { signal }).then(() => 'ended');
+  const locked = once(holder.stdout, 'data', { signal }).then(() => 'locked');
+  // The loser of the race may still reject, at the latest when the time is up.
+  locked.catch(() => {});
+  ended.catch(() => {});
+  if ((await Promise.race([locked, ended])) === 'ended') throw new Error(`cannot lock ${file}`);
+  return () => holder.stdin.end();
+};

@@ -1,0 +1,212 @@
+/** What the lab needs of the machine, and how to get what is missing. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, realpathSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { NAMESPACE_FLAGS } from '../sandbox/enter.ts';
+import { canInstall, commandFor, install, type Package } from './system-packages.ts';
+
+export interface MissingTool {
+  readonly tool: string;
+  /** What was found instead. */
+  readonly why: string;
+  /** What brings it: a package of the machine's system, or what a person can do. */
+  readonly get: { readonly package: Package } | { readonly remedy: string };
+}
+
+const JDK_MIN = 17;
+const PYTHON_MINOR_MIN = 10;
+const CHECK_DEADLINE_MS = 15_000;
+
+const NAMESPACES_REMEDY =
+  'Ubuntu 23.10 and newer: sysctl -w kernel.apparmor_restrict_unprivileged_userns=0; ' +
+  'Debian 10 and older: sysctl -w kernel.unprivileged_userns_clone=1; ' +
+  'in a container: run it with --privileged; or run as root';
+const KERNEL_REMEDY = 'load the kernel modules bridge and veth (modprobe, as root)';
+
+interface Answer {
+  readonly ok: boolean;
+  readonly text: string;
+}
+
+const ask = (program: string, args: readonly string[]): Answer => {
+  const result = spawnSync(program, args, { encoding: 'utf8', timeout: CHECK_DEADLINE_MS });
+  const text = `${result.stdout ?? ''}${result.stderr ?? ''}`.trim();
+  return { ok: result.status === 0, text: text || (result.error?.message ?? '') };
+};
+
+const lastLine = (text: string): string => text.split('\n').at(-1) ?? '';
+
+/** An ordinary user's PATH on Debian lacks the folders of ip and iptables; inside.sh adds them too. */
+const findProgram = (program: string): string | undefined =>
+  [...(process.env['PATH'] ?? '').split(':'), '/usr/sbin', '/sbin']
+    .filter((folder) => folder !== '')
+    .map((folder) => join(folder, program))
+    .find((path) => existsSync(path));
+
+export interface Jdk {
+  readonly home: string;
+  readonly version: number;
+}
+
+interface Java extends Jdk {
+  readonly hasCompiler: boolean;
+}
+
+const javaAt = (program: string): readonly Java[] => {
+  const { text } = ask(program, ['-XshowSettings:properties', '-version']);
+  const home = /java\.home = (.+)/.exec(text)?.[1];
+  if (home === undefined) return [];
+  const version = Number(/java\.specification\.version = (\d+)/.exec(text)?.[1] ?? 0);
+  return [{ home, version, hasCompiler: existsSync(join(home, 'bin/javac')) }];
+};
+
+const isFit = ({ version, hasCompiler }: Java): boolean => version >= JDK_MIN && hasCompiler;
+
+/** Of JAVA_HOME, on the PATH, and beside the compiler, which may belong to another one. The last is fit, if any is. */
+const findJavas = (): readonly Java[] => {
+  const home = process.env['JAVA_HOME'];
+  const compiler = findProgram('javac');
+  const beside = compiler === undefined ? [] : [join(dirname(realpathSync(compiler)), 'java')];
+  const found: Java[] = [];
+  for (const program of [...(home ? [join(home, 'bin/java')] : []), 'java', ...beside]) {
+    found.push(...javaAt(program));
+    if (found.some(isFit)) break;
+  }
+  return found;
+};
+
+/** The JDK of JAVA_HOME, or one on the PATH. `null` when there is none that is new enough. */
+export const findJdk = (): Jdk | null => findJavas().find(isFit) ?? null;
+
+const missingJdk = (): readonly MissingTool[] => {
+  const found = findJavas();
+  if (found.some(isFit)) return [];
+  const [first] = found;
+  const fault = first?.hasCompiler === true ? 'is too old' : 'has no compiler';
+  const why = first === undefined ? 'there is no java' : `Java ${first.version} in ${first.home} ${fault}`;
+  return [{ tool: `JDK >= ${JDK_MIN}`, why, get: { package: 'jdk' } }];
+};
+
+/** A Python that is new enough and can make environments. `null` when there is none. */
+export const findPython = (): string | null => {
+  const check = `import sys, venv, ensurepip; sys.exit(sys.version_info < (3, ${PYTHON_MINOR_MIN}))`;
+  // Amazon Linux 2023 has 3.9 as python3, and newer ones beside it.
+  const names = ['python3', 'python3.14', 'python3.13', 'python3.12', 'python3.11', 'python3.10'];
+  return names.find((name) => ask(name, ['-c', check]).ok) ?? null;
+};
+
+/** What the lab's network does, tried in namespaces that vanish with the try. Each line fails by its name. */
+const NETWORK_TRIAL = `
+PATH=$PATH:/usr/sbin:/sbin
+try() { local name=$1; shift; "$@" >/dev/null 2>&1 || { echo "$name"; exit 1; }; }
+try 'mount a tmpfs' mount -t tmpfs lab /run
+mkdir /run/netns
+try 'network namespaces' ip netns add trial
+try 'bridge' ip link add trial type bridge
+try 'veth' ip link add near type veth peer name far netns trial
+try 'routing rules' ip rule add iif near ipproto 6 dport 1 lookup local
+`;
+
+const missingPrograms = (tool: string, programs: readonly string[], from: Package): readonly MissingTool[] => {
+  const missing = programs.filter((program) => findProgram(program) === undefined);
+  const why = `no ${missing.join(', ')} on the PATH`;
+  return missing.length === 0 ? [] : [{ tool, why, get: { package: from } }];
+};
+
+const missingNamespaces = (): readonly MissingTool[] => {
+  const namespaces = ask('unshare', [...NAMESPACE_FLAGS, 'true']);
+  if (!namespaces.ok) {
+    const why = lastLine(namespaces.text);
+    return [{ tool: 'user namespaces', why, get: { remedy: NAMESPACES_REMEDY } }];
+  }
+  const trial = ask('unshare', [...NAMESPACE_FLAGS, 'bash', '-c', NETWORK_TRIAL]);
+  if (trial.ok) return [];
+  const why = `refused inside the namespaces: ${lastLine(trial.text)}`;
+  return [{ tool: 'kernel networking', why, get: { remedy: KERNEL_REMEDY } }];
+};
+
+/** Linux, with the programs that the host scripts use. */
+export const missingHostTools = (): readonly MissingTool[] => {
+  if (process.platform !== 'linux') {
+    const get = { remedy: 'use a Linux machine or VM' };
+    return [{ tool: 'Linux', why: `this is ${process.platform}`, get }];
+  }
+  return [
+    ...missingPrograms('util-linux', ['unshare', 'nsenter', 'setpriv', 'flock'], 'utilLinux'),
+    ...missingPrograms('iproute2', ['ip', 'ss'], 'iproute2'),
+  ];
+};
+
+export const missingPython = (): readonly MissingTool[] =>
+  findPython() === null
+    ? [
+        {
+          tool: `Python >= 3.${PYTHON_MINOR_MIN} with venv`,
+          why: 'no python3 that is new enough and has venv and ensurepip',
+          get: { package: 'python' },
+        },
+      ]
+    : [];
+
+/**
+ * Everything that is missing to run the lab here; empty when nothing is. Takes about a second.
+ * Must be asked outside the lab.
+ */
+export const missingTools = (): readonly MissingTool[] => {
+  const programs = missingHostTools();
+  if (process.platform !== 'linux') return programs;
+  return [
+    // The trial needs the programs.
+    ...(programs.length > 0 ? programs : missingNamespaces()),
+    ...missingPrograms('Maven', ['mvn'], 'maven'),
+    ...missingJdk(),
+    ...missingPython(),
+  ];
+};
+
+export const missingAwsCli = (): readonly MissingTool[] => missingPrograms('AWS CLI', ['aws'], 'awsCli');
+
+export const missingNftables = (): readonly MissingTool[] => missingPrograms('nftables', ['nft'], 'nftables');
+
+/** Members' hosts refuse a peer by routes, nftables or iptables: a test of all three ways needs both filters. */
+export const missingFilters = (): readonly MissingTool[] =>
+  process.platform === 'linux' ? [...missingPrograms('iptables', ['iptables'], 'iptables'), ...missingNftables()] : [];
+
+/** The path of a Chromium for the tests of the report page. */
+export const findBrowser = (): string | undefined =>
+  process.env['CHROMIUM'] ?? ['chromium', 'chromium-browser', 'google-chrome'].map(findProgram).find(Boolean);
+
+export const missingBrowser = (): readonly MissingTool[] =>
+  findBrowser() === undefined
+    ? [{ tool: 'Chromium', why: 'none on the PATH or in CHROMIUM', get: { package: 'chromium' } }]
+    : [];
+
+const packagesOf = (missing: readonly MissingTool[]): readonly Package[] =>
+  missing.flatMap(({ get }) => ('package' in get ? [get.package] : []));
+
+/**
+ * Installs what is missing, after a line that says so, where no password is asked for.
+ * @param find names what is missing
+ * @returns what is missing still
+ */
+export const setUp = (find: () => readonly MissingTool[] = missingTools): readonly MissingTool[] => {
+  const missing = find();
+  const packages = packagesOf(missing);
+  if (packages.length === 0 || !canInstall()) return missing;
+  console.log(`first time only: installing ${packages.join(', ')} (apt-get) ...`);
+  const failure = install(packages);
+  if (failure !== null) console.error(failure);
+  return find();
+};
+
+/** For people: a line for each tool, then the command that installs all that can be installed. */
+export const describeMissing = (missing: readonly MissingTool[]): string => {
+  const packages = packagesOf(missing);
+  return [
+    ...missing.map(({ tool, why, get }) => {
+      const remedy = 'remedy' in get ? `: ${get.remedy}` : '';
+      return `missing: ${tool} (${why})${remedy}`;
+    }),
+    ...(packages.length === 0 ? [] : [`to install: ${commandFor(packages)}`]),
+  ].join('\n');
+};
