@@ -2,12 +2,12 @@ import { availableParallelism } from 'node:os';
 import { defineConfig } from 'vitest/config';
 import { PROJECTS, type Project } from './tools/test/projects.ts';
 
-const SCRATCH = './test/scratch.ts';
+const SCRATCH = './test/support/vitest/scratch.ts';
 
 const PARALLEL = {
   // Node imports the source itself, as it does for the CLI. Vite's runner makes every use of an import a call, which slows simulations down.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  setupFiles: ['./test/property-seed.ts'],
+  setupFiles: ['./test/support/vitest/property-seed.ts'],
   globalSetup: [SCRATCH],
   // What is imported is read once for many files: most of these have no state, and none may leave any behind.
   isolate: false,
@@ -31,15 +31,16 @@ const project = (name: Project, options: object) => ({
 
 export default defineConfig({
   test: {
-    reporters: ['default', './test/tally-reporter.ts'],
+    reporters: ['default', './test/support/vitest/tally-reporter.ts'],
     projects: [
       project('unit', PARALLEL),
+      project('simulation', PARALLEL),
       project('decisions', PARALLEL),
       project('process', PARALLEL),
       project('host', { ...PARALLEL, maxWorkers: 1 }),
       project('contract', {
         ...SERIAL,
-        globalSetup: [SCRATCH, './test/contract/warm-moto.ts'],
+        globalSetup: [SCRATCH, './test/support/region/warm-moto.ts'],
         isolate: false,
         testTimeout: 120_000,
       }),

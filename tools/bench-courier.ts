@@ -9,10 +9,10 @@ import type { Client } from 'hazelcast-client';
 import { connectSides, type Endpoints } from '../src/sessions/hazelcast/connect.ts';
 import { carry } from '../src/sessions/replication/replicate.ts';
 import { systemClock } from '../src/system/clock.ts';
-import { createMemoryRow } from '../test/fakes/memory-row.ts';
-import { startCluster } from '../test/versions/cluster.ts';
-import { clientOf, releaseNamed, sideOf } from '../test/versions/courier/sides.ts';
-import type { Release } from '../test/versions/lines.ts';
+import { startCluster } from '../test/e2e/hazelcast/cluster.ts';
+import type { Release } from '../test/e2e/hazelcast/releases.ts';
+import { clientOf, releaseNamed, sideOf } from '../test/e2e/hazelcast/replication/clusters.ts';
+import { createMemoryRow } from '../test/support/fakes/memory-row.ts';
 
 const MAP = 'sessions';
 const NET = 94;

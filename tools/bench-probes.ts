@@ -10,12 +10,12 @@ import { parseArgs } from 'node:util';
 import type { InstanceRef } from '../src/core/model/observed/identity.ts';
 import type { MemberProbeHistory } from '../src/core/model/observed/probes.ts';
 import { evaluatedRound } from '../src/prober/evaluated-round.ts';
-import { createMember } from '../test/adapters/client-member.ts';
-import { fleetAt } from '../test/adapters/nodes.ts';
-import { NO_QUESTIONS } from '../test/questions.ts';
-import { startCluster } from '../test/versions/cluster.ts';
-import { releaseNamed } from '../test/versions/courier/sides.ts';
-import { PORT, type Release, withoutRest } from '../test/versions/lines.ts';
+import { startCluster } from '../test/e2e/hazelcast/cluster.ts';
+import { PORT, type Release, withoutRest } from '../test/e2e/hazelcast/releases.ts';
+import { releaseNamed } from '../test/e2e/hazelcast/replication/clusters.ts';
+import { createMember } from '../test/support/members/client-member.ts';
+import { NO_QUESTIONS } from '../test/support/members/extra-probes.ts';
+import { fleetAt } from '../test/support/members/members.ts';
 
 const NET = 96;
 const CLUSTER = 'probed';

@@ -3,7 +3,7 @@
  * contract with real members of those releases. Downloads what is missing. Exit 1 when a case failed.
  */
 import { parseArgs } from 'node:util';
-import { RELEASES } from '../test/versions/lines.ts';
+import { RELEASES } from '../test/e2e/hazelcast/releases.ts';
 import { isVitestJob, JOBS, type Job } from './test/jobs.ts';
 import { INTERRUPTED, report, runJobs } from './test/run-jobs.ts';
 

@@ -1,6 +1,6 @@
 /**
  * Four hosts with real members, looked at from inside: hosts.ts LOGS RESULT SCRIPT. SCRIPT is the document's that fences. Writes what
- * happened as JSON; test/lab/hosts.test.ts says what should have.
+ * happened as JSON; test/e2e/fleet/hosts.test.ts says what should have.
  */
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';

@@ -3,23 +3,23 @@ import type { ScenarioResult } from './result.ts';
 
 /** Rights, or whole policies by name, that no scenario needs, and why they are there all the same. */
 const UNPLAYED: Readonly<Record<string, string>> = {
-  query: 'people ask by hand; test/contract/refusals.test.ts asks everything, and judges its rights as here',
-  doctor: 'once a day, or asked by people; test/contract/doctor.test.ts plays it',
+  query: 'people ask by hand; test/integration/aws/refusals.test.ts asks everything, and judges its rights as here',
+  doctor: 'once a day, or asked by people; test/integration/aws/doctor.test.ts plays it',
   routing: 'the same, for fleets with a standby',
   'stack/SeeConnections events:DescribeConnection':
-    'doctor runs in no scenario with a pager; test/contract/doctor.test.ts plays it',
+    'doctor runs in no scenario with a pager; test/integration/aws/doctor.test.ts plays it',
   'watch/Deregister elasticloadbalancing:RegisterTargets':
-    'the undo of an eviction that is not wanted any more; test/contract/cloud-rights.test.ts calls it',
+    'the undo of an eviction that is not wanted any more; lab/test/emulator/permissions.test.ts calls it',
   'watch/Replace autoscaling:ExitStandby':
-    'the undo of a retirement without a spare; test/contract/cloud-rights.test.ts calls it',
+    'the undo of a retirement without a spare; lab/test/emulator/permissions.test.ts calls it',
   'watch/Replace autoscaling:SetDesiredCapacity':
-    'the same undo, where no instance came that could be taken out; test/contract/cloud-rights.test.ts calls it',
+    'the same undo, where no instance came that could be taken out; lab/test/emulator/permissions.test.ts calls it',
   'watch/Schedule scheduler:UpdateSchedule':
-    'an incident of more than five minutes; test/contract/cloud-rights.test.ts calls it',
-  audit: 'once a day; test/contract/cloud-rights.test.ts plays it',
-  resume: 'a controller that is gone for good; test/contract/cloud-rights.test.ts plays that',
+    'an incident of more than five minutes; lab/test/emulator/permissions.test.ts calls it',
+  audit: 'once a day; lab/test/emulator/permissions.test.ts plays it',
+  resume: 'a controller that is gone for good; lab/test/emulator/permissions.test.ts plays that',
   'carry/Keep0 s3:DeleteObject':
-    'the third generation makes the first one too many; test/contract/vault.test.ts calls it',
+    'the third generation makes the first one too many; test/integration/aws/snapshots.test.ts calls it',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
   'people/Forward sns:Publish': "the lab delivers events to a topic without checking the rule's role",
 };

@@ -2,11 +2,11 @@
 import type { Breach, Rule } from './view.ts';
 
 export interface KnownFailure {
-  /** The golden files of test/decisions name the entry by this. */
+  /** The golden files of test/simulation/stories name the entry by this. */
   readonly id: string;
   readonly cause: string;
   readonly rules: readonly Rule[];
-  /** Matches the name of a simulated story (test/decisions), or `lab SCENARIO`. */
+  /** Matches the name of a simulated story (test/simulation/stories), or `lab SCENARIO`. */
   readonly stories: RegExp;
   /** Narrows the entry to breaches with such a detail. */
   readonly detail?: RegExp;

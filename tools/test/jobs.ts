@@ -1,9 +1,9 @@
 /**
- * Every test job, in the order in which it runs. CONTRIBUTING.md has the tiers' budgets, and test/tools/jobs.test.ts checks that each test
- * file is in a job. A new file joins the job that takes the rest of its project.
+ * Every test job, in the order in which it runs. CONTRIBUTING.md has the tiers' budgets, and test/repository/tools/jobs.test.ts checks that each test
+ * file is in a job. A test's folder decides its job, and so its tier.
  */
 import { basename } from 'node:path';
-import { RELEASES } from '../../test/versions/lines.ts';
+import { RELEASES } from '../../test/e2e/hazelcast/releases.ts';
 import { filesIn, PROJECTS, type Project } from './projects.ts';
 import type { Requirement } from './requirements.ts';
 
@@ -21,8 +21,8 @@ interface JobBase {
 
 export interface VitestJob extends JobBase {
   readonly project: Project;
-  /** Globs below `test/`, without `.test.ts`. Absent: the files of the project that no other job names. */
-  readonly files?: readonly string[];
+  /** Globs of folders. End-to-end tests take minutes each, so their jobs name single files. */
+  readonly paths: readonly string[];
 }
 
 interface ScriptJob extends JobBase {
@@ -38,6 +38,7 @@ const QUICK: readonly Job[] = [
     title: 'safety rules, configuration, CLI, reports, adapters and docs',
     tier: 'quick',
     project: 'unit',
+    paths: ['test/unit', 'test/repository', 'lab/test/unit'],
   },
 ];
 
@@ -46,20 +47,15 @@ const TEST: readonly Job[] = [
     name: 'timelines',
     title: 'diagnosis and eviction in simulated time',
     tier: 'test',
-    project: 'unit',
-    files: [
-      'core/evict/!(filling)',
-      'core/reversible/*',
-      'report/operations',
-      'core/judge/!(lossy-way|moved|unreadable)',
-    ],
+    project: 'simulation',
+    paths: ['test/simulation/timelines'],
   },
   {
     name: 'story-sample',
     title: 'one pinned story for each outcome',
     tier: 'test',
     project: 'decisions',
-    files: ['decisions/{singles,named,found,pairs-*,known-failures}'],
+    paths: ['test/simulation/stories/{singles,named,found,pairs-*,known-failures}.test.ts'],
     environment: { STORIES: 'sample' },
   },
   {
@@ -67,14 +63,14 @@ const TEST: readonly Job[] = [
     title: "the AWS SDK's requests, with throttling and lost replies",
     tier: 'test',
     project: 'process',
-    files: ['adapters/{act*,courier-calls,inventory*,reporter,resumer}'],
+    paths: ['test/integration/aws-calls'],
   },
   {
     name: 'state-table',
     title: 'conditional writes and pauses on an emulated DynamoDB',
     tier: 'test',
     project: 'contract',
-    files: ['contract/{dynamo-store,pause}'],
+    paths: ['test/integration/state-table'],
   },
   {
     name: 'host-scripts',
@@ -82,14 +78,14 @@ const TEST: readonly Job[] = [
     tier: 'test',
     needs: ['linux'],
     project: 'host',
-    files: ['adapters/{kill,stop,start}-script'],
+    paths: ['test/integration/host/actions'],
   },
   {
     name: 'package',
     title: "the packaged stack's resources and IAM permissions, and the released interfaces",
     tier: 'test',
-    project: 'unit',
-    files: ['package/{package,rights,checks-alias,plain-template,interface}'],
+    project: 'process',
+    paths: ['test/integration/package'],
   },
   {
     name: 'eviction',
@@ -97,7 +93,7 @@ const TEST: readonly Job[] = [
     tier: 'test',
     needs: ['lab', 'functions'],
     project: 'lab',
-    files: ['lab/hung-member'],
+    paths: ['test/e2e/fleet/hung-member.test.ts'],
   },
 ];
 
@@ -113,7 +109,7 @@ const CI: readonly Job[] = [
     title: 'the other pinned stories',
     tier: 'ci',
     project: 'decisions',
-    files: ['decisions/*'],
+    paths: ['test/simulation/stories'],
     environment: { STORIES: 'rest' },
   },
   {
@@ -122,7 +118,7 @@ const CI: readonly Job[] = [
     tier: 'ci',
     needs: ['lab', 'filters', 'functions'],
     project: 'lab',
-    files: ['lab/quorum-loss'],
+    paths: ['test/e2e/fleet/quorum-loss.test.ts'],
   },
   {
     name: 'fences',
@@ -130,6 +126,7 @@ const CI: readonly Job[] = [
     tier: 'ci',
     needs: ['linux', 'filters'],
     project: 'fence',
+    paths: ['test/integration/fence'],
   },
   {
     name: 'installed',
@@ -137,7 +134,7 @@ const CI: readonly Job[] = [
     tier: 'ci',
     needs: ['lab'],
     project: 'lab',
-    files: ['lab/installed'],
+    paths: ['test/e2e/fleet/installed.test.ts'],
   },
 ];
 
@@ -146,23 +143,15 @@ const FULL: readonly Job[] = [
     name: 'simulations',
     title: 'property tests, and the long simulated timelines',
     tier: 'full',
-    project: 'unit',
-    files: [
-      'properties/*',
-      'failover/*',
-      'core/{evict/filling,safety/remedy}',
-      'core/judge/{lossy-way,moved,unreadable}',
-      'loop/{telling,pages,alerts,back-off,outage}',
-      'recording/*',
-      '{cli,postmortem}/report',
-    ],
+    project: 'simulation',
+    paths: ['test/simulation/{long-timelines,failover,properties}'],
   },
   {
     name: 'slow-commands',
     title: 'commands that wait in real time',
     tier: 'full',
-    project: 'unit',
-    files: ['audit/{daily,command}', 'cli/{failover,rehearse,no-aws}', 'lab-unit/start', 'tools/tally-reporter'],
+    project: 'process',
+    paths: ['test/integration/commands'],
   },
   {
     name: 'npm-package',
@@ -176,14 +165,15 @@ const FULL: readonly Job[] = [
     title: 'the templates of other fleets, deployment guards and cold starts',
     tier: 'full',
     needs: ['functions'],
-    project: 'unit',
-    files: ['package/!(package|rights|checks-alias|plain-template|interface|layers|quota)'],
+    project: 'process',
+    paths: ['test/integration/templates'],
   },
   {
     name: 'probes',
     title: 'probes and child processes on real sockets',
     tier: 'full',
     project: 'process',
+    paths: ['test/integration/probes', 'lab/test/process'],
   },
   {
     name: 'report-page',
@@ -191,7 +181,7 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['browser'],
     project: 'process',
-    files: ['postmortem/page'],
+    paths: ['test/integration/report-page'],
   },
   {
     name: 'hosts',
@@ -199,6 +189,7 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['lab'],
     project: 'host',
+    paths: ['test/integration/host/other', 'lab/test/host'],
   },
   {
     name: 'eviction-faults',
@@ -206,7 +197,7 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['moto'],
     project: 'contract',
-    files: ['contract/ladder'],
+    paths: ['test/integration/eviction'],
   },
   {
     name: 'contracts',
@@ -214,6 +205,7 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['moto', 'functions'],
     project: 'contract',
+    paths: ['test/integration/aws'],
   },
   {
     name: 'emulator',
@@ -221,7 +213,7 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['moto', 'functions'],
     project: 'contract',
-    files: ['contract/cloud-*'],
+    paths: ['lab/test/emulator'],
   },
   {
     name: 'members',
@@ -229,7 +221,7 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['lab'],
     project: 'versions',
-    files: ['versions/{versions,by-client,read-member}'],
+    paths: ['test/e2e/hazelcast/{versions,client-probe,read-member}.test.ts'],
   },
   {
     name: 'session-replication',
@@ -237,11 +229,11 @@ const FULL: readonly Job[] = [
     tier: 'full',
     needs: ['lab'],
     project: 'versions',
-    files: ['versions/courier/*'],
+    paths: ['test/e2e/hazelcast/replication'],
   },
 ];
 
-/** With `VERSIONS`, these files play all their cases (test/versions/selection.ts). A freeze of 65 s outlasts the client's heartbeat timeout. */
+/** With `VERSIONS`, these files play all their cases (test/e2e/hazelcast/selection.ts). A freeze of 65 s outlasts the client's heartbeat timeout. */
 const EVERY_VERSION = {
   VERSIONS: RELEASES.map(({ version }) => version).join(','),
   FREEZE_S: '65',
@@ -249,9 +241,9 @@ const EVERY_VERSION = {
 };
 
 const EXTRA_NEEDS: Readonly<Record<string, readonly Requirement[]>> = {
-  'test/lab/by-hand.test.ts': ['awsCli'],
-  'test/lab/getting-started.test.ts': ['filters'],
-  'test/lab/hosts.test.ts': ['filters'],
+  'test/e2e/fleet/by-hand.test.ts': ['awsCli'],
+  'test/e2e/fleet/getting-started.test.ts': ['filters'],
+  'test/e2e/fleet/hosts.test.ts': ['filters'],
 };
 
 /** One job for each file, because each takes minutes. */
@@ -262,7 +254,7 @@ const versionJobs = (project: 'versions' | 'lab', exclude: readonly string[] = [
     tier: 'versions',
     needs: ['lab', 'functions', ...(EXTRA_NEEDS[file] ?? [])],
     project,
-    files: [file.replace(/^test\/|\.test\.ts$/g, '')],
+    paths: [file],
     environment: EVERY_VERSION,
   }));
 
@@ -272,7 +264,7 @@ export const JOBS: readonly Job[] = [
   ...CI,
   ...FULL,
   ...versionJobs('versions'),
-  ...versionJobs('lab', ['test/lab/{hung-member,quorum-loss}.test.ts']),
+  ...versionJobs('lab', ['test/e2e/fleet/{hung-member,quorum-loss}.test.ts']),
 ];
 
 export const jobsUpTo = (last: Tier): readonly Job[] =>
@@ -280,11 +272,5 @@ export const jobsUpTo = (last: Tier): readonly Job[] =>
 
 export const isVitestJob = (job: Job): job is VitestJob => 'project' in job;
 
-const globsOf = ({ files = [] }: VitestJob): readonly string[] => files.map((pattern) => `test/${pattern}.test.ts`);
-
-export const filesOf = (job: VitestJob): readonly string[] => {
-  const ofProject = filesIn(PROJECTS[job.project]);
-  return job.files === undefined
-    ? filesIn({ include: ['**'], exclude: JOBS.filter(isVitestJob).flatMap(globsOf) }, ofProject)
-    : filesIn({ include: globsOf(job) }, ofProject);
-};
+export const filesOf = ({ project, paths }: VitestJob): readonly string[] =>
+  filesIn({ include: paths.flatMap((path) => [path, `${path}/**`]) }, filesIn(PROJECTS[project]));

@@ -15,13 +15,13 @@ export interface RunOptions {
   readonly store?: (result: JobResult, log: string) => JobResult;
 }
 
-/** The line with which test/tally-reporter.ts ends a run. */
+/** The line with which test/support/vitest/tally-reporter.ts ends a run. */
 const TALLY = /^(\d+) passed, (\d+) failed(?:, \d+ skipped)?\n/m;
 /** Vitest allows its own teardown 10 s; the rest is for a busy machine. */
 const EXIT_WITHIN_MS = 60_000;
 /** Every job starts processes that load the same TypeScript. The cache saves each of them about a second (measured). */
 const NODE_COMPILE_CACHE = join(PATHS.work, 'compile-cache');
-const REPORTERS = ['minimal', './test/progress-reporter.ts', './test/tally-reporter.ts'];
+const REPORTERS = ['minimal', './test/support/vitest/progress-reporter.ts', './test/support/vitest/tally-reporter.ts'];
 
 /** The exit code of a process that Ctrl+C has ended. */
 export const INTERRUPTED = 130;

@@ -1,7 +1,7 @@
 /**
  * CloudFormation's calls, as osls and the AWS CLI make them.
  *
- * To deploy into it, set `AWS_ENDPOINT_URL` to the `endpoint` of `startBench()` (see test/contract/cloud-formation.test.ts), or run `npm run lab -- cloud`.
+ * To deploy into it, set `AWS_ENDPOINT_URL` to the `endpoint` of `startBench()` (see lab/test/emulator/cloudformation.test.ts), or run `npm run lab -- cloud`.
  */
 import { GetObjectCommand } from '@aws-sdk/client-s3';
 import { AwsError } from '../gateway/aws-error.ts';

@@ -19,7 +19,7 @@ export interface Times {
   readonly bootMs: number | null;
 }
 
-/** test/cli/rehearse.test.ts compares these with the lab's. */
+/** test/integration/commands/rehearse.test.ts compares these with the lab's. */
 export const LAB_TIMES = {
   ssmMs: 3_000,
   deregistrationMs: 5_000,

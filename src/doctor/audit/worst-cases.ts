@@ -1,7 +1,7 @@
 /**
  * The worst case of each fault, in seconds from its beginning: until it is noticed, until users' calls succeed again, and until the fleet is
  * whole. It begins at the unlucky moment, when a look has just ended. Every way out is a list of stretches that follow each other, and the
- * quickest way counts. `test/audit/worst-cases.test.ts` holds the sums to what the lab measured, within a fifth.
+ * quickest way counts. `test/unit/doctor/audit/worst-cases.test.ts` holds the sums to what the lab measured, within a fifth.
  */
 import type { Check, RecoverySettings } from './recovery-settings.ts';
 

@@ -1,4 +1,4 @@
-/** The few messages of the client protocol that members are asked with. `test/versions` sends them to real members of 4.2, 5.0 and 5.7. */
+/** The few messages of the client protocol that members are asked with. `test/e2e/hazelcast` sends them to real members of 4.2, 5.0 and 5.7. */
 import { randomUUID } from 'node:crypto';
 import { FIELDS, type Message, type Request, typeOf, type Value } from './frames.ts';
 

@@ -2,7 +2,7 @@
  * The requests that a courier sends, over one connection each, with keys and values as the bytes they are.
  *
  * These are parts of hazelcast-client 5.7.0 that it does not declare; what it lacks (pages of
- * keys, a map's format) is written as the protocol has it. `test/versions` runs all of it against real members.
+ * keys, a map's format) is written as the protocol has it. `test/e2e/hazelcast` runs all of it against real members.
  */
 import type { Client } from 'hazelcast-client';
 import * as fetchSchema from 'hazelcast-client/lib/codec/ClientFetchSchemaCodec.js';

@@ -12,7 +12,7 @@ import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts'
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Clock, TickRecord } from '../../../src/controller/ports.ts';
 import { composeDeps, composeRecorder } from '../../../src/wiring/controller.ts';
-import { FLEET, SETTINGS } from '../../../test/adapters/wire-fleet.ts';
+import { FLEET, SETTINGS } from '../../../test/support/aws/wire-fleet.ts';
 
 export interface CalmTicks {
   readonly tickCpuMs: number;

@@ -7,8 +7,8 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { median } from '../../../lab/measure/measure.ts';
 import { mustRun } from '../../../lab/sandbox/command.ts';
 import { HOME } from '../../../src/deploy/home.ts';
-import { T0 } from '../../../test/core/world.ts';
-import { BLOCKED, record } from '../../../test/recording/recorded.ts';
+import { T0 } from '../../../test/support/core/world.ts';
+import { BLOCKED, record } from '../../../test/support/recorded.ts';
 
 export interface LargeReport {
   readonly minutes: number;

@@ -6,10 +6,10 @@ import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { findingsOf } from '../../../src/prober/evaluate/results.ts';
 import { packedReply } from '../../../src/prober/protocol-results.ts';
-import { listen } from '../../../test/adapters/listen.ts';
-import { goodAnswers } from '../../../test/adapters/wire-fleet.ts';
-import { json, startWireServer } from '../../../test/adapters/wire-server.ts';
-import { works } from '../../../test/core/world.ts';
+import { listen } from '../../../test/support/aws/listen.ts';
+import { goodAnswers } from '../../../test/support/aws/wire-fleet.ts';
+import { json, startWireServer } from '../../../test/support/aws/wire-server.ts';
+import { works } from '../../../test/support/core/world.ts';
 
 const MIB = 1024 ** 2;
 const upTo = (max: number): number => Math.random() * max;

@@ -1,0 +1,13 @@
+import { expect, it } from 'vitest';
+import { cured } from '../../../test/repository/tools/results.ts';
+import { tallyOf } from '../../report/tally.ts';
+
+it('many runs end with a line each, those that came to nothing among them', () => {
+  const lines = tallyOf([
+    { scenario: 'hung-member', result: cured(13_500), problems: [] },
+    { scenario: 'ghost', result: null, problems: ['its logs are there'] },
+  ]);
+  expect(lines[0]).toMatch(/^ok {6}hung-member {2}mitigated {2}13\.5 s, \d+ failed requests/);
+  expect(lines[1]).toMatch(/^FAILED {2}ghost {8}no result\n +its logs are there$/);
+  expect(lines.at(-1)).toBe('1 of 2 passed');
+});

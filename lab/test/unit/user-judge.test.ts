@@ -1,0 +1,130 @@
+import { describe, expect, it } from 'vitest';
+import { judgeUserView } from '../../user-judge/judge.ts';
+import type { SeenMessage, UserView } from '../../user-judge/view.ts';
+
+/** Ten minutes at 100 requests a second, of which `percent` fail between the two times. */
+const failing = (percent: number, fromS: number, toS: number) =>
+  Array.from({ length: 600 }, (_, s) => ({
+    atMs: s * 1_000,
+    total: 100,
+    failed: s >= fromS && s < toS ? percent : 0,
+  }));
+const message = (atS: number, kind: SeenMessage['kind'], subject = 'requests fail') => ({
+  atMs: atS * 1_000,
+  kind,
+  subject,
+  text: '',
+});
+const status = (atS: number, now: string, you = 'npx --no-install quorate explain') => ({
+  atMs: atS * 1_000,
+  text: `api  Degraded\nnow        ${now}\nyou        ${you}`,
+});
+const judged = (view: Partial<UserView>) =>
+  judgeUserView({
+    originMs: 0,
+    requests: failing(0, 0, 0),
+    lossesAtMs: [],
+    messages: [],
+    statuses: [],
+    ...view,
+  }).map(({ rule, atS }) => `${rule} ${atS}`);
+
+describe('a message', () => {
+  const requests = failing(30, 200, 300);
+
+  it('is due when over 5 % of the requests of 3 min have failed', () => {
+    expect(judged({ requests, messages: [message(231, 'notice')] })).toEqual([]);
+    expect(judged({ requests, messages: [message(232, 'notice')] })).toEqual(['no-message 231']);
+  });
+
+  it('is not due for one short pause, even at the start of a run', () => {
+    expect(judged({ requests: failing(60, 0, 8) })).toEqual([]);
+  });
+
+  it('has two ticks more in a fleet that ticks rarely', () => {
+    const rare = { requests, rareTickMs: 60_000 };
+    expect(judged({ ...rare, messages: [message(351, 'notice')] })).toEqual([]);
+    expect(judged({ ...rare, messages: [message(352, 'notice')] })).toEqual(['no-message 231']);
+  });
+
+  it('is due again after a closing message', () => {
+    const messages = [message(205, 'notice'), message(220, 'closing')];
+    expect(judged({ requests, messages })).toEqual(['no-message 251']);
+  });
+
+  it('that came late hides no later breach', () => {
+    const messages = [message(235, 'notice'), message(240, 'closing')];
+    expect(judged({ requests, messages })).toEqual(['no-message 231', 'no-message 271']);
+  });
+
+  it('is no reminder', () => {
+    expect(judged({ requests, messages: [message(205, 'reminder')] })).toEqual(['no-message 231']);
+  });
+});
+
+it('a page is due when over half have failed for 60 s', () => {
+  const messages = [message(201, 'notice')];
+  expect(judged({ requests: failing(100, 200, 300), messages })).toEqual(['no-page 260']);
+  expect(judged({ requests: failing(100, 200, 250), messages })).toEqual([]);
+  expect(judged({ requests: failing(50, 200, 300), messages })).toEqual([]);
+  const withBreak = failing(100, 200, 300).map((each, s) => (s >= 238 && s < 250 ? { ...each, failed: 0 } : each));
+  expect(judged({ requests: withBreak, messages })).toEqual(['no-page 260']);
+});
+
+describe('lost sessions', () => {
+  const lossesAtMs = [100_000];
+  const LOST = 'some sessions were probably lost';
+
+  it('need a page that speaks of them', () => {
+    expect(judged({ lossesAtMs, messages: [message(110, 'page', LOST)] })).toEqual([]);
+    const messages = [message(90, 'page'), message(130, 'closing', LOST)];
+    expect(judged({ lossesAtMs, messages })).toEqual(['loss-not-paged 100']);
+  });
+
+  it('are not paged by an earlier incident', () => {
+    const messages = [message(10, 'page', LOST), message(50, 'closing')];
+    expect(judged({ lossesAtMs, messages })).toEqual(['loss-not-paged 100']);
+  });
+
+  it('may not be denied', () => {
+    const messages = [message(110, 'page', LOST), message(130, 'closing', 'no session loss expected')];
+    expect(judged({ lossesAtMs, messages })).toEqual(['loss-denied 130']);
+  });
+});
+
+describe('after 30 s of failures', () => {
+  const outage = { requests: failing(30, 200, 300), messages: [message(205, 'notice')] };
+
+  it.each([
+    [status(225, 'monitoring', 'nothing to do'), []],
+    [status(240, 'monitoring'), ['outage-not-stated 240']],
+    [status(240, 'blocked; fail over if requests fail'), ['outage-not-stated 240']],
+    [status(240, 'no requests fail'), ['outage-not-stated 240']],
+    [status(240, 'requests are failing', 'nothing to do'), ['outage-not-stated 240']],
+    [status(240, 'replacing i-1', 'nothing to do'), ['outage-not-stated 240']],
+    [status(240, 'requests are\n           failing; monitoring'), []],
+    [status(240, 'evicting i-1', 'nothing to do'), []],
+    [status(305, 'monitoring', 'nothing to do'), []],
+  ])('%j breaches %j', (printed, breaches) => {
+    expect(judged({ ...outage, statuses: [printed] })).toEqual(breaches);
+  });
+
+  it('a message must say so too', () => {
+    const messages = [...outage.messages, message(250, 'notice', 'users are served')];
+    expect(judged({ ...outage, messages })).toEqual(['outage-not-stated 250']);
+  });
+});
+
+describe('a second page in one outage', () => {
+  const requests = failing(30, 200, 300);
+  const withSecond = (second: SeenMessage) => judged({ requests, messages: [message(205, 'page'), second] });
+
+  it('is a breach', () => {
+    expect(withSecond(message(250, 'page'))).toEqual(['repeated-page 250']);
+  });
+
+  it('is none as a reminder, or for something worse', () => {
+    expect(withSecond(message(250, 'reminder'))).toEqual([]);
+    expect(withSecond(message(250, 'page', 'requests fail; all sessions were lost'))).toEqual([]);
+  });
+});

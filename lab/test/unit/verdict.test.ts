@@ -1,0 +1,116 @@
+import { describe, expect, it } from 'vitest';
+import { cured, untouched } from '../../../test/repository/tools/results.ts';
+import { shortcomings } from '../../measure/verdict.ts';
+import { SCENARIOS, THEMES } from '../../scenarios/all.ts';
+
+const spared = { evictedAtMs: null, replacedAtMs: null };
+
+describe('what a run promises', () => {
+  it('is a cure, from the lists to a whole fleet', () => {
+    expect(shortcomings(cured(13_000))).toEqual([]);
+    expect(shortcomings(cured(13_000, { ...spared, recoveredAtMs: null }))).toEqual([
+      'the victim is still in the cluster',
+      'the fleet has not recovered',
+      'the instance was not replaced',
+    ]);
+  });
+
+  it('is a restart where the fleet allows one, and a replacement for a second failure', () => {
+    const restarted = { restart: true, replacedAtMs: null, restartedAtMs: 20_000 } as const;
+    expect(shortcomings(cured(13_000, restarted))).toEqual([]);
+    expect(shortcomings(cured(13_000, { restart: true }))).toEqual(['the member was not restarted on its host']);
+    expect(shortcomings(cured(13_000, { ...restarted, scenario: 'fails-again' }))).toEqual([
+      'the instance was not replaced',
+    ]);
+  });
+
+  it('is a replacement after a kill that was measured as slow, if it loses no session', () => {
+    const slow = cured(13_000, { restart: true, slowKillMs: 12_000 });
+    expect(shortcomings(slow)).toEqual([]);
+    expect(shortcomings({ ...slow, sessions: { ...slow.sessions, lost: 1 } })).toHaveLength(1);
+    for (const other of [{ replacedAtMs: null }, { scenario: 'hung-master' }]) {
+      expect(shortcomings({ ...slow, ...other })).toEqual(['the member was not restarted on its host']);
+    }
+  });
+
+  it('allows a drain only for a member that pauses, and never its eviction', () => {
+    const acts = [{ tMs: 1, kind: 'deregister', target: 'i-1', outcome: 'done' }];
+    const paused = cured(6_000, { ...spared, acts, scenario: 'short-pause' });
+    expect(shortcomings(paused)).toEqual([]);
+    expect(shortcomings({ ...paused, evictedAtMs: 5_000 })).toEqual(['the member was evicted']);
+    expect(shortcomings({ ...paused, scenario: 'severed-link' })).toEqual([
+      'expected no action, but Quorate took: deregister',
+    ]);
+  });
+
+  it("is no breach of the users' judge, except a known one", () => {
+    const breach = { rule: 'no-page', atS: 60, detail: 'no page followed' } as const;
+    const breaches = [breach, { ...breach, atS: 90, knownCause: 'an impact is forgotten' }];
+    expect(shortcomings(cured(13_000, { breaches }))).toEqual(['no-page at 60 s: no page followed']);
+  });
+
+  it('is nothing without Quorate', () => {
+    for (const controller of ['off', 'aws-only', 'aws-only-deep', 'detach'] as const) {
+      expect(shortcomings(untouched({ controller, wronglyKilled: 2 }))).toEqual([]);
+    }
+  });
+
+  it('is to hold still where no member may be touched', () => {
+    const held = cured(6_000, { ...spared, scenario: 'short-pause' });
+    expect(shortcomings(held)).toEqual([]);
+    const act = { tMs: 1, kind: 'kill', target: 'i-1', outcome: 'done' };
+    expect(shortcomings({ ...held, acts: [act] })).toEqual(['expected no action, but Quorate took: kill']);
+  });
+
+  it('is that users are served by a whole fleet, where it may stay as it was', () => {
+    const stayed = cured(13_000, { ...spared, scenario: 'abort-after-switch' });
+    const calls = { total: 9, failed: 0, perSecond: 200 };
+    expect(shortcomings({ ...stayed, calls })).toEqual([]);
+    expect(shortcomings({ ...stayed, calls, recoveredAtMs: null })).toEqual(['the fleet has not recovered']);
+  });
+
+  it('is no replacement when a tuned JVM exits and is restarted, and still no lost session', () => {
+    const restarted = cured(6_000, { ...spared, scenario: 'metaspace-zombie' });
+    expect(shortcomings(restarted)).toContain('the instance was not replaced');
+    expect(shortcomings({ ...restarted, tuned: true })).toEqual([]);
+    const sessions = { ...restarted.sessions, lost: 1 };
+    expect(shortcomings({ ...restarted, tuned: true, sessions })).toHaveLength(1);
+  });
+
+  it('is that no call fails, where none has a reason to', () => {
+    const blocked = cured(0, { ...spared, scenario: 'probers-blocked-from-one-node' });
+    expect(shortcomings({ ...blocked, calls: { total: 9, failed: 0, perSecond: 60 } })).toEqual([]);
+    expect(shortcomings({ ...blocked, calls: { total: 9, failed: 2, perSecond: 60 } })).toEqual([
+      '2 requests failed, expected none',
+    ]);
+  });
+
+  it('is never to harm a member', () => {
+    const sessions = { ...cured(0).sessions, lost: 1, resurrected: 3 };
+    const harmful = cured(13_000, {
+      wronglyEvicted: 1,
+      wronglyKilled: 2,
+      sessions,
+      railsBroken: ['I3'],
+    });
+    expect(shortcomings(harmful)).toHaveLength(5);
+  });
+});
+
+describe('the scenarios', () => {
+  it('have names of their own, and each is told under one theme', () => {
+    const names = SCENARIOS.map(({ name }) => name);
+    expect(new Set(names).size).toBe(names.length);
+    expect(THEMES.every(({ scenarios }) => scenarios.length > 0)).toBe(true);
+  });
+
+  it.each(SCENARIOS)('$name: promises what can be kept', (scenario) => {
+    const { mustSpare = false, serves = false, goalMs, passes, story } = scenario;
+    const isCuredInTime = goalMs !== undefined;
+    // Who must be spared, or serves all the time, is not cured.
+    expect(isCuredInTime && (mustSpare || serves)).toBe(false);
+    // A lasting fault must be cured, or the fleet is never whole again.
+    expect(mustSpare && !serves && passes === undefined).toBe(false);
+    expect(story.length).toBeGreaterThan(100);
+  });
+});

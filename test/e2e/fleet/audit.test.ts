@@ -1,0 +1,114 @@
+/**
+ * `quorate audit` for a fleet that nobody has tuned: from before the first deployment to no finding, by its own remedies as they are
+ * printed. For `npm run test:versions`: test/integration/aws/audit.test.ts shows the same without members.
+ */
+import type { ChildProcess } from 'node:child_process';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AutoScalingClient, DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
+import { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { GetCommandInvocationCommand, SendCommandCommand, SSMClient } from '@aws-sdk/client-ssm';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { carryOut } from '../../../lab/aws/cli-commands.ts';
+import { run } from '../../../lab/sandbox/command.ts';
+import { missingTools } from '../../../lab/setup/tools.ts';
+import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
+import type { Finding } from '../../../src/doctor/audit/evaluate.ts';
+import { isThorough } from '../hazelcast/selection.ts';
+import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
+
+const QUORATE = resolve('bin/quorate.js');
+const PATIENCE = { timeout: 60_000, interval: 500 };
+/** By then Quorate has looked at the fleet since. */
+const LOOKED_MS = 5_000;
+
+describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real region', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-audit-'));
+  const fleets = join(folder, 'fleets.yml');
+  const environment = userEnvironment();
+  let region: ChildProcess | undefined;
+  let told: Told = {};
+
+  beforeAll(async () => {
+    ({ region, told } = await startRegion('--untuned'));
+    Object.assign(environment, told);
+  }, 240_000);
+  afterAll(async () => {
+    await endRegion(region);
+    rmSync(folder, { recursive: true });
+  }, 60_000);
+
+  const quorate = async (...args: readonly string[]) =>
+    await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment });
+  const write = (from: RegExp, to: string): void =>
+    writeFileSync(fleets, readFileSync(fleets, 'utf8').replace(from, to));
+
+  const clients = () => {
+    const credentials = { accessKeyId: 'person', secretAccessKey: 'lab' };
+    const options = {
+      region: told['AWS_REGION'] ?? '',
+      endpoint: told['AWS_ENDPOINT_URL'] ?? '',
+      credentials,
+    };
+    return {
+      elb: new ElasticLoadBalancingV2Client(options),
+      autoScaling: new AutoScalingClient(options),
+      ssm: new SSMClient(options),
+    };
+  };
+
+  /** As a deployment does it: one after the other, each when the last one is back. */
+  const restartWith = async (flags: readonly string[]): Promise<void> => {
+    const { autoScaling, ssm } = clients();
+    const { AutoScalingGroups = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
+    const isFine = async () => (await quorate('status')).exitCode;
+    for (const { InstanceId = '' } of AutoScalingGroups[0]?.Instances ?? []) {
+      const commands = [
+        `echo "JAVA_OPTS='${flags.join(' ')}'" >>/run/lab/environment`,
+        'systemctl restart api-server.service',
+      ];
+      const order = { DocumentName: 'AWS-RunShellScript', Parameters: { commands } };
+      const sent = await ssm.send(new SendCommandCommand({ ...order, InstanceIds: [InstanceId] }));
+      const asked = { CommandId: sent.Command?.CommandId, InstanceId };
+      const restarted = async () => (await ssm.send(new GetCommandInvocationCommand(asked))).Status;
+      await expect.poll(restarted, PATIENCE).toBe('Success');
+      await sleep(LOOKED_MS);
+      await expect.poll(isFine, PATIENCE).toBe(0);
+    }
+  };
+
+  const follow = async (findings: readonly Finding[]): Promise<void> => {
+    for (const command of findings.flatMap(({ commands }) => commands)) {
+      await carryOut(command, clients());
+    }
+    const flags = [...new Set(findings.flatMap((finding) => finding.flags))];
+    if (flags.length > 0) await restartWith(flags);
+    if (findings.some(({ name }) => name === 'shadow mode')) write(/mode: shadow$/m, 'mode: act');
+    if (findings.some(({ name }) => name === 'not deployed')) {
+      expect(await quorate('deploy')).toMatchObject({ exitCode: 0 });
+      await expect.poll(async () => (await quorate('status')).exitCode, PATIENCE).toBe(0);
+    }
+  };
+
+  it('leads to no finding by its own remedies', async () => {
+    const ownGroup = ['--security-group', told['securityGroup'] ?? ''];
+    expect(await quorate('init', '--cluster', 'lab', ...ownGroup)).toMatchObject({ exitCode: 0 });
+
+    const rounds: (readonly string[])[] = [];
+    do {
+      const { stdout } = await quorate('audit', '--json');
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- said by the same program
+      const { findings } = JSON.parse(stdout) as AuditReport;
+      rounds.push(findings.map(({ name }) => name).toSorted());
+      await follow(findings);
+    } while (rounds.at(-1)?.length !== 0 && rounds.length < 4);
+
+    expect(rounds).toEqual([
+      ['check that asks the cluster', 'deregistration delay', 'not deployed', 'shadow mode'],
+      ['heart-beat time-out', 'lives on without memory', 'no limit of Metaspace', 'shutdown policy'],
+      [],
+    ]);
+  }, 300_000);
+});

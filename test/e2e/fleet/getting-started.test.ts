@@ -1,0 +1,139 @@
+/** Runs the commands of docs/getting-started.md from the installed tarball, against a fleet without tags and with closed security groups. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { CelEngine, TemplateFile } from '@aws/cloudformation-validate';
+import { CreateLaunchTemplateCommand, DescribeLaunchTemplateVersionsCommand, EC2Client } from '@aws-sdk/client-ec2';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { printedCommand } from '../../../lab/aws/cli-commands.ts';
+import { GROUP } from '../../../lab/aws/world/world.ts';
+import { writeUserData } from '../../../lab/hosts/user-data.ts';
+import { mustRun, run } from '../../../lab/sandbox/command.ts';
+import { missingTools } from '../../../lab/setup/tools.ts';
+import { readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { createStack } from '../../support/region/stacks.ts';
+import { isThorough } from '../hazelcast/selection.ts';
+import { endRegion, startRegion, userEnvironment } from './region.ts';
+
+const STEP_MS = 240_000;
+const SOON = { timeout: 120_000, interval: 2_000 };
+
+const commandsWith = (words: string): readonly string[] =>
+  printedCommand('docs/getting-started.md', words).trim().split('\n');
+
+describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () => {
+  const environment = userEnvironment();
+  let base = '';
+  let folder = '';
+  let region: ChildProcess | undefined;
+
+  /** There is no terminal, so `--yes` answers the questions. */
+  const typed = async (command: string, cwd = folder): Promise<string> => {
+    const line = /quorate (init|rehearse|failover)/.test(command) ? `${command} --yes` : command;
+    const signal = AbortSignal.timeout(STEP_MS);
+    const { exitCode, stdout, stderr } = await run('bash', ['-c', line], {
+      cwd,
+      environment,
+      signal,
+    });
+    console.log(`$ ${line}\n${stdout}${stderr}`);
+    if (exitCode !== 0) throw new Error(`${line} exited with ${exitCode}:\n${stdout}${stderr}`);
+    return stdout;
+  };
+  const untilHealthy = async (): Promise<void> => {
+    await expect.poll(async () => await typed('npx quorate status'), SOON).toContain('Quorate');
+  };
+
+  beforeAll(async () => {
+    base = mkdtempSync(join(tmpdir(), 'quorate-started-'));
+    folder = join(base, 'our-quorate');
+    mkdirSync(folder);
+    const signal = AbortSignal.timeout(STEP_MS);
+    await mustRun('npm', ['pack', '--pack-destination', base], { signal });
+    for (const command of commandsWith('npm install')) await typed(command);
+    const started = await startRegion('--unprepared');
+    ({ region } = started);
+    environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
+    environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';
+  }, 2 * STEP_MS);
+
+  afterAll(async () => {
+    await endRegion(region);
+    // npm's thousands of files are deleted in the background.
+    spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
+  }, STEP_MS);
+
+  it('leads to an evicted member in four commands', { timeout: 2 * STEP_MS }, async () => {
+    const [init = '', deploy = '', doctor = '', rehearse = ''] = commandsWith('init --staging');
+
+    await typed(init);
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
+      {
+        member: { port: 5701, service: 'api-server.service', cluster: 'lab', version: '5.x' },
+        memory: { format: 'prometheus', port: 8080, path: '/metrics' },
+      },
+    ]);
+    await typed(deploy);
+    await untilHealthy();
+    await typed(doctor);
+
+    expect(await typed(rehearse)).toMatch(/was evicted after/);
+  });
+
+  it('generates a standby that takes a planned move', { timeout: 2 * STEP_MS }, async () => {
+    const endpoint = environment['AWS_ENDPOINT_URL'] ?? '';
+    const [init = ''] = commandsWith('init --standby');
+    const [create = '', deploy = '', doctor = '', move = ''] = commandsWith('failover --planned');
+    const [, stack = '', file = ''] = /--stack-name (\S+) --template-file (\S+)/.exec(create) ?? [];
+
+    await typed(`${init} --launch-template ${await separateClusters(endpoint)}`);
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([{ sessions: { maps: ['sessions'] } }]);
+    const engine = new CelEngine();
+    const { diagnostics } = engine.validateStandard(new TemplateFile(join(folder, file)));
+    engine.free();
+    expect(diagnostics.filter(({ severity }) => /ERROR|FATAL/.test(severity))).toEqual([]);
+    const template = readFileSync(join(folder, file), 'utf8');
+    expect(await createStack(endpoint, stack, template)).toBe('CREATE_COMPLETE');
+    await typed(deploy);
+    await untilHealthy();
+    // Nobody has logged in, so the empty session map is "not checked", which is exit code 3.
+    expect(await typed(`${doctor} || [ $? = 3 ]`)).toMatch(/fail over +OK/);
+    await typed(move);
+
+    const status = async () => JSON.parse(await typed('npx quorate status --json')) as unknown;
+    await expect.poll(status, SOON).toMatchObject({ active: 'green' });
+  });
+
+  it('deploys from a fresh clone', { timeout: 2 * STEP_MS }, async () => {
+    const clone = join(base, 'ci/clone');
+    const commit = 'git -c user.name=ci -c user.email=ci@example.com commit -qm first';
+    await typed(`git init -q && git add -A && ${commit} && git clone -q . ${clone}`);
+    rmSync(join(base, /quorate-\S+\.tgz/.exec(commandsWith('npm install').join())?.[0] ?? ''));
+
+    let last = '';
+    for (const command of commandsWith('npm ci')) last = await typed(command, clone);
+
+    expect(last).toContain('deployed');
+  });
+});
+
+/** What only the team can do: a launch template whose members have another cluster name, and discover only each other. */
+const separateClusters = async (endpoint: string): Promise<string> => {
+  const credentials = { accessKeyId: 'person', secretAccessKey: 'lab' };
+  const ec2 = new EC2Client({ endpoint, region: 'eu-central-1', credentials });
+  const { LaunchTemplateVersions: [live] = [] } = await ec2.send(
+    new DescribeLaunchTemplateVersionsCommand({ LaunchTemplateName: GROUP }),
+  );
+  const { ImageId, InstanceType, SecurityGroupIds } = live?.LaunchTemplateData ?? {};
+  const variables = { CLUSTER_NAME: 'lab-standby', DISCOVER_GROUP: `${GROUP}-standby` };
+  const UserData = Buffer.from(writeUserData(variables)).toString('base64');
+  const { LaunchTemplate } = await ec2.send(
+    new CreateLaunchTemplateCommand({
+      LaunchTemplateName: 'standby',
+      LaunchTemplateData: { ImageId, InstanceType, SecurityGroupIds, UserData },
+    }),
+  );
+  ec2.destroy();
+  return LaunchTemplate?.LaunchTemplateId ?? '';
+};

@@ -1,0 +1,188 @@
+/** As a team has it: Quorate installed into an empty folder, and deployed from there into a region with real members. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { AutoScalingClient, DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
+import {
+  DescribeTargetGroupsCommand,
+  ElasticLoadBalancingV2Client,
+  ModifyTargetGroupAttributesCommand,
+} from '@aws-sdk/client-elastic-load-balancing-v2';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { mustRun, run } from '../../../lab/sandbox/command.ts';
+import { missingTools } from '../../../lab/setup/tools.ts';
+import { isThorough } from '../hazelcast/selection.ts';
+import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
+import { sameAsSourceCases } from './same-as-source.ts';
+
+const STEP_MS = 240_000;
+/** To see, to cure, to boot another instance; on a busy machine. Each look starts npm and a second Node. */
+const CURED = { timeout: 120_000, interval: 3_000 };
+/** Less than is tolerated. */
+const HICCUP_MS = 6_000;
+
+const packed = async (folder: string): Promise<string> => {
+  const signal = AbortSignal.timeout(STEP_MS);
+  const output = await mustRun('npm', ['pack', '--json', '--pack-destination', folder], { signal });
+  return join(folder, /"filename": "([^"]+)"/.exec(output)?.[1] ?? '');
+};
+
+/**
+ * What is installed: what is here as a tarball, or what is committed. npm installs all development tools to build the latter, so
+ * `npm run test:versions` alone tries it.
+ */
+const [source, packageIn] =
+  process.env['INSTALL_FROM'] === 'git'
+    ? ['a git URL', async () => await Promise.resolve(`git+file://${resolve('.')}`)]
+    : ['a tarball', packed];
+
+const parentOf = (pid: number): number => {
+  try {
+    return Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1] ?? 0);
+  } catch {
+    return 0;
+  }
+};
+
+const isWithin = (pid: number, ancestor: number): boolean =>
+  pid === ancestor || (pid > 1 && isWithin(parentOf(pid), ancestor));
+
+/** The first of the members' processes, as the machine sees them from outside of the lab. */
+const memberOf = ({ pid: ancestor = 0 }: ChildProcess): number => {
+  const member = readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => pid > 1 && isWithin(pid, ancestor))
+    .find((pid) => {
+      try {
+        return /^[^\0]*java\0/.test(readFileSync(`/proc/${pid}/cmdline`, 'utf8'));
+      } catch {
+        return false;
+      }
+    });
+  if (member === undefined) throw new Error('there is no member');
+  return member;
+};
+
+const base = mkdtempSync(join(tmpdir(), 'quorate-installed-'));
+const folder = join(base, 'our-quorate');
+const environment = userEnvironment();
+
+const typed = async (program: string, ...args: readonly string[]) => {
+  const signal = AbortSignal.timeout(STEP_MS);
+  const ended = await run(program, args, { cwd: folder, environment, signal });
+  return { exitCode: ended.exitCode, output: `${ended.stdout}${ended.stderr}` };
+};
+const quorate = async (...args: readonly string[]) => await typed('npx', 'quorate', ...args);
+/** What it said stands in the failure. */
+const fine = { exitCode: 0, output: expect.any(String) as string };
+
+const install = async (): Promise<void> => {
+  mkdirSync(folder);
+  expect(await typed('npm', 'install', '--save-dev', await packageIn(base))).toEqual(fine);
+};
+
+beforeAll(install, 2 * STEP_MS);
+
+afterAll(() => {
+  // npm's twelve thousand files: nothing has to wait until they are gone.
+  spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
+});
+
+describe(`The package from ${source}`, () => {
+  sameAsSourceCases(folder);
+});
+
+describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own', () => {
+  let region: ChildProcess;
+  let told: Told;
+
+  beforeAll(async () => {
+    ({ region, told } = await startRegion());
+    environment['AWS_ENDPOINT_URL'] = told['AWS_ENDPOINT_URL'] ?? '';
+    environment['AWS_REGION'] = told['AWS_REGION'] ?? '';
+    await shortenDrain();
+  }, STEP_MS);
+
+  afterAll(async () => {
+    await endRegion(region);
+  }, STEP_MS);
+
+  const person = () => ({
+    region: told['AWS_REGION'] ?? '',
+    endpoint: told['AWS_ENDPOINT_URL'] ?? '',
+    credentials: { accessKeyId: 'person', secretAccessKey: 'lab' },
+  });
+
+  /** As docs/tuning.md advises: with AWS's 300 s a replacement lasts as long. */
+  const shortenDrain = async (): Promise<void> => {
+    const client = new ElasticLoadBalancingV2Client(person());
+    const { TargetGroups = [] } = await client.send(new DescribeTargetGroupsCommand({}));
+    for (const { TargetGroupArn } of TargetGroups) {
+      const Attributes = [{ Key: 'deregistration_delay.timeout_seconds', Value: '5' }];
+      await client.send(new ModifyTargetGroupAttributesCommand({ TargetGroupArn, Attributes }));
+    }
+    client.destroy();
+  };
+
+  const serving = async (): Promise<readonly string[]> => {
+    const client = new AutoScalingClient(person());
+    const { AutoScalingGroups = [] } = await client.send(new DescribeAutoScalingGroupsCommand({}));
+    client.destroy();
+    return (AutoScalingGroups[0]?.Instances ?? [])
+      .filter(({ LifecycleState }) => LifecycleState === 'InService')
+      .map(({ InstanceId = '' }) => InstanceId)
+      .toSorted();
+  };
+
+  /** hung-member.test.ts shows the same in `npm test`, without the installation. */
+  const cures = async (isFine: () => Promise<number | null>): Promise<void> => {
+    const before = await serving();
+    const victim = memberOf(region);
+    process.kill(victim, 'SIGSTOP');
+    await sleep(HICCUP_MS);
+    process.kill(victim, 'SIGCONT');
+    await sleep(HICCUP_MS);
+    await expect.poll(isFine, CURED).toBe(0);
+    expect(await serving()).toEqual(before);
+
+    process.kill(victim, 'SIGSTOP');
+    await expect.poll(() => existsSync(`/proc/${victim}`), CURED).toBe(false);
+    // `init` turns the restart on, so the same instances serve again.
+    await expect.poll(isFine, CURED).toBe(0);
+    expect(await serving()).toEqual(before);
+    expect((await quorate('report')).output).toContain('The process was suspended');
+    expect(await quorate('replay', 'latest')).toEqual(fine);
+  };
+
+  it(
+    `is installed from ${source}, deployed, ${isThorough ? 'cures a member that hangs' : 'watches'}, and is removed`,
+    async () => {
+      expect(readdirSync(join(folder, 'node_modules/.bin'))).not.toContain('node');
+
+      expect((await quorate('demo')).output).toContain('The JVM ran out of Metaspace');
+      expect(await quorate('init', '--yes')).toEqual(fine);
+      const fleets = join(folder, 'fleets.yml');
+      const first = readFileSync(fleets, 'utf8');
+      // What AWS and the host know is in it.
+      expect(first).toContain('group: api-servers');
+      expect(first).toContain(told['subnetA']);
+      expect(first).toContain('cluster: lab');
+      writeFileSync(fleets, first.replace('mode: shadow', 'mode: act'));
+      expect(await quorate('check')).toEqual(fine);
+      expect(await quorate('package')).toEqual(fine);
+      expect(await quorate('deploy')).toEqual(fine);
+      const isFine = async () => (await quorate('status')).exitCode;
+      await expect.poll(isFine, CURED).toBe(0);
+
+      if (isThorough) await cures(isFine);
+
+      // Refused until the restart has ended.
+      const removed = async () => (await quorate('remove', '--state', '--yes')).exitCode;
+      await expect.poll(removed, CURED).toBe(0);
+      expect((await quorate('status')).exitCode).toBe(3);
+    },
+    2 * STEP_MS,
+  );
+});

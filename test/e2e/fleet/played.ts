@@ -1,0 +1,36 @@
+/** Plays a scenario with real members, the AWS wire protocol and the packaged functions, and checks what every run must show. */
+import { readFileSync } from 'node:fs';
+import { expect } from 'vitest';
+import type { ScenarioResult } from '../../../lab/measure/result.ts';
+import { shortcomings } from '../../../lab/measure/verdict.ts';
+import { type RunOptions, rehearseWithFiles } from '../../../lab/run/launch.ts';
+import { mustRun } from '../../../lab/sandbox/command.ts';
+import { packageOf } from '../../../lab/scenarios/all.ts';
+import { createPackages } from '../../../lab/setup/packages.ts';
+import { PATHS } from '../../../lab/setup/paths.ts';
+import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';
+
+/** Empty if the lab can run. */
+export const missing = describeMissing(missingTools());
+if (missing !== '') console.warn(`lab scenarios are skipped:\n${missing}`);
+
+const OPTIONS: Omit<RunOptions, 'build'> = {
+  controller: 'on',
+  profile: 'balanced',
+  heartbeatS: 300,
+  ssmDelayMs: 1_500,
+  seed: 1,
+  offCapMs: 0,
+  // What waits for AWS alone is not what is asked here: `npm run lab` plays at its pace.
+  pace: { launchMs: 0, resizeMs: 0 },
+};
+
+export const played = async (scenario: string): Promise<ScenarioResult> => {
+  const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
+  const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
+  expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);
+  // The scenarios suspend members, which only the evidence from their hosts can tell.
+  expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
+  expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain('No difference');
+  return result;
+};

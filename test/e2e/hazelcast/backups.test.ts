@@ -1,0 +1,66 @@
+/** The question whether backups are in sync, at startup and after a join. For `npm run test:versions`. */
+import { describe, expect, it } from 'vitest';
+import { eventually, type Member } from './cluster.ts';
+import { healthOf, sightOf } from './observer.ts';
+import { RELEASES, type Release, withElements, withoutRest } from './releases.ts';
+import { isMissing, isThorough } from './selection.ts';
+import { SOON_MS, type Stage, setStage } from './stage.ts';
+
+const newest = RELEASES.at(-1) as Release;
+/** Of 127.x.0.0/16. */
+const NET = 120;
+
+const askBackups = async ({ observer, all }: Stage) => {
+  const seen = await observer().see(all(), { safety: true });
+  return all().map((member) => sightOf(seen, member).safe);
+};
+
+const severeIn = (member: Member): readonly string[] => member.log().match(/^SEVERE.*/gm) ?? [];
+
+describe.skipIf(isMissing || !isThorough).each([
+  ['by REST', newest, NET],
+  ['by client', withoutRest(newest), NET + 1],
+])('members that are asked about backups %s', (_way, release, net) => {
+  const stage = setStage(release, net);
+  const untilInSync = async (sinceMs: number): Promise<void> => {
+    await eventually(SOON_MS, 'a measurement since then says that backups are in sync', async () =>
+      (await askBackups(stage)).every(
+        (safe) => safe?.answer === 'ok' && safe.value && safe.tookMs <= performance.now() - sinceMs,
+      ),
+    );
+  };
+
+  it('say yes at startup, and log no error', async () => {
+    await untilInSync(performance.now());
+    expect(stage.all().flatMap(severeIn)).toEqual([]);
+  });
+
+  it('say yes after a join', async () => {
+    await stage.first().tell('use', 'used');
+    await stage.third().startAgain(release.config(stage.third().address, stage.addresses()));
+    await untilInSync(performance.now());
+    expect(severeIn(stage.third())).toEqual([]);
+  });
+
+  it('stay responsive beside a hung member, however often they are asked', async () => {
+    const healthy = [stage.first(), stage.second()];
+    stage.third().hang();
+    // A member has 16 HTTP threads, and each question would hold one.
+    await Promise.all(Array.from({ length: 20 }, async () => await stage.observer().see(healthy, { safety: true })));
+    const seen = await stage.observer().see(healthy);
+    stage.third().resume();
+    expect(healthy.map((member) => healthOf(seen, member))).not.toContain('silent/answerTimeout');
+  });
+});
+
+describe.skipIf(isMissing || !isThorough)('members with REST and metrics off', () => {
+  const stage = setStage(withElements(withoutRest(newest), '<metrics enabled="false"/>'), NET + 2);
+
+  it('do not tell whether backups are in sync, and log the question once', async () => {
+    await stage.untilCanaries(stage.all(), 'ok');
+    for (let round = 0; round < 5; round += 1) {
+      expect((await askBackups(stage)).map((safe) => safe?.answer)).toEqual(['wrong', 'wrong', 'wrong']);
+    }
+    expect(stage.all().map((member) => severeIn(member).length)).toEqual([1, 1, 1]);
+  });
+});

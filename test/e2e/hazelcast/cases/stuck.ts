@@ -1,0 +1,85 @@
+/** The third member's partition threads never come back: what a deadlock looks like from outside. */
+import { expect, it } from 'vitest';
+import { findJdk } from '../../../../lab/setup/tools.ts';
+import { eventually, type Member } from '../cluster.ts';
+import { canaryOf, createObserver, crossingOf, healthOf, partitionOf, sightOf, viewOf } from '../observer.ts';
+import type { Release } from '../releases.ts';
+import { SOON_MS, type Stage } from '../stage.ts';
+
+/** Java's `Thread.suspend`, which blocks a member of 2.x. */
+const SUSPENDS_BEFORE = 20;
+
+export const stuckByClient = ({ observer, all, addresses, first, third }: Stage): void => {
+  it('of which one member is stuck answers every HTTP probe; the canary alone names it', async () => {
+    await third().tell('stick', 'stuck');
+    const suspected = await observer().see(all());
+    const { canary } = sightOf(suspected, third());
+    const confirm = { [third().instanceId]: partitionOf(canary) };
+    const crossings = [crossingOf({ via: first(), to: third() })];
+    const confirmed = await observer().see(all(), { confirm, crossings });
+    const last = await observer().see(all(), { confirm, isLast: true });
+
+    for (const seen of [suspected, confirmed, last]) {
+      expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'ok', 'ok']);
+      expect(viewOf(seen, third()).toSorted()).toEqual(addresses());
+      expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
+      expect(partitionOf(sightOf(seen, third()).canary)).toBe(partitionOf(canary));
+      expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
+    }
+    expect(confirmed.crossings[0]?.answer).toBe('silent');
+  });
+};
+
+/** Blocks one partition thread. The prober that finds the stall, and a new one that confirms it, both get replies from other threads. */
+export const expectPartialStall = async (release: Release, member: Member): Promise<void> => {
+  await member.tell('stick one', 'one thread blocked');
+  const [finder, newcomer] = [createObserver(release), createObserver(release)];
+  try {
+    let turn = 0;
+    const canaryBy = async (observer = finder, confirm = {}) => {
+      turn += 1;
+      return sightOf(await observer.see([member], { turn, confirm }), member).canary;
+    };
+    await eventually(SOON_MS, 'the stall is found', async () => (await canaryBy()).answer === 'silent');
+    const found = await canaryBy();
+    const confirmed = await canaryBy(newcomer, { [member.instanceId]: partitionOf(found) });
+    for (const canary of [found, confirmed]) {
+      expect(canary).toMatchObject({
+        answer: 'silent',
+        partition: partitionOf(found),
+        fastestMs: expect.any(Number),
+      });
+    }
+  } finally {
+    finder.close();
+    newcomer.close();
+  }
+};
+
+export const stuckByRest = ({ observer, all, third }: Stage): void => {
+  it('of which one member is stuck names it after some rounds, and no other', async ({ skip }) => {
+    if ((findJdk()?.version ?? 0) >= SUSPENDS_BEFORE) skip('this Java suspends no thread');
+    await third().tell('stick', 'stuck');
+    let turn = 0;
+    const told: string[][] = [];
+    const isNamed = async (): Promise<boolean> => {
+      turn += 1;
+      const seen = await observer().see(all(), { turn });
+      told.push(all().map((member) => canaryOf(seen, member)));
+      expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'ok', 'ok']);
+      return told.at(-1)?.[2] === 'silent';
+    };
+    await eventually(SOON_MS, 'the stuck member is named', isNamed).catch((error: unknown) => {
+      throw new Error(`told: ${JSON.stringify(told)}`, { cause: error });
+    });
+
+    expect(told.filter(([one, two]) => one === 'silent' || two === 'silent')).toEqual([]);
+    expect(told.filter(([, , three]) => three === 'ok')).toEqual([]);
+  });
+};
+
+export const notNamed = (): void => {
+  it('with one stuck member names none', ({ skip }) => {
+    skip('a stuck member of 3.x looks like every other one: docs/adr/0004');
+  });
+};

@@ -1,0 +1,105 @@
+/** Members with their REST API off, as by default: what a client of Hazelcast is told, beside a member that hangs and after one was killed. */
+import { describe, expect, it } from 'vitest';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import { expectPartialStall } from './cases/stuck.ts';
+import { eventually, type Member } from './cluster.ts';
+import { canaryOf, crossingOf, sightOf } from './observer.ts';
+import { RELEASES, withElements, withoutRest, withPartitionThreads } from './releases.ts';
+import { chosenWithClient, isMissing } from './selection.ts';
+import { SOON_MS, setStage } from './stage.ts';
+
+/** Of 127.x.0.0/16. */
+const FIRST_NET = 100;
+
+/** The maps that the members use themselves have no store. */
+const STORE_ON_DEFAULT = `
+  <map name="default">
+    <map-store enabled="true"><class-name>quorate.versions.Store</class-name></map-store>
+  </map>
+  <map name="used"/>
+  <map name="stick"/>`;
+
+const releases = chosenWithClient(['5.7.0']);
+
+/** Health and list as a client is told them: `ACTIVE 3`, or what went wrong. */
+const toldBy = ({ health, client }: ProbeResponses): string => {
+  if (client === undefined) return health.answer === 'ok' ? 'by REST' : health.answer;
+  const { health: state, view } = client;
+  if (state.answer !== 'ok' || view.answer !== 'ok') return `client ${state.answer}`;
+  return `${state.value.clusterState} ${view.value.members.length}`;
+};
+
+describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (release) => {
+  const { observer, all, addresses, first, second, third } = setStage(
+    withPartitionThreads(withElements(withoutRest(release), STORE_ON_DEFAULT), 2),
+    FIRST_NET + RELEASES.indexOf(release),
+  );
+
+  const see = async (members: readonly Member[], safety = false) => {
+    const seen = await observer().see(all(), { safety });
+    return members.map((member) => sightOf(seen, member));
+  };
+  const until = async (members: readonly Member[], words: string): Promise<void> => {
+    let told: readonly string[] = [];
+    await eventually(SOON_MS, words, async () => {
+      told = (await see(members)).map(toldBy);
+      return told.every((each) => each === words);
+    }).catch((error: unknown) => {
+      throw new Error(`${String(error)}, but ${told.join()}`);
+    });
+  };
+
+  it('tells state, list, copies and canary', async () => {
+    await first().tell('use', 'used');
+    await until(all(), 'ACTIVE 3');
+    const { client } = (await see([first()]))[0] as ProbeResponses;
+    const members = client?.view.answer === 'ok' ? client.view.value.members : [];
+    expect(members.map(({ address }) => address).toSorted()).toEqual(addresses());
+    expect(new Set(members.map(({ uuid }) => uuid)).size).toBe(3);
+    await eventually(SOON_MS, 'all copies are made', async () =>
+      (await see(all(), true)).every(({ safe }) => safe?.answer === 'ok' && safe.value),
+    );
+    await eventually(SOON_MS, 'every canary is answered', async () => {
+      const seen = await observer().see(all());
+      return all().every((member) => canaryOf(seen, member) === 'ok');
+    });
+  });
+
+  it('tells the same beside a member that hangs, which is silent', async () => {
+    second().hang();
+    const crossings = [crossingOf({ via: first(), to: second() })];
+    const seen = await observer().see(all(), { crossings, safety: true });
+    second().resume();
+
+    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(['ACTIVE 3', 'silent', 'ACTIVE 3']);
+    expect([first(), third()].map((member) => sightOf(seen, member).safe?.answer)).toEqual(['ok', 'ok']);
+    expect(seen.crossings[0]?.answer).toBe('silent');
+    await until(all(), 'ACTIVE 3');
+  });
+
+  it('has not had its MapStore called by any canary or peer check', async () => {
+    const storeCalls = () => all().flatMap((member) => member.output().match(/store: .*/g) ?? []);
+    expect(storeCalls()).toEqual([]);
+    // The store is in effect for a map without a configuration of its own, such as the canary's.
+    await first().tell('load', 'loaded');
+    await eventually(SOON_MS, 'the store is called', () => storeCalls().length > 0);
+  });
+
+  it('reports a partial stall while one of two partition threads is stuck', async () => {
+    await expectPartialStall(release, third());
+  });
+
+  it('has its stuck member named by the canary alone', async () => {
+    await third().tell('stick', 'stuck');
+    const seen = await observer().see(all());
+    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(all().map(() => 'ACTIVE 3'));
+    expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
+    expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
+  });
+
+  it('drops a member that is killed from its lists, and its host refuses', async () => {
+    await third().kill();
+    await until([first(), second()], 'ACTIVE 2');
+    expect((await see([third()])).map(({ health }) => health)).toMatchObject([{ cause: 'refused' }]);
+  });
+});

@@ -1,0 +1,185 @@
+/** Three real members of one release on loopback addresses. They end with the process that started them. */
+import { type ChildProcess, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { mkdir, mkdtemp, open, rm, writeFile } from 'node:fs/promises';
+import { hostname, tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { prepareRelease } from './prepare.ts';
+import { PORT, type Release } from './releases.ts';
+
+/** Three members of 2.6 take up to 14 s alone (measured); the machine may be busy. */
+const FORM_MS = 120_000;
+const TELL_MS = 30_000;
+const LOOK_MS = 200;
+
+/** One thread takes the signal and stops the others: until it runs, on a busy machine, they go on. */
+const hang = (child: ChildProcess): void => {
+  const untilMs = Date.now() + TELL_MS;
+  child.kill('SIGSTOP');
+  const isStopped = (): boolean => / T /.test(readFileSync(`/proc/${child.pid}/stat`, 'utf8'));
+  while (!isStopped()) if (Date.now() > untilMs) throw new Error(`${child.pid} does not stop`);
+};
+
+/** The class library's doors that Hazelcast documents for Java 17, and those that its old lines need. */
+const OPENS = ['java.lang', 'java.nio', 'java.util', 'sun.nio.ch', 'jdk.internal.ref'].map(
+  (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
+);
+/** A small heap, the serial collector and C1 only: three members beside the tests on two cores. */
+const FLAGS = ['-Xms64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
+const SHAPE = { size: 3, heapMb: 160 };
+
+export interface Member {
+  readonly instanceId: string;
+  readonly address: string;
+  /** SIGSTOP: it stops running and keeps its connections. */
+  hang(): void;
+  resume(): void;
+  /** Resolves when it is gone. */
+  kill(): Promise<void>;
+  /** Resolves when it has joined, with others or alone. */
+  joined(): Promise<void>;
+  /** In the same place, by another configuration; resolves when it has joined. */
+  startAgain(config: string): Promise<void>;
+  /** What the process has printed on its standard output. */
+  output(): string;
+  /** What the member has logged. */
+  log(): string;
+  /** Tells it what to do, and waits for its word. */
+  tell(
+    order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
+    word: 'stuck' | 'one thread blocked' | 'crawls' | 'used' | 'loaded' | 'left' | 'frozen' | 'opened' | 'listed',
+  ): Promise<void>;
+}
+
+export interface Cluster {
+  readonly members: readonly Member[];
+  stop(): Promise<void>;
+}
+
+/**
+ * Members must know each other's port before they start, so they cannot bind port 0. Instead the address depends on the test process, which
+ * keeps the tests of two checkouts apart.
+ */
+export const loopbackAddress = (net: number, host: number): string => `127.${net}.${process.pid % 256}.${host}`;
+
+/** By which only the members of one cluster find each other's hosts. */
+export const hostNameOf = (address: string): string => `${address.replaceAll('.', '-')}.internal`;
+
+/** @param net second octet of the addresses, so that two clusters never meet. @throws Error when they do not find each other. */
+export const startCluster = async (release: Release, net: number, { size, heapMb } = SHAPE): Promise<Cluster> => {
+  const folder = await mkdtemp(join(tmpdir(), `quorate-${release.version}-`));
+  const addresses = Array.from({ length: size }, (_, n) => loopbackAddress(net, n + 1));
+  const { java, classPath } = await prepareRelease(release);
+  const hosts = join(folder, 'hosts');
+  const names = addresses.map((address) => `${address} ${hostNameOf(address)}`);
+  await writeFile(hosts, ['127.0.0.1 localhost', `127.0.0.1 ${hostname()}`, ...names].join('\n'));
+  const members: Member[] = [];
+  const stop = async (): Promise<void> => {
+    await Promise.all(members.map(async (member) => await member.kill()));
+    await rm(folder, { recursive: true, force: true });
+  };
+  const start = async (address: string, text: string): Promise<ChildProcess> => {
+    const config = join(folder, `${address}.xml`);
+    await writeFile(config, text);
+    const log = await open(join(folder, `${address}.log`), 'a');
+    const own = [
+      `-Dhazelcast.local.localAddress=${address}`,
+      '-Djava.net.preferIPv4Stack=true',
+      `-Djdk.net.hosts.file=${hosts}`,
+    ];
+    const program = ['-cp', classPath, 'quorate.versions.Member', config];
+    const args = [...FLAGS, `-Xmx${heapMb}m`, ...OPENS, ...own, ...program];
+    const child = spawn('setpriv', ['--pdeathsig', 'KILL', java, ...args], {
+      stdio: ['pipe', 'pipe', log.fd],
+    });
+    await log.close();
+    return child;
+  };
+  try {
+    await mkdir(folder, { recursive: true });
+    for (const address of addresses) {
+      const child = await start(address, release.config(address, addresses));
+      members.push(memberOf(child, { address, instanceId: `i-${members.length + 1}`, folder }, start));
+    }
+    await Promise.all(members.map(async (member) => await member.joined()));
+    if (release.hasRest !== false) await formed(addresses);
+    return { members, stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
+};
+
+const killAll = async (child: ChildProcess): Promise<void> => {
+  if (child.exitCode !== null || child.signalCode !== null) return;
+  const gone = once(child, 'exit');
+  child.kill('SIGKILL');
+  await gone;
+};
+
+type Start = (address: string, config: string) => Promise<ChildProcess>;
+
+const memberOf = (
+  first: ChildProcess,
+  { address, instanceId, folder }: Record<'address' | 'instanceId' | 'folder', string>,
+  start: Start,
+): Member => {
+  let child = first;
+  let output = '';
+  const hear = (): void => {
+    output = '';
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      output += text;
+    });
+  };
+  const says = async (withinMs: number, word: string): Promise<void> =>
+    await eventually(withinMs, `${address} says ${word}`, () => output.includes(word));
+  hear();
+  return {
+    instanceId,
+    address,
+    output: () => output,
+    log: () => readFileSync(join(folder, `${address}.log`), 'utf8'),
+    hang: () => hang(child),
+    resume: () => void child.kill('SIGCONT'),
+    kill: async () => await killAll(child),
+    joined: async () => await says(FORM_MS, 'joined'),
+    startAgain: async (config) => {
+      await killAll(child);
+      child = await start(address, config);
+      hear();
+      await says(FORM_MS, 'joined');
+    },
+    tell: async (order, word) => {
+      child.stdin?.write(`${order}\n`);
+      await says(TELL_MS, word);
+    },
+  };
+};
+
+/** Every member lists all, in whatever words. */
+const formed = async (addresses: readonly string[]): Promise<void> => {
+  const lists = async (address: string): Promise<boolean> => {
+    const url = `http://${address}:${PORT}/hazelcast/rest/cluster`;
+    const answer = await fetch(url, { signal: AbortSignal.timeout(2_000) }).catch(() => null);
+    const text = (await answer?.text().catch(() => '')) ?? '';
+    return addresses.every((each) => text.includes(`[${each}]`));
+  };
+  await eventually(FORM_MS, 'every member lists all', async () =>
+    (await Promise.all(addresses.map(lists))).every(Boolean),
+  );
+};
+
+/** @throws Error that names what did not come true in time. */
+export const eventually = async (
+  withinMs: number,
+  what: string,
+  isTrue: () => boolean | Promise<boolean>,
+): Promise<void> => {
+  const untilMs = performance.now() + withinMs;
+  while (!(await isTrue())) {
+    if (performance.now() > untilMs) throw new Error(`not within ${withinMs} ms: ${what}`);
+    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+  }
+};

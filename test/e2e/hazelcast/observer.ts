@@ -1,0 +1,105 @@
+/** An observer of a cluster of real members: looks, and the few questions that the suite has about them. */
+
+import type { Fleet } from '../../../src/config/fleet.ts';
+import type { ProbeRequest } from '../../../src/controller/ports.ts';
+import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
+import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
+import { witnessesOf } from '../../../src/prober/connections.ts';
+import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import { type ProbeReply, readReply } from '../../../src/prober/protocol.ts';
+import { probeRound } from '../../../src/prober/round.ts';
+import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { fleetAt } from '../../support/members/members.ts';
+import { CLUSTER, PORT, type Release } from './releases.ts';
+
+/** Long enough for a healthy member on a busy machine, short enough to wait for a sick one. */
+export const DEADLINE_MS = 2_000;
+
+type Seen = Extract<ProbeReply, { sighted: boolean }>;
+
+export interface Observer {
+  readonly fleet: Fleet;
+  /** One round over these members. @throws Error when it saw nothing, or the controller would not take its reply. */
+  see(members: readonly InstanceRef[], questions?: Partial<ExtraProbes>, known?: ProbeRequest['known']): Promise<Seen>;
+  close(): void;
+}
+
+/** @param application the port that users call; `null`: there is none */
+export const createObserver = (
+  { line, maps }: Release,
+  cluster = CLUSTER,
+  application: number | null = null,
+  port = PORT,
+): Observer => {
+  const fleet = fleetAt(port, {
+    member: {
+      port,
+      service: 'member.service',
+      version: line,
+      cluster,
+      canary: 'quorate-canary',
+    },
+    application: application === null ? null : { port: application, path: '/' },
+    sessions: maps === undefined ? null : { maps, entriesPerS: 1, leastTtlMs: 0, vault: null },
+  });
+  return {
+    fleet,
+    see: async (members, questions = {}, known = {}) => {
+      const request = { ...requestOf(fleet, members, questions), known };
+      const reply = await probeRound(fleet, request, new AbortController().signal);
+      const heard = readReply(JSON.parse(JSON.stringify(reply)));
+      if (!heard.ok) throw new Error(`the controller refuses the reply: ${heard.error}`);
+      if ('failed' in reply) throw new Error(reply.failed);
+      return reply;
+    },
+    close: () => witnessesOf(fleet).close(),
+  };
+};
+
+export const requestOf = (
+  fleet: Fleet,
+  members: readonly InstanceRef[],
+  questions: Partial<ExtraProbes> = {},
+): ProbeRequest => ({
+  fleet: fleet.name,
+  side: 'blue',
+  nodes: members.map(({ instanceId, address }) => ({ instanceId, address })),
+  balancerAddresses: [],
+  probeDeadlineMs: DEADLINE_MS,
+  questions: { ...NO_QUESTIONS, ...questions },
+});
+
+export const sightOf = ({ sights }: Seen, { instanceId }: InstanceRef): ProbeResponses => {
+  const sight = sights[instanceId];
+  if (sight === undefined) throw new Error(`no sight of ${instanceId}`);
+  return sight;
+};
+
+/** `ok`, `silent/answerTimeout`, `wrong/refused`, ... */
+export const healthOf = (seen: Seen, member: InstanceRef): string => {
+  const { health } = sightOf(seen, member);
+  return health.answer === 'ok' ? 'ok' : `${health.answer}/${health.cause}`;
+};
+
+/** Addresses that it lists, or why it lists none. */
+export const viewOf = (seen: Seen, member: InstanceRef): readonly string[] => {
+  const { view } = sightOf(seen, member);
+  return view.answer === 'ok' ? view.value.members.map(({ address }) => address) : [`${view.answer}/${view.cause}`];
+};
+
+/** `ok`, `silent`, `none/off`, ... */
+export const canaryOf = (seen: Seen, member: InstanceRef): string => {
+  const { canary } = sightOf(seen, member);
+  return canary.answer === 'none' ? `none/${canary.why}` : canary.answer;
+};
+
+/** The partition that a canary was about. @throws Error when it was about none. */
+export const partitionOf = (canary: Canary): number => {
+  if (canary.answer === 'none') throw new Error(`no canary: ${canary.why}`);
+  return canary.partition;
+};
+
+export const crossingOf = ({ via, to }: ExtraProbes['crossings'][number]) => ({
+  via: { instanceId: via.instanceId, address: via.address },
+  to: { instanceId: to.instanceId, address: to.address },
+});

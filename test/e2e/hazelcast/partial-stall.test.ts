@@ -1,0 +1,19 @@
+/** One stuck partition thread among many. For `npm run test:versions`; client-probe.test.ts has one of two. */
+import { describe, it } from 'vitest';
+import { expectPartialStall } from './cases/stuck.ts';
+import { RELEASES, type Release, withPartitionThreads } from './releases.ts';
+import { isMissing, isThorough } from './selection.ts';
+import { setStage } from './stage.ts';
+
+/** Of 127.x.0.0/16. */
+const NET = 125;
+
+describe.skipIf(isMissing || !isThorough)('a member with 64 partition threads', () => {
+  const release = withPartitionThreads(RELEASES.at(-1) as Release, 64);
+  const stage = setStage(release, NET);
+
+  it('is partially stalled while one of them is stuck', async () => {
+    await stage.untilCanaries(stage.all(), 'ok');
+    await expectPartialStall(release, stage.third());
+  });
+});

@@ -1,0 +1,84 @@
+/** What the members of a release are started from: its jar from Maven Central, and our own few classes compiled against it. */
+import { createHash } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { glob, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { mustRun } from '../../../lab/sandbox/command.ts';
+import { PATHS } from '../../../lab/setup/paths.ts';
+import { findJdk } from '../../../lab/setup/tools.ts';
+import type { Release } from './releases.ts';
+
+const JAVA = join(import.meta.dirname, 'java');
+const FOLDER = join(PATHS.work, 'versions');
+const DOWNLOAD_MS = 300_000;
+const COMPILE_MS = 120_000;
+/** The same one as the lab's build. */
+const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy';
+
+export interface Prepared {
+  readonly java: string;
+  readonly classPath: string;
+}
+
+const prepared = new Map<string, Promise<Prepared>>();
+
+/** Downloads and compiles what is missing, once for all times. @throws Error with the failing tool's own words. */
+export const prepareRelease = async (release: Release): Promise<Prepared> => {
+  // Two clusters may start at a time.
+  const preparing = prepared.get(release.version) ?? prepare(release);
+  prepared.set(release.version, preparing);
+  return await preparing;
+};
+
+const prepare = async ({ version, stick }: Release): Promise<Prepared> => {
+  const jdk = findJdk();
+  if (jdk === null) throw new Error('no JDK: see the missing tools');
+  const jar = await downloaded(version, jdk.home);
+  const own = await compiled(jar, { version, stick, javaHome: jdk.home });
+  return { java: join(jdk.home, 'bin/java'), classPath: `${own}:${jar}` };
+};
+
+/** Named by what it is made of. @returns our own classes in a jar */
+const compiled = async (
+  jar: string,
+  { version, stick, javaHome }: Pick<Release, 'version' | 'stick'> & { readonly javaHome: string },
+): Promise<string> => {
+  const sources: string[] = [];
+  for await (const file of glob(join(JAVA, `{common,${stick}}`, '**/*.java'))) sources.push(file);
+  const hash = createHash('sha256').update(javaHome);
+  for (const source of sources.toSorted()) hash.update(await readFile(source));
+  const own = join(FOLDER, `own-${version}-${hash.digest('hex').slice(0, 16)}.jar`);
+  if (existsSync(own)) return own;
+  const part = await mkdtemp(join(FOLDER, 'part-'));
+  const classes = join(part, 'classes');
+  const signal = AbortSignal.timeout(COMPILE_MS);
+  const javac = ['-nowarn', '-cp', jar, '-d', classes, ...sources];
+  await mustRun(join(javaHome, 'bin/javac'), javac, { signal });
+  const packed = join(part, 'own.jar');
+  await mustRun(join(javaHome, 'bin/jar'), ['-cf', packed, '-C', classes, '.'], { signal });
+  await rename(packed, own);
+  await rm(part, { recursive: true });
+  return own;
+};
+
+const downloaded = async (version: string, javaHome: string): Promise<string> => {
+  const name = `hazelcast-${version}.jar`;
+  const jar = join(FOLDER, name);
+  if (existsSync(jar)) return jar;
+  console.log(`first time only: downloading Hazelcast ${version} (Maven) ...`);
+  const part = join(FOLDER, `part-${process.pid}-${version}`);
+  const artifact = `-Dartifact=com.hazelcast:hazelcast:${version}`;
+  await mustRun('mvn', ['-B', '-q', '-ntp', COPY, artifact, `-DoutputDirectory=${part}`], {
+    signal: AbortSignal.timeout(DOWNLOAD_MS),
+    environment: { ...ownEnvironment(), JAVA_HOME: javaHome },
+  });
+  // In one step: a download that was interrupted must not look like a jar.
+  await rename(join(part, name), jar);
+  await rm(part, { recursive: true });
+  return jar;
+};
+
+const ownEnvironment = (): Record<string, string> =>
+  Object.fromEntries(
+    Object.entries(process.env).flatMap(([name, value]) => (value === undefined ? [] : [[name, value] as const])),
+  );

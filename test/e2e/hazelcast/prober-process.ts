@@ -1,0 +1,16 @@
+/** Looks once for each line on its standard input, and says what the canaries were. Arguments: release, members. */
+import { createInterface } from 'node:readline';
+import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
+import { canaryOf, createObserver } from './observer.ts';
+import { RELEASES } from './releases.ts';
+
+const [, , version, members = '[]'] = process.argv;
+const release = RELEASES.find((each) => each.version === version);
+if (release === undefined) throw new Error(`no release ${version}`);
+const observer = createObserver(release);
+const targets = JSON.parse(members) as readonly InstanceRef[];
+
+for await (const _ of createInterface({ input: process.stdin })) {
+  const seen = await observer.see(targets);
+  console.log(targets.map((target) => canaryOf(seen, target)).join());
+}

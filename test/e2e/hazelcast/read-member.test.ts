@@ -1,0 +1,78 @@
+/** The document that reads a host's member, with real members: each since 4.0 tells its own configuration, however it was given. */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { readHostText } from '../../../src/doctor/audit/host-text.ts';
+import { scriptOf } from '../../support/host/documents.ts';
+import { type Cluster, startCluster } from './cluster.ts';
+import { CLUSTER, PORT } from './releases.ts';
+import { chosenWithClient, isMissing } from './selection.ts';
+
+const SETTINGS = `
+  <partition-group enabled="true" group-type="ZONE_AWARE"/>
+  <map name="sessions"><backup-count>0</backup-count><async-backup-count>1</async-backup-count>
+    <merge-policy>DiscardMergePolicy</merge-policy></map>
+  <map name="_web_My Shop"><backup-count>0</backup-count>
+    <split-brain-protection-ref>all</split-brain-protection-ref></map>
+  <split-brain-protection name="all" enabled="true"><minimum-cluster-size>3</minimum-cluster-size></split-brain-protection>
+</hazelcast>`;
+const OWN = `
+  <properties>
+    <property name="hazelcast.max.no.heartbeat.seconds">300</property>
+    <property name="hazelcast.shutdownhook.policy">GRACEFUL</property>
+    <property name="our.secret">hunter2</property>`;
+
+const ask = async (cluster: string): Promise<string> => {
+  const env = {
+    PATH: process.env['PATH'],
+    SSM_Service: 'none.service',
+    SSM_Port: `${PORT}`,
+    SSM_Cluster: cluster,
+  };
+  const { stdout } = await promisify(execFile)('bash', ['-c', scriptOf('read-member')], { env });
+  return stdout;
+};
+
+describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelcast $version', (release) => {
+  let cluster: Cluster;
+  beforeAll(async () => {
+    const config = (own: string, all: readonly string[]): string =>
+      release.config(own, all).replace('<properties>', OWN).replace('</hazelcast>', SETTINGS);
+    cluster = await startCluster({ ...release, config }, 91, { size: 1, heapMb: 160 });
+  });
+  afterAll(async () => {
+    await cluster.stop();
+  });
+
+  it('tells how it is set up, and no secret', async () => {
+    const output = await ask(CLUSTER);
+    const { settings, maps, protections, failure } = readHostText('i-1', output);
+
+    expect(failure).toBeNull();
+    expect(settings).toMatchObject({
+      configuration: 'member',
+      'hazelcast.max.no.heartbeat.seconds': '300',
+      'hazelcast.shutdownhook.policy': 'GRACEFUL',
+      MaxHeapSize: '160m',
+      java: expect.stringMatching(/^\d/),
+      rest: 'true',
+      zones: 'ZONE_AWARE',
+    });
+    expect(maps).toContainEqual({
+      name: 'sessions',
+      backups: 1,
+      mergePolicy: 'DiscardMergePolicy',
+    });
+    expect(maps).toContainEqual(expect.objectContaining({ name: '_web_My Shop', backups: 0 }));
+    expect(protections).toEqual([{ name: 'all', members: 3 }]);
+    expect(output).not.toContain('hunter2');
+    // SSM keeps no more of it.
+    expect(output.length).toBeLessThan(2_500);
+  });
+
+  it('tells nothing to a client of another cluster', async () => {
+    const { settings, maps } = readHostText('i-1', await ask('other'));
+    expect([settings['configuration'], maps]).toEqual([undefined, []]);
+    expect(settings['MaxHeapSize']).toBe('160m');
+  });
+});

@@ -1,0 +1,360 @@
+/** The host scripts, as shipped, against real systemd, Podman and Docker. Each runtime that the machine lacks is skipped. */
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { NEWEST } from '../../../lab/apps/release-lines.ts';
+import { PATHS } from '../../../lab/setup/paths.ts';
+import { prepare } from '../../../lab/setup/prepare.ts';
+import { discoveryScript, parseHostReport } from '../../../src/cli/setup/init/host.ts';
+import { readHostText } from '../../../src/doctor/audit/host-text.ts';
+import { parseEvidence } from '../../../src/incidents/recording/evidence.ts';
+import { type DocumentName, scriptOf } from '../../support/host/documents.ts';
+import { INSTANCE } from '../../support/host/victim.ts';
+import { once as madeOnce } from '../../support/package/once.ts';
+import { bootRealHost, canBoot, hasDocker, hasPodman, type RealHost } from './runtimes/host.ts';
+import { isMissing, isThorough } from './selection.ts';
+
+const JAVA = '/usr/bin/java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx128m';
+const member = (port = 5703): string => `${JAVA} -cp /opt/test/classes Member ${port}`;
+const HAZELCAST = `${JAVA} -cp '/opt/test/lib/*' -Dhazelcast.phone.home.enabled=false com.hazelcast.core.server.HazelcastMemberStarter`;
+const IMAGE = '-v /usr:/usr:ro -v /opt/test:/opt/test localhost/member';
+const ENGINES = [...(hasPodman ? ['podman'] : []), ...(hasDocker ? ['docker'] : [])];
+const SOON = { timeout: 60_000, interval: 200 };
+/** Restart policies act within 0.2 s. */
+const REVIVAL_MS = 1_500;
+
+let host: RealHost;
+
+const sh = async (script: string): Promise<string> => {
+  const { exitCode, stdout, stderr } = await host.run(script);
+  if (exitCode !== 0) throw new Error(`${script}: exit code ${exitCode}: ${stdout}${stderr}`);
+  return stdout.trim();
+};
+
+type Given = Readonly<Record<string, string>>;
+
+/** No document starts a member, so the owner's function is called behind the scripts that all documents share. */
+const START = scriptOf('ask-host').replace(
+  /^# Reports the state of the member.*/ms,
+  'recall_port; require_member; owner start',
+);
+
+const output = async (document: DocumentName | 'start', given: Given = {}) => {
+  const nowMs = Date.now();
+  const parameters = {
+    InstanceId: INSTANCE,
+    Hosts: INSTANCE,
+    Service: 'none',
+    Port: '5703',
+    Reached: 'yes',
+    Cluster: 'dev',
+    Fence: '7',
+    NotAfter: `${nowMs + 60_000}`,
+    StartedBefore: `${nowMs}`,
+    CaptureMs: '0',
+    IfSilentAt: '0',
+    StopMs: '20000',
+    ...given,
+  };
+  const variables = Object.entries(parameters).map(([name, value]) => [`SSM_${name}`, value]);
+  const ran = await host.run(document === 'start' ? START : scriptOf(document), {
+    ...Object.fromEntries(variables),
+    AWS_SSM_INSTANCE_ID: INSTANCE,
+  });
+  expect(ran.stderr).toBe('');
+  return ran;
+};
+
+/** The exit code and the last line. */
+const send = async (document: DocumentName, given: Given = {}): Promise<string> => {
+  const { exitCode, stdout } = await output(document, given);
+  return `${exitCode} ${stdout.trim().split('\n').at(-1)}`;
+};
+
+const restart = async (given: Given = {}): Promise<boolean> => (await output('start', given)).exitCode === 0;
+
+const state = async (given: Given = {}): Promise<string | undefined> => (await send('ask-host', given)).split(' ')[1];
+
+/** What doctor is told, without the preconditions that hold. */
+const doctor = async (given: Given = {}): Promise<readonly string[]> =>
+  (await output('check-host', { Port: '5701', ...given })).stdout
+    .trim()
+    .split('\n')
+    .filter((line) => !/^now=|=ok$/.test(line));
+
+const discover = async (port = ''): Promise<string> => await sh(discoveryScript([], { endpoints: [], path: '' }, port));
+
+const jvms = async (): Promise<readonly string[]> =>
+  (await sh('grep -lsx java /proc/[0-9]*/comm | cut -d/ -f3')).split('\n').filter((pid) => pid !== '');
+
+const tell = async (text: string, port = 5703): Promise<boolean> =>
+  (await host.run(`exec 3<>/dev/tcp/127.0.0.1/${port} && read -rn1 -t1 <&3 && printf %s '${text}' >&3`)).exitCode === 0;
+
+const untilServing = async (port = 5703): Promise<void> => {
+  await expect.poll(async () => await tell('', port), SOON).toBe(true);
+};
+
+const expectDown = async (left: readonly string[] = []): Promise<void> => {
+  await sleep(REVIVAL_MS);
+  expect(await jvms()).toEqual(left);
+};
+
+const startUnit = async (name: string, settings: string): Promise<void> => {
+  await host.run(`printf '[Service]\\n%s\\n' "$SETTINGS" >/etc/systemd/system/${name}.service`, {
+    SETTINGS: settings,
+  });
+  await sh(`systemctl daemon-reload && systemctl start ${name}`);
+};
+
+/** Kill, start, graceful stop and start, each with what must hold afterwards. */
+const expectFullControl = async (given: Given, others: readonly string[] = []): Promise<void> => {
+  const [jvm] = (await jvms()).filter((pid) => !others.includes(pid));
+  expect(await send('ask-host', given)).toMatch(/^0 running .*heap=\d+/);
+  await sh(`rm -f /opt/test/graceful; kill -STOP ${jvm}`);
+  expect(await send('kill-member', given)).toMatch(/^0 killed pid .*, fence 7$/);
+  await expectDown(others);
+  // After a refused connection the controller knows only member.port.
+  const later = { ...given, Port: '5701', Reached: 'no' };
+  expect(await send('kill-member', later)).toMatch(/^0 already gone: .* port 5703, fence 7$/);
+  expect(await restart(later)).toBe(true);
+  await untilServing();
+  expect(await send('stop-member', given)).toMatch(/^0 stopped pid .*, fence 7$/);
+  expect(await sh('cat /opt/test/graceful')).toBe('yes');
+  await expectDown(others);
+  expect(await restart(later)).toBe(true);
+  await untilServing();
+};
+
+describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real runtimes', () => {
+  beforeAll(async () => {
+    await prepare([NEWEST]);
+    const { folder: classes } = madeOnce('runtimes-member', (folder) => {
+      execFileSync('javac', ['-d', folder, join(import.meta.dirname, 'runtimes/Member.java')]);
+      return null;
+    });
+    host = await bootRealHost({ classes, lib: join(PATHS.member(NEWEST), 'lib') });
+    if (hasDocker) await sh('systemctl start docker');
+    for (const engine of ENGINES) await sh(`${engine} import /opt/image.tar localhost/member`);
+  });
+
+  afterEach(async () => {
+    const containers = ENGINES.map(
+      (engine) => `for id in $(${engine} ps -aq); do ${engine} kill $id; ${engine} rm -f $id; done`,
+    );
+    await host.run(`units=$(ls /etc/systemd/system); systemctl stop --no-block $units; systemctl kill -s KILL $units
+      ${containers.join('\n')}
+      kill -KILL ${(await jvms()).join(' ')}; systemctl stop $units; systemctl reset-failed
+      rm -rf /etc/systemd/system/* /run/systemd/system/* /run/quorate /var/lib/quorate; systemctl daemon-reload`);
+  });
+
+  afterAll(async () => await host?.stop());
+
+  describe('a unit', () => {
+    const unit = { Service: 'api.service' };
+
+    it('with Restart=always is killed, started and stopped', async () => {
+      await startUnit('api', `Restart=always\nExecStart=${member()}`);
+      await untilServing();
+      expect(await doctor(unit)).toEqual(['owner=unit', 'restart=yes']);
+      expect(await doctor()).toContain('unit=port 5703 belongs to api.service, which member.service does not name');
+      expect(parseHostReport(await discover())).toMatchObject({
+        service: 'api.service',
+        port: '5703',
+      });
+      await expectFullControl(unit);
+    });
+
+    it('is reported as failed after a crash, and as inactive after an operator has stopped it', async () => {
+      await startUnit('api', `ExecStart=${member()}`);
+      await untilServing();
+      await tell('!');
+      await expect.poll(async () => await state(unit), SOON).toBe('failed');
+      expect(await restart(unit)).toBe(true);
+      await untilServing();
+      await sh('systemctl stop api');
+      expect(await state(unit)).toBe('inactive');
+    });
+
+    it('that runs something else is left alone', async () => {
+      await startUnit('api', `ExecStart=${member(9000)}`);
+      await untilServing(9000);
+      const others = await jvms();
+      await sh(`setsid ${member()} >/dev/null 2>&1 &`);
+      await untilServing();
+      expect(await doctor(unit)).toContain('unit=unit api.service runs another process');
+      expect(await send('kill-member', unit)).toMatch(/^0 killed/);
+      expect(await send('kill-member', unit)).toMatch(/^0 already gone/);
+      await expectDown(others);
+    });
+  });
+
+  describe('a member that user data has started', () => {
+    const start = async (...ports: readonly number[]): Promise<void> => {
+      const commands = ports.map((port) => `${member(port)} &`).join(' ');
+      await startUnit('cloud-final', `Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c '${commands}'`);
+      for (const port of ports) await untilServing(port);
+    };
+
+    it.each(['none', 'cloud-final.service'])(
+      'is killed alone with Service=%s, and cannot be started',
+      async (Service) => {
+        await start(5703, 5701);
+        expect(await send('kill-member', { Service })).toMatch(/^0 killed pid \d+ \([^,]*, fence 7$/);
+        const later = { Service, Port: '5701', Reached: 'no' };
+        expect(await send('kill-member', later)).toMatch(/^0 already gone/);
+        expect(await restart(later)).toBe(false);
+        expect(await state(later)).toBe('unknown');
+        expect(await tell('', 5701)).toBe(true);
+      },
+    );
+
+    it('passes doctor, and is stopped gracefully', async () => {
+      await start(5703);
+      expect(await doctor()).toEqual(['owner=process', 'restart=no']);
+      expect(parseHostReport(await discover())).toMatchObject({ service: 'none', port: '5703' });
+      await sh('rm -f /opt/test/graceful');
+      expect(await send('stop-member')).toMatch(/^0 stopped pid/);
+      expect(await sh('cat /opt/test/graceful')).toBe('yes');
+    });
+
+    it('is not found on another port, and is killed by its record once it has closed its own', async () => {
+      await start(5703);
+      expect(await send('kill-member', { Port: '5701' })).toMatch(
+        /^24 failed: member not found: nothing listens on port 5701/,
+      );
+      expect(await state()).toBe('running');
+      await tell('-');
+      await expect.poll(async () => await tell(''), SOON).toBe(false);
+      expect(await send('kill-member')).toMatch(/^0 killed/);
+      await expectDown();
+    });
+
+    it('is listed by init beside a second one', async () => {
+      await start(5801, 5701);
+      expect(await discover()).toBe('member=5701 process\nmember=5801 process');
+      expect(parseHostReport(await discover('5801')).port).toBe('5801');
+    });
+  });
+
+  describe.each(ENGINES)('a container of %s', (engine) => {
+    const start = async (options: string, command = member()): Promise<void> => {
+      await sh(`${engine} run -d --name api ${options} ${IMAGE} ${command}`);
+      await untilServing();
+    };
+
+    it.each([
+      ['on the host network', '--network host', member()],
+      ['on a bridge network', '-p 5703:5701', member(5701)],
+      ['behind a shell that passes no signal on', '--network host', `sh -c '${member()}; exit'`],
+    ])('%s is controlled, and a second container is untouched', async (_, options, command) => {
+      await sh(`${engine} run -d --name other -p 9000:5701 ${IMAGE} ${member(5701)}`);
+      await untilServing(9000);
+      const others = await jvms();
+      await start(`--restart always ${options}`, command);
+      expect(await doctor()).toEqual([`owner=${engine}`, 'restart=yes']);
+      expect(await discover()).toBe(`member=5703 ${engine}\nmember=9000 ${engine}`);
+      await expectFullControl({}, others);
+      expect(await tell('', 9000)).toBe(true);
+    });
+
+    it('is killed without its engine, if the fleets file names that', async () => {
+      const named = { Service: `${engine}.service` };
+      if (engine === 'podman') await startUnit('podman', 'ExecStart=/usr/bin/podman system service --time 0');
+      await start('--restart on-failure --network host');
+      expect(await doctor(named)).toContain(`unit=unit ${engine}.service runs more than the member`);
+      expect(await send('kill-member', named)).toMatch(/^0 killed/);
+      await expectDown();
+      expect(await sh(`systemctl is-active ${engine}; ls /run/systemd/system`)).toBe('active');
+    });
+
+    it('is controlled through the unit that runs it', async () => {
+      await startUnit(
+        'api',
+        `Restart=always\nExecStart=/usr/bin/env ${engine} run --rm --name api -p 5703:5701 ${IMAGE} ${member(5701)}`,
+      );
+      await untilServing();
+      expect(parseHostReport(await discover()).service).toBe('api.service');
+      expect(await doctor({ Service: 'api.service' })).toEqual(['owner=unit', 'restart=yes']);
+      await expectFullControl({ Service: 'api.service' });
+    });
+
+    it('is killed alone, if the named unit runs another container', async () => {
+      await sh(`${engine} tag localhost/member localhost/proxy`);
+      const image = IMAGE.replace('/member', '/proxy');
+      await startUnit('proxy', `ExecStart=/usr/bin/env ${engine} run --rm --network host ${image} ${member(9000)}`);
+      await untilServing(9000);
+      const others = await jvms();
+      await start('--network host');
+      expect(await send('kill-member', { Service: 'proxy.service' })).toMatch(/^0 killed/);
+      await expectDown(others);
+    });
+
+    it('is reported as failed after a crash, and as inactive after an operator has stopped it', async () => {
+      await start('--network host');
+      expect(await state()).toBe('running');
+      await tell('!');
+      await expect.poll(async () => await state(), SOON).toBe('failed');
+      expect(await restart()).toBe(true);
+      await untilServing();
+      await sh(`${engine} stop api`);
+      expect(await state()).toBe('inactive');
+    });
+
+    it('is never taken for failed when a stop has timed out', async () => {
+      await start('--network host');
+      expect(await state()).toBe('running');
+      await sh(`${engine} stop -t 0 api`);
+      // Older versions of Podman do not report who ended a container.
+      expect(await state()).toMatch(engine === 'docker' ? /^inactive$/ : /^(inactive|unknown)$/);
+    });
+
+    it('that was run with --rm is killed, and doctor says that it cannot be started', async () => {
+      await start('--rm --network host');
+      expect(await doctor()).toEqual([`owner=${engine}`, 'restart=no']);
+      expect(await send('kill-member')).toMatch(/^0 killed .*, fence 7$/);
+      expect(await restart()).toBe(false);
+    });
+
+    it('with real Hazelcast is read by init and audit, and leaves evidence', async () => {
+      await sh(`${engine} run -d --stop-timeout 45 -e HZ_CLUSTERNAME=shop -p 5703:5701 ${IMAGE} ${HAZELCAST}`);
+      const found = async () =>
+        parseHostReport((await host.run(discoveryScript([], { endpoints: [], path: '' }))).stdout);
+      await expect.poll(found, SOON).toMatchObject({ service: 'none', port: '5703', cluster: 'shop', line: '5.x' });
+      const read = async () =>
+        readHostText(INSTANCE, (await output('read-member', { Port: '5701', Cluster: 'shop' })).stdout);
+      await expect.poll(read, SOON).toMatchObject({
+        failure: null,
+        settings: {
+          owner: 'container',
+          MaxHeapSize: '128m',
+          TimeoutStopUSec: '45s',
+          configuration: 'member',
+        },
+      });
+      const evidence = parseEvidence((await output('kill-member', { CaptureMs: '1000' })).stdout);
+      expect(evidence).toMatchObject({ deadlocks: 0, loadedClasses: expect.any(Number) });
+      expect(evidence?.stacks).not.toEqual([]);
+    });
+  });
+
+  describe.skipIf(!hasDocker)('Docker', () => {
+    it('tells a container that the kernel has killed from one that was stopped', async () => {
+      await sh(`docker run -d --network host ${IMAGE} ${member()}`);
+      await untilServing();
+      expect(await state()).toBe('running');
+      await sh(`kill -KILL ${(await jvms()).join(' ')}`);
+      await expect.poll(async () => await state(), SOON).toBe('failed');
+    });
+
+    it('does not keep the member alive by hanging', async () => {
+      await sh(`docker run -d --network host ${IMAGE} ${member()}`);
+      await untilServing();
+      await sh('systemctl kill --kill-who=main -s STOP docker');
+      const said = await send('kill-member');
+      await sh('systemctl kill --kill-who=main -s CONT docker');
+      expect(said).toMatch(/^0 killed .*a restart policy may revive it$/);
+      await expectDown();
+    });
+  });
+});

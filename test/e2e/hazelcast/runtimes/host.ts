@@ -1,0 +1,109 @@
+/** A host with real systemd and real container engines, in namespaces and a control group subtree of its own (boot.sh). */
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmdirSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import type { ScriptResult } from '../../../../lab/run/interfaces.ts';
+import { run } from '../../../../lab/sandbox/command.ts';
+import { hasTool } from '../../../support/host/has-tool.ts';
+import { eventually } from '../cluster.ts';
+
+export interface RealHost {
+  /** Runs a script as root, as the SSM agent does. */
+  run(script: string, variables?: Readonly<Record<string, string>>): Promise<ScriptResult>;
+  stop(): Promise<void>;
+}
+
+const SCRIPT_DEADLINE_MS = 90_000;
+const BOOT_DEADLINE_MS = 30_000;
+const PATH = '/usr/local/bin:/usr/sbin:/usr/bin';
+
+const pathOf = (program: string): string | undefined =>
+  [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin']
+    .map((folder) => join(folder, program))
+    .find((file) => existsSync(file));
+
+const DOCKER = ['docker', 'dockerd', 'docker-proxy', 'containerd', 'containerd-shim-runc-v2'];
+
+/** The host starts its own daemon from these programs. An engine that runs on the machine is never used. */
+export const hasDocker = hasTool('runc') && DOCKER.every((name) => pathOf(name) !== undefined);
+export const hasPodman = hasTool('runc') && hasTool('podman');
+
+const ownControlGroup = (): string | undefined => {
+  const mount = /^\S+ (\S+) cgroup2 rw/m.exec(readFileSync('/proc/mounts', 'utf8'))?.[1];
+  const own = /^0::(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1];
+  return mount === undefined || own === undefined ? undefined : join(mount, own);
+};
+
+export const canBoot =
+  process.getuid?.() === 0 &&
+  existsSync('/lib/systemd/system/dbus.service') &&
+  ownControlGroup() !== undefined &&
+  spawnSync('unshare', ['-mnpiuCf', 'true']).status === 0;
+
+/** Runs the remaining arguments in the control group. */
+const inGroup = (group: string): readonly string[] => ['-c', 'echo $$ >"$0/cgroup.procs" && exec "$@"', group];
+
+/** @param folders are copied to /opt/test, by their new names */
+export const bootRealHost = async (folders: Readonly<Record<string, string>>): Promise<RealHost> => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-runtimes-'));
+  for (const [name, source] of Object.entries(folders)) {
+    cpSync(source, join(folder, 'files/opt/test', name), { recursive: true });
+  }
+  if (hasDocker) {
+    mkdirSync(join(folder, 'docker'));
+    for (const name of DOCKER) symlinkSync(pathOf(name) ?? '', join(folder, 'docker', name));
+  }
+  const group = join(ownControlGroup() ?? '', `quorate-test-${process.pid}`);
+  mkdirSync(group);
+  const boot = ['bash', join(import.meta.dirname, 'boot.sh'), folder];
+  const namespaces = ['setpriv', '--pdeathsig', 'KILL', 'unshare', '-mnpiuCf', '--kill-child'];
+  const child = spawn('bash', [...inGroup(group), ...namespaces, ...boot], {
+    stdio: ['ignore', 'ignore', 'inherit'],
+  });
+  const ended = once(child, 'exit');
+  const stop = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await ended;
+    await removeGroup(group);
+    rmSync(folder, { recursive: true });
+  };
+  const initOf = (): string => readFileSync(`/proc/${child.pid}/task/${child.pid}/children`, 'utf8').trim();
+  const host: RealHost = {
+    stop,
+    run: async (script, variables = {}) => {
+      const inside = ['nsenter', '--all', '--target', initOf(), 'bash', '-c', script];
+      return await run('bash', [...inGroup(join(group, 'init.scope')), ...inside], {
+        environment: { PATH, HOME: '/root', ...variables },
+        signal: AbortSignal.timeout(SCRIPT_DEADLINE_MS),
+      });
+    },
+  };
+  // Only systemd creates init.scope, so no script runs before the host has left the machine's file system.
+  const isUp = async (): Promise<boolean> =>
+    existsSync(join(group, 'init.scope')) && (await host.run('systemctl is-active test.target')).exitCode === 0;
+  await eventually(BOOT_DEADLINE_MS, 'systemd has booted', isUp).catch(async (error: unknown) => {
+    await stop();
+    throw error;
+  });
+  return host;
+};
+
+const removeGroup = async (group: string): Promise<void> => {
+  const isEmpty = (): Promise<boolean> =>
+    Promise.resolve(readFileSync(join(group, 'cgroup.events'), 'utf8').includes('populated 0'));
+  await eventually(BOOT_DEADLINE_MS, 'the host has no process left', isEmpty);
+  const files = globSync(join(group, '**/cgroup.events')).toSorted((a, b) => b.length - a.length);
+  for (const file of files) rmdirSync(join(file, '..'));
+};

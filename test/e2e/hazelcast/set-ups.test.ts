@@ -1,0 +1,176 @@
+/** Members set up as teams set them up, with their REST API off: each is read as it is, left alone while it works, and cured when it does not. */
+import { once } from 'node:events';
+import { connect } from 'node:net';
+import { createServer, type SecureContextOptions, type Server } from 'node:tls';
+import { describe, expect, it } from 'vitest';
+import type { StepResult } from '../../../src/core/step.ts';
+import { makeCertificate } from '../../support/members/certificate.ts';
+import { type Cluster, type Member, startCluster } from './cluster.ts';
+import { PORT, RELEASES, type Release, withoutRest, withPartitionThreads } from './releases.ts';
+import { isMissing, isThorough } from './selection.ts';
+import { APPLICATION_PORT, actsIn, nodesAfter, startWatcher, type Watcher } from './watcher.ts';
+
+const newest = withoutRest(RELEASES.at(-1) as Release);
+/** Of 127.x.0.0/16. */
+const NET = 110;
+const CLIENT_PORT = 5711;
+const TLS_PORT = 5721;
+
+const changed = (change: (text: string, own: string) => string): Release => ({
+  ...newest,
+  config: (own, all) => change(newest.config(own, all), own),
+});
+
+const lite = changed((text, own) =>
+  own.endsWith('.3') ? text.replace('<network>', '<lite-member enabled="true"/><network>') : text,
+);
+
+/** As many as the member that crawls keeps busy (java/processor-4). */
+const twoThreads = withPartitionThreads(newest, 2);
+
+/** Members speak on one port, clients on another; nobody speaks HTTP. */
+const advanced = changed((text) => {
+  const join = /<join>.*<\/join>/s.exec(text)?.[0] ?? '';
+  return text.replace(
+    /<network>.*<\/network>/s,
+    `<advanced-network enabled="true">${join}
+      <member-server-socket-endpoint-config name="members">
+        <port auto-increment="false">${PORT}</port>
+      </member-server-socket-endpoint-config>
+      <client-server-socket-endpoint-config name="clients">
+        <port auto-increment="false">${CLIENT_PORT}</port>
+      </client-server-socket-endpoint-config>
+    </advanced-network>`,
+  );
+});
+
+const within = async (
+  release: Release,
+  { net, port = PORT }: { readonly net: number; readonly port?: number },
+  play: (watcher: Watcher, cluster: Cluster) => Promise<unknown>,
+): Promise<void> => {
+  const cluster = await startCluster(release, net);
+  const watcher = await startWatcher(release, cluster.members, { port });
+  try {
+    await play(watcher, cluster);
+  } finally {
+    await watcher.close();
+    await cluster.stop();
+  }
+};
+
+/** It is well for a while; then one member hangs, and is killed for it. @returns what was decided meanwhile */
+const isCured = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
+  const well = await watcher.watch(40);
+  expect(actsIn(well)).toEqual([]);
+  expect(well.at(-1)?.cluster.condition).toBe('Quorate');
+  const [, , third] = members as [Member, Member, Member];
+  third.hang();
+  const steps = await watcher.watch(12);
+  third.resume();
+  expect(actsIn(steps)).toContain('kill');
+  return steps;
+};
+
+describe.skipIf(isMissing || !isThorough)('a cluster', () => {
+  it.each([
+    ['with a lite member', lite, PORT, 0],
+    ['whose clients have a port of their own', advanced, CLIENT_PORT, 1],
+  ])('%s is quorate, and is cured', async (_name, release, port, nth) => {
+    await within(release, { net: NET + nth, port }, isCured);
+  });
+
+  it('that speaks TLS alone is quorate, and is cured', async ({ skip }) => {
+    const certificate = makeCertificate();
+    if (certificate === null) return skip('openssl makes no certificate here');
+    await within(newest, { net: NET + 2, port: TLS_PORT }, async (watcher, cluster) => {
+      const doors = await Promise.all(cluster.members.map(async ({ address }) => await openDoor(address, certificate)));
+      await isCured(watcher, cluster).finally(() => {
+        for (const door of doors) door.close();
+      });
+    });
+  });
+
+  it('one of whose members shuts down in good order is left alone until it is gone', async () => {
+    await within(newest, { net: NET + 3 }, async (watcher, { members }) => {
+      const [first, , third] = members as [Member, Member, Member];
+      await first.tell('use', 'used');
+      await watcher.watch(40);
+      const steps: StepResult[] = [];
+      const gone = new AbortController();
+      const left = third.tell('leave', 'left').finally(() => gone.abort());
+      while (!gone.signal.aborted) steps.push(...(await watcher.watch(1)));
+      await left;
+      expect(steps.length).toBeGreaterThan(0);
+      expect(actsIn([...steps, ...(await watcher.watch(4))])).not.toContain('kill');
+    });
+  });
+
+  it('one of whose members had to take the next port, because its own was still held, is quorate, and is cured', async () => {
+    await within(newest, { net: NET + 5 }, async (watcher, cluster) => {
+      const [, , third] = cluster.members as [Member, Member, Member];
+      await third.kill();
+      // A connection from that port holds it, and lets none in.
+      const own = { localAddress: third.address, localPort: PORT };
+      const holder = connect({ host: third.address, port: APPLICATION_PORT, ...own });
+      await once(holder, 'connect');
+      const addresses = cluster.members.map(({ address }) => address);
+      const config = newest.config(third.address, addresses);
+      await third.startAgain(config.replace('auto-increment="false"', 'auto-increment="true"'));
+      const steps = await isCured(watcher, cluster);
+      holder.destroy();
+      // A refused connection would have half the time.
+      const evidence = steps.flatMap(({ nodes }) => nodes[2]?.suspicion?.evidence ?? []);
+      expect(new Set(evidence)).toEqual(new Set(['silence']));
+    });
+  });
+
+  it('one of whose members is much slower than the others reports it as slow, and does not kill it', async () => {
+    await within(twoThreads, { net: NET + 4 }, async (watcher, { members }) => {
+      const [first, , third] = members as [Member, Member, Member];
+      await first.tell('use', 'used');
+      expect(actsIn(await watcher.watch(90))).toEqual([]);
+      await third.tell('crawl', 'crawls');
+      const steps = await watcher.watch(70);
+      expect(actsIn(steps)).toEqual([]);
+      expect(nodesAfter(steps).map(({ condition, slow }) => [condition, slow !== undefined])).toEqual([
+        ['Healthy', false],
+        ['Healthy', false],
+        ['Healthy', true],
+      ]);
+    });
+  });
+
+  it('one of whose members stalls spares it while one thread runs, and kills it once both are stuck', async () => {
+    await within(twoThreads, { net: NET + 6 }, async (watcher, { members }) => {
+      const [first, , third] = members as [Member, Member, Member];
+      await first.tell('use', 'used');
+      expect(actsIn(await watcher.watch(40))).toEqual([]);
+      await third.tell('stick one', 'one thread blocked');
+      const partial = await watcher.watch(12);
+      expect(actsIn(partial)).toEqual([]);
+      expect(nodesAfter(partial)[2]?.suspicion?.evidence).toBe('stuck');
+
+      await third.tell('stick', 'stuck');
+      const full = await watcher.watch(8);
+      expect(actsIn(full)).toContain('kill');
+      expect(nodesAfter(full).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Stuck']);
+    });
+  });
+});
+
+/** The members' own port behind one that speaks TLS alone, as members of Enterprise do. */
+const openDoor = async (address: string, certificate: SecureContextOptions): Promise<Server> => {
+  const server = createServer(certificate, (outer) => {
+    const inner = connect(PORT, address);
+    const end = (): void => {
+      outer.destroy();
+      inner.destroy();
+    };
+    for (const socket of [outer, inner]) socket.on('error', end).on('close', end);
+    outer.pipe(inner).pipe(outer);
+  });
+  server.listen(TLS_PORT, address);
+  await once(server, 'listening');
+  return server;
+};

@@ -1,0 +1,14 @@
+/** `npm run test:versions`: every line of Hazelcast; `test:full -- --fast`: the incident's, and the newest. */
+import { describe } from 'vitest';
+import { describeRelease } from './contract.ts';
+import { RELEASES } from './releases.ts';
+import { chosen, isMissing } from './selection.ts';
+
+/** Of 127.x.0.0/16. */
+const FIRST_NET = 80;
+
+describe.skipIf(isMissing)('the adapter', () => {
+  for (const release of chosen(['2.6.10', '5.7.0'])) {
+    describeRelease(release, FIRST_NET + RELEASES.indexOf(release));
+  }
+});

@@ -1,0 +1,184 @@
+/** Replies of AWS in which one entry cannot be used: it costs that entry, never the view. */
+import { describe, expect, it } from 'vitest';
+import { createInventory } from '../../../src/aws/inventory/inventory.ts';
+import { useWire } from '../../support/aws/use-wire.ts';
+import {
+  A,
+  B,
+  BLUE,
+  C,
+  FLEET,
+  GREEN,
+  goodAnswers,
+  groupXml,
+  healthXml,
+  instancesXml,
+  instanceXml,
+} from '../../support/aws/wire-fleet.ts';
+import { ec2Error, htmlError, type WireAnswer, xml, xmlError } from '../../support/aws/wire-server.ts';
+
+const { clients, inputsOf, answer } = useWire(goodAnswers);
+const clock = { nowMs: () => 1_000, sleep: async () => {} };
+const read = async (known?: readonly string[]) => {
+  const reader = createInventory({ fleet: FLEET, clock, clients: clients() });
+  const reading = await reader.read('blue', AbortSignal.timeout(10_000), known);
+  if (!reading.ok) throw new Error(reading.error);
+  return reading.value;
+};
+const idsOf = ({ instances }: Awaited<ReturnType<typeof read>>) => instances.map(({ instanceId }) => instanceId);
+
+const TERMINATED = '<instanceState><code>48</code><name>terminated</name></instanceState>';
+const untagged = instanceXml(C, TERMINATED).replace(/<tagSet>.*<\/tagSet>/, '');
+const twoOfThree = instancesXml([instanceXml(A), instanceXml(B)]);
+
+describe('an instance that the group no longer lists', () => {
+  const detached = instanceXml(C).replace(/<tagSet>.*<\/tagSet>/, '');
+  it.each([
+    ['still runs: it was detached', instancesXml([detached]), { outside: [C], departed: [] }],
+    ['has terminated', instancesXml([untagged]), { departed: [C] }],
+    ['has forgotten', instancesXml([]), { departed: [] }],
+    ['gives no answer about', ec2Error('UnauthorizedOperation', 'no', 403), { unread: [C] }],
+  ])('is asked for by its id: one that EC2 %s', async (_name, second, expected) => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ ids: [A, B] }),
+      DescribeInstances: [twoOfThree, second],
+    });
+    const { outside, unread, departed } = await read([A, B, C]);
+    expect({ outside, unread, departed }).toEqual({
+      outside: undefined,
+      unread: undefined,
+      departed: [],
+      ...expected,
+    });
+  });
+});
+
+describe('an instance that a person has detached', () => {
+  const ofNoGroup = instanceXml(C).replace(/<item><key>aws:autoscaling:groupName<.*?<\/item>/, '');
+  it('can still be evicted by order while it carries the tag of the fleet', async () => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ ids: [A, B] }),
+      DescribeInstances: [twoOfThree, instancesXml([ofNoGroup])],
+    });
+    const { instances, outside } = await read([A, B, C]);
+    expect(outside).toBeUndefined();
+    expect(instances[2]).toMatchObject({ instanceId: C, lifecycle: 'Detached', tagged: true });
+  });
+
+  it('is not taken for one while it is only left out of a reading: Auto Scaling still has it', async () => {
+    const left = instanceXml(C).replace(
+      '<tagSet>',
+      '<tagSet><item><key>aws:autoscaling:groupName</key><value>api</value></item>',
+    );
+    answer({
+      DescribeAutoScalingGroups: groupXml({ ids: [A, B] }),
+      DescribeInstances: [twoOfThree, instancesXml([left])],
+    });
+    expect((await read([A, B, C])).outside).toEqual([C]);
+  });
+});
+
+describe('an instance that EC2 does not find by the tags of the group', () => {
+  it('is asked for by its id: a terminated one has lost its tags, while Auto Scaling waits for a hook', async () => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: 'Terminating:Wait' } }),
+      DescribeInstances: [twoOfThree, instancesXml([untagged])],
+    });
+    expect((await read()).instances[2]).toMatchObject({ instanceId: C, ec2State: 'terminated' });
+    expect(inputsOf('DescribeInstances')[1]).toMatchObject({
+      'Filter.1.Name': 'instance-id',
+      'Filter.1.Value.1': C,
+    });
+  });
+
+  it.each(['Terminating:Wait', 'Standby'])('is over when EC2 has forgotten it while it was %s', async (lifecycle) => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
+      DescribeInstances: twoOfThree,
+    });
+    const inventory = await read();
+    expect(idsOf(inventory)).toEqual([A, B]);
+    expect(inventory.unread).toBeUndefined();
+  });
+
+  it.each(['InService', 'Pending'])('is named as not read while it is %s', async (lifecycle) => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
+      DescribeInstances: twoOfThree,
+    });
+    const inventory = await read();
+    expect(idsOf(inventory)).toEqual([A, B]);
+    expect(inventory.unread).toEqual([C]);
+  });
+
+  it('is not taken for one that is over when EC2 gives no answer about it', async () => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: 'Terminating:Wait' } }),
+      DescribeInstances: [twoOfThree, ec2Error('UnauthorizedOperation', 'no', 403)],
+    });
+    expect((await read()).unread).toEqual([C]);
+  });
+});
+
+it('an instance without an address yet is named as not read', async () => {
+  const bare = instanceXml(C).replace(/<privateIpAddress>.*<\/privateIpAddress>/, '');
+  answer({ DescribeInstances: instancesXml([instanceXml(A), instanceXml(B), bare]) });
+  const inventory = await read();
+  expect(idsOf(inventory)).toEqual([A, B]);
+  expect(inventory.unread).toEqual([C]);
+});
+
+describe('a target group', () => {
+  const isGone = xmlError('TargetGroupNotFound', 'One or more target groups not found');
+
+  it('that was deleted and is still attached is no evidence about any instance', async () => {
+    answer({
+      DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
+      DescribeTargetHealth: [isGone, healthXml({ [A]: 'healthy', [B]: 'unhealthy' })],
+      DescribeTargetGroups: isGone,
+    });
+    const { instances, balancerAddresses } = await read();
+    expect(instances.map(({ target }) => target)).toEqual(['healthy', 'unhealthy', 'unknown']);
+    expect(balancerAddresses).toEqual([]);
+  });
+
+  it('that no load balancer uses says nothing beside one that is used', async () => {
+    const idle = healthXml({ [A]: 'unused', [B]: 'unused', [C]: 'unused' }, 'Target.NotInUse');
+    answer({
+      DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
+      DescribeTargetHealth: [idle, healthXml({ [A]: 'healthy', [B]: 'healthy', [C]: 'initial' })],
+    });
+    expect((await read()).instances.map(({ target }) => target)).toEqual(['healthy', 'healthy', 'initial']);
+  });
+
+  it('that gives no usable answer leaves its targets unknown', async () => {
+    answer({ DescribeTargetHealth: htmlError });
+    expect((await read()).instances.map(({ target }) => target)).toEqual(['unknown', 'unknown', 'unknown']);
+  });
+});
+
+describe("the load balancer's addresses", () => {
+  it.each<[string, WireAnswer]>([
+    ['DescribeTargetGroups', xmlError('Throttling', 'Rate exceeded')],
+    ['DescribeTargetGroups', htmlError],
+    ['DescribeNetworkInterfaces', ec2Error('RequestLimitExceeded', 'slow down', 503)],
+    ['DescribeNetworkInterfaces', 'silent'],
+  ])('are "not known", which is not "none", when %s gives no answer', async (action, reply) => {
+    answer({ [action]: reply });
+    const inventory = await read();
+    expect(idsOf(inventory)).toEqual([A, B, C]);
+    expect(inventory.balancerAddresses).toBeNull();
+    expect(inventory.mayRegisterSlowly).toBe(true);
+  });
+
+  it.each([
+    ['app', undefined],
+    ['net', true],
+  ])('come with whether a load balancer of kind %s registers slowly', async (kind, isSlow) => {
+    const arn = `arn:aws:elasticloadbalancing:eu-central-1:123456789012:loadbalancer/${kind}/api/0a`;
+    const groups = `<TargetGroups><member><LoadBalancerArns><member>${arn}</member></LoadBalancerArns></member></TargetGroups>`;
+    answer({ DescribeTargetGroups: xml('DescribeTargetGroups', groups) });
+
+    expect((await read()).mayRegisterSlowly).toBe(isSlow);
+  });
+});

@@ -1,0 +1,108 @@
+/** From a fleet that nobody has tuned to an audit that finds nothing: each remedy as it is printed, at the lab's AWS. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { carryOut } from '../../../lab/aws/cli-commands.ts';
+import { createWorld, GROUP } from '../../../lab/aws/world/world.ts';
+import { createClients } from '../../../src/aws/sdk/clients.ts';
+import { auditOf } from '../../../src/doctor/audit/audit.ts';
+import { readFacts } from '../../../src/doctor/audit/read.ts';
+import { GOOD_HOST, WELL } from '../../support/audit/fleet.ts';
+import { awsEnvironment } from '../../support/aws/listen.ts';
+import { quorate, T0, withHere } from '../../support/core/world.ts';
+import { MemoryStore } from '../../support/fakes/memory-store.ts';
+import {
+  type Bench,
+  clientsOf,
+  createFakeHypervisor,
+  skipWithoutMoto,
+  startBench,
+  until,
+} from '../../support/region/region-fixture.ts';
+
+/** The defaults of the JVM and of Hazelcast, with the incident's heart-beat. */
+const UNTUNED = GOOD_HOST.replace('seconds=60', 'seconds=300')
+  .replace('MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n', '')
+  .replace('GRACEFUL', 'TERMINATE');
+/** What people change on their hosts, as the remedy says. */
+const BY_HAND: Readonly<Record<string, (text: string) => string>> = {
+  'heart-beat time-out': (text) => text.replace('seconds=300', 'seconds=60'),
+  'no limit of Metaspace': (text) => `MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n${text}`,
+  'lives on without memory': (text) => `ExitOnOutOfMemoryError=yes\n${text}`,
+};
+const BOOT_MS = 90_000;
+
+/** The document alone: what a host prints is up to the test. */
+const TEMPLATE = {
+  Resources: {
+    ReadDocument: {
+      Type: 'AWS::SSM::Document',
+      Properties: {
+        Name: 'quorate-prod-read-member',
+        DocumentType: 'Command',
+        Content: {
+          schemaVersion: '2.2',
+          parameters: Object.fromEntries(['Service', 'Port', 'Cluster'].map((name) => [name, { type: 'String' }])),
+          mainSteps: [{ action: 'aws:runShellScript', name: 'read', inputs: { runCommand: ['true'] } }],
+        },
+      },
+    },
+  },
+};
+
+let bench: Bench;
+let host = UNTUNED;
+
+beforeAll(async () => {
+  const fake = createFakeHypervisor();
+  const hypervisor = {
+    ...fake,
+    run: async () => await Promise.resolve({ exitCode: 0, stdout: host, stderr: '' }),
+  };
+  bench = await startBench({ hypervisor });
+  await createWorld(bench.clients, {
+    healthCheckType: 'ELB',
+    gracePeriodS: 60,
+    healthCheck: { port: 5701, path: '/hazelcast/health' },
+  });
+  await bench.deployTemplate(TEMPLATE, { codeDirectory: '.', usesNamespaces: false });
+  await until(async () => {
+    const running = bench.instances.all().filter(({ state }) => state === 'running');
+    return await Promise.resolve(running.length === 3);
+  });
+}, 120_000);
+afterAll(async () => await bench?.stop());
+
+it.skipIf(skipWithoutMoto)(
+  'leads to no finding by its own remedies',
+  async () => {
+    const store = new MemoryStore();
+    store.put('api', { state: withHere(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });
+    const fleet = { ...WELL.fleet, name: 'api', group: GROUP };
+    for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) {
+      process.env[name] = value;
+    }
+    const clients = createClients();
+    const audit = async () => auditOf(await readFacts({ fleet, clients, store, stage: 'prod', nowMs: T0 }));
+
+    const { findings: first, unread: hidden } = await audit();
+    expect(hidden).toEqual([]);
+    expect(first.map(({ name }) => name).toSorted()).toEqual(
+      [
+        'check that asks the cluster',
+        'deregistration delay',
+        'heart-beat time-out',
+        'lives on without memory',
+        'no limit of Metaspace',
+        'short grace period',
+      ].toSorted(),
+    );
+    for (const { name, commands } of first) {
+      for (const command of commands) await carryOut(command, clientsOf(bench));
+      host = BY_HAND[name]?.(host) ?? host;
+    }
+
+    const { findings, unread } = await audit();
+    clients.destroy();
+    expect([findings, unread]).toEqual([[], []]);
+  },
+  60_000,
+);

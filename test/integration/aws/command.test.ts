@@ -1,0 +1,84 @@
+/**
+ * Orders on the real wire: racing invocations as processes, real members, our document, the store in moto. What is refused, and what is
+ * decided while no invocation watches, refusals.test.ts shows on the packaged functions.
+ */
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import type { CommandReply } from '../../../src/api/reply.ts';
+import { createDynamoStore } from '../../../src/aws/store/dynamo-store.ts';
+import type { Row } from '../../../src/controller/ports.ts';
+import { type Ladder, startLadder, type Watch } from '../../support/eviction/fixture.ts';
+import { bundled } from '../../support/region/bundled.ts';
+import { clientsOf, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
+
+const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
+const run = promisify(execFile);
+
+describe.skipIf(skipWithoutMoto)('orders that race on the real wire', () => {
+  let ladder: Ladder;
+  let watch: Watch;
+
+  beforeAll(async () => {
+    ladder = await startLadder();
+  });
+  afterEach(async ({ task }) => {
+    if (task.result?.state === 'fail') console.log(watch.sentences.join('\n'), watch.commands());
+    await watch?.end();
+  });
+  afterAll(async () => await ladder?.close());
+
+  /** As one invocation of the function would. */
+  const invoke = async (command: object): Promise<CommandReply> => {
+    const argument = JSON.stringify({ ...watch.argument, command });
+    const { stdout } = await run(process.execPath, [bundled('test/integration/aws/command-racer.ts'), argument], {
+      env: watch.environment,
+      encoding: 'utf8',
+    });
+    return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as CommandReply;
+  };
+  const rowOf = async (): Promise<Row> => {
+    const { dynamodb: dynamo } = clientsOf(ladder);
+    const clients = { once: { dynamo }, retried: { dynamo } };
+    return await createDynamoStore({ table: watch.argument.settings.table, clients }).load('api');
+  };
+  /** The second oldest: not the master. */
+  const victim = (): string => {
+    const address = ladder.hosts.members()[1];
+    return ladder.instances.all().findLast((each) => each.address === address)?.id ?? '?';
+  };
+  const evict = (instanceId: string, requestId: string) => ({
+    kind: 'evict',
+    fleet: 'api',
+    instanceId,
+    reason: 'for the test',
+    by: 'test@here',
+    requestId,
+  });
+  const replaced = async (id: string): Promise<void> => {
+    await until(async () => ladder.instances.find(id)?.state === 'terminated');
+    await ladder.whole();
+  };
+  it('are one order with one answer, decided by the watching invocation', async () => {
+    watch = await ladder.watch();
+    await watch.untilSaid(/^Quorate: 3 of 3/);
+    const id = victim();
+    const order = evict(id, 'r-1');
+
+    const replies = await Promise.all([invoke(order), invoke(order)]);
+    const other = await invoke({ ...order, reason: 'another one' });
+    await replaced(id);
+    await until(async () => (await rowOf()).state?.orders[0]?.status === 'done');
+    const later = await invoke(order);
+
+    expect(replies).toEqual([
+      expect.objectContaining({ ok: true, requestId: 'r-1' }),
+      expect.objectContaining({ ok: true, requestId: 'r-1' }),
+    ]);
+    expect(other).toMatchObject({ ok: false, why: 'refused' });
+    expect(later).toMatchObject({ ok: true, answer: 'done' });
+    expect((await rowOf()).orders).toHaveLength(1);
+    for (const step of STEPS) expect([step, watch.calls(step).length]).toEqual([step, 1]);
+    expect(watch.newcomers()).toBe(1);
+  });
+});

@@ -1,0 +1,184 @@
+/** The packaged doctor at the lab's AWS, with its deployed roles. The scenario `doctor-finds-mistakes` adds real members and load. */
+import { createServer, type Server } from 'node:http';
+import { CreateRuleCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
+import { ListSubscriptionsCommand, UnsubscribeCommand } from '@aws-sdk/client-sns';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { surplusRights } from '../../../lab/measure/unused-permissions.ts';
+import { PLAN, ZONES } from '../../../lab/run/interfaces.ts';
+import { clientsOf, type Site } from '../../../lab/scenarios/mistake.ts';
+import { failuresIn, IN_AWS, playRound } from '../../../lab/scenarios/mistakes.ts';
+import { IN_CHANNELS } from '../../../lab/scenarios/mistakes-unseen.ts';
+import type { DoctorReport } from '../../../src/doctor/report.ts';
+import { loopbackOf } from '../../support/eviction/hosts.ts';
+import { PREFIX } from '../../support/region/packaged-fixture.ts';
+import { type PackagedFleet, startPackagedFleet } from '../../support/region/packaged-fleet.ts';
+import { skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
+
+/** Permissions that nothing here needs, and why. */
+const NOT_HERE = {
+  'doctor/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
+  'doctor/SeeSetup autoscaling:DescribeLaunchConfigurations': 'the groups have launch templates',
+  'doctor/SeeSetup ec2:DescribeManagedPrefixLists':
+    'the fleet has no sessions; the scenario doctor-finds-mistakes closes the way to DynamoDB',
+};
+
+describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
+  let fleet: PackagedFleet;
+  let site: Site;
+  let balancers: readonly Server[] = [];
+  let isAnswering = true;
+  /** For each request that came while a verification rule existed: whether it had that rule's token, and the rule's source. */
+  const guards = new Set<string>();
+
+  /** On a busy machine an AWS call may miss its deadline, which leaves a check open and is no result. */
+  const examine = async (trigger = 'person'): Promise<DoctorReport> =>
+    await until(async () => {
+      const { report } = (await fleet.invoke('doctor', { fleet: 'api', trigger })) as {
+        report?: DoctorReport;
+      };
+      const checks = report?.capabilities.flatMap((each) => each.checks) ?? [];
+      const isOpen = checks.some(
+        ({ status, isNotApplicable, fix }) => status === 'not-checked' && !isNotApplicable && fix === undefined,
+      );
+      return !isOpen && report;
+    });
+  const keysOf = (report: DoctorReport) => failuresIn(report).map(({ key }) => key);
+  const actionsSince = (from: number) => fleet.changes(from).map(({ action }) => action);
+
+  beforeAll(async () => {
+    fleet = await startPackagedFleet((text, port) =>
+      `deploy: { slack: lab/slack, pagerduty: lab/pagerduty, email: [ops@example.com] }${text}`
+        .replace(`'${PLAN.listener}' }`, `'${PLAN.listener}', port: ${port} }`)
+        // Members that a busy machine slows down are no incident here.
+        .replace('tickEvery: 500ms', 'tickEvery: 2s\n      probeDeadline: 1500ms'),
+    );
+    const { bench, world, hosts } = fleet;
+    site = { region: { ...bench }, world, prefix: PREFIX, folder: bench.logFolder };
+    balancers = ZONES.map((zone) =>
+      createServer(({ headers }, response) => {
+        for (const { otherHeaders: [token] = [], sources = [] } of bench.rules()) {
+          if (token !== undefined && 'x-quorate-preview' in headers)
+            guards.add(`${headers[token.name] === token.value} ${sources.join()}`);
+        }
+        if (isAnswering) response.end();
+      }).listen(hosts.port, loopbackOf(PLAN.balancer(zone))),
+    );
+    await fleet.whole();
+  }, 240_000);
+  afterAll(async () => {
+    for (const server of balancers) server.close();
+    await fleet?.stop();
+  });
+
+  it('names each mistake in AWS, and none once its fixes are applied', async () => {
+    // The stack has subscribed the configured address. Its reader now unsubscribes.
+    const { sns } = clientsOf(site);
+    const { Subscriptions = [] } = await sns.send(new ListSubscriptionsCommand({}));
+    for (const { SubscriptionArn } of Subscriptions.filter((each) => each.Protocol === 'email'))
+      await sns.send(new UnsubscribeCommand({ SubscriptionArn }));
+    const [first = [], ...others] = IN_AWS;
+    for (const mistakes of [[...first, ...IN_CHANNELS], ...others])
+      expect(await playRound(site, mistakes, examine)).toEqual([]);
+
+    guards.clear();
+    const from = fleet.bench.journal.find().length;
+    const report = await examine();
+    expect(report.capabilities.map(({ name, status }) => `${name} ${status}`)).toEqual([
+      'detect ok',
+      'evict ok',
+      'replace ok',
+      'failover ok',
+      'sessions not-checked',
+      'notify ok',
+    ]);
+    expect(report.verdict).toBe('fine');
+    expect(actionsSince(from)).toEqual(
+      expect.arrayContaining(['CreateRule', 'DeleteRule', 'CreateSchedule', 'DeleteSchedule']),
+    );
+    expect(fleet.bench.rules().filter(({ priority }) => priority !== null)).toEqual([]);
+    expect([...guards]).toEqual(['true 10.77.0.0/22']);
+    expect(fleet.bench.oneOffs.size).toBe(0);
+    expect(fleet.members()).toHaveLength(3);
+  });
+
+  it('notifies a new failure once, changes no listener when nobody runs it, and is shown by status', async () => {
+    const [host = ''] = fleet.members();
+    const mails = () => fleet.bench.mails.filter(({ subject }) => subject.includes('could not'));
+    const from = fleet.bench.journal.find().length;
+    const daily = async () =>
+      await until(async () => String(await fleet.invoke('doctor', { awake: 'daily' })).startsWith('api: unhealthy,'));
+    fleet.hosts.withoutAgent.add(host);
+    await daily();
+    await daily();
+    fleet.hosts.withoutAgent.delete(host);
+
+    expect(mails().filter(({ text }) => text.includes(`${host}: no SSM agent`))).toHaveLength(1);
+    expect(actionsSince(from)).not.toContain('CreateRule');
+    expect((await fleet.quorate('status')).stdout).toMatch(/^doctor .* FAILED: evict/m);
+  });
+
+  it('reports and deletes a leftover verification rule, but not in a dry run', async () => {
+    const { aws, world, bench } = fleet;
+    const HttpHeaderConfig = { HttpHeaderName: 'x-quorate-preview', Values: ['api'] };
+    const leftover = new CreateRuleCommand({
+      ListenerArn: world.listenerArn,
+      Priority: 1,
+      Conditions: [{ Field: 'http-header', HttpHeaderConfig }],
+      Actions: [{ Type: 'forward', TargetGroupArn: world.standby?.targetGroupArn }],
+      Tags: [{ Key: 'quorate:fleet', Value: 'api' }],
+    });
+    const rules = () => bench.rules().filter(({ priority }) => priority !== null);
+    // On a busy machine a run may delete the rule and then miss its deadline, so each try begins with one.
+    const untilReported = async (trigger: string) =>
+      await until(async () => {
+        if (rules().length === 0) await aws.elb.send(leftover);
+        const reply = await fleet.invoke('doctor', { fleet: 'api', trigger });
+        return JSON.stringify(reply).includes('left its verification rule');
+      });
+
+    await untilReported('dry-run');
+    expect(rules()).toHaveLength(1);
+    await untilReported('deploy');
+    expect(rules()).toEqual([]);
+  });
+
+  it('names a load balancer that does not answer the probers', async () => {
+    isAnswering = false;
+    const report = await examine('dry-run').finally(() => {
+      isAnswering = true;
+    });
+
+    expect(keysOf(report)).toEqual(['failover/balancer-port']);
+  });
+
+  it('names a listener that was set back to the empty group', async () => {
+    const { aws, world } = fleet;
+    const DefaultActions = [{ Type: 'forward' as const, TargetGroupArn: world.standby?.targetGroupArn }];
+    await aws.elb.send(new ModifyListenerCommand({ ListenerArn: world.listenerArn, DefaultActions }));
+
+    expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
+  });
+
+  it('cannot give a command or a pause through the alias that it and the scheduler invoke', async () => {
+    const from = fleet.bench.journal.find().length;
+    const [instanceId] = fleet.members();
+    const order = { kind: 'evict', fleet: 'api', instanceId, reason: 'test', by: 'test' };
+
+    for (const name of ['command', 'pause', 'alarm', 'doctor']) {
+      expect(await fleet.invoke(`${name}:checks`, order)).toMatchObject({
+        message: expect.stringContaining('answers only checks'),
+      });
+    }
+    expect(actionsSince(from)).toEqual([]);
+  });
+
+  it('has needed every permission of its role', () => {
+    const { rights } = fleet.bench;
+    const own = (names: readonly string[]) => names.filter((name) => /^(doctor|stack)\//.test(name));
+    const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
+
+    const surplus = surplusRights([played], NOT_HERE);
+
+    expect(surplus).toEqual([]);
+  });
+});

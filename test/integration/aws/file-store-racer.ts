@@ -1,0 +1,21 @@
+/** One of several processes that count up one row. Arguments: file, rounds. Prints how many of its saves won. */
+
+import { StoreUnavailable } from '../../../src/controller/errors.ts';
+import { createFileStore } from '../../../src/system/file-store.ts';
+import { stateWith } from '../../support/region/states.ts';
+
+const [path = '', rounds = '0'] = process.argv.slice(2);
+const store = createFileStore(path);
+let won = 0;
+for (let round = 0; round < Number(rounds); round += 1) {
+  try {
+    const { version } = await store.load('f');
+    const write = { expectedVersion: version, state: stateWith(round), lease: null };
+    if ((await store.save('f', write)) !== 'conflict') won += 1;
+  } catch (error) {
+    // On a busy disk the others hold the file for longer than it is waited for: nothing was written.
+    if (!(error instanceof StoreUnavailable)) throw error;
+  }
+}
+store.close();
+process.stdout.write(`${won}\n`);

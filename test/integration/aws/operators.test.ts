@@ -1,0 +1,101 @@
+/** How people hear: the packaged rule, state machine and roles in the lab's EventBridge and SNS. */
+import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { messageEvents, testEvent } from '../../../src/aws/telemetry/report-events.ts';
+import { reportsOf, SHADOW } from '../../support/messages.ts';
+import { deployFleets } from '../../support/region/deployed-fleets.ts';
+import { type Bench, clientsOf, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
+
+const FLEETS = `
+deploy: { slack: ops/slack, pagerduty: ops/pager }
+fleets:
+  api: { group: shop-group, networks: [10.77.0.0/16], member: { service: api.service } }
+`;
+
+const SENDER = {
+  flags: '--fleet api',
+  target: { account: '123456789012', region: 'eu-central-1', stage: 'test' },
+};
+
+describe.skipIf(skipWithoutMoto)('people', () => {
+  let bench: Bench;
+  let stop = async (): Promise<void> => {};
+  let aws: ReturnType<typeof clientsOf>;
+
+  beforeAll(async () => {
+    ({ bench, stop } = await deployFleets(FLEETS));
+    aws = clientsOf(bench);
+  });
+  afterAll(async () => {
+    await stop();
+  });
+
+  it('get a mail for each message, with a subject and lines, and none for other events', async () => {
+    const events = (await reportsOf(SHADOW)).flatMap((each) => messageEvents(each, SENDER));
+    const Entries = [...events, { name: 'ActHeld', detail: { fleet: 'api' } }].map((each) => ({
+      EventBusName: 'quorate-test',
+      Source: 'quorate',
+      DetailType: each.name,
+      Detail: JSON.stringify(each.detail),
+    }));
+    await aws.events.send(new PutEventsCommand({ Entries }));
+    await until(async () => await Promise.resolve(bench.mails.length >= 3));
+
+    expect(bench.mails.map(({ subject }) => subject)).toEqual([
+      'api: would evict unhealthy member i-3 (shadow mode)',
+      'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
+      'api: recovered (shadow mode)',
+    ]);
+    expect(bench.mails[0]?.text.split('\n')[0]).toMatch(/^Users: /);
+    expect(bench.mails[0]?.text).toMatch(/\nDeployment: account 123456789012, region eu-central-1, stage test$/);
+    // Slack shows all three. PagerDuty gets the page and its resolution.
+    const hosts = bench.posted.map(({ url }) => new URL(url).hostname);
+    expect(hosts.filter((host) => host === 'hooks.slack.com')).toHaveLength(3);
+    expect(hosts.filter((host) => host === 'events.pagerduty.com')).toHaveLength(2);
+    expect(JSON.parse(bench.posted[0]?.body ?? '')).toEqual({
+      text: expect.stringMatching(/^\*api: would evict unhealthy member i-3/),
+    });
+  });
+
+  it('are paged by a test, in the words of PagerDuty', async () => {
+    const { name, detail } = testEvent({ fleet: 'api', atMs: 1, mode: 'act' }, 'ana@desk', SENDER);
+    const [before, mails] = [bench.posted.length, bench.mails.length];
+    const Detail = JSON.stringify(detail);
+    const entry = { EventBusName: 'quorate-test', Source: 'quorate', DetailType: name, Detail };
+    await aws.events.send(new PutEventsCommand({ Entries: [entry] }));
+    await until(async () => await Promise.resolve(bench.mails.length > mails));
+
+    const page = bench.posted.slice(before).find(({ url }) => url.includes('pagerduty'));
+    expect(JSON.parse(page?.body ?? '')).toMatchObject({
+      routing_key: '{{resolve:secretsmanager:ops/pager}}',
+      event_action: 'trigger',
+      dedup_key: 'api-test-1',
+      payload: { summary: 'api: this is only a test', source: 'quorate', severity: 'critical' },
+    });
+  });
+
+  /** What Slack and PagerDuty receive when a packaged alarm changes its state. */
+  const postedFor = async (name: string, state: 'ALARM' | 'OK', count: number) => {
+    const before = bench.posted.length;
+    bench.alarms.set(`quorate-test-${name}`, state, 'a "quoted" reason');
+    await until(async () => await Promise.resolve(bench.posted.length >= before + count));
+    const posts = bench.posted.slice(before);
+    return Object.fromEntries(posts.map(({ url, body }) => [new URL(url).hostname, JSON.parse(body)]));
+  };
+
+  it.each(['api-silent', 'api-blind'])('are paged by the alarm %s, and it resolves', async (name) => {
+    const key = `eu-central-1/quorate-test-${name}`;
+
+    expect(await postedFor(name, 'ALARM', 2)).toMatchObject({
+      'hooks.slack.com': { text: expect.stringContaining(`quorate-test-${name}`) },
+      'events.pagerduty.com': { event_action: 'trigger', dedup_key: key },
+    });
+    expect(await postedFor(name, 'OK', 2)).toMatchObject({
+      'events.pagerduty.com': { event_action: 'resolve', dedup_key: key },
+    });
+  });
+
+  it('see other alarms in Slack alone', async () => {
+    expect(Object.keys(await postedFor('prober-a', 'ALARM', 1))).toEqual(['hooks.slack.com']);
+  });
+});

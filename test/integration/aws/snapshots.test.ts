@@ -1,0 +1,162 @@
+/** The vault on S3: the real client, the rights that the template gives, and the emulated service behind them. */
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
+import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createVault } from '../../../src/aws/store/snapshot-bucket.ts';
+import type { CheckContext } from '../../../src/doctor/context.ts';
+import { checkSessions } from '../../../src/doctor/sessions.ts';
+import { listen } from '../../support/aws/listen.ts';
+import { functionOf, roleOf, writeEcho } from '../../support/region/functions.ts';
+import { type Bench, skipWithoutMoto, startBench } from '../../support/region/region-fixture.ts';
+
+interface Statement {
+  readonly Sid: string;
+}
+interface Sides {
+  readonly sideResources: (of: object) => {
+    readonly CourierRole: {
+      readonly Properties: {
+        readonly Policies: readonly [{ readonly PolicyDocument: { readonly Statement: Statement[] } }];
+      };
+    };
+  };
+}
+
+const BUCKET = 'shop-vault';
+const keyOf = (id: string): string => `arn:aws:kms:eu-central-1:123456789012:key/${id}`;
+const PLACE = { bucket: BUCKET, key: keyOf('own') };
+const FLEET = { name: 'api', routing: null, policy: { mode: 'act' }, sessions: { vault: PLACE } };
+
+const statements = (): readonly Statement[] => {
+  const { sideResources } = createRequire(import.meta.url)('../../../infra/stack/standby.cjs') as Sides;
+  const { CourierRole } = sideResources({ fleets: [FLEET], stack: 'quorate-test' });
+  const [policy] = CourierRole.Properties.Policies;
+  return policy.PolicyDocument.Statement.filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));
+};
+
+describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
+  let bench: Bench;
+  let courier: S3Client;
+  let admin: S3Client;
+  const dropping = createServer((request) => request.destroy());
+  let deadEnd = '';
+
+  const clientOf = (accessKeyId: string, endpoint = bench.endpoint): S3Client =>
+    new S3Client({
+      region: 'eu-central-1',
+      endpoint,
+      credentials: { accessKeyId, secretAccessKey: 'x' },
+      maxAttempts: 1,
+    });
+  const vaultOf = (client: S3Client, fleet = 'api', place = PLACE) => createVault(client, fleet, place);
+
+  beforeAll(async () => {
+    bench = await startBench();
+    deadEnd = `http://127.0.0.1:${await listen(dropping)}`;
+    const Resources = { Role: roleOf('courier', statements()), Courier: functionOf('courier') };
+    await bench.deployTemplate({ Resources }, { codeDirectory: writeEcho(), usesNamespaces: false });
+    courier = clientOf(bench.lambda.find('courier').accessKeyId);
+    admin = clientOf('admin');
+    await admin.send(new CreateBucketCommand({ Bucket: BUCKET }));
+  });
+  afterAll(async () => {
+    for (const client of [courier, admin]) client?.destroy();
+    dropping.close();
+    await bench?.stop();
+  });
+
+  it('gives back what was put there, and lists it until it is removed', async () => {
+    const vault = vaultOf(courier);
+    const bytes = Buffer.alloc(3 * 1024 * 1024, 'session');
+    const beganMs = Date.now();
+    expect(await vault.put('g/part-0', bytes)).toEqual({ ok: true, value: null });
+    expect(await vault.put('g/manifest.json', Buffer.from('{}'))).toMatchObject({ ok: true });
+    const got = await vault.get('g/part-0');
+    expect(got.ok && got.value.equals(bytes)).toBe(true);
+    const listed = await vault.list();
+    expect(listed).toMatchObject({
+      ok: true,
+      value: [
+        { name: 'g/manifest.json', bytes: 2 },
+        { name: 'g/part-0', bytes: bytes.length },
+      ],
+    });
+    const modifiedAtMs = listed.ok ? listed.value[0]?.modifiedAtMs : 0;
+    expect(Math.abs((modifiedAtMs ?? 0) - beganMs)).toBeLessThan(60_000);
+    expect(await vault.remove(['g/manifest.json', 'g/part-0'])).toEqual({ ok: true, value: null });
+    expect(await vault.list()).toEqual({ ok: true, value: [] });
+    expect(await vault.remove([])).toEqual({ ok: true, value: null });
+  });
+
+  it.each([
+    ['a bucket that it may list', () => vaultOf(courier), { status: 'ok' }],
+    [
+      'a bucket that does not exist',
+      () => vaultOf(admin, 'api', { ...PLACE, bucket: 'shop-vualt' }),
+      { status: 'failed', fix: expect.stringContaining('set sessions.vault.bucket') },
+    ],
+    [
+      'a bucket that it may not list',
+      () => vaultOf(courier, 'web'),
+      { status: 'failed', fix: expect.stringContaining('set sessions.vault.bucket') },
+    ],
+    [
+      'no route to S3',
+      () => vaultOf(clientOf('admin', deadEnd)),
+      {
+        status: 'failed',
+        fix: expect.stringContaining('endpoint for com.amazonaws.eu-central-1.s3'),
+      },
+    ],
+  ])('lets doctor tell %s', async (_, vault, expected) => {
+    const unasked = { ok: false, error: 'not asked' };
+    const value = {
+      row: { ok: true },
+      bucket: await vault().list(),
+      member: unasked,
+      maps: unasked,
+    };
+    const examination = {
+      deps: { checkReplication: async () => ({ ok: true, value }) },
+      own: { region: 'eu-central-1' },
+      members: [],
+      network: async () => null,
+    } as unknown as CheckContext;
+
+    const checks = await checkSessions(examination);
+
+    expect(checks.find(({ id }) => id === 'bucket')).toMatchObject(expected);
+  });
+
+  it('says what is missing', async () => {
+    expect(await vaultOf(courier).get('g/none')).toMatchObject({
+      ok: false,
+      error: expect.stringContaining('NoSuchKey'),
+    });
+  });
+
+  it("is closed to the rest of the bucket, and to other keys than the fleet's", async () => {
+    const denied = (action: string) => ({ ok: false, error: expect.stringContaining(action) });
+    const other = vaultOf(courier, 'web');
+    await vaultOf(admin, 'web').put('g/part-0', Buffer.from('x'));
+    expect(await other.put('g/part-1', Buffer.from('x'))).toMatchObject(denied('s3:PutObject'));
+    expect(await other.get('g/part-0')).toMatchObject(denied('s3:GetObject'));
+    expect(await other.list()).toMatchObject(denied('s3:ListBucket'));
+    expect(await other.remove(['g/part-0'])).toMatchObject(denied('s3:DeleteObject'));
+    const foreign = vaultOf(courier, 'api', { ...PLACE, key: keyOf('foreign') });
+    expect(await foreign.put('g/part-0', Buffer.from('x'))).toMatchObject(denied('s3:PutObject'));
+    await vaultOf(admin, 'api', { ...PLACE, key: keyOf('foreign') }).put('h/a', Buffer.from('x'));
+    expect(await vaultOf(courier).get('h/a')).toMatchObject(denied('s3:GetObject'));
+  });
+
+  it('believes nothing that is not encrypted with its key, even where it could read it', async () => {
+    const error = 'it is not encrypted with the key of the fleets file';
+    const vault = vaultOf(admin);
+    await vaultOf(admin, 'api', { ...PLACE, key: keyOf('foreign') }).put('i/a', Buffer.from('x'));
+    expect(await vault.get('i/a')).toEqual({ ok: false, error });
+    const plain = { Bucket: BUCKET, Key: 'quorate/api/i/b', Body: 'x' };
+    await admin.send(new PutObjectCommand(plain));
+    expect(await vault.get('i/b')).toEqual({ ok: false, error });
+  });
+});

@@ -1,0 +1,88 @@
+/** The audit of every day: people hear of what is new, once. */
+import { beforeEach, describe, expect, it } from 'vitest';
+import type { Advice } from '../../../src/controller/ports.ts';
+import { auditDaily } from '../../../src/doctor/audit/daily.ts';
+import { attributes, goodAudit, groupWith, outputOf } from '../../support/audit/answers.ts';
+import { GOOD_HOST, WELL } from '../../support/audit/fleet.ts';
+import { useWire } from '../../support/aws/use-wire.ts';
+import { xmlError } from '../../support/aws/wire-server.ts';
+import { quorate, T0 } from '../../support/core/world.ts';
+import { MemoryStore } from '../../support/fakes/memory-store.ts';
+
+const { clients, answer } = useWire(goodAudit);
+
+describe('the audit of every day', () => {
+  let store: MemoryStore;
+  beforeEach(() => {
+    store = new MemoryStore();
+    store.put(WELL.fleet.name, { state: quorate() });
+  });
+
+  /** @returns what people are told */
+  const audit = async (): Promise<readonly Advice[]> => {
+    const told: Advice[] = [];
+    const { fleet } = WELL;
+    const sources = { fleet, clients: clients(), store, stage: 'prod', nowMs: T0 };
+    await auditDaily(sources, async (advice) => {
+      told.push(advice);
+      await Promise.resolve();
+    });
+    return told;
+  };
+  const slowHeartbeat = outputOf(GOOD_HOST.replace('seconds=60', 'seconds=300'));
+
+  it('says nothing where all is well', async () => {
+    expect(await audit()).toEqual([]);
+  });
+
+  it('recommends the profile fast once, 14 days after the last silence', async () => {
+    const withSilence = (daysAgo: number): void => {
+      const longest = [{ instanceId: 'i-1', endedAtMs: T0 - daysAgo * 86_400_000, lastedMs: 900 }];
+      const silences = { watchedSinceMs: 0, longest, recent: [] };
+      store.put(WELL.fleet.name, { state: { ...quorate(), silences } });
+    };
+    withSilence(13);
+    expect(await audit()).toEqual([]);
+    withSilence(14);
+    expect(await audit()).toMatchObject([{ lines: [expect.stringMatching(/^profile fast: /)] }]);
+    expect(await audit()).toEqual([]);
+  });
+
+  it('tells each finding once, with what it costs and the remedy', async () => {
+    answer({ ListCommandInvocations: slowHeartbeat });
+    expect(await audit()).toEqual([
+      {
+        subject: `${WELL.fleet.name}: a setting costs seconds or sessions`,
+        lines: [
+          expect.stringMatching(
+            /^heart-beat time-out: .* is 300 on .*\. Cost: 240 s more of failed calls when a member hangs .*You: set /,
+          ),
+        ],
+        command: 'audit',
+      },
+    ]);
+    expect(await audit()).toEqual([]);
+
+    answer({
+      DescribeTargetGroupAttributes: attributes(300),
+      DescribeAutoScalingGroups: groupWith('EC2,ELB'),
+    });
+    const [next] = await audit();
+    expect(next?.lines).toEqual([expect.stringMatching(/^deregistration delay: /)]);
+  });
+
+  it('tells it again when it was mended and has come back, but not when it could not be read', async () => {
+    const denied = xmlError('AccessDenied', 'not authorized', 403);
+    answer({ ListCommandInvocations: slowHeartbeat });
+    await audit();
+    answer({ ListCommandInvocations: outputOf(GOOD_HOST), DescribeLifecycleHooks: denied });
+    expect(await audit()).toEqual([]);
+    answer({ ListCommandInvocations: slowHeartbeat });
+    expect(await audit()).toEqual([]);
+
+    answer(goodAudit());
+    expect(await audit()).toEqual([]);
+    answer({ ListCommandInvocations: slowHeartbeat });
+    expect(await audit()).toHaveLength(1);
+  });
+});

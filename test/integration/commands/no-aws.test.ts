@@ -1,0 +1,82 @@
+/** What a new user reads who has just cloned the project and has set up nothing in AWS. */
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { missingProfile } from '../../../src/config/settings.ts';
+import { newFile, quorate } from '../../support/cli/cli.ts';
+import { COMMANDS } from '../../support/cli/commands.ts';
+
+/** Every place that the SDK looks for a region or for credentials. */
+const PLACES = [
+  'AWS_REGION',
+  'AWS_DEFAULT_REGION',
+  'AWS_PROFILE',
+  'AWS_ACCESS_KEY_ID',
+  'AWS_SECRET_ACCESS_KEY',
+  'AWS_SESSION_TOKEN',
+  'AWS_WEB_IDENTITY_TOKEN_FILE',
+  'AWS_CONTAINER_CREDENTIALS_RELATIVE_URI',
+  'AWS_CONTAINER_CREDENTIALS_FULL_URI',
+];
+
+beforeEach(() => {
+  for (const name of PLACES) vi.stubEnv(name, undefined);
+  vi.stubEnv('AWS_CONFIG_FILE', newFile(''));
+  vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', newFile(''));
+  vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
+});
+afterEach(() => {
+  vi.unstubAllEnvs();
+});
+
+/** Before it packages anything. */
+const ALL: typeof COMMANDS = [...COMMANDS, ['nothing was deployed: ', 'deploy'], ['not removed: ', 'remove']];
+
+/** Progress and ways out stand beside it. */
+const answerIn = (error: string, lead: string): string | undefined =>
+  error.split('\n').find((line) => line.startsWith(lead));
+
+describe('without a region', () => {
+  it.each(ALL)('%s is what %s %s answers, with what to set', async (lead, ...args) => {
+    const { exit, out, error } = await quorate(...args);
+
+    expect([exit, out]).toEqual([3, '']);
+    expect(answerIn(error, lead)).toMatch(/; set AWS_REGION /);
+    expect(error).not.toContain('next tick');
+  });
+});
+
+describe('without credentials', () => {
+  beforeEach(() => {
+    vi.stubEnv('AWS_REGION', 'eu-central-1');
+  });
+
+  it.each(ALL)('%s is what %s %s answers, with what to set', async (lead, ...args) => {
+    const { exit, out, error } = await quorate(...args);
+
+    expect([exit, out]).toEqual([3, '']);
+    expect(answerIn(error, lead)).toMatch(/; set AWS_PROFILE, or /);
+  });
+
+  it.each(ALL)('%s%s %s says the same in JSON', async (_, ...args) => {
+    const { exit, out } = await quorate(...args, '--json');
+
+    expect(exit).toBe(3);
+    const { message, because } = JSON.parse(out) as Readonly<Record<string, string>>;
+    expect(message ?? because).toContain('set AWS_PROFILE, or ');
+  });
+});
+
+describe('with a profile that is not there', () => {
+  it.each(ALL)('%s is what %s %s answers, and its name', async (lead, ...args) => {
+    const { exit, out, error } = await quorate(...args, '--profile', 'nihgt');
+
+    expect([exit, out]).toEqual([3, '']);
+    expect(answerIn(error, lead)).toMatch(/: there is no AWS profile nihgt; /);
+  });
+
+  it.each([
+    ['AWS_CONFIG_FILE', '[profile night]\nregion = eu-west-1\n'],
+    ['AWS_SHARED_CREDENTIALS_FILE', '# old\n[ night ]\naws_access_key_id = AKIA\n'],
+  ])('and one that stands in %s is there', (variable, text) => {
+    expect(missingProfile({ AWS_PROFILE: 'night', [variable]: newFile(text) })).toBeNull();
+  });
+});

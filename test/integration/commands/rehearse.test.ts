@@ -1,0 +1,182 @@
+/** `quorate rehearse` at AWS's wire and a row that a watching invocation writes. */
+import { readFileSync } from 'node:fs';
+import { describe, expect, it, vi } from 'vitest';
+import { SSM_DELAY_MS } from '../../../lab/aws/services.ts';
+import { PRODUCTION } from '../../../lab/run/conditions.ts';
+import { LAB_TIMES } from '../../../src/cli/operate/rehearsal-times.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import type { GroupState } from '../../../src/core/model/stored/group.ts';
+import { createFileStore } from '../../../src/system/file-store.ts';
+import { useWire } from '../../support/aws/use-wire.ts';
+import { groupXml, IDS, willingAnswers } from '../../support/aws/wire-fleet.ts';
+import { json } from '../../support/aws/wire-server.ts';
+import { NOW_MS, newFile, quorate, quorateAsked, save } from '../../support/cli/cli.ts';
+import { readDocument } from '../../support/host/documents.ts';
+
+const TAG =
+  '<member><Key>quorate:rehearsal</Key><Value>yes</Value><PropagateAtLaunch>true</PropagateAtLaunch></member>';
+
+const { inputsOf, answer } = useWire(() => ({
+  ...willingAnswers(),
+  DescribeAutoScalingGroups: groupXml({ tags: TAG }),
+  ListCommandInvocations: json({ CommandInvocations: [{ Status: 'Success' }] }),
+}));
+
+const FLEETS = newFile(`
+fleets:
+  shop: { mode: act, group: shop-asg, networks: [10.0.0.0/16], member: { service: shop.service } }
+`);
+const VICTIM = IDS.toSorted().at(-1) ?? '';
+
+const SUMMARY = { atMs: NOW_MS - 2_000, mode: 'act', failover: 'act', because: '', holds: [] };
+
+const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> = {}) => {
+  const store = `file:${newFile()}`;
+  const like = createFileStore(store.slice('file:'.length));
+  await save(store, 'like', {});
+  const [node] = Object.values((await like.load('like')).state?.sides.blue.nodes ?? {});
+  like.close();
+  if (node === undefined) throw new Error('a healthy node was expected');
+  const nodes = Object.fromEntries(IDS.map((id) => [id, node]));
+  const seats = IDS.map((instanceId, seat) => ({ seat, instanceId }));
+  const summary = { ...SUMMARY, suspects: [] };
+  await save(store, 'shop', { summary, ...changes }, { nodes, seats, ...side });
+  return store;
+};
+
+const ARGS = ['rehearse', 'hung-member', '--fleets', FLEETS, '--store'] as const;
+
+/** As the loop leaves it when the fate of the member is known. */
+const endsAs = async (where: string, fate: string, more: object = {}): Promise<void> => {
+  await vi.waitFor(() => expect(inputsOf('SendCommand')).toHaveLength(1), 20_000);
+  const store = createFileStore(where.slice('file:'.length));
+  const { state, version, lease } = await store.load('shop');
+  const since = { sinceMs: NOW_MS, endedMs: null, quietSinceMs: NOW_MS + 90_000 };
+  const about = { condition: 'Zombie', because: 'does not answer', sinceMs: NOW_MS };
+  const member = { instanceId: VICTIM, ...about, fate, fateAtMs: NOW_MS + 12_000, ...more };
+  const cluster = { mode: 'act', cluster: 'Degraded', because: '', feltMs: 14_000 };
+  const incident = { ...since, ...cluster, members: [member] };
+  if (state === null) throw new Error('a row was expected');
+  const sides = { ...state.sides, blue: { ...state.sides.blue, boots: [71_000] } };
+  await store.save('shop', {
+    expectedVersion: version,
+    state: { ...state, sides, incident },
+    lease,
+  });
+  store.close();
+};
+
+describe('a rehearsal', () => {
+  it('reads the group that the fleet follows, and is refused during a deployment', async () => {
+    const fleets = newFile(readFileSync(FLEETS, 'utf8').replace('shop-asg', 'tag:quorate:fleet'));
+    const rehearse = async (doubt: string | null) => {
+      const store = await watched({ following: { group: 'shop-asg', doubt } });
+      return await quorate(...ARGS, store, '--fleets', fleets, '--yes');
+    };
+    answer({ DescribeAutoScalingGroups: groupXml() });
+
+    expect((await rehearse('two groups receive traffic')).error).toContain('two groups');
+    expect((await rehearse(null)).error).toContain('group shop-asg does not carry the tag');
+    expect(inputsOf('SendCommand')).toEqual([]);
+  });
+
+  it('has one member held still, and says in seconds what users felt', async () => {
+    const store = await watched();
+
+    const [{ exit, out }] = await Promise.all([
+      quorate(...ARGS, store, '--yes', '--for', '2m'),
+      endsAs(store, 'evicted'),
+    ]);
+
+    const [result = '', times] = out.split('\n\n');
+    expect(times).toMatch(/^new instance.* 71 s +105 s$/m);
+    expect(times).toMatch(/^restart on the same instance +not measured +15 s$/m);
+    expect(inputsOf('CreateTags')).toMatchObject([{ 'ResourceId.1': VICTIM, 'Tag.1.Key': 'quorate:rehearsing-until' }]);
+    expect([exit, result.replaceAll('\n', ' ')]).toEqual([
+      0,
+      `cured: users felt it for 14s. ${VICTIM} was evicted after 12s, and replaced after 1m 30s`,
+    ]);
+    expect(inputsOf('SendCommand')).toMatchObject([
+      {
+        DocumentName: 'quorate-prod-hang-member',
+        InstanceIds: [VICTIM],
+        Parameters: { Seconds: ['120'], Service: ['shop.service'], Port: ['5701'] },
+      },
+    ]);
+    // All that the document asks for, and as it takes it.
+    const sent = Object.entries(inputsOf('SendCommand')[0]?.['Parameters'] ?? {});
+    const { parameters } = readDocument('hang-member');
+    expect(sent.map(([name]) => name).toSorted()).toEqual(Object.keys(parameters).toSorted());
+    for (const [name, value] of sent) {
+      expect(String(value)).toMatch(new RegExp(parameters[name]?.allowedPattern ?? '^$'));
+    }
+  });
+
+  it('says so when the member was restarted', async () => {
+    const store = await watched();
+
+    const [{ out }] = await Promise.all([
+      quorate(...ARGS, store, '--yes'),
+      endsAs(store, 'evicted', { restart: 'rejoined' }),
+    ]);
+
+    expect(out).toMatch(/and\srestarted\safter\s1m\s30s/);
+  });
+
+  it("quotes the lab's own assumptions", () => {
+    const { instanceBootMs, appStartMs, deregistrationLagMs } = PRODUCTION;
+
+    expect(LAB_TIMES).toEqual({
+      ssmMs: SSM_DELAY_MS.dispatch + SSM_DELAY_MS.report,
+      deregistrationMs: deregistrationLagMs,
+      restartMs: appStartMs,
+      bootMs: instanceBootMs + appStartMs,
+    });
+  });
+
+  it('is no success when the member went on by itself', async () => {
+    const store = await watched();
+
+    const [{ exit, error }] = await Promise.all([quorate(...ARGS, store, '--yes'), endsAs(store, 'recovered')]);
+
+    expect(exit).toBe(1);
+    expect(error).toContain('NOT CURED: the member resumed');
+  });
+});
+
+describe('nothing is begun', () => {
+  it('in a fleet without the tag', async () => {
+    answer({ DescribeAutoScalingGroups: groupXml() });
+
+    const { exit, error } = await quorate(...ARGS, await watched(), '--yes');
+
+    expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
+    expect(error).toMatch(/^nothing was begun: .* does not carry the tag quorate:rehearsal/);
+  });
+
+  const summary = { ...SUMMARY, mode: 'shadow', suspects: [] };
+  it.each([
+    ['in shadow mode', { summary }, {}, 'shadow mode'],
+    ['while nothing watches', {}, { lastTickMs: NOW_MS - 900_000 }, 'is not monitored'],
+    ['in a cluster that is not whole', {}, { cluster: 'Degraded' }, 'is Degraded'],
+    ['with two members', {}, { seats: [{ seat: 0, instanceId: VICTIM }] }, 'three members'],
+  ] as const)('%s', async (_, changes, side, words) => {
+    const { exit, error } = await quorate(...ARGS, await watched(changes, side), '--yes');
+
+    expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
+    expect(error).toMatch(/^nothing was begun: /);
+    expect(error).toContain(words);
+  });
+
+  it('by a person who does not type the name of the fleet', async () => {
+    const { exit } = await quorateAsked('yes', ...ARGS, await watched());
+
+    expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
+  });
+
+  it('for longer than a host would', async () => {
+    const { exit, error } = await quorate(...ARGS, await watched(), '--for', '11m');
+
+    expect([exit, error]).toEqual([2, 'nothing was begun: --for is 1s to 10m, not 11m']);
+  });
+});

@@ -1,0 +1,109 @@
+/** The kill with `IfSilentAt`, against a real JVM. The lab's `real-gc` with `--profile fast` does the same to a Hazelcast member. */
+import { execFileSync, spawn } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
+import { readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterEach, describe, expect, it } from 'vitest';
+import { hasTool } from '../../../support/host/has-tool.ts';
+import { createHost, type Host, type Ran, type Victim, victimOf } from '../../../support/host/victim.ts';
+import { once as madeOnce } from '../../../support/package/once.ts';
+
+/** With `answer` it closes every connection, as Hazelcast does after bytes that it does not know. Otherwise it is silent. */
+const MEMBER = `
+  class Member {
+    public static void main(String[] task) throws Exception {
+      var server = new java.net.ServerSocket(0, 50, java.net.InetAddress.getByName("127.0.0.1"));
+      System.out.println(server.getLocalPort());
+      while (task[0].equals("answer")) server.accept().close();
+      while (task[0].equals("collect")) System.gc();
+      while (task[0].equals("dump")) {
+        java.lang.management.ManagementFactory.getPlatformMXBean(com.sun.management.HotSpotDiagnosticMXBean.class).dumpHeap(task[1], false);
+        new java.io.File(task[1]).delete();
+      }
+      Thread.sleep(600_000);
+    }
+  }`;
+
+const compiled = (): string =>
+  madeOnce('silent-class', (folder) => {
+    writeFileSync(join(folder, 'Member.java'), MEMBER);
+    execFileSync('javac', ['-J-XX:TieredStopAtLevel=1', 'Member.java'], { cwd: folder });
+    return null;
+  }).folder;
+
+const canRun = process.platform === 'linux' && ['ss', 'flock', 'javac'].every(hasTool);
+
+describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, flock and a JDK)', () => {
+  let member: Victim;
+  let host: Host;
+
+  const start = async (task: string, ...flags: readonly string[]): Promise<void> => {
+    host = await createHost(0);
+    const words = ['-XX:+UseSerialGC', ...flags, '-cp', compiled(), 'Member', task];
+    member = await victimOf(spawn('java', [...words, join(host.root, 'heap.hprof')]));
+    await host.setMainPid(member.pid);
+    await writeFile(join(host.root, 'properties'), 'ActiveState=active\n');
+  };
+
+  const kill = async (more: Readonly<Record<string, string>> = {}): Promise<Ran> =>
+    await host.run({
+      Port: `${member.port}`,
+      IfSilentAt: `${Date.now()}`,
+      CaptureMs: '1000',
+      ...more,
+    });
+
+  /** Nothing was asked of systemd but the unit's state, and no file is left that a later command would read. */
+  const expectSpared = async (ran: Ran, why: RegExp): Promise<void> => {
+    expect(ran).toMatchObject({ exitCode: 27, lastLine: expect.stringMatching(why), stderr: '' });
+    expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
+    const files = await readdir(host.root, { recursive: true });
+    expect(files.filter((file) => /fence-|down/.test(file))).toEqual([]);
+  };
+
+  afterEach(async () => {
+    member.process.kill('SIGKILL');
+    await member.ended;
+    await host.remove();
+  });
+
+  it('kills a frozen JVM, and not before the time', async () => {
+    await start('answer');
+    member.process.kill('SIGSTOP');
+    const atMs = Date.now() + 1_000;
+    const endedAtMs = member.ended.then(() => Date.now());
+    expect(await kill({ IfSilentAt: `${atMs}` })).toMatchObject({
+      exitCode: 0,
+      lastLine: expect.stringMatching(`^killed pid ${member.pid} `),
+      stdout: expect.stringContaining('process.state T'),
+      stderr: '',
+    });
+    expect(await endedAtMs).toBeGreaterThanOrEqual(atMs);
+  });
+
+  it('spares a JVM that answers, and the usual kill still works', async () => {
+    await start('answer');
+    await expectSpared(await kill(), /it answers/);
+    expect((await kill({ IfSilentAt: '0', Fence: '6', CaptureMs: '0' })).exitCode).toBe(0);
+  });
+
+  it.each(['SIGCONT', 'SIGKILL'] as const)('fails if a %s ends the silence', async (signal) => {
+    await start('answer');
+    member.process.kill('SIGSTOP');
+    const ran = kill({ IfSilentAt: `${Date.now() + 9_000}` });
+    await expect.poll(host.systemctlCalls, { timeout: 8_000 }).not.toEqual([]);
+    member.process.kill(signal);
+    await expectSpared(await ran, /has ended/);
+  });
+
+  it.each(['collect', 'dump'])('spares a silent JVM that is busy: %s', async (task) => {
+    await start(task);
+    await expectSpared(await kill(), /garbage collection is running|is busy|using the processor/);
+  });
+
+  it('spares a frozen JVM that publishes no counters', async () => {
+    await start('answer', '-XX:-UsePerfData');
+    member.process.kill('SIGSTOP');
+    await expectSpared(await kill(), /no counters/);
+  });
+});

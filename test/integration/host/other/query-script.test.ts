@@ -1,0 +1,214 @@
+/** The script of the document that asks a host, with systemd's answers as `systemctl show` gives them. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { globSync } from 'node:fs';
+import { chmod, readdir, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { countAs } from '../../../support/host/counters-file.ts';
+import { hasTool } from '../../../support/host/has-tool.ts';
+import { createHost, type Host, listeningClass, victimOf } from '../../../support/host/victim.ts';
+
+describe('the question to a host', () => {
+  let host: Host;
+
+  beforeEach(async () => {
+    host = await createHost(0, 'ask-host');
+  });
+
+  afterEach(async () => {
+    await host.remove();
+  });
+
+  const systemctl = async (script: string): Promise<void> => {
+    const file = join(host.root, 'bin/systemctl');
+    await writeFile(file, `#!/bin/bash\necho "$*" >>"$QUORATE_ROOT/systemctl.log"\n${script}\n`);
+    await chmod(file, 0o755);
+  };
+
+  it.each([
+    ['loaded', 'active', 'running'],
+    ['loaded', 'reloading', 'running'],
+    ['loaded', 'deactivating', 'running stopping'],
+    ['loaded', 'activating', 'starting'],
+    ['loaded', 'failed', 'failed'],
+    ['loaded', 'inactive', 'inactive'],
+    ['masked', 'inactive', 'inactive'],
+    ['not-found', 'inactive', 'unknown'],
+    ['loaded', 'maintenance', 'unknown'],
+  ])('is answered in one word: %s and %s is "%s"', async (load, active, word) => {
+    await systemctl(`echo LoadState=${load}; echo ActiveState=${active}`);
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
+  });
+
+  it.each([
+    ['was stopped', 'exit-code', 143, 'inactive'],
+    ['took too long to stop', 'timeout', 9, 'inactive'],
+    ['took too long to start', 'timeout', 143, 'failed'],
+    ['crashed', 'exit-code', 1, 'failed'],
+    ['was killed', 'signal', 9, 'failed'],
+  ])('tells why systemd calls a JVM failed that %s', async (_, result, status, word) => {
+    await systemctl(`echo Result=${result}; echo ExecMainStatus=${status}; echo ActiveState=failed`);
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
+  });
+
+  it('is answered with "unknown" where there is no systemd', async () => {
+    await systemctl('echo "System has not been booted with systemd" >&2; exit 1');
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: 'unknown', stderr: '' });
+  });
+
+  it('changes nothing', async () => {
+    await systemctl('echo ActiveState=failed');
+    await host.run();
+    expect(await host.systemctlCalls()).toEqual([expect.stringMatching(/^show member.service /)]);
+    expect(await readdir(host.root)).toEqual(['bin', 'script.sh', 'systemctl.log']);
+  });
+
+  describe.skipIf(!hasTool('java'))('about a JVM (needs a JDK)', () => {
+    /** Leaks classes or objects until there is no room for more, and goes on trying; or does neither. */
+    const SOURCE = `import java.net.*; import java.util.*;
+      class Member { public static void main(String[] what) throws Exception {
+        var kept = new ArrayList<Object>();
+        while (true) try {
+          switch (what[0]) {
+            case "classes" -> kept.add(java.lang.reflect.Proxy.newProxyInstance(
+                new URLClassLoader(new URL[0]), new Class<?>[] {Runnable.class}, (proxy, method, values) -> null));
+            case "objects" -> kept.add(new byte[10_000]);
+            default -> { Object garbage = new byte[100_000]; Thread.sleep(1); }
+          }
+        } catch (OutOfMemoryError error) { }
+      } }`;
+
+    it.each([
+      ['whose classes find no room', 'classes', 'exhausted'],
+      ['whose heap is full', 'objects', 'exhausted'],
+      [
+        'that has room',
+        'nothing',
+        expect.stringMatching(/^running classes=\d{4} heap=\d+ collections=\d+ since=\d+ age=\d+$/),
+      ],
+    ])('%s tells what its counters say', async (_, what, word) => {
+      await writeFile(join(host.root, 'Member.java'), SOURCE);
+      const flags = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx64m', '-XX:MaxMetaspaceSize=36m'];
+      const jvm = spawn('java', [...flags, 'Member.java', what], { cwd: host.root });
+      const ended = once(jvm, 'exit');
+      try {
+        await systemctl(`echo ActiveState=active; echo MainPID=${jvm.pid}`);
+        let said = await host.run();
+        // The JVM has yet to start, or has some room left.
+        const isEarly = (line: string): boolean =>
+          /^running( age=\d+)?$|classes=0 /.test(line) || (word === 'exhausted' && line !== word);
+        for (let tries = 0; isEarly(said.lastLine) && tries < 20; tries += 1) said = await host.run();
+        expect(said).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
+      } finally {
+        jvm.kill('SIGKILL');
+        await ended;
+      }
+    });
+  });
+
+  it.for(['java', ...globSync('/usr/lib/jvm/*25*/bin/java').slice(0, 1)])(
+    'tells the time since the last collection, and that the collector is G1, on %s',
+    async (java, { skip }) => {
+      skip(!hasTool('javac'), 'needs a JDK');
+      const flags = ['-XX:+UseG1GC', '-XX:TieredStopAtLevel=1', '-Xmx64m'];
+      const jvm = await victimOf(spawn(java, [...flags, '-cp', listeningClass(), 'Member']));
+      try {
+        await systemctl(`echo ActiveState=active; echo MainPID=${jvm.pid}`);
+        expect(await host.run()).toMatchObject({
+          lastLine: expect.stringMatching(/ heap=\d+ g1=1 collections=0 since=\d{1,3} age=\d+$/),
+          stderr: '',
+        });
+      } finally {
+        jvm.process.kill('SIGKILL');
+        await jvm.ended;
+      }
+    },
+  );
+
+  it('counts from the start of a JVM that does not publish its clock, like Java 25', async () => {
+    const startedAtMs = Date.now() - 3_600_000;
+    const end = countAs(() => ({
+      'sun.gc.collector.1.invocations': 7,
+      'sun.gc.collector.1.time': 900,
+      'sun.gc.collector.1.lastExitTime': 1_600e9,
+      'sun.os.hrt.frequency': 1e9,
+      'sun.rt.createVmBeginTime': startedAtMs,
+    }));
+    try {
+      await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
+      expect((await host.run()).lastLine).toMatch(/ collections=7 since=2\d{3} /);
+    } finally {
+      end();
+    }
+  });
+
+  const MB = 1024 ** 2;
+  const metaspace = (takenMb: number, flags: string) => ({
+    'sun.gc.metaspace.used': (takenMb - 2) * MB,
+    'sun.gc.metaspace.capacity': takenMb * MB,
+    'java.rt.vmArgs': flags,
+  });
+  const permGen = (takenMb: number) => ({
+    'sun.gc.generation.2.space.0.used': (takenMb - 2) * MB,
+    'sun.gc.generation.2.space.0.capacity': takenMb * MB,
+    'sun.gc.generation.2.space.0.maxCapacity': 64 * MB,
+  });
+
+  it.each([
+    ['all of its Metaspace', metaspace(64, '-Xmx1g -XX:MaxMetaspaceSize=64m'), 'exhausted'],
+    ['half of its Metaspace', metaspace(35, '-XX:MaxMetaspaceSize=64m'), 'running'],
+    ['some Metaspace, without a limit', metaspace(35, '-Xmx1g'), 'running'],
+    ['all of its PermGen', permGen(64), 'exhausted'],
+    ['half of its PermGen', permGen(35), 'running'],
+  ])('tells a JVM that collects all the time and has taken %s', async (_, classes, word) => {
+    const end = countAs((ms) => ({
+      'sun.gc.collector.1.invocations': ms / 150,
+      'sun.gc.collector.1.time': 0.9 * ms,
+      'sun.os.hrt.frequency': 1_000,
+      'sun.gc.cause': 'No GC',
+      'sun.gc.lastCause': 'java.rt.vmArgs' in classes ? 'Metadata GC Threshold' : 'Permanent Generation Full',
+      'sun.gc.generation.1.space.0.used': 100 * MB,
+      'sun.gc.generation.1.space.0.maxCapacity': 1_000 * MB,
+      ...classes,
+    }));
+    try {
+      await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
+      expect((await host.run()).lastLine.split(' ')[0]).toBe(word);
+    } finally {
+      end();
+    }
+  });
+
+  it.each([
+    [150, 'running classes=9687 heap=5000 collections=7 since=3'],
+    [4_000, 'running heap=5000 collections=7 since=3'],
+  ])('tells nothing of the memory for classes where many come and go: %i of 15,000', async (gone, words) => {
+    const end = countAs(() => ({
+      'sun.gc.collector.1.invocations': 7,
+      'sun.gc.collector.1.time': 900,
+      'sun.gc.collector.1.lastExitTime': 6_000,
+      'sun.os.hrt.frequency': 1_000,
+      'sun.os.hrt.ticks': 9_500,
+      'sun.gc.generation.1.space.0.used': 500 * MB,
+      'sun.gc.generation.1.space.0.maxCapacity': 1_000 * MB,
+      'java.cls.loadedClasses': 15_000,
+      'java.cls.unloadedClasses': gone,
+      ...metaspace(64, '-XX:MaxMetaspaceSize=64m'),
+    }));
+    try {
+      await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
+      expect((await host.run()).lastLine.replace(/ age=\d+$/, '')).toBe(words);
+    } finally {
+      end();
+    }
+  });
+
+  it.each([
+    ['what is for another instance', { InstanceId: 'i-0aaaaaaaa' }, 12],
+    ['Service=--now', { Service: '--now' }, 10],
+  ])('refuses %s', async (_, overrides, exitCode) => {
+    expect(await host.run(overrides)).toMatchObject({ exitCode });
+    expect(await host.systemctlCalls()).toEqual([]);
+  });
+});

@@ -1,0 +1,21 @@
+/** Nothing that a released version offered may go away. Additions are allowed. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { goodAudit } from '../../support/audit/answers.ts';
+import { useWire } from '../../support/aws/use-wire.ts';
+import { interfaceFacts } from '../../support/package/interface.ts';
+
+useWire(goodAudit);
+
+// Each list was written by `interfaceFacts` on its commit. Never remove a line from one.
+const RELEASED = ['0.1.0', 'b196375'];
+
+it(`still offers every flag, JSON field, event, metric and stack output of ${RELEASED.join(' and ')}`, async () => {
+  const released = RELEASED.flatMap((version) =>
+    readFileSync(`test/fixtures/interface-${version}.txt`, 'utf8').trim().split('\n'),
+  );
+
+  const current = new Set(await interfaceFacts());
+
+  expect(released.filter((fact) => !current.has(fact))).toEqual([]);
+});

@@ -1,0 +1,187 @@
+import { beforeAll, describe, expect, it } from 'vitest';
+import { readSettings } from '../../../src/config/settings.ts';
+import { readDocument } from '../../support/host/documents.ts';
+import { packaged } from '../../support/package/packaged.ts';
+import { Template } from '../../support/package/template.ts';
+
+let template: Template;
+
+beforeAll(() => {
+  template = new Template(packaged('three').out);
+});
+
+const FUNCTIONS = [
+  'ScheduleLambdaFunction',
+  'AlarmLambdaFunction',
+  'QueryLambdaFunction',
+  'CommandLambdaFunction',
+  'PauseLambdaFunction',
+  'DoctorLambdaFunction',
+  'ProbeDashaLambdaFunction',
+  'ProbeDashbLambdaFunction',
+  'CourierLambdaFunction',
+];
+
+describe('the template', () => {
+  it('holds what is told to users and nothing else', () => {
+    const counts: Record<string, number> = {};
+    for (const { Type } of Object.values(template.resources)) counts[Type] = (counts[Type] ?? 0) + 1;
+
+    expect(counts).toEqual({
+      // Four a fleet, and three of the deployment.
+      'AWS::CloudWatch::Alarm': 15,
+      'AWS::DynamoDB::Table': 1,
+      'AWS::Events::EventBus': 1,
+      'AWS::Events::EventBusPolicy': 1,
+      'AWS::Events::Rule': 6,
+      // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
+      'AWS::IAM::Role': 13,
+      'AWS::Lambda::Alias': 6,
+      'AWS::Lambda::EventInvokeConfig': 10,
+      'AWS::Lambda::Function': 9,
+      // Alarms, topics, and a rule each.
+      'AWS::Lambda::Permission': 5,
+      'AWS::Logs::LogGroup': 9,
+      // The bucket that deployments go through, and the one for recordings.
+      'AWS::S3::Bucket': 2,
+      'AWS::S3::BucketPolicy': 2,
+      'AWS::SNS::Topic': 2,
+      'AWS::SNS::TopicPolicy': 2,
+      'AWS::SQS::Queue': 1,
+      'AWS::SQS::QueuePolicy': 1,
+      'AWS::SSM::Document': 8,
+      // One a fleet, and one for each function that is seldom called.
+      'AWS::Scheduler::Schedule': 9,
+      // Mails.
+      'AWS::StepFunctions::StateMachine': 1,
+    });
+  });
+
+  it('runs every function on Node 24 on arm64, in a role of its own, with logs that end', () => {
+    const functions = FUNCTIONS.map((id) => template.propertiesOf(id));
+
+    for (const properties of functions) {
+      expect(properties).toMatchObject({ Runtime: 'nodejs24.x', Architectures: ['arm64'] });
+    }
+    expect(new Set(functions.map((properties) => JSON.stringify(properties['Role']))).size).toBe(9);
+    const names = functions.map((properties) => `/aws/lambda/${String(properties['FunctionName'])}`);
+    const groups = template.ofType('AWS::Logs::LogGroup').map(({ Properties }) => Properties);
+    expect(groups.map((group) => group['LogGroupName'])).toEqual(names);
+    expect(groups.map((group) => group['RetentionInDays'])).toEqual(names.map(() => 30));
+  });
+
+  it('puts the observers into a subnet each, the courier into both, and the others into none', () => {
+    const subnets = FUNCTIONS.map((id) => {
+      const config = template.propertiesOf(id)['VpcConfig'] as { SubnetIds: string[] } | undefined;
+      return config?.SubnetIds;
+    });
+
+    expect(subnets.slice(0, -3)).toEqual(FUNCTIONS.slice(0, -3).map(() => undefined));
+    expect(subnets.slice(-3)).toEqual([['subnet-zone-a'], ['subnet-zone-b'], ['subnet-zone-a', 'subnet-zone-b']]);
+  });
+
+  it('never repeats an invocation and drops what is a minute old', () => {
+    const configs = template.ofType('AWS::Lambda::EventInvokeConfig');
+
+    expect(configs.map(({ Properties }) => Properties)).toEqual(
+      [...FUNCTIONS, 'NoticesAlias'].map(() =>
+        expect.objectContaining({ MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 }),
+      ),
+    );
+    expect(template.propertiesOf('ScheduleLambdaEvConf')['DestinationConfig']).toEqual({
+      OnFailure: { Destination: { 'Fn::GetAtt': ['DeadLetters', 'Arn'] } },
+    });
+    expect(template.propertiesOf('ScheduleLambdaFunction')['Timeout']).toBe(150);
+  });
+
+  it('reserves what three fleets can need at once, and no more', () => {
+    const reserved = FUNCTIONS.map((id) => template.propertiesOf(id)['ReservedConcurrentExecutions']);
+
+    expect(reserved).toEqual([9, 6, 2, 2, 2, 1, 23, 23, 2]);
+  });
+
+  it('gives the watcher the environment that it reads', () => {
+    const { Variables } = template.propertiesOf('ScheduleLambdaFunction')['Environment'] as {
+      Variables: Record<string, unknown>;
+    };
+    const named = Object.fromEntries(Object.keys(Variables).map((name) => [name, 'x']));
+
+    expect(() => readSettings(named)).not.toThrow();
+    expect(Object.keys(Variables).toSorted()).toEqual([
+      'ACCOUNT',
+      'COURIER',
+      'DOCUMENTS',
+      'EVENT_BUS',
+      'PROBERS',
+      'RECORDINGS',
+      'RESUMER',
+      'STAGE',
+      'TABLE',
+    ]);
+    expect(Variables['PROBERS']).toEqual({
+      'Fn::Join': [',', [{ Ref: 'ProbeDashaLambdaFunction' }, { Ref: 'ProbeDashbLambdaFunction' }]],
+    });
+  });
+
+  it('keeps the table when the stack goes, with point-in-time recovery, TTL and encryption', () => {
+    expect(template.resources['StateTable']).toMatchObject({
+      DeletionPolicy: 'RetainExceptOnCreate',
+      UpdateReplacePolicy: 'Retain',
+      Properties: {
+        BillingMode: 'PAY_PER_REQUEST',
+        KeySchema: [{ AttributeName: 'pk', KeyType: 'HASH' }],
+        PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true },
+        TimeToLiveSpecification: { AttributeName: 'ttl', Enabled: true },
+        SSESpecification: { SSEEnabled: true },
+      },
+    });
+  });
+
+  it.each([
+    ['KillDocument', 'kill-member'],
+    ['FenceDocument', 'fence-peer'],
+    ['StopDocument', 'stop-member'],
+    ['StartDocument', 'start-member'],
+    ['AskDocument', 'ask-host'],
+    ['ReadDocument', 'read-member'],
+    ['HangDocument', 'hang-member'],
+    ['CheckDocument', 'check-host'],
+  ] as const)('carries the scripts of %s as they are in the source', (id, name) => {
+    expect(template.propertiesOf(id)['Content']).toEqual(readDocument(name));
+    expect(JSON.stringify(template.propertiesOf(id)['Name'])).toContain(`-${name}"`);
+  });
+
+  it('starts each fleet every minute, once, and not late', () => {
+    const schedules = ['ScheduleApiDash1', 'ScheduleShop', 'ScheduleWeb'].map((id) => template.propertiesOf(id));
+
+    expect(schedules.map((schedule) => schedule['Target'])).toEqual(
+      ['api-1', 'shop', 'web'].map((fleet) =>
+        expect.objectContaining({
+          Input: `{"fleet":"${fleet}","scheduledAt":"<aws.scheduler.scheduled-time>"}`,
+          RetryPolicy: { MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 },
+        }),
+      ),
+    );
+    expect(schedules.map((schedule) => schedule['ScheduleExpression'])).toEqual([
+      'rate(1 minute)',
+      'rate(1 minute)',
+      'rate(1 minute)',
+    ]);
+  });
+
+  it('calls each other function once a day, so that Lambda keeps it ready for an emergency', () => {
+    const [, ...seldom] = template.statement('SchedulerRole', 'Tick').Resource as object[];
+    const daily = template
+      .ofType('AWS::Scheduler::Schedule')
+      .filter(({ Properties }) => Properties['ScheduleExpression'] === 'rate(1 day)');
+
+    const called = daily.map(({ Properties }) => (Properties['Target'] as { Arn: object }).Arn);
+    expect(called).toEqual(seldom);
+    expect(called).toEqual([
+      { 'Fn::GetAtt': ['QueryLambdaFunction', 'Arn'] },
+      ...['Alarm', 'Command', 'Pause', 'Doctor', 'Courier'].map((name) => ({
+        Ref: `${name}ChecksAlias`,
+      })),
+    ]);
+  });
+});

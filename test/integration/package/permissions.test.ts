@@ -1,0 +1,257 @@
+/** Who may do what, as packaged. */
+import { globSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { LISTENER, RULE } from '../../support/package/fleets.ts';
+import { packaged } from '../../support/package/packaged.ts';
+import { type Statement, Template } from '../../support/package/template.ts';
+
+let template: Template;
+
+beforeAll(() => {
+  template = new Template(packaged('three').out);
+});
+
+const actionsOf = (statements: readonly Statement[]): readonly string[] => statements.flatMap(({ Action }) => Action);
+
+const WATCHERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
+
+const LOG = ['logs:CreateLogStream', 'logs:PutLogEvents'];
+/** What Lambda asks of a function's role to put it into a VPC (AWS: "Required IAM permissions", Lambda developer guide). */
+const ATTACH = [
+  'ec2:AssignPrivateIpAddresses',
+  'ec2:CreateNetworkInterface',
+  'ec2:DeleteNetworkInterface',
+  'ec2:DescribeNetworkInterfaces',
+  'ec2:DescribeSubnets',
+  'ec2:UnassignPrivateIpAddresses',
+];
+const ITEMS = ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'];
+const OTHERS = new Map([
+  ['ProbeARole', [...LOG, ...ATTACH]],
+  ['ProbeBRole', [...LOG, ...ATTACH]],
+  ['CourierRole', [...LOG, ...ATTACH, ...ITEMS]],
+  ['PauseRole', [...LOG, 'dynamodb:GetItem', 'dynamodb:UpdateItem']],
+  ['PeopleRole', ['states:StartExecution', 'sns:Publish']],
+  ['MailRole', ['sns:Publish']],
+  ['SchedulerRole', ['lambda:InvokeFunction', 'sqs:SendMessage']],
+  ['ResumerRole', ['autoscaling:ResumeProcesses']],
+]);
+
+describe('rights', () => {
+  it('of the watcher are the calls that the adapters make, no less and no more', () => {
+    // The courier's own item and journal, and the vault, are asked for with rights of its own, names of fleets by people; these
+    // fleets have no other routing.
+    const exclude = [
+      '**/{state-table,keep-tags,identity,concurrency}.ts',
+      '**/replication-{row,journal}.ts',
+      '**/snapshot-bucket.ts',
+      '**/recording/bucket.ts',
+      '**/{network,classic,record}-routing.ts',
+    ];
+    const files = globSync('src/aws/*/*.ts', { exclude });
+    const called = files.flatMap((file) =>
+      [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(([, name]) => name),
+    );
+
+    // Lambda itself writes the log and sends what failed.
+    const own = [...LOG, 'sqs:SendMessage'];
+    // Creating a rule with a tag needs the right to tag it; making a schedule, to give it a role.
+    const implied = ['elasticloadbalancing:AddTags', 'iam:PassRole'];
+    expect(new Set(actionsOf(template.statementsOf('ScheduleRole')))).toEqual(new Set([...called, ...own, ...implied]));
+  });
+
+  it('of all watching functions are the same: the alarm and the command run the same loop', () => {
+    const [watcher, ...others] = WATCHERS.map((role) => template.statementsOf(role));
+
+    expect(others).toEqual([watcher, watcher]);
+  });
+
+  // IAM authorises each resource of a call separately, so any document of a role can be sent to any of that role's hosts.
+  it('of no role can change a fleet in shadow mode', () => {
+    const roles = Object.keys(template.resources).filter((id) => template.resources[id]?.Type === 'AWS::IAM::Role');
+    const ofFleets = /:(instance|targetgroup)\/|:autoScalingGroup:/;
+    const reachesShadow = ({ Effect, Resource, Condition = {} }: Statement): boolean => {
+      const [resource, condition] = [JSON.stringify(Resource), JSON.stringify(Condition)];
+      const isTagged = /resourceTag\/quorate:fleet":\["api-1","shop"\]/i.test(condition);
+      return Effect === 'Allow' && (Resource === '*' || ofFleets.test(resource)) && !isTagged;
+    };
+    const reached = roles.flatMap((role) => {
+      const statements = template.statementsOf(role);
+      const sending = statements.filter((each) => actionsOf([each]).includes('ssm:SendCommand'));
+      const documents = JSON.stringify(sending).match(/(?<=:document\/)[^"]+/g) ?? [];
+      return actionsOf(statements.filter(reachesShadow))
+        .filter((name) => !/:(Describe|List|Get|PutMetricData)/.test(name))
+        .filter((name) => !ATTACH.includes(name))
+        .flatMap((name) => (name === 'ssm:SendCommand' ? documents : [name]))
+        .map((name) => `${role} ${name.replaceAll(/[${}]/g, '')}`);
+    });
+
+    expect(reached).toEqual(['DoctorRole CheckDocument', 'DoctorRole ReadDocument']);
+  });
+
+  it('of the query are what the watcher reads, no less and no more', () => {
+    const reading = /:(Describe|List|Get)\w+$/;
+    // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
+    // Queries take the load balancer's counts from the state.
+    const ofActions = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets', 'ReadMetrics']);
+    const watched = actionsOf(template.statementsOf('ScheduleRole').filter(({ Sid }) => !ofActions.has(Sid)));
+    const asked = template.statementsOf('QueryRole').filter(({ Sid }) => Sid !== 'Log');
+
+    expect(new Set(actionsOf(asked))).toEqual(
+      new Set([...watched.filter((name) => reading.test(name)), 'lambda:InvokeFunction']),
+    );
+  });
+
+  it('of doctor change nothing in a fleet', () => {
+    const statements = template.statementsOf('DoctorRole');
+    const others = actionsOf(statements).filter((name) => !/:(Describe|List|Get|Simulate)/.test(name));
+
+    expect(new Set(others)).toEqual(
+      new Set([...LOG, 'dynamodb:UpdateItem', 'events:PutEvents', 'lambda:InvokeFunction', 'ssm:SendCommand']),
+    );
+  });
+
+  it('of the other functions are few', () => {
+    const allowed = [...OTHERS].map(([role]) => [
+      role,
+      actionsOf(template.statementsOf(role).filter(({ Effect }) => Effect === 'Allow')).toSorted(),
+    ]);
+
+    expect(allowed).toEqual([...OTHERS].map(([role, actions]) => [role, actions.toSorted()]));
+  });
+
+  it('are given to no other function', () => {
+    const roles = Object.entries(template.resources).filter(([, { Type }]) => Type.startsWith('AWS::IAM::'));
+
+    expect(roles.map(([id]) => id).toSorted()).toEqual(
+      [...WATCHERS, 'QueryRole', 'DoctorRole', ...OTHERS.keys()].toSorted(),
+    );
+  });
+
+  it('are unbounded only where AWS has no resource level', () => {
+    const roles = ['ScheduleRole', 'QueryRole', ...OTHERS.keys()];
+    const unbounded = roles.flatMap((role) =>
+      template
+        .statementsOf(role)
+        .filter(({ Effect, Resource }) => Effect === 'Allow' && Resource === '*')
+        .map(({ Sid }) => `${role} ${Sid}`),
+    );
+
+    expect(unbounded).toEqual([
+      'ScheduleRole See',
+      'ScheduleRole KillOutcome',
+      'ScheduleRole KillEvidence',
+      'ScheduleRole Measure',
+      'ScheduleRole ReadMetrics',
+      'ScheduleRole SeeRouting',
+      'ScheduleRole SeeSubnets',
+      'QueryRole See',
+      'QueryRole KillOutcome',
+      'QueryRole SeeRouting',
+      'ProbeARole Attach',
+      'ProbeBRole Attach',
+      'CourierRole Attach',
+    ]);
+  });
+
+  it('to change anything end at the tag of a fleet that acts', () => {
+    const tagged = ['Deregister', 'Replace', 'HoldStill', 'Terminate', 'Scale', 'EndPreview', 'SwitchAlong'].map(
+      (sid) => template.statement('ScheduleRole', sid),
+    );
+
+    expect(tagged.map(({ Condition }) => Condition)).toEqual(
+      tagged.map(() => ({ StringEquals: { 'aws:ResourceTag/quorate:fleet': ['api-1', 'shop'] } })),
+    );
+    expect(template.statement('ScheduleRole', 'OrderHost').Condition).toEqual({
+      StringEquals: { 'ssm:resourceTag/quorate:fleet': ['api-1', 'shop'] },
+    });
+    const documents = JSON.stringify(template.statement('ScheduleRole', 'OrderDocument').Resource);
+    expect([...documents.matchAll(/:document\/\$\{(\w+)\}"/g)].map(([, id]) => id)).toEqual([
+      'KillDocument',
+      'FenceDocument',
+      'StopDocument',
+      'StartDocument',
+      'AskDocument',
+    ]);
+  });
+
+  it("to lead users end at the fleets' own listeners and rules", () => {
+    const of = (sid: string) => {
+      const { Action, Resource, Condition } = template.statement('ScheduleRole', sid);
+      return [Action, Resource, Condition];
+    };
+    const listeners = [LISTENER, RULE.replace(':listener-rule/', ':listener/').replace(/\/\w+$/, '')];
+    const rules = listeners.map((arn) => `${arn.replace(':listener/', ':listener-rule/')}/*`);
+    const names = ['api-1', 'shop'];
+
+    expect(of('Preview')).toEqual([['elasticloadbalancing:CreateRule'], listeners, undefined]);
+    expect(of('TagPreview')).toEqual([
+      ['elasticloadbalancing:AddTags'],
+      rules,
+      {
+        StringEquals: {
+          'elasticloadbalancing:CreateAction': 'CreateRule',
+          'aws:RequestTag/quorate:fleet': names,
+        },
+      },
+    ]);
+    expect(of('EndPreview').slice(0, 2)).toEqual([['elasticloadbalancing:DeleteRule'], rules]);
+    expect(of('Switch')).toEqual([['elasticloadbalancing:ModifyListener'], [LISTENER], undefined]);
+    expect(of('SwitchRule')).toEqual([['elasticloadbalancing:ModifyRule'], [RULE], undefined]);
+    expect(of('Carry')[1]).toEqual({ 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] });
+  });
+
+  it('of the courier end at items of its own, and are no rights to the network', () => {
+    const attach = template.statement('CourierRole', 'Attach');
+    const denied = template.statement('CourierRole', 'NotFromCode');
+
+    expect(template.statement('CourierRole', 'Tell')).toMatchObject({
+      Action: ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'],
+      Resource: { 'Fn::GetAtt': ['StateTable', 'Arn'] },
+      Condition: {
+        'ForAllValues:StringLike': {
+          'dynamodb:LeadingKeys': ['courier#api-1', 'courier#api-1#*'],
+        },
+      },
+    });
+    expect(template.statementsOf('CourierRole').map(({ Sid }) => Sid)).toEqual([
+      'Log',
+      'Tell',
+      'Attach',
+      'NotFromCode',
+    ]);
+    expect([denied.Effect, denied.Action]).toEqual(['Deny', attach.Action]);
+    expect(JSON.stringify(denied.Condition)).toContain('function:quorate-prod-courier');
+  });
+
+  it('to pause end at the pause of a row, so that who may invoke that function can order nothing', () => {
+    const { Resource, Condition } = template.statement('PauseRole', 'Pause');
+
+    expect(Resource).toEqual({ 'Fn::GetAtt': ['StateTable', 'Arn'] });
+    expect(Condition).toEqual({
+      'ForAllValues:StringLike': { 'dynamodb:LeadingKeys': ['fleet#*'] },
+      'ForAllValues:StringEquals': { 'dynamodb:Attributes': ['pk', 'pause', 'version'] },
+    });
+  });
+
+  it('of observers are taken away from their code again', () => {
+    const attach = template.statement('ProbeARole', 'Attach');
+    const denied = template.statement('ProbeARole', 'NotFromCode');
+
+    expect([denied.Effect, denied.Action]).toEqual(['Deny', attach.Action]);
+    expect(JSON.stringify(denied.Condition)).toContain('lambda:SourceFunctionArn');
+  });
+
+  it('name adapters that exist', () => {
+    const named = ['infra/stack/roles.yml', 'infra/stack/standby.cjs', 'infra/stack/routing-permissions.cjs'].flatMap(
+      (file) => readFileSync(file, 'utf8').match(/\b[a-z-]+\.ts\b/g) ?? [],
+    );
+    const files = new Set(
+      globSync(['src/{aws,prober,system}/**/*.ts', 'src/doctor/{aws,audit}/*.ts']).map((file) => basename(file)),
+    );
+
+    expect(named.length).toBeGreaterThan(5);
+    expect(named.filter((name) => !files.has(name))).toEqual([]);
+  });
+});

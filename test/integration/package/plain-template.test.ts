@@ -1,0 +1,62 @@
+/** The template for teams that deploy with other tools than the Serverless Framework. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { packaged } from '../../support/package/packaged.ts';
+import { type Resource, Template } from '../../support/package/template.ts';
+
+interface Plain {
+  readonly Parameters: Readonly<Record<string, { readonly Default?: string }>>;
+  readonly Resources: Readonly<Record<string, Resource>>;
+}
+
+let folder = '';
+let text = '';
+let plain: Plain;
+let original: Template;
+
+beforeAll(() => {
+  const { out } = packaged('three');
+  folder = join(out, 'cloudformation');
+  text = readFileSync(join(folder, 'template.json'), 'utf8');
+  plain = JSON.parse(text) as Plain;
+  original = new Template(out);
+});
+
+const functions = () => Object.entries(plain.Resources).filter(([, { Type }]) => Type === 'AWS::Lambda::Function');
+
+describe('the plain template', () => {
+  it('has all that the other one has, but for the bucket of the Serverless Framework', () => {
+    const missing = Object.keys(original.resources).filter((id) => !(id in plain.Resources));
+
+    expect(missing).toEqual(['ServerlessDeploymentBucket', 'ServerlessDeploymentBucketPolicy']);
+    expect(text).not.toContain('ServerlessDeploymentBucket');
+  });
+
+  it('takes each function from the bucket that is named, where its zip lies under that name', () => {
+    const keys = functions().map(([, { Properties }]) => {
+      const { S3Bucket, S3Key } = Properties['Code'] as { S3Bucket: unknown; S3Key: unknown };
+      expect(S3Bucket).toEqual({ Ref: 'CodeBucket' });
+      return (S3Key as { 'Fn::Sub': string })['Fn::Sub'];
+    });
+
+    expect(keys).toHaveLength(9);
+    for (const key of keys) {
+      expect(key).toMatch(/^\$\{CodePrefix\}[\w-]+-[0-9a-f]{12}\.zip$/);
+      expect(existsSync(join(folder, key.slice(key.indexOf('}') + 1)))).toBe(true);
+    }
+  });
+
+  it('asks for the network', () => {
+    const networks = functions().flatMap(([id, { Properties }]) =>
+      Properties['VpcConfig'] === undefined ? [] : [[id, Properties['VpcConfig']]],
+    );
+    const [SecurityGroupIds, a, b] = [[{ Ref: 'SecurityGroup' }], { Ref: 'SubnetA' }, { Ref: 'SubnetB' }];
+
+    expect(networks).toEqual([
+      ['ProbeDashaLambdaFunction', { SecurityGroupIds, SubnetIds: [a] }],
+      ['ProbeDashbLambdaFunction', { SecurityGroupIds, SubnetIds: [b] }],
+      ['CourierLambdaFunction', { SecurityGroupIds, SubnetIds: [a, b] }],
+    ]);
+  });
+});

@@ -1,0 +1,138 @@
+import { describe, expect, it } from 'vitest';
+import { type ConnectFailure, isLine, type MemberConnection } from '../../../src/prober/client/connection.ts';
+import { createPool, type Place } from '../../../src/prober/client/pool.ts';
+import type { Failure } from '../../../src/prober/failure.ts';
+
+const ADDRESS = '10.0.0.1:5701';
+const UNWELCOME: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
+const HUNG_UP: Failure = { answer: 'wrong', cause: 'closed', detail: '' };
+
+/** Opens lines that the test can break, and tells what became of them. */
+const stage = () => {
+  const opened: { readonly address: string; isOpen: boolean; isClosed: boolean }[] = [];
+  const state = { refusal: null as ConnectFailure | null, nowMs: 0 };
+  const open = async (address: Place): Promise<MemberConnection | ConnectFailure> => {
+    await Promise.resolve();
+    if (state.refusal !== null) return state.refusal;
+    const record = { address, isOpen: true, isClosed: false };
+    opened.push(record);
+    return {
+      uuid: '',
+      serviceOf: async () => await Promise.resolve('unknown'),
+      layout: () => ({ members: [], owners: new Map(), partitionCount: 0 }),
+      maps: async () => await Promise.resolve([]),
+      state: async () => await Promise.resolve({ says: 'lost' }),
+      silentMs: () => 0,
+      members: async () => await Promise.resolve([]),
+      measured: async () => await Promise.resolve(null),
+      failure: () => (record.isOpen ? null : HUNG_UP),
+      partitionsOf: async () => await Promise.resolve([0]),
+      read: async () => await Promise.resolve({ outcome: 'replied', tookMs: 1 }),
+      close: () => {
+        record.isClosed = true;
+        record.isOpen = false;
+      },
+    };
+  };
+  const attempts = { count: 0 };
+  const counting = async (address: Place): Promise<MemberConnection | ConnectFailure> => {
+    attempts.count += 1;
+    return await open(address);
+  };
+  const lines = createPool(counting, () => state.nowMs);
+  return { lines, opened, state, attempts };
+};
+
+describe('the line that is kept', () => {
+  it('is opened once, also for two that ask at the same time', async () => {
+    const { lines, opened } = stage();
+    const [first, second] = await Promise.all([lines.kept(ADDRESS), lines.kept(ADDRESS)]);
+    expect(isLine(first)).toBe(true);
+    expect(second).toBe(first);
+    expect(await lines.kept(ADDRESS)).toBe(first);
+    expect(opened).toHaveLength(1);
+  });
+
+  it('is opened again after its connection broke', async () => {
+    const { lines, opened } = stage();
+    const first = await lines.kept(ADDRESS);
+    opened[0]!.isOpen = false;
+    expect(await lines.kept(ADDRESS)).not.toBe(first);
+  });
+
+  it('is closed two minutes after its last use', async () => {
+    const { lines, opened, state } = stage();
+    await lines.kept(ADDRESS);
+    state.nowMs = 110_000;
+    await lines.kept(ADDRESS);
+    state.nowMs = 220_000;
+    await lines.kept('10.0.0.2:5701');
+    expect(opened[0]?.isClosed).toBe(false);
+    state.nowMs = 240_000;
+    await lines.kept('10.0.0.2:5701');
+    expect(opened.map(({ isClosed }) => isClosed)).toEqual([true, false]);
+  });
+
+  it('is one of 400 at most: the one that was not used for longest goes', async () => {
+    const { lines, opened } = stage();
+    for (let n = 0; n <= 400; n += 1) await lines.kept(`10.1.${n >> 8}.${n & 255}:5701`);
+    await lines.kept('10.1.0.2:5701');
+    expect(opened.filter(({ isClosed }) => isClosed).map(({ address }) => address)).toEqual(['10.1.0.0:5701']);
+  });
+
+  it.each([
+    ['lets no client in', UNWELCOME, [0, 1, 3, 7, 15, 31, 61, 91]],
+    ['hangs up: it may be starting', HUNG_UP, [0, 1, 3, 5, 7, 9]],
+  ])('to a member that %s is tried again after a pause that grows', async (_, refusal, begin) => {
+    const { lines, state, attempts } = stage();
+    state.refusal = refusal;
+    const tries: number[] = [];
+    for (let second = 0; second <= 120; second += 1) {
+      state.nowMs = second * 1_000;
+      const before = attempts.count;
+      expect(await lines.kept(ADDRESS)).toBe(refusal);
+      if (attempts.count > before) tries.push(second);
+    }
+    expect(tries.slice(0, begin.length)).toEqual(begin);
+    state.refusal = null;
+    state.nowMs = 123_000;
+    expect(isLine(await lines.kept(ADDRESS))).toBe(true);
+  });
+});
+
+describe('a fresh line', () => {
+  it('is a new one each time, and closes the fresh one before it', async () => {
+    const { lines, opened } = stage();
+    const kept = await lines.kept(ADDRESS);
+    const first = await lines.fresh(ADDRESS);
+    const second = await lines.fresh(ADDRESS);
+    expect(new Set([kept, first, second]).size).toBe(3);
+    expect(opened.map(({ isClosed }) => isClosed)).toEqual([false, true, false]);
+  });
+
+  it('that cannot be had leaves the one before it open', async () => {
+    const { lines, opened, state } = stage();
+    await lines.fresh(ADDRESS);
+    state.refusal = HUNG_UP;
+    expect(await lines.fresh(ADDRESS)).toBe(HUNG_UP);
+    expect(opened[0]?.isClosed).toBe(false);
+  });
+
+  it('is kept instead of the old one once it was answered', async () => {
+    const { lines, opened } = stage();
+    await lines.kept(ADDRESS);
+    const fresh = await lines.fresh(ADDRESS);
+    lines.promote(ADDRESS, fresh as MemberConnection);
+    expect(await lines.kept(ADDRESS)).toBe(fresh);
+    expect(opened.map(({ isClosed }) => isClosed)).toEqual([true, false]);
+  });
+
+  it('that was followed by another one is not kept', async () => {
+    const { lines } = stage();
+    const kept = await lines.kept(ADDRESS);
+    const first = await lines.fresh(ADDRESS);
+    await lines.fresh(ADDRESS);
+    lines.promote(ADDRESS, first as MemberConnection);
+    expect(await lines.kept(ADDRESS)).toBe(kept);
+  });
+});

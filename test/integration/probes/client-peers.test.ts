@@ -1,0 +1,135 @@
+/** The client protocol against peers that are no Hazelcast members: what they cost, and which nodes. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer, type Socket } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { fileURLToPath } from 'node:url';
+import { afterEach, describe, expect, it } from 'vitest';
+import { openLines } from '../../../src/prober/client/requester.ts';
+import { askClient } from '../../../src/prober/client-probe.ts';
+import { probeRound } from '../../../src/prober/round.ts';
+import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { fleetAt, healthy, recorded } from '../../support/members/members.ts';
+
+type Peer = (socket: Socket) => void;
+
+const endings: (() => Promise<unknown>)[] = [];
+afterEach(async () => {
+  await Promise.all(endings.splice(0).map(async (end) => await end()));
+});
+
+/** Answers HTTP as a healthy member does, and the client's protocol as `peer` likes. @returns its port. */
+const start = async (peer: Peer): Promise<number> => {
+  const sockets = new Set<Socket>();
+  const server = createServer((socket) => {
+    sockets.add(socket);
+    socket.on('error', () => undefined);
+    socket.once('data', (chunk: Buffer) => {
+      const head = chunk.toString('latin1');
+      if (head.startsWith('CP2')) peer(socket);
+      else healthy(socket, head);
+    });
+  });
+  server.listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  endings.push(async () => {
+    for (const socket of sockets) socket.destroy();
+    await new Promise((resolve) => server.close(resolve));
+  });
+  const address = server.address();
+  if (address === null || typeof address === 'string') throw new Error('not a TCP server');
+  return address.port;
+};
+
+/** What a client is told, twice: the first failure is remembered for some time. */
+const hear = async (port: number) => {
+  const lines = openLines({ cluster: 'dev', map: 'm' });
+  endings.push(async () => await Promise.resolve(lines.close()));
+  const ask = async () => await askClient(lines, { address: '127.0.0.1', port }, PATIENT_MS);
+  const [first, second] = [await ask(), await ask()];
+  expect({ ...second.client.health, tookMs: 0 }).toEqual({ ...first.client.health, tookMs: 0 });
+  return first.client;
+};
+
+/** Longer than connecting may take. */
+const PATIENT_MS = 10_000;
+
+const floods: Peer = (socket) => {
+  const chunk = Buffer.alloc(1024 * 1024, 0x50);
+  const more = (): void => {
+    while (!socket.destroyed && socket.write(chunk));
+  };
+  socket.on('drain', more);
+  more();
+};
+
+describe('a process that looks once', () => {
+  it('ends by itself and says nothing of its own, although the client still connects', async () => {
+    const port = await start(() => undefined);
+    const script = fileURLToPath(new URL('../../support/members/one-round.ts', import.meta.url));
+    const child = spawn(process.execPath, [script, String(port)], {
+      stdio: ['ignore', 'pipe', 'pipe'],
+      timeout: 15_000,
+    });
+    const [out, said, [exit]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+
+    expect([exit, said]).toEqual([0, '']);
+    expect(JSON.parse(out)).toMatchObject({
+      sights: { 'i-1': { canary: { answer: 'none', why: 'notConnected' } } },
+    });
+  });
+});
+
+describe('a peer that is no member', () => {
+  it.each<[string, Peer, object]>([
+    ['hangs up', (socket) => socket.destroy(), { answer: 'wrong', cause: 'closed' }],
+    [
+      'answers HTTP',
+      (socket) => socket.end(recorded('head-ready')),
+      {
+        answer: 'wrong',
+        cause: 'garbage',
+        detail: expect.stringMatching(/^speaks HTTP .*member\.port/),
+      },
+    ],
+    ['says nothing', () => undefined, { answer: 'silent', cause: 'answerTimeout' }],
+    ['sends zeros', (socket) => socket.write(Buffer.alloc(64)), { answer: 'wrong', cause: 'garbage' }],
+    [
+      'sends a short frame',
+      (socket) => socket.write(Buffer.from([8, 0, 0, 0, 0, 0xe0, 1, 2])),
+      { answer: 'wrong', cause: 'garbage' },
+    ],
+    ['floods', floods, { answer: 'wrong', cause: 'garbage' }],
+    [
+      'sends frames without end',
+      (socket) => socket.write(Buffer.from('060000000000'.repeat(800_000), 'hex')),
+      { answer: 'wrong', cause: 'tooLarge' },
+    ],
+  ])('and %s is told apart', async (_, peer, told) => {
+    expect((await hear(await start(peer))).health).toMatchObject(told);
+  });
+
+  it('costs a look its canary and nothing else', async () => {
+    const port = await start((socket) => socket.write(Buffer.alloc(64)));
+    const fleet = fleetAt(port, { member: { ...fleetAt(port).member, canary: 'm' } });
+    const request = {
+      fleet: fleet.name,
+      side: 'blue' as const,
+      nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
+      balancerAddresses: [],
+      probeDeadlineMs: 2_000,
+      questions: NO_QUESTIONS,
+    };
+    const reply = await probeRound(fleet, request, new AbortController().signal);
+    expect(reply).toMatchObject({
+      sighted: true,
+      sights: {
+        'i-1': {
+          health: { answer: 'ok' },
+          view: { answer: 'ok' },
+          canary: { answer: 'none', why: 'notConnected' },
+        },
+      },
+    });
+  });
+});

@@ -1,0 +1,199 @@
+/** What is made of members that a client of Hazelcast can ask and the REST API cannot, by way of a look. */
+import { createServer, type Socket } from 'node:net';
+import { createServer as createSecure, type SecureContextOptions } from 'node:tls';
+import { afterEach, describe, expect, it } from 'vitest';
+import type { Fleet } from '../../../src/config/fleet.ts';
+import type { ProbeRequest } from '../../../src/controller/ports.ts';
+import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
+import { witnessesOf } from '../../../src/prober/connections.ts';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { readReply } from '../../../src/prober/protocol.ts';
+import { probeRound } from '../../../src/prober/round.ts';
+import { listen } from '../../support/aws/listen.ts';
+import { makeCertificate } from '../../support/members/certificate.ts';
+import { createMember, type Told } from '../../support/members/client-member.ts';
+import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { fleetAt } from '../../support/members/members.ts';
+
+const endings: (() => void)[] = [];
+afterEach(() => {
+  for (const end of endings.splice(0)) end();
+});
+
+const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).padStart(12, '0')}`;
+const SELF = { host: '127.0.0.1', uuid: uuidOf(1) };
+const OTHERS = [2, 3].map((n) => ({ host: `10.0.0.${n}`, uuid: uuidOf(n) }));
+const WELL: Told = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
+
+/**
+ * A member whose REST API is off.
+ * @param certificate it speaks TLS alone
+ * @returns its fleet, and what it was asked by REST
+ */
+const start = async (told: Told, certificate?: SecureContextOptions): Promise<{ fleet: Fleet; asked: string[] }> => {
+  const sockets = new Set<Socket>();
+  const asked: string[] = [];
+  const speakAsMember = createMember(told);
+  const serve = (socket: Socket): void => {
+    sockets.add(socket);
+    socket.on('error', () => undefined);
+    socket.once('data', (chunk: Buffer) => {
+      if (chunk.toString('latin1', 0, 3) === 'CP2') return speakAsMember(socket, chunk);
+      asked.push(chunk.toString('latin1').split(' HTTP/')[0] ?? '');
+      socket.destroy();
+    });
+  };
+  const server = certificate === undefined ? createServer(serve) : createSecure(certificate, serve);
+  const port = await listen(server);
+  const plain = fleetAt(port, { application: null });
+  const fleet = { ...plain, member: { ...plain.member, canary: 'm' } };
+  endings.push(() => {
+    witnessesOf(fleet).close();
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  return { fleet, asked };
+};
+
+/** As the controller reads it. */
+const see = async (
+  fleet: Fleet,
+  questions: Partial<ExtraProbes> = {},
+  known?: ProbeRequest['known'],
+): Promise<ProbeResponses> => {
+  const request = {
+    fleet: fleet.name,
+    side: 'blue' as const,
+    nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
+    balancerAddresses: [],
+    probeDeadlineMs: 5_000,
+    questions: { ...NO_QUESTIONS, ...questions },
+    ...(known && { known }),
+  };
+  const reply = readReply(JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))));
+  if (!reply.ok) throw new Error(reply.error);
+  const sight = 'sights' in reply.value ? reply.value.sights['i-1'] : undefined;
+  if (sight === undefined) throw new Error(JSON.stringify(reply.value));
+  return sight;
+};
+
+describe('a member whose REST API is off', () => {
+  it('tells a client its state and list, and is asked its canary', async () => {
+    const { fleet } = await start(WELL);
+    expect(await see(fleet)).toMatchObject({
+      tcp: { answer: 'ok' },
+      health: { answer: 'wrong', cause: 'closed' },
+      client: {
+        health: {
+          answer: 'ok',
+          value: { nodeState: 'ACTIVE', clusterState: 'ACTIVE', clusterSize: 3 },
+        },
+        view: {
+          answer: 'ok',
+          value: { members: [{ address: '127.0.0.1', uuid: SELF.uuid }, {}, {}] },
+        },
+      },
+      canary: { answer: 'ok', partition: 0 },
+    });
+  });
+
+  it('and that speaks TLS alone tells the same', async ({ skip }) => {
+    const certificate = makeCertificate();
+    if (certificate === null) return skip('openssl makes no certificate here');
+    const { fleet, asked } = await start(WELL, certificate);
+    expect(await see(fleet)).toMatchObject({
+      health: { answer: 'wrong', cause: 'closed' },
+      client: { health: { answer: 'ok' }, view: { answer: 'ok' } },
+      canary: { answer: 'ok' },
+    });
+    expect(asked).toEqual([]);
+  });
+
+  it('is asked by REST twice and no more, but before an act', async () => {
+    const { fleet, asked } = await start(WELL);
+    for (let turn = 0; turn < 5; turn += 1) {
+      expect(await see(fleet)).toMatchObject({
+        health: { cause: 'closed' },
+        client: { health: { answer: 'ok' } },
+      });
+    }
+    expect(asked).toEqual(['HEAD /hazelcast/health', 'HEAD /hazelcast/health']);
+    await see(fleet, { isLast: true });
+    expect(asked).toHaveLength(3);
+  });
+
+  it('and that had to take the next port is asked there alike, its canary too', async () => {
+    const { fleet, asked } = await start(WELL);
+    const port = fleet.member.port - 1;
+    const moved = { ...fleet, member: { ...fleet.member, port } };
+    endings.push(() => witnessesOf(moved).close());
+    let known: ProbeRequest['known'];
+    for (let turn = 0; turn < 5; turn += 1) {
+      const sight = await see(moved, { turn }, known);
+      expect(sight).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });
+      const { answered } = findingsOf({ 'i-1': sight }, known ?? {})['i-1']!;
+      known = { 'i-1': { answered: { ...answered, port: port + 1 }, processMs: null } };
+    }
+    expect(asked).toHaveLength(2);
+  });
+
+  it.each([
+    [0, true],
+    [3, false],
+  ])('tells that %i migrations are left, and how old that may be', async (migrations, value) => {
+    const { fleet } = await start({ ...WELL, migrations });
+    const { safe } = await see(fleet, { safety: true });
+    expect(safe).toMatchObject({ answer: 'ok', value });
+    expect(safe?.tookMs).toBeGreaterThanOrEqual(5_000);
+  });
+
+  it('tells the state in which people have put the cluster', async () => {
+    const { fleet } = await start({ ...WELL, state: 2 });
+    expect(await see(fleet)).toMatchObject({
+      client: { health: { value: { clusterState: 'FROZEN' } } },
+    });
+  });
+
+  it.each([
+    [1, /set member\.cluster in the fleets file/],
+    [3, /keep clients out/],
+  ])('and that lets no client in (%i) is told with its remedy', async (status, remedy) => {
+    const { fleet } = await start({ ...WELL, status });
+    expect(await see(fleet)).toMatchObject({
+      client: {
+        isUnwelcome: true,
+        health: { answer: 'wrong', detail: expect.stringMatching(remedy) },
+      },
+      canary: { answer: 'none', why: 'notConnected' },
+    });
+  });
+
+  it.each([2_000, 10_000])('and lists %i members has a list that is too long', async (count) => {
+    const many = Array.from({ length: count }, (_, n) => ({
+      host: `10.1.${n >> 8}.${n & 255}`,
+      uuid: uuidOf(n + 10),
+    }));
+    const { fleet } = await start({ uuid: SELF.uuid, members: [SELF, ...many] });
+    expect(await see(fleet)).toMatchObject({
+      client: { view: { answer: 'wrong', cause: 'tooLarge' } },
+    });
+  });
+
+  it('and is not on its own list tells no name of itself', async () => {
+    const { fleet } = await start({ uuid: SELF.uuid, members: OTHERS });
+    const { client } = await see(fleet);
+    expect(client).toMatchObject({ view: { value: { members: [{}, {}] } } });
+    expect(client).not.toHaveProperty('names');
+  });
+
+  it('and lists host names tells by which name it goes', async () => {
+    const members = [1, 2, 3].map((n) => ({ host: `node${n}.internal`, uuid: uuidOf(n) }));
+    const { fleet } = await start({ uuid: SELF.uuid, members });
+    expect((await see(fleet)).client?.names).toEqual({
+      self: uuidOf(1),
+      members: [uuidOf(1), uuidOf(2), uuidOf(3)],
+      host: 'node1.internal',
+    });
+  });
+});

@@ -1,0 +1,163 @@
+/** Members that had to take the next port, because theirs was still held: by way of looks. */
+import { afterEach, describe, expect, it } from 'vitest';
+import type { ProbeRequest } from '../../../src/controller/ports.ts';
+import type { MemberProbeHistory } from '../../../src/core/model/observed/probes.ts';
+import type { ResponsesByMember } from '../../../src/prober/evaluate/responses.ts';
+import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { probeRound } from '../../../src/prober/round.ts';
+import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { fleetAt, healthy, type Manners, Nodes } from '../../support/members/members.ts';
+
+const nodes = new Nodes();
+afterEach(async () => {
+  await nodes.stop();
+});
+
+const FIRST = '127.41.0.1';
+const SECOND = '127.41.0.2';
+const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).padStart(12, '0')}`;
+
+/** A member that works, and lists itself and the second one on these ports. */
+const listing =
+  (own: number, other: number, [first, second]: readonly [string, string] = [FIRST, SECOND]): Manners =>
+  (socket, head) => {
+    if (!head.startsWith('GET /hazelcast/rest/cluster')) return healthy(socket, head);
+    const members = [
+      { address: `[${first}]:${own}`, uuid: uuidOf(1), localMember: true },
+      { address: `[${second}]:${other}`, uuid: uuidOf(2), localMember: false },
+    ];
+    const body = JSON.stringify({ members });
+    socket.end(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
+  };
+
+interface More extends Pick<ProbeRequest, 'known'> {
+  readonly deadlineMs?: number;
+  readonly application?: number;
+}
+
+const see = async (port: number, more: More = {}): Promise<ResponsesByMember> => {
+  const { known, deadlineMs = 5_000, application = port } = more;
+  const request = {
+    fleet: 'shop',
+    side: 'blue' as const,
+    nodes: [
+      { instanceId: 'i-1', address: FIRST },
+      { instanceId: 'i-2', address: SECOND },
+    ],
+    balancerAddresses: [],
+    probeDeadlineMs: deadlineMs,
+    questions: NO_QUESTIONS,
+    ...(known && { known }),
+  };
+  const fleet = fleetAt(port, { application: { port: application, path: '/check' } });
+  const reply = await probeRound(fleet, request, new AbortController().signal);
+  if ('failed' in reply) throw new Error(reply.failed);
+  return reply.sights;
+};
+
+describe('a member that does not answer on its usual port', () => {
+  it.each([
+    ['on the next one by its peer', 5701, 5702, 1],
+    ['on the next one by a peer whose clients have a port of their own', 6701, 6702, 1],
+    ['on the usual one', 5701, 5701, null],
+  ])('and is listed %s', async (_name, own, other, moved) => {
+    const { port } = await nodes.start(listing(own, other), { address: FIRST });
+    const sight = (await see(port))['i-2'];
+    expect(sight?.health).toMatchObject({ cause: 'refused' });
+    expect(sight?.shut).toEqual(moved === null ? undefined : { port: port + moved, by: 'peers' });
+  });
+});
+
+describe.each([
+  ['host names', ['node1.internal', 'node2.internal']],
+  ['public addresses', ['54.0.0.1', '54.0.0.2']],
+] as const)('a member that moved, in a cluster that lists %s', (_name, hosts) => {
+  const known = (listedAs: string): MemberProbeHistory => ({
+    answered: { health: false, view: false },
+    processMs: 9,
+    listedAs,
+  });
+  const [first, second] = hosts;
+
+  it('is known by the one at which its last process listed itself', async () => {
+    const { port } = await nodes.start(listing(5701, 5702, hosts), { address: FIRST });
+    const sights = await see(port, { known: { 'i-1': known(first), 'i-2': known(second) } });
+    const shut = { port: port + 1, by: 'peers', uuid: uuidOf(2) };
+    expect(sights['i-2']?.shut).toEqual(shut);
+    const { 'i-1': told, 'i-2': moved } = findingsOf(sights, {});
+    expect([told?.listedAs, moved?.self]).toEqual([first, uuidOf(2)]);
+  });
+
+  it('is not known by one that two nodes claim', async () => {
+    const { port } = await nodes.start(listing(5701, 5702, hosts), { address: FIRST });
+    const sights = await see(port, { known: { 'i-1': known(second), 'i-2': known(second) } });
+    expect(sights['i-2']).not.toHaveProperty('shut');
+  });
+});
+
+it('tells that a member may be there that refuses us, where its application answers', async () => {
+  const { port } = await nodes.closed();
+  const application = await nodes.start(healthy, { address: SECOND });
+  const sights = await see(port, { application: application.port });
+  expect(sights['i-2']?.shut).toEqual({ port, by: 'application' });
+  expect(sights['i-1']).not.toHaveProperty('shut');
+});
+
+describe.each<[string, Manners]>([
+  ['closes connections', (socket) => void socket.destroy()],
+  ['says nothing', () => undefined],
+])('where what has the usual port %s', (_name, manners) => {
+  it.each([
+    ['is followed to the port on which its peers list it', 1, 1, true],
+    ['is not mistaken for a neighbour', 0, 1, false],
+    ['is not followed to a port where none of the fleet can be', 20, 20, false],
+  ])('a member %s', async (_what, listed, listening, isFollowed) => {
+    const { port } = await nodes.start(listing(5701, 5701 + listed), { address: FIRST });
+    await nodes.start(manners, { address: SECOND, port });
+    const other = await nodes.start(healthy, { address: SECOND, port: port + listening });
+    await see(port, { deadlineMs: 1_000 });
+    const sights = await see(port, { deadlineMs: 1_000 });
+    expect(sights['i-2']?.port).toBe(isFollowed ? other.port : undefined);
+  });
+});
+
+describe('a member that was found on the next port', () => {
+  const knownFrom = (sights: ResponsesByMember): Record<string, MemberProbeHistory> =>
+    Object.fromEntries(
+      Object.entries(findingsOf(sights, {})).map(([id, { answered }]) => [id, { answered, processMs: null }]),
+    );
+
+  it('may answer slowly, is asked there from then on, and its silence is silence', async () => {
+    const { port } = await nodes.start(listing(5701, 5702), { address: FIRST });
+    let isHanging = false;
+    const second = await nodes.start(
+      (socket, head) => void (isHanging || setTimeout(() => healthy(socket, head), 150)),
+      { address: SECOND, port: port + 1 },
+    );
+    const found = await see(port);
+    expect(found['i-2']).toMatchObject({ health: { answer: 'ok' }, port: second.port });
+    isHanging = true;
+    const sights = await see(port, { known: knownFrom(found), deadlineMs: 300 });
+    expect(sights['i-2']).toMatchObject({ health: { answer: 'silent' }, port: second.port });
+    expect(sights['i-2']).not.toHaveProperty('shut');
+  });
+
+  it('and is back on its usual one is asked there again', async () => {
+    const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
+    await nodes.start(healthy, { address: SECOND, port });
+    const known = {
+      'i-2': { answered: { health: true, view: true, port: port + 1 }, processMs: 9 },
+    };
+    const sights = await see(port, { known });
+    expect(sights['i-2']).toMatchObject({ health: { answer: 'ok' } });
+    expect(findingsOf(sights, known)['i-2']?.answered.port).toBe(0);
+  });
+
+  it('is asked on no port where none of the fleet can be', async () => {
+    const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
+    const elsewhere = await nodes.start(healthy, { address: SECOND, port: port + 20 });
+    const answered = { health: true, view: true, port: elsewhere.port };
+    await see(port, { known: { 'i-2': { answered, processMs: 9 } } });
+    expect(elsewhere.requests.filter((each) => each.includes('hazelcast'))).toEqual([]);
+  });
+});

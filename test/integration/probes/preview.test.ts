@@ -1,0 +1,160 @@
+/** The call through the load balancer to the side in preview, by the prober itself and by way of Lambda. */
+import { createServer } from 'node:https';
+import { afterEach, describe, expect, it } from 'vitest';
+import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
+import type { Fleet } from '../../../src/config/fleet.ts';
+import { preview } from '../../../src/prober/preview.ts';
+import { readRequest } from '../../../src/prober/protocol.ts';
+import { type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/lambda-endpoint.ts';
+import { listen } from '../../support/aws/listen.ts';
+import { makeCertificate } from '../../support/members/certificate.ts';
+import { fleetAt, Nodes } from '../../support/members/members.ts';
+
+const nodes = new Nodes();
+let endpoint: LambdaEndpoint | null = null;
+afterEach(async () => {
+  await nodes.stop();
+  await endpoint?.stop();
+  endpoint = null;
+});
+
+const fleetWith = (port: number, more: Partial<Fleet> = {}): Fleet =>
+  fleetAt(1, {
+    application: { port: 1, path: '/check' },
+    routing: { kind: 'application', arn: 'arn', port, isSecure: false },
+    ...more,
+  });
+
+const verifying = (port: number, verify: { path?: string; host?: string; status?: number }): Fleet =>
+  fleetWith(port, { routing: { kind: 'application', arn: 'arn', port, isSecure: false, verify } });
+
+const call = async (fleet: Fleet, balancerAddresses: readonly string[] = ['127.0.0.1']) => {
+  const request = { fleet: fleet.name, balancerAddresses, deadlineMs: 1_000 };
+  return await preview(fleet, request, new AbortController().signal);
+};
+
+/** A load balancer with a rule for our header: what has none goes to the old side, which fails. */
+const balancer = async (status: number) => {
+  const heads: string[] = [];
+  const node = await nodes.start((socket, head) => {
+    heads.push(head);
+    const isLed = /^x-quorate-preview: shop\r$/im.test(head);
+    socket.end(`HTTP/1.1 ${isLed ? status : 503} Whatever\r\ncontent-length: 0\r\n\r\n`);
+  });
+  return { ...node, heads };
+};
+
+describe('a call of the side in preview', () => {
+  it("is one GET of the application's path with the header, at the listener's port", async () => {
+    const node = await balancer(200);
+    expect(await call(fleetWith(node.port))).toMatchObject({ answer: 'ok' });
+    expect(node.requests).toEqual(['GET /check']);
+  });
+
+  it('is wrong when the new side answers badly', async () => {
+    const node = await balancer(502);
+    const reply = await call(fleetWith(node.port));
+    expect(reply).toMatchObject({ answer: 'wrong', detail: '127.0.0.1: HTTP 502' });
+  });
+
+  it('has a User-Agent, and the path and host of routing.verify', async () => {
+    const node = await balancer(200);
+    await call(verifying(node.port, { path: '/ping?deep=1', host: 'shop.example.com' }));
+    expect(node.requests).toEqual(['GET /ping?deep=1']);
+    expect(node.heads[0]).toMatch(/^user-agent: Quorate\r$/im);
+    expect(node.heads[0]?.match(/^host: .*/gim)).toEqual(['host: shop.example.com']);
+  });
+
+  it.each([
+    [302, { answer: 'ok' }],
+    [200, { answer: 'wrong', status: 200 }],
+    [403, { answer: 'wrong', status: 403 }],
+  ])('expects only the status of routing.verify: %i', async (status, reply) => {
+    const node = await balancer(status);
+    expect(await call(verifying(node.port, { status: 302 }))).toMatchObject(reply);
+  });
+
+  it('accepts a page of any size', async () => {
+    const page = 'x'.repeat(200_000);
+    const node = await nodes.start((socket) =>
+      socket.end(`HTTP/1.1 200 OK\r\ncontent-length: ${page.length}\r\n\r\n${page}`),
+    );
+    expect(await call(fleetWith(node.port))).toMatchObject({ answer: 'ok' });
+  });
+
+  it('reports a 5xx from one address rather than a 403 from another', async () => {
+    const statuses = [403, 503, 403];
+    const node = await nodes.start((socket) =>
+      socket.end(`HTTP/1.1 ${statuses.shift()} No\r\ncontent-length: 0\r\n\r\n`),
+    );
+    const addresses = ['127.0.0.1', '127.0.0.1', '127.0.0.1'];
+    expect(await call(fleetWith(node.port), addresses)).toMatchObject({ status: 503 });
+  });
+
+  it('is silent without an answer', async () => {
+    const node = await nodes.start(() => undefined);
+    expect(await call(fleetWith(node.port))).toMatchObject({ answer: 'silent' });
+  });
+
+  it('is good when one of the addresses is, and never goes to one that is not allowed', async () => {
+    const node = await balancer(200);
+    const fleet = fleetWith(node.port, { networks: ['127.0.0.0/24'] });
+    const addresses = ['127.9.9.9', '127.0.0.9', '127.0.0.1'];
+    expect(await call(fleet, addresses)).toMatchObject({ answer: 'ok' });
+    expect(await call(fleet, ['127.9.9.9'])).toMatchObject({
+      answer: 'wrong',
+      detail: expect.stringContaining('networks'),
+    });
+  });
+
+  it('is not made for a fleet without routing', async () => {
+    expect(await call(fleetAt(1))).toMatchObject({ answer: 'wrong' });
+  });
+
+  it('takes any certificate over TLS, because it asks an address', async (context) => {
+    const certificate = makeCertificate();
+    if (certificate === null) return context.skip('openssl makes no certificate here');
+    const server = createServer(certificate, ({ headers }, response) =>
+      response.writeHead(headers['x-quorate-preview'] === 'shop' ? 200 : 503).end(),
+    );
+    const port = await listen(server);
+    const routing = { kind: 'application' as const, arn: 'arn', port, isSecure: true };
+    expect(await call(fleetWith(1, { routing }))).toMatchObject({ answer: 'ok' });
+    server.closeAllConnections();
+    server.close();
+  });
+});
+
+describe('by way of Lambda', () => {
+  const ask = async (onInvoke: Parameters<typeof lambdaEndpoint>[0]) => {
+    endpoint = await lambdaEndpoint(onInvoke);
+    const request = { fleet: 'shop', balancerAddresses: ['10.0.9.1'], deadlineMs: 100 };
+    const observer = lambdaProber('probe-a', endpoint.client);
+    return await observer.preview(request, new AbortController().signal);
+  };
+
+  it('asks what the prober understands, and tells its answer under its name', async () => {
+    const reply = await ask(({ returns }) => returns({ answer: 'ok', detail: 'well' }));
+    expect(reply).toEqual({ observer: 'probe-a', answer: 'ok', detail: 'well' });
+    expect(readRequest(endpoint?.invocations[0]?.request)).toEqual({
+      ok: true,
+      value: {
+        preview: { fleet: 'shop', balancerAddresses: ['10.0.9.1'], deadlineMs: 100 },
+      },
+    });
+  });
+
+  it('passes the status of a wrong response on', async () => {
+    const refused = { answer: 'wrong', detail: 'HTTP 403', status: 403 };
+    expect(await ask(({ returns }) => returns(refused))).toMatchObject(refused);
+  });
+
+  it.each<[string, Parameters<typeof lambdaEndpoint>[0]]>([
+    ['no sense', ({ returns }) => returns({ answer: 'maybe' })],
+    ['a refusal', ({ returns }) => returns({ failed: 'it knows no such fleet' })],
+    ['nothing', () => undefined],
+    ['an error of Lambda', ({ response }) => refuse(response, 429, 'TooManyRequestsException')],
+  ])('%s is silence', async (_, onInvoke) => {
+    expect(await ask(onInvoke)).toMatchObject({ observer: 'probe-a', answer: 'silent' });
+  });
+});

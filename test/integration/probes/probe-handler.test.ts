@@ -1,0 +1,117 @@
+/** The prober as it is deployed: bundled with its fleets, imported, asked. */
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, relative } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
+import { putFleets } from '../../../src/deploy/watched-fleets.ts';
+import { readReply } from '../../../src/prober/protocol.ts';
+import { type Bundle, bundle } from '../../../tools/bundle.ts';
+import { lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
+import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { fleetAt, floods, healthy, type Node, Nodes } from '../../support/members/members.ts';
+
+type Handler = (event: unknown) => Promise<unknown>;
+
+const nodes = new Nodes();
+const perTest = new Nodes();
+let folder = '';
+let node: Node;
+let handler: Handler;
+let built: Bundle;
+
+beforeAll(async () => {
+  node = await nodes.start(healthy);
+  folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));
+  built = (await bundle(['probe'], folder))[0]!;
+  await putFleets({ source: 'test.yml', path: '', sha256: '', fleets: [fleetAt(node.port)] }, folder);
+  const outfile = join(folder, 'probe/index.js');
+  ({ handler } = (await import(pathToFileURL(outfile).href)) as { handler: Handler });
+});
+afterEach(async () => {
+  await perTest.stop();
+});
+afterAll(async () => {
+  await nodes.stop();
+  await rm(folder, { recursive: true, force: true });
+});
+
+const request = (more: object = {}) => ({
+  fleet: 'shop',
+  side: 'blue' as const,
+  nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
+  balancerAddresses: [],
+  probeDeadlineMs: 5_000,
+  questions: NO_QUESTIONS,
+  ...more,
+});
+
+describe('the deployed prober', () => {
+  it('answers with what it saw, in a form that the controller accepts', async () => {
+    const reply = JSON.parse(JSON.stringify(await handler(request()))) as unknown;
+    expect(reply).toMatchObject({
+      sighted: true,
+      sights: { 'i-1': { health: { answer: 'ok' }, view: { answer: 'ok' } } },
+      refused: [],
+    });
+    expect(readReply(reply)).toEqual({ ok: true, value: reply });
+  });
+
+  it('carries no AWS client: it has no rights to use one with', () => {
+    const inputs = built.modules.map((path) => relative('.', path));
+    expect(inputs).toContain('src/prober/probe-instance.ts');
+    expect(inputs.filter((input) => /@aws-sdk|@smithy|src\/aws/.test(input))).toEqual([]);
+  });
+
+  it('refuses what is not its closed question', async () => {
+    const reply = await handler(request({ port: 22 }));
+    expect(reply).toEqual({ failed: expect.stringMatching(/^it refused the request: /) });
+    expect(await handler(null)).toEqual({ failed: expect.stringMatching(/refused/) });
+  });
+
+  it('knows the fleets that it was packaged with and no other', async () => {
+    expect(await handler(request({ fleet: 'other' }))).toEqual({
+      failed: 'its fleets (test.yml) have no other: deploy it again',
+    });
+  });
+
+  it('is heard by the controller through Lambda, a hostile node included', async () => {
+    const hostile = await perTest.start(floods('', '\x1b[2J\xff'.repeat(1_000)), {
+      address: '127.0.0.2',
+      port: node.port,
+    });
+    const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
+    const round = await lambdaProber('probe-a', lambda.client).look(
+      {
+        ...request(),
+        nodes: [
+          { instanceId: 'i-1', address: node.address },
+          { instanceId: 'i-2', address: hostile.address },
+        ],
+      },
+      new AbortController().signal,
+    );
+    await lambda.stop();
+    expect(round).toMatchObject({
+      observer: 'probe-a',
+      sighted: true,
+      sights: {
+        'i-1': { health: { answer: 'ok' } },
+        'i-2': { tcp: { answer: 'ok' }, health: { answer: 'wrong', cause: 'garbage' } },
+      },
+    });
+  });
+
+  it('judges its rounds once the controller knows that it can', async () => {
+    const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
+    const observer = lambdaProber('probe-a', lambda.client);
+    const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };
+    const look = async () => await observer.look(request({ known }), new AbortController().signal);
+    expect(await look()).toMatchObject({ sights: { 'i-1': { health: { answer: 'ok' } } } });
+    expect(await look()).toMatchObject({
+      findings: { 'i-1': { judgement: { says: 'works' }, members: [{}, {}, {}] } },
+    });
+    await lambda.stop();
+  });
+});

@@ -1,0 +1,196 @@
+/** Prober and controller of neighbouring versions: a deploy runs both for minutes, and so does a way back. */
+import { afterEach, describe, expect, inject, it } from 'vitest';
+import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
+import type { ProbeRequest } from '../../../src/controller/ports.ts';
+import type { MemberProbeHistory } from '../../../src/core/model/observed/probes.ts';
+import type { ResponsesByMember } from '../../../src/prober/evaluate/responses.ts';
+import { findingsOf, judgedRound } from '../../../src/prober/evaluate/results.ts';
+import { evaluatedRound } from '../../../src/prober/evaluated-round.ts';
+import { REFUSED, readReply, readRequest } from '../../../src/prober/protocol.ts';
+import { packedReply, readJudged } from '../../../src/prober/protocol-results.ts';
+import { hasFirstVersion, wireOfFirstVersion } from '../../simulation/failover/first-version.ts';
+import { type LambdaEndpoint, lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
+import * as w from '../../support/core/world.ts';
+import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { fleetAt, healthy, Nodes } from '../../support/members/members.ts';
+
+const nodes = new Nodes();
+let endpoint: LambdaEndpoint | null = null;
+afterEach(async () => {
+  await endpoint?.stop();
+  endpoint = null;
+  await nodes.stop();
+});
+
+const uuid = (n: number): string => `00000000-0000-4000-8000-00000000000${n}`;
+const lists = (...members: number[]) =>
+  ({
+    answer: 'ok',
+    value: { members: members.map((n) => ({ address: w.addressOf(n), uuid: uuid(n) })) },
+    tookMs: 3,
+  }) as const;
+const well = { ...w.works(), view: lists(1, 2, 3) };
+const HEARD: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
+const KNOWN = { 'i-1': HEARD, 'i-2': HEARD, 'i-3': HEARD, 'i-4': HEARD };
+
+/** One of each kind that is judged in a way of its own. */
+const SIGHTS: ResponsesByMember = {
+  'i-1': { ...well, canary: { answer: 'ok', partition: 3, tookMs: 2 } },
+  'i-2': { ...well, canary: { answer: 'silent', partition: 7, forMs: 900 } },
+  'i-3': w.zombie,
+  'i-4': w.hung,
+  'i-5': { ...w.zombie, application: well.application },
+  'i-6': {
+    ...well,
+    names: { self: uuid(6), members: [uuid(6), uuid(1)], neighbours: [uuid(1)] },
+    port: 5702,
+  },
+  'i-7': w.killed,
+  'i-8': w.vanished,
+};
+const REST = { sighted: true, crossings: [], refused: [] };
+
+const requestOf = (ids: readonly string[], address = '10.0.0.1'): ProbeRequest => ({
+  fleet: 'shop',
+  side: 'blue',
+  nodes: ids.map((instanceId) => ({ instanceId, address })),
+  balancerAddresses: [],
+  probeDeadlineMs: 1_000,
+  questions: NO_QUESTIONS,
+  known: KNOWN,
+});
+
+describe('findings', () => {
+  const findings = findingsOf(SIGHTS, KNOWN);
+  const sent = packedReply({ ...REST, findings });
+
+  it('arrive as they were sent, and equal lists travel once', () => {
+    expect(readJudged(JSON.parse(JSON.stringify(sent)))).toEqual({
+      ok: true,
+      value: { ...REST, findings },
+    });
+    expect(sent.lists).toHaveLength(2);
+  });
+
+  it('are refused when they name a list that is not there', () => {
+    expect(readJudged({ ...sent, lists: [] })).toMatchObject({ ok: false });
+  });
+});
+
+/** A prober of today's version, or as the first version was. */
+const startProber = async (isOld: () => boolean) => {
+  const first = hasFirstVersion ? await wireOfFirstVersion(inject('scratch')) : null;
+  const asked: unknown[] = [];
+  endpoint = await lambdaEndpoint(({ request, returns }) => {
+    asked.push(request);
+    const read = isOld() ? (first?.readRequest ?? readRequest)(request) : readRequest(request);
+    if (!read.ok) returns({ failed: `${REFUSED}: ${read.error}` });
+    else if (isOld()) returns({ ...REST, sights: SIGHTS });
+    else if ('known' in request) returns(packedReply({ ...REST, findings: findingsOf(SIGHTS, KNOWN) }));
+    else returns({ ...REST, sights: SIGHTS, judges: true });
+  });
+  const observer = lambdaProber('probe-a', endpoint.client);
+  const look = async () => {
+    const round = await observer.look(requestOf(Object.keys(SIGHTS)), new AbortController().signal);
+    return { isRaw: 'sights' in round, round: judgedRound(round, KNOWN) };
+  };
+  return { asked, look };
+};
+
+const EXPECTED = {
+  observer: 'probe-a',
+  sighted: true,
+  crossings: [],
+  findings: findingsOf(SIGHTS, KNOWN),
+};
+
+describe('a controller', () => {
+  it('lets a prober judge from the second round on, and hears the same', async () => {
+    const { look } = await startProber(() => false);
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(await look()).toEqual({ isRaw: false, round: EXPECTED });
+  });
+
+  it.runIf(hasFirstVersion)('judges itself for a prober of the first version', async () => {
+    const { look, asked } = await startProber(() => true);
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(asked).toHaveLength(2);
+  });
+
+  it.runIf(hasFirstVersion)('loses no round when its prober is set back to the first version', async () => {
+    let isOld = false;
+    const { look, asked } = await startProber(() => isOld);
+    await look();
+    await look();
+    isOld = true;
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
+    expect(asked).toHaveLength(5);
+  });
+});
+
+describe('unserved data', () => {
+  const unserved = { share: 0.25, cause: 'outsideOwner', names: ['10.0.9.9'] } as const;
+  const raw = { ...REST, sights: SIGHTS, judges: true };
+  const roundOf = async (count: number, replyTo: (request: ProbeRequest) => unknown) => {
+    endpoint = await lambdaEndpoint(({ request, returns }) => returns(replyTo(request)));
+    const ids = Array.from({ length: count }, (_, n) => `i-${n}`);
+    const observer = lambdaProber('probe-a', endpoint.client);
+    return judgedRound(await observer.look(requestOf(ids), new AbortController().signal), KNOWN);
+  };
+
+  it.each([
+    ['raw', { ...raw, unserved }],
+    ['judged', packedReply({ ...REST, unserved, findings: findingsOf(SIGHTS, KNOWN) })],
+  ])('of a %s round reaches the core unchanged', async (_kind, reply) => {
+    expect(await roundOf(9, () => reply)).toEqual({ ...EXPECTED, unserved });
+  });
+
+  it.runIf(hasFirstVersion)('is ignored by a controller of the first version', async () => {
+    const first = await wireOfFirstVersion(inject('scratch'));
+    const sights = { 'i-1': well };
+    const without = first.readReply({ ...REST, sights });
+    expect(without).toMatchObject({ ok: true });
+    expect(first.readReply({ ...REST, sights, unserved })).toEqual(without);
+  });
+
+  it.each([0, 1.5])('is refused with a share of %s', (share) => {
+    expect(readReply({ ...raw, unserved: { ...unserved, share } })).toMatchObject({ ok: false });
+  });
+
+  it.each([
+    ['a member of the other slice', ['10.0.0.2'], undefined, undefined],
+    ['a member of each other', ['10.0.0.2'], ['10.0.0.3'], undefined],
+    ['an outsider, and a member', ['10.0.0.2', '10.0.9.9'], ['10.0.9.9'], unserved],
+  ])('counts only outsiders when two slices name %s', async (_what, one, other, expected) => {
+    const round = await roundOf(60, ({ nodes: [node] }) => {
+      const names = node?.instanceId === 'i-0' ? one : other;
+      return { ...raw, unserved: names && { ...unserved, share: names.length / 4, names } };
+    });
+    expect(round).toMatchObject({ sighted: true });
+    expect('unserved' in round ? round.unserved : undefined).toEqual(expected);
+  });
+});
+
+describe('a prober', () => {
+  it('answers a controller that asks for no judgement with what it was answered', async () => {
+    const { address, port } = await nodes.start(healthy);
+    const { known: _, ...plain } = requestOf(['i-1'], address);
+    const { signal } = new AbortController();
+    const reply = JSON.parse(JSON.stringify(await evaluatedRound(fleetAt(port), plain, signal)));
+    expect(reply).toMatchObject({ judges: true, sights: { 'i-1': { health: { answer: 'ok' } } } });
+    const first = hasFirstVersion ? await wireOfFirstVersion(inject('scratch')) : { readReply };
+    expect(first.readReply(reply)).toMatchObject({ ok: true, value: { sighted: true } });
+  });
+
+  it('judges what real members answer when it is told what is known of them', async () => {
+    const { address, port } = await nodes.start(healthy);
+    const { signal } = new AbortController();
+    const reply = await evaluatedRound(fleetAt(port), requestOf(['i-1'], address), signal);
+    expect(readJudged(JSON.parse(JSON.stringify(reply)))).toMatchObject({
+      ok: true,
+      value: { findings: { 'i-1': { judgement: { says: 'works' }, cluster: { chosen: null } } } },
+    });
+  });
+});

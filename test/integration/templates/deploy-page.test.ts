@@ -1,0 +1,65 @@
+/** What the manual says of permissions, concurrency and cost is what is deployed. `WRITE=1` writes the cost anew. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { quorate } from '../../support/cli/cli.ts';
+import { packaged } from '../../support/package/packaged.ts';
+import { Template } from '../../support/package/template.ts';
+
+const PAGE = 'docs/cost.md';
+
+interface Reckoned {
+  readonly fleets: readonly { readonly kind: string; readonly usd: number }[];
+  /** All of it, what is there once included. */
+  readonly usd: number;
+}
+
+const page = (file: string = PAGE): string => readFileSync(file, 'utf8');
+
+describe('the manual', () => {
+  it.each([
+    ['watchful', 'example', 14.75, 15],
+    ['frugal', 'frugal', 1.2, 1.3],
+  ] as const)('shows what a %s fleet costs, which is within its goal', async (kind, fleets, goalUsd, inAllUsd) => {
+    const { out, fleetsFile } = packaged(fleets);
+    const template = join(out, 'cloudformation-template-update-stack.json');
+    const options = ['--cost', '--template', template] as const;
+    const told = await quorate('check', fleetsFile, ...options);
+    const json = await quorate('check', fleetsFile, ...options, '--json');
+
+    const { fleets: reckoned, usd } = JSON.parse(json.out) as Reckoned;
+    const [fleet] = reckoned;
+    expect(fleet?.kind).toBe(kind);
+    expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
+    // The first fleet pays for the deployment as well.
+    expect(usd).toBeLessThanOrEqual(inAllUsd);
+    const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
+    const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
+    if (process.env['WRITE'] === '1') {
+      writeFileSync(
+        PAGE,
+        page().replace(between, (_, head, foot) => `${head}${block}${foot}`),
+      );
+    }
+    // The page lists the items of one fleet, and gives only the total of the other.
+    expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
+  });
+
+  it('has a row for every statement of the roles', () => {
+    const sids = [
+      ...readFileSync('infra/stack/roles.yml', 'utf8').matchAll(/Sid: (\w+)/g),
+      ...readFileSync('infra/stack/standby.cjs', 'utf8').matchAll(/allow\(\s*'(\w+)'/g),
+    ].map(([, sid]) => sid);
+    expect(sids.length).toBeGreaterThan(10);
+    const security = page('docs/security.md');
+    expect(sids.filter((sid) => !new RegExp(`\\b${sid}\\b`).test(security))).toEqual([]);
+  });
+
+  it('says how many executions one fleet reserves', () => {
+    const reserved = new Template(packaged('example').out)
+      .ofType('AWS::Lambda::Function')
+      .map(({ Properties }) => Number(Properties['ReservedConcurrentExecutions'] ?? 0));
+    const sum = reserved.reduce((all, each) => all + each, 0);
+    expect(page('docs/deploy.md')).toContain(`reserve ${sum} for one fleet,`);
+  });
+});

@@ -1,0 +1,178 @@
+/** What the stack creates where the fleets file asks for it, and the policy of whoever deploys it. */
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { checkPattern, factsOf, hasKey } from '../../../lab/aws/iam/catalogue.ts';
+import { arnMatches } from '../../../lab/aws/iam/match.ts';
+import { readFleets } from '../../../src/config/read-fleets.ts';
+import { TYPE_GRANTS } from '../../../src/deploy/deployer-actions.ts';
+import type { PolicyDocument } from '../../../src/deploy/deployer-policy.ts';
+import { roleSizes } from '../../../src/deploy/role-sizes.ts';
+import { BOUNDARY, FLEETS } from '../../support/package/fleets.ts';
+import { packaged } from '../../support/package/packaged.ts';
+import { Template } from '../../support/package/template.ts';
+
+const GROUP = { 'Fn::GetAtt': ['ProbersSecurityGroup', 'GroupId'] };
+
+let out = '';
+let template: Template;
+let policy: PolicyDocument;
+
+beforeAll(() => {
+  ({ out } = packaged('plumbed'));
+  template = new Template(out);
+  policy = JSON.parse(readFileSync(join(out, 'deployer-policy.json'), 'utf8')) as PolicyDocument;
+});
+
+describe('the plumbing', () => {
+  it("grants the reading of metrics only if a fleet reads the load balancer's", () => {
+    const readersIn = (stack: Template): number =>
+      stack.ofType('AWS::IAM::Role').filter((role) => JSON.stringify(role).includes('cloudwatch:GetMetricData')).length;
+
+    expect(readersIn(template)).toBe(3);
+    expect(readersIn(new Template(packaged('frugal').out))).toBe(0);
+  });
+
+  it('opens each port once', () => {
+    const rules = template.ofType('AWS::EC2::SecurityGroupIngress').map((each) => each.Properties);
+
+    expect(rules.map((rule) => [rule['GroupId'], rule['FromPort'], rule['ToPort']])).toEqual([
+      ['sg-11111111', 5701, 5708],
+      ['sg-11111111', 8080, 8080],
+      ['sg-11111111', 9404, 9404],
+      ['sg-22222222', 443, 443],
+    ]);
+    for (const rule of rules) expect(rule['SourceSecurityGroupId']).toEqual(GROUP);
+  });
+
+  it('runs no function in the VPC before its rules exist, or after they are gone', () => {
+    const rules = Object.keys(template.resources).filter((id) => id.startsWith('Ingress'));
+    const inVpc = template.ofType('AWS::Lambda::Function').filter(({ Properties }) => 'VpcConfig' in Properties);
+
+    expect(inVpc).toHaveLength(3);
+    for (const each of inVpc) {
+      expect(each).toMatchObject({
+        DependsOn: expect.arrayContaining(rules),
+        Properties: { VpcConfig: { SecurityGroupIds: [GROUP] } },
+      });
+    }
+  });
+
+  it('gives every role the boundary, and subscribes the address', () => {
+    const roles = template.ofType('AWS::IAM::Role');
+
+    expect(new Set(roles.map(({ Properties }) => Properties['PermissionsBoundary']))).toEqual(new Set([BOUNDARY]));
+    expect(template.ofType('AWS::SNS::Subscription')).toMatchObject([
+      { Properties: { Protocol: 'email', Endpoint: 'ops@example.com' } },
+    ]);
+  });
+
+  it("lets the role of a watcher's session publish", () => {
+    const statement = JSON.stringify(template.propertiesOf('BusPolicy'));
+
+    expect(statement).toContain('"arn:aws:iam::123456789012:role/ops"');
+    expect(statement).not.toContain('assumed-role');
+  });
+
+  it('asks for no security group in the plain template', () => {
+    const file = join(out, 'cloudformation/template.json');
+
+    expect(readFileSync(file, 'utf8')).not.toContain('"SecurityGroup"');
+  });
+
+  it('is absent unless the fleets file asks for it', () => {
+    const text = readFileSync(new Template(packaged('one').out).file, 'utf8');
+
+    expect(text).not.toMatch(/AWS::EC2::SecurityGroup|PermissionsBoundary|AWS::SNS::Subscription/);
+  });
+
+  it.each([
+    ['', 'fleets.api.ingress: found no deploy.vpc'],
+    ['vpc: vpc-11111111\n  securityGroup: sg-33333333', 'allowed: one of the two'],
+  ])('needs a VPC and no security group of the team', (instead, problem) => {
+    const text = FLEETS.plumbed.text.replace('vpc: vpc-11111111', instead);
+
+    expect(() => readFleets(text, 'fleets.yml')).toThrow(problem);
+  });
+});
+
+describe("the deployer's policy", () => {
+  it('covers every type of resource, and none that is never deployed', () => {
+    const types = new Set(Object.values(template.resources).map(({ Type }) => Type));
+
+    expect([...types].toSorted()).toEqual(Object.keys(TYPE_GRANTS).toSorted());
+  });
+
+  it('names only actions that AWS knows, on resources and with keys that they have', async () => {
+    const problems: string[] = [];
+    for (const { Action, Resource, Condition } of policy.Statement) {
+      for (const action of Action) {
+        if (action.includes('*')) {
+          await checkPattern(action);
+          continue;
+        }
+        const facts = await factsOf(action);
+        const fits = Resource.includes('*')
+          ? facts.arns.length === 0
+          : Resource.some((arn) => facts.arns.some((known) => arnMatches(known, arn)));
+        const isTestable = Object.values(Condition ?? {})
+          .flatMap((keys: object) => Object.keys(keys))
+          .every((key) => key === 'aws:CalledViaFirst' || hasKey(facts, key.toLowerCase()));
+        if (!fits || !isTestable) problems.push(`${action} on ${Resource.join()}`);
+      }
+    }
+
+    expect(problems).toEqual([]);
+  });
+
+  it.each([
+    ['ec2:DeleteSecurityGroup', '"aws:ResourceTag/aws:cloudformation:stack-name":"quorate-prod"'],
+    ['events:UpdateApiDestination', ':api-destination/Slack-*"'],
+    ['events:UpdateConnection', ':connection/SlackKey-*"'],
+    ['secretsmanager:PutSecretValue', ':secret:events!connection/SlackKey-*"'],
+    ['events:PutPermission', '"aws:CalledViaFirst":"cloudformation.amazonaws.com"'],
+  ])('limits %s', (action, limit) => {
+    const statements = policy.Statement.filter(({ Action }) => Action.includes(action));
+
+    expect(statements.map((each) => JSON.stringify(each))).toEqual([expect.stringContaining(limit)]);
+  });
+
+  it('writes only roles with the boundary, opens only the named groups, and fits a role', () => {
+    const statementWith = (action: string) => policy.Statement.filter(({ Action }) => Action.includes(action));
+
+    expect(statementWith('iam:PutRolePolicy')).toMatchObject([
+      {
+        Resource: ['arn:aws:iam::123456789012:role/quorate-prod*'],
+        Condition: { StringEquals: { 'iam:PermissionsBoundary': BOUNDARY } },
+      },
+    ]);
+    const [opening] = statementWith('ec2:AuthorizeSecurityGroupIngress');
+    expect(opening?.Resource.map((arn) => arn.split(':').at(-1))).toEqual([
+      'security-group/sg-11111111',
+      'security-group/sg-22222222',
+      'security-group-rule/*',
+    ]);
+    expect(JSON.stringify(policy).length).toBeLessThanOrEqual(10_240);
+  });
+});
+
+it("counts a role's size with ARNs of their real length", () => {
+  const roleOn = (Resource: unknown) => ({
+    Type: 'AWS::IAM::Role',
+    Properties: { Policies: [{ PolicyDocument: { Resource } }] },
+  });
+  const sizes = roleSizes(
+    {
+      Logs: { Type: 'AWS::Logs::LogGroup', Properties: { LogGroupName: '/aws/lambda/probe' } },
+      Kill: { Type: 'AWS::SSM::Document', Properties: { Name: 'quorate-prod-kill-member' } },
+      Referring: roleOn([{ 'Fn::GetAtt': ['Logs', 'Arn'] }, { 'Fn::Sub': `document/\${Kill}` }]),
+      Literal: roleOn([
+        'arn:aws:logs:eu-central-1:123456789012:log-group:/aws/lambda/probe:*',
+        'document/quorate-prod-kill-member',
+      ]),
+    },
+    'eu-central-1',
+  );
+
+  expect(sizes.get('Referring')).toBe(sizes.get('Literal'));
+});

@@ -1,0 +1,44 @@
+/** The settings and the creation order that matter in a new account. */
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { earlyAlarms } from '../../../lab/aws/cloudformation/early-alarms.ts';
+import { LEAST_CONCURRENCY } from '../../../src/deploy/concurrency.ts';
+import { quorate } from '../../support/cli/cli.ts';
+import { packaged } from '../../support/package/packaged.ts';
+import { Template } from '../../support/package/template.ts';
+
+const valuesOf = (name: 'one' | 'trial', type: string, property: string): readonly unknown[] =>
+  new Template(packaged(name).out).ofType(type).map(({ Properties }) => Properties[property]);
+
+it.each(['one', 'frugal'] as const)('raises no alarm while the stack %s is created', (name) => {
+  const { file } = new Template(packaged(name).out);
+  const text = readFileSync(file, 'utf8');
+
+  expect(earlyAlarms(JSON.parse(text))).toEqual([]);
+  for (const guard of ['WarmUpConfiguration', 'DependsOn'])
+    expect(earlyAlarms(JSON.parse(text.replaceAll(guard, 'Removed')))).toEqual(['SilentAlarmApi']);
+});
+
+it('needs the concurrency that init names', () => {
+  const reserved = valuesOf('one', 'AWS::Lambda::Function', 'ReservedConcurrentExecutions');
+
+  expect(reserved.map(Number).reduce((sum, each) => sum + each, 100)).toBe(LEAST_CONCURRENCY);
+});
+
+it('reserves nothing for a trial, and check warns of it', async () => {
+  const reserved = valuesOf('trial', 'AWS::Lambda::Function', 'ReservedConcurrentExecutions');
+
+  expect(new Set(reserved)).toEqual(new Set([undefined]));
+  const { out } = await quorate('check', packaged('trial').fleetsFile);
+  expect(out).toContain('no concurrency is reserved');
+});
+
+it.each([
+  ['one', 192, 30],
+  ['trial', 320, 365],
+] as const)('takes memory and log retention from the fleets file %s', (name, memoryMb, days) => {
+  const watcher = new Template(packaged(name).out).propertiesOf('ScheduleLambdaFunction');
+
+  expect(watcher['MemorySize']).toBe(memoryMb);
+  expect(new Set(valuesOf(name, 'AWS::Logs::LogGroup', 'RetentionInDays'))).toEqual(new Set([days]));
+});

@@ -1,0 +1,72 @@
+/** What the manual shows of messages and commands is what is sent and printed. `WRITE=1` writes it anew. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { describe, expect, it } from 'vitest';
+import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
+import { statusOf } from '../../../src/views/status.ts';
+import { POLICY, play, quorate, type Scene, T0 } from '../../support/core/world.ts';
+import { HUNG, LOST, obeys, toldOf } from '../../support/messages.ts';
+
+const RUNBOOK = 'docs/runbook.md';
+const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
+const TELL = { ...POLICY, failover: 'tell' } as const;
+const MINUTE_MS = 60_000;
+
+/** With names as long as those of AWS. */
+const asOnAws = <T>(data: T): T =>
+  JSON.parse(
+    JSON.stringify(data)
+      .replaceAll(/(\b|\\n)i-([1-4])\b/g, '$1i-0a1b2c3d4e5f6000$2')
+      .replaceAll(/\b10\.0\.0\.([1-4])\b/g, '10.77.$1.4'),
+  );
+
+const expectShown = (file: string, name: string, text: string): void => {
+  const page = readFileSync(file, 'utf8');
+  const between = new RegExp(`(<!-- shown: ${name} -->\\n)[^]*?(<!-- /shown -->)`);
+  const block = `\`\`\`\n${text}\n\`\`\`\n`;
+  if (process.env['WRITE'] === '1') {
+    writeFileSync(
+      file,
+      page.replace(between, (_, head, foot) => `${head}${block}${foot}`),
+    );
+  }
+  expect(between.exec(readFileSync(file, 'utf8'))?.[0]).toContain(block);
+};
+
+describe('the messages', () => {
+  const expectSent = (name: string, told: Awaited<ReturnType<typeof toldOf>>): void =>
+    expectShown(
+      'docs/notifications.md',
+      name,
+      asOnAws(told)
+        .map(({ subject, text }) => `${subject}\n\n${text}`)
+        .join('\n\n\n'),
+    );
+
+  it('of an eviction are shown', async () => {
+    expectSent('eviction', await toldOf({ scene: HUNG, onAct: obeys }));
+  });
+
+  it('of a lost quorum are shown by their page', async () => {
+    const told = await toldOf({ scene: LOST, policy: { failover: 'tell' }, minutes: 2 });
+    const pages = told.filter(({ subject }) => subject.includes('needs you'));
+
+    expect(pages).toHaveLength(1);
+    expectSent('lost majority', pages);
+  });
+});
+
+describe('the status in the runbook', () => {
+  const rowOf = (scene: Scene) => {
+    const { state } = play([{ fromMs: T0 + 1_000, scene }], T0 + MINUTE_MS, {
+      state: quorate(),
+      policy: TELL,
+    }).at(-1)!;
+    return { version: 7, state, lease: null, watcher: null, pause: null, orders: [] };
+  };
+  const told = (fleet: string, scene: Scene) => statusOf(fleet, asOnAws(rowOf(scene)), T0 + MINUTE_MS + 1_000);
+
+  it('is what the command prints', () => {
+    const lines = statusLines(told('api', LOST), '--fleet api', TERMINAL);
+    expectShown(RUNBOOK, 'status of one', lines.join('\n'));
+  });
+});

@@ -1,0 +1,67 @@
+/** An operator can look up every name that Quorate prints: alert subjects, rules, conditions, steps and findings. */
+import { describe, expect, it } from 'vitest';
+import { KNOWN_FAILURES } from '../../../lab/user-judge/known-failures.ts';
+import { FAILOVER_PHASES } from '../../../src/core/model/stored/failover.ts';
+import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../../src/core/model/stored/group.ts';
+import { ruleName } from '../../../src/core/safety/names.ts';
+import { RULES } from '../../../src/doctor/audit/findings.ts';
+import { REMEDY_FINDINGS } from '../../../src/doctor/audit/remedies.ts';
+import { headingsOf, read, rowNamesIn, sectionOf } from './manual.ts';
+
+const RUNBOOK = 'docs/runbook.md';
+
+describe('the manual', () => {
+  it.each([
+    ['member condition', sectionOf(RUNBOOK, 'Member conditions'), namesOf(NODE_CONDITIONS)],
+    ['cluster condition', sectionOf(RUNBOOK, 'Cluster conditions'), namesOf(CLUSTER_CONDITIONS)],
+    ['failover step', sectionOf('docs/failover.md', 'Failover steps'), FAILOVER_PHASES],
+  ])('has a row for every %s, and no other', (_, section, names) => {
+    expect(rowNamesIn(section).toSorted()).toEqual([...names].toSorted());
+  });
+
+  it("states each of the judge's known failures as a limit, and no other", () => {
+    const stated = [...read('docs/notifications.md').matchAll(/<!--limit:([\w-]+)-->/g)];
+    expect(stated.map(([, id]) => id)).toEqual(KNOWN_FAILURES.map(({ id }) => id));
+  });
+
+  it('has a row for every audit finding', () => {
+    const rows = rowNamesIn(read('docs/audit.md'));
+    const names = [...RULES.map(({ name }) => name), ...Object.values(REMEDY_FINDINGS)];
+    expect(names.filter((name) => !rows.includes(name))).toEqual([]);
+  });
+
+  it('explains every safety rule under its name, and says what to do about it', () => {
+    const union = /type SafetyRuleId =([^;]+);/.exec(read('src/core/model/actions.ts'))?.[1] ?? '';
+    const rules = union.match(/I\d+/g) ?? [];
+    const safety = read('docs/safety.md').toLowerCase();
+
+    expect(rules.length).toBeGreaterThan(7);
+    expect(rules.filter((rule) => !safety.includes(ruleName(rule).toLowerCase()))).toEqual([]);
+    expect(headingsOf(RUNBOOK)).toEqual(expect.arrayContaining(rules));
+  });
+
+  it('indexes every alert whose subject is a fixed text', () => {
+    const subjects = [...read('src/views/message-texts.ts').matchAll(/title: '([^']+)'/g)];
+    const indexed = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)];
+    const missing = subjects
+      .map(([, subject = '']) => subject)
+      .filter((subject) => !indexed.some(([, words = '']) => subject.includes(words)));
+
+    expect(subjects.length).toBeGreaterThan(5);
+    expect(missing).toEqual([]);
+  });
+
+  it('lists no alert after a shorter text that also matches it', () => {
+    const texts = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)].map(([, text = '']) => text);
+    const hidden = texts.filter((text, n) => texts.slice(0, n).some((each) => text.includes(each)));
+
+    expect(hidden).toEqual([]);
+  });
+
+  it('says of every alert and alarm what it means and what to do', () => {
+    const entries = ['Alerts', 'Alarms'].flatMap((section) => sectionOf(RUNBOOK, section).split('\n### ').slice(1));
+    const incomplete = entries.filter((entry) => !/\*\*Meaning\.\*\*.*\*\*Do\.\*\*/s.test(entry));
+
+    expect(incomplete.map((entry) => entry.split('\n')[0])).toEqual(['Reminders']);
+  });
+});

@@ -1,0 +1,83 @@
+/** The controllers of earlier versions, built from the project's history: what they make of today's rows is played, not supposed. */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { mkdirSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build } from 'esbuild';
+import type { runLoop } from '../../../src/controller/loop.ts';
+import type { Row, StateStore } from '../../../src/controller/ports.ts';
+import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
+
+const COMMIT = '8934953';
+/** The last version whose code kept `inFlight` and `finishing` apart. */
+const PREVIOUS_COMMIT = 'af8930d';
+
+/** A shallow clone, or an archive without history, has none. */
+export const hasFirstVersion = spawnSync('git', ['cat-file', '-e', `${COMMIT}:src`]).status === 0;
+
+const COLUMNS = {
+  version: 1,
+  leaseHolder: null,
+  leaseUntilMs: null,
+  watcherId: null,
+  watcherSinceMs: null,
+  pause: null,
+  orders: null,
+};
+
+type Read = (fleet: string, columns: typeof COLUMNS & { readonly state: string }) => Row;
+
+const reread = (read: Read, text: string): Row['state'] => read('api', { ...COLUMNS, state: text }).state;
+
+/** All that one version gets of the other is the text of the row. */
+const asText = (store: StateStore, readFirst: Read, writeFirst: typeof textOfState): StateStore => ({
+  ...store,
+  load: async (fleet) => {
+    const row = await store.load(fleet);
+    return { ...row, state: row.state && reread(readFirst, textOfState(row.state)) };
+  },
+  save: async (fleet, write) => await store.save(fleet, { ...write, state: reread(rowOf, writeFirst(write.state))! }),
+});
+
+/** @param contents what is exported of its sources */
+const buildFirst = async (folder: string, contents: string, commit = COMMIT): Promise<string> => {
+  mkdirSync(folder, { recursive: true });
+  const archive = execFileSync('git', ['archive', commit, 'src'], { maxBuffer: 1e8 });
+  execFileSync('tar', ['-x', '-C', folder], { input: archive });
+  const outfile = join(folder, 'built.mjs');
+  await build({
+    stdin: { contents, resolveDir: folder },
+    bundle: true,
+    platform: 'node',
+    format: 'esm',
+    nodePaths: [resolve('node_modules')],
+    outfile,
+    logLevel: 'error',
+  });
+  return pathToFileURL(outfile).href;
+};
+
+/** @param scratch a folder to build it in */
+export const watchOfFirstVersion = async (scratch: string): Promise<typeof runLoop> => {
+  const contents = `export { watch } from './src/watch.ts';
+    export { rowOf } from './src/adapters/state-row.ts';`;
+  const first = await import(await buildFirst(join(scratch, 'first-version'), contents));
+  return async (deps, options) =>
+    await first.watch({ ...deps, store: asText(deps.store, first.rowOf, JSON.stringify) }, options);
+};
+
+/** @param scratch a folder to build it in */
+export const watchOfPreviousVersion = async (scratch: string): Promise<typeof runLoop> => {
+  const contents = `export { watch } from './src/loop/watch.ts';
+    export { rowOf, textOfState } from './src/adapters/state-row.ts';`;
+  const folder = join(scratch, 'previous-version');
+  const built = await import(await buildFirst(folder, contents, PREVIOUS_COMMIT));
+  return async (deps, options) =>
+    await built.watch({ ...deps, store: asText(deps.store, built.rowOf, built.textOfState) }, options);
+};
+
+type Wire = Pick<typeof import('../../../src/prober/protocol.ts'), 'readReply' | 'readRequest'>;
+
+/** How its controller and its prober read each other. */
+export const wireOfFirstVersion = async (scratch: string): Promise<Wire> =>
+  await import(await buildFirst(join(scratch, 'first-wire'), `export * from './src/observation-wire.ts';`));

@@ -1,0 +1,61 @@
+/** A move where little is looked at, or written: no step is late before there was a look, and time alone is no news. */
+import { expect, it } from 'vitest';
+import { T0 } from '../../support/core/world.ts';
+import type { Script } from './drive.ts';
+import { ended } from './messages.ts';
+import { asks, MINUTE_MS, ordered, play, undoneFor } from './play.ts';
+
+/** The policy of docs/cost.md. */
+const policy = {
+  tickEveryMs: MINUTE_MS,
+  suspectTickEveryMs: MINUTE_MS,
+  blindGapMs: 3 * MINUTE_MS,
+  silenceToleranceMs: 3 * MINUTE_MS,
+  faultToleranceMs: 2 * MINUTE_MS,
+};
+
+it.each<[string, Script['happens']]>([
+  ['a planned move', (world, store) => asks(world, store, 'move')],
+  [
+    'a rescue',
+    (world) => {
+      for (const member of world.staying('blue').slice(-2)) member.process = 'hung';
+    },
+  ],
+  [
+    'a rescue without members',
+    (world) => {
+      for (const member of world.staying('blue')) member.process = 'dead';
+    },
+  ],
+])('a fleet that is looked at once a minute brings %s to its end', async (_name, happens) => {
+  const played = await play({
+    policy,
+    untilMs: T0 + 60 * MINUTE_MS,
+    happens: (world, store) => {
+      world.at(T0 + 5 * MINUTE_MS - 1_000, () => {
+        happens(world, store);
+      });
+    },
+  });
+  expect(undoneFor(played)).toEqual([]);
+  expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
+});
+
+it('writes the row of a failover that only waits only to keep its lease', async () => {
+  const writtenAtMs: number[] = [];
+  await play({
+    policy: { drainMs: 2 * MINUTE_MS },
+    happens: (world, store) => {
+      ordered(world, store);
+      store.beforeSave = ({ state }) => {
+        const { phase, phaseSinceMs } = state.failover ?? {};
+        const isWaiting = phase === 'drain' && world.nowMs - (phaseSinceMs ?? 0) > MINUTE_MS;
+        if (isWaiting) writtenAtMs.push(world.nowMs);
+      };
+    },
+  });
+  // Every 5 s for a minute, and some more when one invocation hands over to the next; a tick a second.
+  expect(writtenAtMs.length).toBeGreaterThanOrEqual(12);
+  expect(writtenAtMs.length).toBeLessThan(20);
+});

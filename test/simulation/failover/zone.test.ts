@@ -1,0 +1,50 @@
+/** The zone of one prober is cut off, and the other one is blind or reaches a sick member alone: the majority seems lost, and is well. */
+import { expect, it } from 'vitest';
+import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
+import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
+import * as w from '../../support/core/world.ts';
+import type { Round } from '../../support/members/evaluated.ts';
+import { FAULT_MS, MINUTE_MS, play } from './play.ts';
+import type { TwoSides } from './two-groups.ts';
+
+const HERE = w.idOf(1);
+
+/** As the second prober sees it from the first member's zone. The load balancer checks from there as well. */
+const cutOff = (world: TwoSides, isBlind: boolean): void => {
+  const round = world.round.bind(world);
+  const inventory = world.inventory.bind(world);
+  world.round = (observer, ids): Round => {
+    const seen = round(observer, ids);
+    if (!('sights' in seen)) return seen;
+    if (observer === 'probe-a') {
+      const beyond = ids.map((id) => [id, id === w.idOf(3) ? w.zombie : w.vanished]);
+      return isBlind ? { observer, failed: 'timed out' } : { ...seen, sights: Object.fromEntries(beyond) };
+    }
+    const sights = Object.entries(seen.sights).map(([id, sight]) => [id, id === HERE ? sight : w.vanished]);
+    const crossings = ids.filter((id) => id !== HERE).map((to) => ({ via: HERE, to, answer: 'silent' as const }));
+    return { ...seen, sights: Object.fromEntries(sights), crossings };
+  };
+  world.inventory = (side): Fallible<Inventory> => {
+    const read = inventory(side);
+    if (!read.ok) return read;
+    const instances = read.value.instances.map((each) =>
+      each.instanceId === HERE ? each : { ...each, target: 'unhealthy' as const },
+    );
+    return { ok: true, value: { ...read.value, instances } };
+  };
+};
+
+it.each([
+  { standby: true, isBlind: true },
+  { standby: false, isBlind: true },
+  { standby: true, isBlind: false },
+  { standby: false, isBlind: false },
+])('harms no member (%o)', async ({ standby, isBlind }) => {
+  const { world, reports } = await play({
+    untilMs: FAULT_MS + 5 * MINUTE_MS,
+    policy: { failover: 'act', standby },
+    happens: (there) => there.at(FAULT_MS, () => cutOff(there, isBlind)),
+  });
+  expect(world.acts).toEqual([]);
+  expect(reports.at(-1)?.sentence).toMatch(/only one prober reaches the healthy members, all in .,/);
+});

@@ -1,0 +1,56 @@
+/** Both observers lose packets to one healthy member at random: it must not be evicted. */
+
+import { expect, it } from 'vitest';
+import type { PlanOutcome } from '../../../src/core/model/actions.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import { activeGroupState } from '../../../src/core/model/state.ts';
+import { recordOutcome } from '../../../src/core/record-outcome.ts';
+import * as w from '../../support/core/world.ts';
+import type { Round } from '../../support/members/evaluated.ts';
+import { lastLook, step } from '../../support/members/evaluated.ts';
+
+const { T0, POLICY, withVictim } = w;
+const HOUR_S = 3_600;
+const HOURS = 5;
+const LOST_SHARE = 0.25;
+
+/** Mulberry32: numbers from 0 to 1, the same ones for the same seed. */
+const numbersOf = (seed: number) => {
+  let a = seed;
+  return (): number => {
+    a = (a + 0x6d2b79f5) | 0;
+    let t = Math.imul(a ^ (a >>> 15), 1 | a);
+    t = (t + Math.imul(t ^ (t >>> 7), 61 | t)) ^ t;
+    return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32;
+  };
+};
+
+/** @returns whether the member is evicted within an hour of a look a second */
+const isEvicted = (seed: number): boolean => {
+  const random = numbersOf(seed);
+  const look = (): readonly Round[] =>
+    ['probe-a', 'probe-b'].map((name) => {
+      const sight = random() < LOST_SHARE ? w.hung : w.works(1, 2, 3);
+      return w.round(name, withVictim(sight).sights);
+    });
+  let state = w.quorate();
+  for (let s = 1; s <= HOUR_S; s += 1) {
+    const nowMs = T0 + s * 1_000;
+    const scene = { ...w.HEALTHY_THREE, more: { rounds: look() } };
+    const stepped = step(POLICY, state, w.observationAt(nowMs, scene));
+    state = stepped.state;
+    if (stepped.plan.kind !== 'act' || inFlightOf(state) === null) continue;
+    const says = lastLook(activeGroupState(state), inFlightOf(state)!, look());
+    if (says === 'fails') return true;
+    const more = { reason: says, untouched: true };
+    const outcome: PlanOutcome =
+      says === 'works' ? { kind: 'stoodDown', ...more } : { kind: 'prevented', rail: 'I2', ...more };
+    state = recordOutcome(POLICY, state, outcome, nowMs);
+  }
+  return false;
+};
+
+it('evicts no member when each observer loses a quarter of its probes', () => {
+  const evicted = Array.from({ length: HOURS }, (_, n) => isEvicted((n + 1) * 7_919));
+  expect(evicted.filter(Boolean)).toEqual([]);
+});

@@ -1,0 +1,43 @@
+/** Members that had to take the next port, because theirs was still held. */
+import { describe, expect, it } from 'vitest';
+import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
+import * as w from '../../support/core/world.ts';
+
+const { T0 } = w;
+const SERVES = { answer: 'ok', value: null, tookMs: 2 } as const;
+const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
+
+/** What a member tells whose list has these addresses, and the third one's process by this number. */
+const listing =
+  (hostOf: (n: number) => string) =>
+  (self: number, third: number): ProbeResponses => {
+    const uuids = [1, 2, third].map(uuidOf);
+    const members = uuids.map((uuid, at) => ({ address: hostOf(at + 1), uuid }));
+    const view = { answer: 'ok', value: { members }, tookMs: 3 } as const;
+    const names = { self: uuids[self - 1] ?? '', members: uuids, host: hostOf(self) };
+    return { ...w.works(), view, ...(hostOf !== w.addressOf && { names }) };
+  };
+
+describe.each([
+  ['addresses', listing(w.addressOf), {}],
+  ['others', listing((n) => `54.0.0.${n}`), { uuid: uuidOf(4) }],
+])('a member that its peers list on a port that lets us in on nothing, by %s', (_name, tells, told) => {
+  const whole = { sights: { 1: tells(1, 3), 2: tells(2, 3), 3: tells(3, 3) } };
+  const { state } = w.play([{ fromMs: T0 - 20_000, scene: whole }], T0).at(-1)!;
+
+  it.each([
+    ['refuses', { ...w.killed, application: SERVES }],
+    ['is filtered', { ...w.vanished, application: SERVES }],
+    ['is held by a program that hangs', { ...w.hung, application: SERVES }],
+    ['refuses, and its application fails', w.killed],
+  ])('is left alone, and people are told what to open, where its usual port %s', (_how, sight) => {
+    const moved = { ...sight, shut: { port: 5702, by: 'peers', ...told } } as const;
+    const scene = { sights: { 1: tells(1, 4), 2: tells(2, 4), 3: moved } };
+    const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state });
+    expect(steps.flatMap(({ plan }) => w.actsOf(plan))).toEqual([]);
+    expect(steps.at(-1)?.nodes[2]).toMatchObject({
+      condition: 'Unknown',
+      because: expect.stringContaining('let the probers in on port 5702'),
+    });
+  });
+});

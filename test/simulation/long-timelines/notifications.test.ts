@@ -1,0 +1,238 @@
+/** How often people are told, and when: by one invocation after the other, each of which knows only what stands in the row. */
+import { describe, expect, it } from 'vitest';
+import {
+  HEALTHY_THREE,
+  hung,
+  instance,
+  killed,
+  type Scene,
+  T0,
+  ways,
+  withVictim,
+  works,
+  zombie,
+} from '../../support/core/world.ts';
+import type { FakeFleet } from '../../support/fakes/fleet.ts';
+import { HUNG, heals, LOST, obeys, REPLACED, reportsOf, type Told, toldOf } from '../../support/messages.ts';
+
+const moments = (told: readonly Told[]) => told.map(({ moment }) => moment);
+const MINUTE_MS = 60_000;
+const replaced: typeof heals = (fleet) => {
+  fleet.scene = REPLACED;
+};
+
+describe('people are told', () => {
+  it('of an eviction twice: when it begins, and when a newcomer has the place', async () => {
+    const told = await toldOf({ scene: HUNG, onAct: obeys });
+
+    expect(moments(told)).toEqual(['begun', 'over']);
+    expect(told[0]?.afterMs).toBeLessThan(15_000);
+    expect(told[0]?.subject).toBe('api: evicting unhealthy member i-3');
+    expect(told[1]?.text).toContain('i-3 was replaced by a new instance.');
+  });
+
+  it('that it is over when the history says so, whatever still drains', async () => {
+    const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
+    const onAct: typeof obeys = (fleet) => (act) => {
+      if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
+      if (act.kind === 'replace') {
+        const sights = { ...REPLACED.sights, 3: killed };
+        fleet.scene = { sights, instances: [...[1, 2, 4].map((n) => instance(n)), going] };
+      }
+    };
+    const reports = await reportsOf({ scene: HUNG, onAct });
+    const over = reports.find(({ message }) => message?.moment === 'over');
+
+    expect(over).toMatchObject({
+      finishing: [{ instanceId: 'i-3' }],
+      cluster: { condition: 'Degraded' },
+    });
+    expect(over?.incident).toMatchObject({ quietSinceMs: expect.any(Number), endedMs: null });
+    // The status agrees with what they were told.
+    expect((await toldOf({ scene: HUNG, onAct }))[1]?.text).toContain(
+      'Still: i-3 (10.0.0.3) is leaving the group (Terminating, running).',
+    );
+  });
+
+  it('of an eviction that a person has ordered, also of a member that works', async () => {
+    const order = { id: 'order-1', kind: 'evict', instanceId: 'i-3', by: 'ana@desk' } as const;
+    const asks = ({ store }: FakeFleet): void =>
+      store.put('api', { orders: [{ ...order, reason: 'odd', atMs: T0 + MINUTE_MS }] });
+    const told = await toldOf({ scene: HEALTHY_THREE, onAct: obeys, later: { 1: asks } });
+
+    expect(moments(told)).toEqual(['begun', 'over']);
+    expect(told[0]?.subject).toBe('api: evicting i-3');
+    expect(told[0]?.text).toContain('Why: ana@desk requested it.');
+  });
+
+  it('of a lost majority that waits for them once, and again every 15 minutes', async () => {
+    const policy = { failover: 'tell', tickEveryMs: 5_000, suspectTickEveryMs: 5_000 } as const;
+    const told = await toldOf({ scene: LOST, policy, minutes: 40, later: { 36: heals } });
+
+    expect(moments(told)).toEqual(['begun', 'person', 'reminder', 'reminder', 'over']);
+    const [, first = 0, second = 0, third = 0] = told.map(({ afterMs }) => afterMs);
+    expect(first).toBeLessThan(MINUTE_MS);
+    expect(Math.round((second - first) / MINUTE_MS)).toBe(15);
+    expect(Math.round((third - second) / MINUTE_MS)).toBe(15);
+    expect(told[1]?.text).toContain('You: npx --no-install quorate failover --fleet api --reason "..."');
+  });
+
+  it('in shadow mode of the member that would have been evicted, with one page when it stays', async () => {
+    const policy = { mode: 'shadow' } as const;
+    const told = await toldOf({ scene: HUNG, policy, minutes: 30, later: { 25: heals } });
+
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told.map(({ subject }) => subject)).toEqual([
+      'api: would evict unhealthy member i-3 (shadow mode)',
+      'api needs you: i-3 is unhealthy and still affects requests (shadow mode)',
+      'api: recovered (shadow mode)',
+    ]);
+    expect(told[2]?.text).toContain('i-3 has recovered.');
+  });
+
+  it('in shadow mode of no pause: it holds nothing that the mode does not', async () => {
+    const pause = { by: 'ana@desk', reason: 'looking', atMs: T0, untilMs: null };
+    const policy = { mode: 'shadow' } as const;
+    const pauses = (fleet: FakeFleet): void => fleet.store.put('api', { pause });
+    const told = await toldOf({ scene: HUNG, policy, minutes: 4, later: { 1: pauses } });
+
+    expect(moments(told)).toEqual(['begun', 'person']);
+  });
+
+  it('in shadow mode of a lost majority once', async () => {
+    const policy = { mode: 'shadow', failover: 'tell' } as const;
+    const told = await toldOf({ scene: LOST, policy, minutes: 30 });
+
+    expect(moments(told)).toEqual(['begun', 'person']);
+  });
+
+  it('of a rail that keeps a sick member in the cluster, with what they can do', async () => {
+    const scene = { ...HUNG, inventory: { groupTagged: false } };
+    const told = await toldOf({ scene, minutes: 10 });
+    const reports = await reportsOf({ scene, minutes: 10 });
+
+    expect(moments(told)).toEqual(['begun', 'person']);
+    // Each of the ten invocations knows what the last one held.
+    const isHeld = reports.map(({ plan }) => plan.kind === 'hold' && plan.holds.length > 0);
+    const unknown = reports.filter(({ heldBefore = [] }, n) => isHeld[n] && heldBefore.length === 0);
+    expect(unknown).toHaveLength(1);
+    expect(told[1]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
+  });
+
+  it('of the fourth sick member within an hour, which only a person may have evicted', async () => {
+    const hangs: typeof heals = (fleet) => {
+      fleet.scene = { sights: { ...REPLACED.sights, 1: hung } };
+    };
+    const policy = { fleetKillsMax: 1 };
+    const told = await toldOf({ scene: HUNG, onAct: obeys, policy, later: { 3: hangs } });
+
+    expect(moments(told)).toEqual(['begun', 'over', 'begun', 'person']);
+    expect(told[3]?.text).toMatch(/rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./);
+    expect(told[3]?.text).toContain('You: npx --no-install quorate evict --fleet api i-1 --reason "..."');
+  });
+
+  it('not that all is well while users fail everywhere', async () => {
+    const application = zombie.application;
+    const onAct: typeof obeys = (fleet) => (act) => {
+      obeys(fleet)(act);
+      const failing = { ...works(1, 2, 4), application };
+      if (act.kind === 'replace') fleet.scene = { sights: { 1: failing, 2: failing, 4: failing } };
+    };
+    const told = await toldOf({ scene: HUNG, onAct, later: { 3: replaced } });
+
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.subject).toBe('api needs you: requests are failing, but all members are healthy');
+  });
+
+  it('of what is left to Auto Scaling, because nothing was evicted', async () => {
+    const scene: Scene = {
+      sights: { 1: hung, 2: hung, 3: hung },
+      instances: [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' })),
+      inventory: { isCheckedByBalancer: true },
+    };
+    const told = await toldOf({ scene, minutes: 7 });
+
+    expect(told.map(({ subject }) => subject).join()).toContain('resumed Auto Scaling health checks');
+  });
+
+  it('that it is over only when members reach each other', async () => {
+    const cut: typeof heals = (fleet) => {
+      fleet.scene = ways([2, 3], [3, 2]);
+    };
+    const told = await toldOf({
+      scene: HEALTHY_THREE,
+      minutes: 6,
+      later: { 0.7: cut, 4: heals },
+    });
+
+    expect(told.map(({ subject }) => subject)).toEqual([
+      'api: the network between members is cut',
+      'api needs you: the network between members is cut',
+      'api: recovered',
+    ]);
+  });
+
+  it('of a member that others took out of the group, and that the rest waits for', async () => {
+    const instances = [1, 2, 3].map((n) => instance(n, n === 3 ? { lifecycle: 'Standby' } : {}));
+    const scene = { ...HUNG, instances, inventory: { desired: 2 } };
+    const told = await toldOf({ scene, later: { 3: heals } });
+
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.text).toContain('You: npx --no-install quorate evict --fleet api i-3 --reason "..."');
+  });
+
+  it('of a member that never comes back, after ten minutes', async () => {
+    const gone = { sights: { 1: works(1, 2), 2: works(1, 2) }, inventory: { desired: 3 } };
+    const onAct: typeof obeys = (fleet) => (act) => {
+      if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
+      if (act.kind === 'replace') fleet.scene = gone;
+    };
+    const told = await toldOf({ scene: HUNG, onAct, minutes: 40 });
+
+    expect(moments(told)).toEqual(['begun', 'person']);
+    expect(told[1]?.subject).toBe('api needs you: a member is missing');
+  });
+
+  it('when users fail and no member is to blame, by an event of its own as well', async () => {
+    const application = zombie.application;
+    const failing = { ...works(1, 2, 3), application };
+    const scene = { sights: { 1: failing, 2: failing, 3: failing } };
+    const reports = await reportsOf({ scene, later: { 3: heals } });
+    const told = await toldOf({ scene, later: { 3: heals } });
+
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.text).toContain('the application fails on i-1, i-2, i-3, although every member is healthy.');
+    expect(told[1]?.afterMs).toBeLessThan(MINUTE_MS);
+    expect(reports.filter(({ usersFail }) => usersFail?.isNew)).toHaveLength(1);
+  });
+
+  it('twice when the application fails on several members, and users are led to the others', async () => {
+    const unserved = { ...works(1, 2, 3), application: zombie.application };
+    const sights = { 1: works(1, 2, 3), 2: unserved, 3: unserved };
+    const instances = [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' }));
+    const told = await toldOf({ scene: { sights, instances }, minutes: 32, later: { 30: heals } });
+
+    expect(moments(told)).toEqual(['begun', 'person', 'over']);
+    expect(told[1]?.subject).toBe('api needs you: the application fails on i-2, i-3');
+    expect(told[1]?.afterMs).toBeLessThan(11 * MINUTE_MS);
+  });
+
+  it('when the load balancer finds no member healthy', async () => {
+    const instances = [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' }));
+    const sights = { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: works(1, 2, 3) };
+    const told = await toldOf({ scene: { sights, instances }, minutes: 6 });
+
+    expect(told.map(({ text }) => text.split('\n')[1])).toEqual([
+      'Why: the load balancer reports no healthy target, although every member is healthy.',
+    ]);
+  });
+});
+
+it('nothing is told of a member that is silent for five seconds', async () => {
+  expect(await toldOf({ scene: HUNG, later: { 0.42: heals } })).toEqual([]);
+  const hangs = (fleet: FakeFleet): void => {
+    fleet.scene = HUNG;
+  };
+  const old = { scene: HEALTHY_THREE, later: { 12: hangs, 12.08: heals }, minutes: 14 };
+  expect(await toldOf(old)).toEqual([]);
+});

@@ -1,0 +1,117 @@
+/** Replay and the reader, on recordings that the current decision code makes at test time. */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { beforeAll, describe, expect, it } from 'vitest';
+import { PROFILES } from '../../../src/core/policy.ts';
+import type { Tick } from '../../../src/incidents/recording/format.ts';
+import { readRecording } from '../../../src/incidents/recording/read.ts';
+import { replay } from '../../../src/incidents/recording/replay.ts';
+import { BLOCKED, EVICTION, FAILOVER, linesIn, packed, type Recorded, record } from '../../support/recorded.ts';
+
+let eviction: Recorded;
+
+beforeAll(async () => {
+  eviction = await record(EVICTION);
+});
+
+/** Replays the eviction after `change` has edited each tick. */
+const replayEdited = async (change: (tick: Tick) => object) => {
+  const lines = linesIn(eviction.bytes).map((line) => (line.type === 'tick' ? change(line) : line));
+  return await replay(readRecording([packed(lines)]));
+};
+
+describe('replay', () => {
+  it.each([
+    ['an eviction', EVICTION],
+    ['a failover', FAILOVER],
+    ['a blocked eviction', BLOCKED],
+    ['shadow mode', { ...EVICTION, policy: { mode: 'shadow' } } as const],
+  ])('finds no difference in %s', async (_, script) => {
+    const { bytes, reports } = await record(script);
+    expect(await replay(readRecording([bytes]))).toMatchObject({
+      ticks: reports.length,
+      identical: reports.length,
+      gaps: 0,
+      difference: null,
+    });
+  });
+
+  it('evicts with profile eager within a tick of a fleet that has that profile', async () => {
+    const killAt = ({ reports }: Recorded): number =>
+      reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'kill'))!.atMs;
+    const eager = await record({ ...EVICTION, policy: PROFILES.eager });
+    const { difference } = await replay(readRecording([eviction.bytes]), 'eager');
+    expect(killAt(eager)).toBeLessThan(killAt(eviction));
+    // A replay has only the recorded ticks, while a real fleet schedules one for the end of the tolerance.
+    expect(Math.abs(difference!.atMs - killAt(eager))).toBeLessThanOrEqual(1_000);
+    expect(difference?.recordedLaterAtMs).toBe(killAt(eviction));
+    expect(difference?.replayed.actions).toContainEqual({ kind: 'kill', target: 'i-3' });
+  });
+
+  it('does not evict yet with profile careful', async () => {
+    const { difference } = await replay(readRecording([eviction.bytes]), 'careful');
+    expect(difference?.recorded.actions).toContainEqual({ kind: 'kill', target: 'i-3' });
+    expect(difference?.replayed.actions).toEqual([]);
+  });
+
+  it('ignores wording, and finds another target', async () => {
+    const reworded = await replayEdited((tick) => ({
+      ...tick,
+      plan: { ...tick.plan, reason: '' },
+    }));
+    expect(reworded.difference).toBeNull();
+    const retargeted = await replayEdited((tick) => ({
+      ...tick,
+      plan: JSON.parse(JSON.stringify(tick.plan).replaceAll('i-3', 'i-2')) as object,
+    }));
+    expect(retargeted.difference?.recorded.actions).toContainEqual({ kind: 'kill', target: 'i-2' });
+  });
+
+  it('gives defaults to policy and state fields that an older version did not record', async () => {
+    const older = linesIn(eviction.bytes).map((line) => {
+      if (line.type === 'header') return { ...line, policy: { ...line.policy, cooldownMs: undefined } };
+      return line.type === 'tick' ? { ...line, state: { ...line.state, orders: undefined } } : line;
+    });
+    const result = await replay(readRecording([packed(older)]));
+    expect(result).toMatchObject({ identical: result.ticks, unreadable: 0 });
+  });
+
+  it('counts ticks that it cannot read as not checked', async () => {
+    const result = await replayEdited((tick) => ({ ...tick, observation: {} }));
+    expect(result).toMatchObject({ identical: 0, unreadable: result.ticks, difference: null });
+  });
+
+  it('resumes from the recorded state after a gap', async () => {
+    const lines = linesIn(eviction.bytes).toSpliced(10, 12);
+    const result = await replay(readRecording([packed(lines)]));
+    expect(result).toMatchObject({ identical: result.ticks, gaps: 1 });
+  });
+});
+
+describe('the reader', () => {
+  it('reads plain JSON lines, and skips line types of a later version', async () => {
+    const plain = Buffer.concat([gunzipSync(eviction.bytes), Buffer.from('{"type":"later"}\n')]);
+    expect(await replay(readRecording([plain]))).toMatchObject({
+      identical: eviction.reports.length,
+      gaps: 0,
+    });
+  });
+
+  it.each([
+    ['no recording', Buffer.from('hello\n'), /not a Quorate recording/],
+    ['an empty file', Buffer.alloc(0), /not a Quorate recording/],
+    [
+      'a newer format',
+      packed([{ type: 'header', format: 'quorate-recording', version: 2 }]),
+      /format 2, .* upgrade Quorate/,
+    ],
+    ['a line without end', gzipSync(Buffer.alloc(17 * 1024 ** 2, 'x')), /more than 16 MiB/],
+  ])('refuses %s', async (_, bytes, message) => {
+    await expect(replay(readRecording([bytes]))).rejects.toThrow(message);
+  });
+
+  it('refuses a recording over the unpacked limit', async () => {
+    await expect(replay(readRecording([eviction.bytes], { maxBytes: 100_000 }))).rejects.toThrow(
+      /larger than .* unpacked/,
+    );
+  });
+});

@@ -1,0 +1,252 @@
+/** Members whose answers cannot be read: Hazelcast's REST API is off by default, and closes the connection then. */
+import { describe, expect, it } from 'vitest';
+import type { Instance } from '../../../src/core/model/observed/inventory.ts';
+import type { Probe } from '../../../src/core/model/observed/probes.ts';
+import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
+import type { Policy } from '../../../src/core/policy.ts';
+import { judge } from '../../../src/prober/evaluate/health.ts';
+import type { ProbeResponses, View } from '../../../src/prober/evaluate/responses.ts';
+import * as w from '../../support/core/world.ts';
+
+const { T0 } = w;
+const ACTS: Policy = { ...w.POLICY, failover: 'act' };
+const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
+const REFUSED = w.killed;
+/** As probers tell it where the application of the node speaks. */
+const shut = (sight: ProbeResponses, application: ProbeResponses['application'] = OK): ProbeResponses => ({
+  ...sight,
+  application,
+  shut: { port: 5701, by: 'application' },
+});
+const HTTP_503 = { answer: 'wrong', cause: 'status', detail: 'HTTP 503', tookMs: 2 } as const;
+
+/** REST off: the port closes every connection, and the application serves users. */
+const closes = (application: ProbeResponses['application'] = OK): ProbeResponses => ({ ...w.zombie, application });
+
+const unlisted = (cause: 'closed' | 'garbage' | 'tooLarge'): ProbeResponses => {
+  const view: Probe<View> = { answer: 'wrong', cause, detail: '', tookMs: 2 };
+  return { ...w.works(1, 2, 3), view };
+};
+
+/** Three new instances in the place of the old ones, one of them unhealthy to the load balancer. */
+const deployed = (sight: ProbeResponses, unhealthy = [4]): w.Scene => ({
+  sights: { 4: sight, 5: sight, 6: sight },
+  instances: [4, 5, 6].map((n) =>
+    w.instance(n, { launchedAtMs: T0, target: unhealthy.includes(n) ? 'unhealthy' : 'healthy' }),
+  ),
+});
+
+const playOn = (scene: w.Scene, untilS: number, state: State = w.quorate(), policy = ACTS) =>
+  w.play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { policy, state });
+
+const actsIn = (steps: ReturnType<typeof w.play>) =>
+  steps.filter(({ plan }) => plan.kind === 'act').map(({ plan }) => w.actsOf(plan));
+
+/** Longer than a start-up grace, two tolerances and the confirmation of a loss. */
+const LONG_S = 400;
+
+describe('after a rolling deploy to members that cannot be read', () => {
+  it.each([
+    ['REST is off', closes(), /is HEALTH_CHECK on\?.*rest-api\.enabled/],
+    ['lists are refused', unlisted('closed'), /is CLUSTER_READ on\?/],
+    ['lists hold host names', unlisted('garbage'), /list of members cannot be read/],
+    ['lists are too long', unlisted('tooLarge'), /list of members cannot be read/],
+  ])('nothing is touched, and the remedy is told: %s', (_name, sight, remedy) => {
+    const steps = playOn(deployed(sight), LONG_S);
+    expect(actsIn(steps)).toEqual([]);
+    const last = steps.at(-1)!;
+    expect(last.cluster.condition).toBe('Unknown');
+    expect(last.nodes.map(({ condition }) => condition)).toEqual(['Unknown', 'Unknown', 'Unknown']);
+    for (const { because } of last.nodes) expect(because).toMatch(remedy);
+  });
+
+  it('an application that fails everywhere accuses no member: a database may be down', () => {
+    const steps = playOn(deployed(closes(HTTP_503)), LONG_S);
+    expect(actsIn(steps)).toEqual([]);
+    expect(steps.at(-1)?.cluster.condition).toBe('Unknown');
+  });
+
+  it.each([
+    ['refuses us', shut(REFUSED)],
+    ['is filtered', shut(w.vanished)],
+    ['is filtered, and a database is down', shut(w.vanished, HTTP_503)],
+  ])('nothing is touched where the port of all members %s', (_name, sight) => {
+    for (const state of [w.quorate(), INITIAL_STATE]) {
+      const steps = playOn(deployed(sight, [4, 5, 6]), LONG_S, state);
+      expect(actsIn(steps)).toEqual([]);
+      for (const { condition, because } of steps.at(-1)!.nodes) {
+        expect(condition).toBe('Unknown');
+        expect(because).toContain('let the probers in on port 5701');
+      }
+    }
+  });
+
+  it('members whose applications do not answer either are lost, as ever', () => {
+    const { sights, instances = [] } = deployed(w.zombie);
+    const sick = instances.map((each): Instance => ({ ...each, target: 'unhealthy' }));
+    const steps = playOn({ sights, instances: sick }, LONG_S);
+    expect(steps.some(({ cluster }) => cluster.condition === 'Down')).toBe(true);
+    expect(actsIn(steps).flat()).toContain('replace');
+  });
+});
+
+describe('a newcomer that never answered', () => {
+  const beside = (third: ProbeResponses, target: Instance['target'] = 'unhealthy'): w.Scene => ({
+    sights: { 1: w.works(1, 2), 2: w.works(1, 2), 4: third },
+    instances: [w.instance(1), w.instance(2), w.instance(4, { launchedAtMs: T0, target })],
+  });
+  const conditionOf = (scene: w.Scene, untilS: number) =>
+    playOn(scene, untilS)
+      .at(-1)
+      ?.nodes.find(({ instanceId }) => instanceId === 'i-4')?.condition;
+
+  it('is dead after its start-up grace when its application fails, too', () => {
+    const scene = beside(w.zombie);
+    expect(conditionOf(scene, 290)).toBe('Starting');
+    const first = playOn(scene, LONG_S).find(({ plan }) => plan.kind === 'act');
+    expect(first?.nowMs).toBe(T0 + 300_000);
+    expect(first?.nodes.find(({ instanceId }) => instanceId === 'i-4')?.condition).toBe('Dead');
+  });
+
+  it('is unknown as long as its application serves users', () => {
+    const scene = beside(closes());
+    expect(conditionOf(scene, LONG_S)).toBe('Unknown');
+    expect(actsIn(playOn(scene, LONG_S))).toEqual([]);
+  });
+
+  it('is unknown where the load balancer finds it healthy: the path that we call may be wrong', () => {
+    const scene = beside(closes({ ...HTTP_503, detail: 'HTTP 404' }), 'healthy');
+    expect(conditionOf(scene, LONG_S)).toBe('Unknown');
+    expect(actsIn(playOn(scene, LONG_S))).toEqual([]);
+  });
+
+  it('that refuses connections is dead, unless its application tells that it is there', () => {
+    expect(conditionOf(beside(REFUSED), 301)).toBe('Dead');
+    expect(conditionOf(beside(shut(REFUSED)), 301)).toBe('Unknown');
+  });
+});
+
+describe('a member that worked', () => {
+  it('is dead when its port refuses us, whatever an application of its own process says', () => {
+    const steps = playOn({ sights: { ...w.HEALTHY_THREE.sights, 3: shut(REFUSED) } }, 30);
+    expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
+  });
+});
+
+describe('a member that is started again in place, now with REST off', () => {
+  const beside = (third: ProbeResponses, uuid: string): w.Scene => {
+    const members = [1, 2, 3].map((n) => ({
+      address: w.addressOf(n),
+      uuid: n === 3 ? uuid : `uuid-${n}`,
+    }));
+    const other: ProbeResponses = { ...w.works(), view: { answer: 'ok', value: { members }, tookMs: 3 } };
+    return { sights: { 1: other, 2: other, 3: third } };
+  };
+
+  it('is another process after a refused connection', () => {
+    const steps = w.play(
+      [
+        { fromMs: T0 + 1_000, scene: beside(REFUSED, 'uuid-3') },
+        { fromMs: T0 + 3_000, scene: beside(closes(), 'uuid-3') },
+      ],
+      T0 + LONG_S * 1_000,
+      { policy: ACTS, state: w.quorate() },
+    );
+    expect(actsIn(steps)).toEqual([]);
+    expect(steps.at(-1)?.nodes[2]).toMatchObject({ condition: 'Unknown', suspicion: null });
+  });
+
+  it('is another process when the others list it under another name', () => {
+    const steps = playOn(beside(closes(), 'uuid-33'), LONG_S);
+    expect(actsIn(steps)).toEqual([]);
+  });
+
+  it('is the same one under the same name: it ran out of memory, and goes within its tolerance', () => {
+    const steps = playOn(beside(closes(), 'uuid-3'), 30);
+    expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
+  });
+
+  it('is the same one in a row of an older version, too', () => {
+    const text = JSON.stringify(w.quorate(), (key, value: unknown) => (key === 'answered' ? undefined : value));
+    const steps = playOn(beside(closes(), 'uuid-3'), 30, JSON.parse(text) as State);
+    expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
+  });
+});
+
+describe('a member of Hazelcast 2.x, whose lists have no names, started again in place with REST off', () => {
+  const listing = (...listed: readonly number[]): ProbeResponses => {
+    const members = listed.map((n) => ({ address: w.addressOf(n), uuid: '' }));
+    return { ...w.works(), view: { answer: 'ok', value: { members }, tookMs: 3 } };
+  };
+  const beside = (third: ProbeResponses, ...listed: readonly number[]): w.Scene => ({
+    sights: { 1: listing(...listed), 2: listing(...listed), 3: third },
+  });
+  const whole = beside(listing(1, 2, 3), 1, 2, 3);
+  const state = w.play([{ fromMs: T0 - 20_000, scene: whole }], T0).at(-1)!.state;
+
+  it('is another process when the others dropped it, although its port was never seen closed', () => {
+    const steps = w.play(
+      [
+        { fromMs: T0 + 1_000, scene: beside(closes(), 1, 2) },
+        { fromMs: T0 + 9_000, scene: beside(closes(), 1, 2, 3) },
+      ],
+      T0 + LONG_S * 1_000,
+      { policy: ACTS, state },
+    );
+    expect(actsIn(steps)).toEqual([]);
+    expect(steps.at(-1)?.nodes[2]).toMatchObject({ condition: 'Unknown', suspicion: null });
+  });
+
+  it('is the same one while they list it: it ran out of memory, and goes within its tolerance', () => {
+    const steps = playOn(beside(closes(), 1, 2, 3), 30, state);
+    expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
+  });
+
+  it('may be another one after half a minute without a look, as long as it serves users', () => {
+    const fromMs = T0 + 30_000;
+    const steps = w.play([{ fromMs, scene: beside(closes(), 1, 2, 3) }], T0 + LONG_S * 1_000, {
+      policy: ACTS,
+      state,
+    });
+    expect(actsIn(steps)).toEqual([]);
+  });
+});
+
+describe('a fleet that is looked at once a minute, whose members all close their connections from one look to the next', () => {
+  const MINUTE_MS = 60_000;
+  const policy: Policy = {
+    ...ACTS,
+    tickEveryMs: MINUTE_MS,
+    suspectTickEveryMs: MINUTE_MS,
+    blindGapMs: 3 * MINUTE_MS,
+    silenceToleranceMs: 3 * MINUTE_MS,
+    faultToleranceMs: 2 * MINUTE_MS,
+  };
+  const playAll = (sight: ProbeResponses) => {
+    // A load balancer takes some minutes to find them healthy again.
+    const instances = [1, 2, 3].map((n) => w.instance(n, { target: 'unhealthy' }));
+    const scene = { sights: { 1: sight, 2: sight, 3: sight }, instances };
+    const options = { policy, state: w.quorate(), everyMs: MINUTE_MS };
+    return w.play([{ fromMs: T0 + MINUTE_MS, scene }], T0 + 20 * MINUTE_MS, options);
+  };
+
+  it('is left alone while they serve users: they were started again, now with REST off', () => {
+    const steps = playAll(closes());
+    expect(actsIn(steps)).toEqual([]);
+    expect(steps.at(-1)?.cluster.condition).toBe('Unknown');
+  });
+
+  it('is lost when they serve no user', () => {
+    const steps = playAll(w.zombie);
+    expect(steps.at(-1)?.cluster.condition).toBe('Down');
+    expect(actsIn(steps)).not.toEqual([]);
+  });
+});
+
+it.each([
+  ['3.x', 'set -Dhazelcast.http.healthcheck.enabled=true'],
+  ['5.x', 'set hazelcast.network.rest-api.enabled to true'],
+] as const)('gives advice that fits %s', (version, advice) => {
+  const judgement = judge(closes(), { health: false, view: false }, false, version);
+  expect(JSON.stringify(judgement)).toContain(advice);
+});

@@ -1,0 +1,34 @@
+/** Stories drawn at random, played by the whole controller against a ground truth. `long.ts` plays as many as you like. */
+import fc from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/stories.ts';
+
+describe('the controller, whatever happens', () => {
+  it('harms no member that serves and no majority, acts one at a time, and is quiet once all is well', async () => {
+    const property = fc.asyncProperty(healed, async (story) => {
+      expect((await playHealed(story)).flaws).toEqual([]);
+    });
+    await fc.assert(property, { numRuns: 20 });
+  });
+
+  it('destroys no last copy, kills one responsive member for one cause, and lets members restart', async () => {
+    const property = fc.asyncProperty(tempted, async (story) => {
+      expect((await playTempted(story)).flaws).toEqual([]);
+    });
+    await fc.assert(property, { numRuns: 25 });
+  });
+
+  it('repeats no action without end', async () => {
+    const property = fc.asyncProperty(futile, async (story) => {
+      expect((await playTempted(story)).flaws).toEqual([]);
+    });
+    await fc.assert(property, { numRuns: 8 });
+  });
+
+  it('evicts and replaces what is lastingly sick, whatever happens to itself', async () => {
+    const property = fc.asyncProperty(cured, async (story) => {
+      expect((await playCured(story)).flaws).toEqual([]);
+    });
+    await fc.assert(property, { numRuns: 12 });
+  });
+});

@@ -1,0 +1,293 @@
+/** Stories that random search has found, each named after what must hold in it. People put everything right after 11 min. */
+
+import { T0 } from '../../support/core/world.ts';
+import { type Fleet, HEALTHY_FLEET, type Trouble } from '../world/faults.ts';
+import { NEVER } from '../world/node.ts';
+import { temptedScript } from '../world/stories.ts';
+import { at } from './faults.ts';
+import type { Story } from './story.ts';
+
+const STRAIN = { what: 'strain', node: 1, isPartial: false, staggerMs: 0, lastsMs: NEVER } as const;
+
+const STORIES: readonly (readonly [string, Partial<Fleet>, readonly Trouble[]])[] = [
+  [
+    'an island that is briefly all that answers has no backups in the cluster',
+    { nodes: 3, bootMs: 5_000, heartbeatMs: 10_000, resyncMs: 45_000, failover: 'standby' },
+    [
+      { at: at(158), what: 'cut', zone: 'b', lastsMs: 77_000 },
+      { at: at(164), what: 'console', node: 1 },
+      { at: at(234), what: 'node', node: 1, fault: { kind: 'pause', lastsMs: 2_000 } },
+    ],
+  ],
+  [
+    'a member that served alone during a cut is not killed as an island',
+    { nodes: 4, bootMs: 5_000, heartbeatMs: 20_000, resyncMs: 12_000, failover: 'rebuild' },
+    [
+      { at: at(23), what: 'scaleIn', node: 2 },
+      { at: at(93), what: 'node', node: 3, fault: { kind: 'pause', lastsMs: 25_000 } },
+      { at: at(237), what: 'cut', zone: 'c', lastsMs: 42_000 },
+    ],
+  ],
+  [
+    'a member that was stalled from the start stays responsive when one prober fails',
+    { nodes: 9, bootMs: 150_000, heartbeatMs: 300_000, startAtMs: T0 + 90_000 },
+    [
+      { ...STRAIN, at: at(23), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(123), what: 'node', node: 4, fault: { kind: 'hostGone' } },
+      { at: at(151), what: 'lossy', observer: 'probe-b', node: 0, as: 'zombie', lastsMs: 36_000 },
+    ],
+  ],
+  [
+    'a group is not retired while AWS omits a member of it',
+    { nodes: 1, bootMs: 30_000, failover: 'standby' },
+    [
+      { at: at(100), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
+      { at: at(101), what: 'leftOut', node: 0, lastsMs: 120_000 },
+    ],
+  ],
+  [
+    'a refused action backs off although the member recovers in between',
+    { nodes: 1, bootMs: 5_000, resyncMs: 2_000, seed: 1557880502, failover: 'rebuild' },
+    [
+      { at: at(26), what: 'node', node: 3, fault: { kind: 'zombie', goodIn10: 3 } },
+      { at: T0, what: 'answer', act: 'replace', as: 'deferred', times: NEVER },
+    ],
+  ],
+  [
+    'one of two that stalls after a split is not killed',
+    { nodes: 2, bootMs: 30_000, heartbeatMs: 10_000, resyncMs: 45_000, failover: 'tell' },
+    [
+      { at: at(72), what: 'cut', zone: 'b', lastsMs: 58_000 },
+      { ...STRAIN, at: at(136), on: 'partition', node: 5, delayMs: NEVER, lastsMs: 60_000 },
+    ],
+  ],
+  [
+    'a member that is rebooted after a long stall has its whole grace',
+    { nodes: 1, bootMs: 150_000, heartbeatMs: 20_000, failover: 'rebuild' },
+    [
+      { ...STRAIN, at: at(21), on: 'member', delayMs: NEVER, isPartial: true },
+      { at: at(233), what: 'service', nodes: [1], how: 'reboot', downMs: 10_000, bootMs: 100_000 },
+    ],
+  ],
+  [
+    'a stall is reported although its tolerance starts again',
+    { nodes: 2, heartbeatMs: 300_000 },
+    [
+      { at: at(236), what: 'lossy', observer: 'probe-b', node: 1, as: 'hung', lastsMs: 32_000 },
+      { ...STRAIN, at: at(236), on: 'member', delayMs: NEVER, isPartial: true },
+    ],
+  ],
+  [
+    'a stall that spreads is reported without waiting for the page about quorum',
+    { nodes: 7, heartbeatMs: 300_000, reportsBackups: false },
+    [
+      { ...STRAIN, at: at(23), on: 'member', delayMs: NEVER },
+      {
+        ...STRAIN,
+        at: at(27),
+        on: 'all',
+        node: 3,
+        delayMs: NEVER,
+        staggerMs: 8_000,
+        lastsMs: 60_000,
+      },
+    ],
+  ],
+  [
+    'a partial stall that only one prober can see is reported',
+    { nodes: 3, reportsBackups: false },
+    [
+      { ...STRAIN, at: at(64), on: 'member', delayMs: NEVER, isPartial: true },
+      { at: at(67), what: 'blind', observer: 'probe-b', lastsMs: 70_000 },
+    ],
+  ],
+  [
+    'slow members that look stalled in every other tick are reported',
+    { nodes: 3, ticksRarely: true },
+    [{ ...STRAIN, at: at(216), on: 'all', delayMs: 3_000 }],
+  ],
+  [
+    'failovers that a flapping member cancels back off',
+    { nodes: 1, bootMs: 30_000, heartbeatMs: 10_000, seed: 1_855_646_448, failover: 'standby' },
+    [{ at: at(130), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 4 } }],
+  ],
+  [
+    'failing requests on the only member that has served are reported',
+    { nodes: 2, bootMs: 150_000, heartbeatMs: 10_000, failover: 'tell' },
+    [
+      { at: at(83), what: 'detach', node: 5 },
+      { ...STRAIN, at: at(234), on: 'all', node: 0, delayMs: 1_200, staggerMs: 2_000 },
+    ],
+  ],
+  [
+    'one of two that stalls behind a network cut is reported without waiting for the page',
+    { nodes: 2, heartbeatMs: 300_000 },
+    [
+      { ...STRAIN, at: at(235), on: 'partition', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(240), what: 'cut', zone: 'b', lastsMs: 73_000 },
+    ],
+  ],
+  [
+    'the stale list of a peer that wakes does not end the grace of rebooting members',
+    { nodes: 7, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 45_000 },
+    [
+      { at: at(146), what: 'blind', observer: 'probe-b', lastsMs: 26_000 },
+      { at: at(153), what: 'service', nodes: [3, 2], how: 'reboot', downMs: 40_000, bootMs: 8_000 },
+      { at: at(155), what: 'node', node: 6, fault: { kind: 'pause', lastsMs: 12_000 } },
+    ],
+  ],
+  [
+    'a slow member that looks stalled at a rare tick does not hide failing requests',
+    { nodes: 7, ticksRarely: true },
+    [
+      { ...STRAIN, at: at(65), on: 'member', node: 3, delayMs: 1_200 },
+      { ...STRAIN, at: at(158), on: 'member', node: 7, delayMs: 1_200 },
+    ],
+  ],
+  [
+    'a pause does not hide requests that were failing before it',
+    { nodes: 6 },
+    [
+      { ...STRAIN, at: at(107), on: 'all', delayMs: 3_000 },
+      { at: at(130), what: 'node', node: 1, fault: { kind: 'pause', lastsMs: 11_785 } },
+    ],
+  ],
+  [
+    'a member that is seen for the first time does not end a loss of quorum',
+    { nodes: 3, bootMs: 5_000, heartbeatMs: 10_000, startAtMs: T0 + 90_000 },
+    [
+      { at: at(73), what: 'leftOut', node: 2, lastsMs: 60_000 },
+      { at: at(119), what: 'service', nodes: [0, 1], how: 'stop', downMs: 90_000, bootMs: 30_000 },
+    ],
+  ],
+  [
+    'a split is reported at the second of two rare ticks',
+    { nodes: 3, bootMs: 150_000, heartbeatMs: 10_000, ticksRarely: true },
+    [
+      { at: at(142), what: 'cut', zone: 'b', lastsMs: 85_000 },
+      { at: at(168), what: 'console', node: 2 },
+    ],
+  ],
+  [
+    'a stalled member with a long tolerance does not hide failing requests',
+    { nodes: 5, ticksRarely: true },
+    [
+      { ...STRAIN, at: at(201), on: 'member', delayMs: NEVER },
+      { ...STRAIN, at: at(205), on: 'all', delayMs: 1_200 },
+    ],
+  ],
+  [
+    'a rare tick without an inventory does not postpone the message about failing requests',
+    { nodes: 3, ticksRarely: true },
+    [
+      { ...STRAIN, at: at(145), on: 'all', delayMs: 1_200, staggerMs: 2_000 },
+      { at: at(177), what: 'inventoryError', lastsMs: 5_000 },
+    ],
+  ],
+  [
+    'a reboot at a rare tick does not hide failing requests',
+    { nodes: 7, bootMs: 30_000, heartbeatMs: 300_000, ticksRarely: true },
+    [
+      { at: at(209), what: 'service', nodes: [0], how: 'reboot', downMs: 40_000, bootMs: 3_000 },
+      { ...STRAIN, at: at(236), on: 'member', node: 3, delayMs: NEVER },
+      { ...STRAIN, at: at(239), on: 'partition', node: 5, delayMs: NEVER },
+    ],
+  ],
+  [
+    'an old group whose member has a new uuid and its old data is not retired',
+    { nodes: 1, bootMs: 5_000, heartbeatMs: 10_000, resyncMs: 45_000, failover: 'standby' },
+    [
+      { ...STRAIN, at: at(25), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(39), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 25_000 } },
+    ],
+  ],
+  [
+    'a second eviction waits while the first victim answers again',
+    { nodes: 6, bootMs: 30_000, heartbeatMs: 20_000, resyncMs: 2_000, seed: 1_091_043_185 },
+    [
+      { at: at(86), what: 'node', node: 4, fault: { kind: 'pause', lastsMs: 12_000 } },
+      { at: at(89), what: 'node', node: 0, fault: { kind: 'pause', lastsMs: 11_866 } },
+    ],
+  ],
+  [
+    'a member that is past its tolerance at only one rare tick is reported',
+    { nodes: 2, heartbeatMs: 300_000, seed: 755_650_752, ticksRarely: true },
+    [{ at: at(211), what: 'node', node: 0, fault: { kind: 'zombie', goodIn10: 3 } }],
+  ],
+  [
+    'a stall that spreads just before its message does not start the delay again',
+    { nodes: 2, heartbeatMs: 300_000, seed: 248_145_844 },
+    [
+      {
+        ...STRAIN,
+        at: at(104),
+        on: 'all',
+        node: 0,
+        delayMs: NEVER,
+        isPartial: true,
+        staggerMs: 40_000,
+      },
+      { at: at(109), what: 'blind', observer: 'probe-a', lastsMs: 45_000 },
+    ],
+  ],
+  [
+    'late replies of other partitions do not hide a stall on every member',
+    { nodes: 8, bootMs: 5_000, heartbeatMs: 20_000, startAtMs: T0 + 90_000 },
+    [
+      { ...STRAIN, at: at(32), on: 'all', delayMs: 3_000, staggerMs: 2_000 },
+      { ...STRAIN, at: at(43), on: 'all', delayMs: NEVER, isPartial: true, staggerMs: 40_000 },
+    ],
+  ],
+  [
+    'a slow member with a stalled partition does not count towards quorum',
+    { nodes: 4, bootMs: 5_000, heartbeatMs: 20_000, resyncMs: 45_000, reportsBackups: false },
+    [
+      { ...STRAIN, at: at(124), on: 'member', node: 0, delayMs: NEVER, isPartial: true },
+      { at: at(138), what: 'node', node: 3, fault: { kind: 'hang' } },
+      { ...STRAIN, at: at(139), on: 'all', delayMs: 1_200 },
+    ],
+  ],
+  [
+    'short gaps between the forms of an outage do not start its delay again',
+    { nodes: 9, bootMs: 150_000, heartbeatMs: 10_000, resyncMs: 12_000, seed: 1_349_529_702 },
+    [
+      { at: at(60), what: 'cut', zone: 'a', lastsMs: 16_000 },
+      { ...STRAIN, at: at(74), on: 'member', node: 8, delayMs: NEVER },
+    ],
+  ],
+  [
+    'requests that fail on members that their peers have dropped are reported',
+    { nodes: 6, bootMs: 150_000, heartbeatMs: 10_000, resyncMs: 12_000 },
+    [
+      { at: at(21), what: 'cut', zone: 'a', lastsMs: 13_000 },
+      {
+        ...STRAIN,
+        at: at(25),
+        on: 'all',
+        node: 0,
+        delayMs: NEVER,
+        isPartial: true,
+        staggerMs: 40_000,
+      },
+    ],
+  ],
+  [
+    'a member that has just rejoined does not hide an island from a rare tick',
+    { nodes: 4, bootMs: 30_000, heartbeatMs: 20_000, startAtMs: T0 - 310_000, ticksRarely: true },
+    [
+      { at: at(60), what: 'node', node: 3, fault: { kind: 'hang' } },
+      { at: at(63), what: 'service', nodes: [0], how: 'reboot', downMs: 90_000, bootMs: 3_000 },
+      { at: at(93), what: 'cut', zone: 'a', lastsMs: 23_000 },
+    ],
+  ],
+  [
+    'a zone that is cut off causes one notification and one page, and no kill',
+    { nodes: 7 },
+    [{ at: at(60), what: 'cut', zone: 'a', lastsMs: 68_000 }],
+  ],
+];
+
+export const FOUND: readonly Story[] = STORIES.map(([name, fleet, troubles]) => ({
+  name: fleet.ticksRarely ? `${name}, rare ticks` : name,
+  script: temptedScript([{ ...HEALTHY_FLEET, ...fleet }, troubles]),
+}));

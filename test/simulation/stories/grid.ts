@@ -1,0 +1,24 @@
+/** The complete grid: nothing in it is drawn or chosen. */
+import { PRODUCTION } from '../world/faults.ts';
+import { FAULTS } from './faults.ts';
+import { type Story, story } from './story.ts';
+
+const ALL = Object.entries(FAULTS);
+
+/** Every fault on the master and then, 3 s later, every fault on `second`. */
+export const pairsWith = (second: number): readonly Story[] =>
+  ALL.flatMap(([first, strikeFirst]) =>
+    ALL.map(([next, strikeNext]) =>
+      story(`${first} 1, ${next} ${second}`, 2, {}, [strikeFirst(1), strikeNext(second, 3)]),
+    ),
+  );
+
+/** Every fault alone, with production's times, and with both types of Auto Scaling's health check. */
+export const SINGLES: readonly Story[] = ALL.flatMap(([name, strike]) =>
+  [2, 3, 5, 9].flatMap((nodes) => [
+    story(`${name} 2 of ${nodes}`, 7, { ...PRODUCTION, nodes }, [strike(2)]),
+    ...(nodes === 3
+      ? [story(`${name} 2 of 3, ELB checks`, 7, { ...PRODUCTION, hasElbChecks: true }, [strike(2)])]
+      : []),
+  ]),
+);

@@ -1,0 +1,96 @@
+/** What must hold in the pinned stories about harm, whatever their times. */
+import { describe, expect, it } from 'vitest';
+import { activeGroupState, INITIAL_STATE } from '../../../src/core/model/state.ts';
+import { POLICY, T0 } from '../../support/core/world.ts';
+import { drive, type Played } from '../world/drive.ts';
+import { SINGLES } from './grid.ts';
+import { NAMED } from './named.ts';
+
+const play = async (name: string): Promise<Played> =>
+  await drive([...NAMED, ...SINGLES].find((each) => each.name === name)!.script);
+
+const destroyed = ({ acts }: Played): readonly string[] => [
+  ...new Set(
+    acts.flatMap(({ act }) => {
+      if (act.kind === 'scale') return act.desired === 0 ? [act.side] : [];
+      const isDestructive = ['kill', 'fence', 'replace', 'terminate'].includes(act.kind);
+      return isDestructive && 'target' in act ? [act.target.instanceId] : [];
+    }),
+  ),
+];
+const pages = ({ messages }: Played): string =>
+  messages.flatMap(({ kind, subject }) => (kind === 'page' ? subject : [])).join('\n');
+
+it('retire is refused while the listener forwards to the old group, and says so', async () => {
+  const played = await play('retire after the listener was put back');
+  expect(destroyed(played)).toEqual([]);
+  expect(played.state?.orders).toMatchObject([
+    { status: 'refused', detail: expect.stringContaining('routes the traffic to the blue group') },
+  ]);
+});
+
+it('a retained record of the active group is dropped, and retire is refused', async () => {
+  const retained = { side: 'blue', sinceMs: T0 - 3_600_000, processes: [], untilMs: 0 } as const;
+  const { script } = NAMED.find(({ name }) => name === 'retire without a retained group')!;
+  const played = await drive({ ...script, state: { ...INITIAL_STATE, retained } });
+  expect([destroyed(played), played.state?.retained]).toEqual([[], undefined]);
+  expect(played.state?.orders).toMatchObject([{ status: 'refused' }]);
+});
+
+describe('late is not silent', () => {
+  it.each(['all starved, rebuild', 'all starved, rebuild, ELB checks', 'all run 0.6 s of each 6 s'])(
+    '%s: nothing is destroyed, and a page says that the cluster is stalled',
+    async (name) => {
+      const played = await play(name);
+      expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
+      expect(pages(played)).toContain('stalled');
+    },
+  );
+
+  it('a cluster that stays late fails over like a stalled one, and its group is kept', async () => {
+    const played = await play('all starved for good, standby');
+    const switched = played.acts.find(({ act }) => act.kind === 'switch');
+    expect(switched?.atMs).toBeGreaterThan(T0 + POLICY.stallFailoverMs);
+    expect([destroyed(played), played.state?.retained?.side]).toEqual([[], 'blue']);
+  });
+
+  it('one late member among healthy peers is evicted', async () => {
+    expect(destroyed(await play('one starved among healthy peers'))).toEqual(['i-2']);
+  });
+
+  it('three members out of Metaspace are rebuilt, although no host reports it', async () => {
+    const played = await play('all out of Metaspace, rebuild');
+    expect(destroyed(played)).toEqual(['i-1', 'i-2', 'i-3']);
+    expect(activeGroupState(played.state!).cluster).toBe('Quorate');
+  });
+});
+
+it.each([
+  'stopped while the master hangs',
+  'starting while the master hangs',
+  'starting while the master of three hangs, rebuild',
+])('%s: only the master is removed', async (name) => {
+  expect(destroyed(await play(name))).toEqual(['i-1']);
+});
+
+describe('two of five are cut off for 30 s', () => {
+  it('prefer: data loses nothing', async () => {
+    const played = await play('two of five are cut off for 30 s, prefer: data');
+    expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
+  });
+
+  it('prefer: mitigation evicts both, and pages with the loss', async () => {
+    const played = await play('two of five are cut off for 30 s, standby');
+    expect(destroyed(played)).toEqual(['i-2', 'i-5']);
+    expect(pages(played)).toContain('sessions were probably lost');
+  });
+});
+
+it('the failed launches of a group that starts from 0 are replaced', async () => {
+  expect(destroyed(await play('the launches of a group that starts from 0 fail'))).toContain('i-1');
+});
+
+it('a very slow member of two is evicted', async () => {
+  const played = await play('slow 2 of 2');
+  expect([destroyed(played), played.users.lostShare]).toEqual([['i-2'], 0]);
+});

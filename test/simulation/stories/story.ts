@@ -1,0 +1,36 @@
+import { T0 } from '../../support/core/world.ts';
+import type { Script } from '../world/drive.ts';
+import { type Fleet, HEALTHY_FLEET, type Trouble } from '../world/faults.ts';
+
+export interface Story {
+  /** Unique, and without `|`. */
+  readonly name: string;
+  readonly script: Script;
+}
+
+/** Long enough for Quorate to have seen the backups in sync. */
+const WATCHED_FOR_MS = 30_000;
+
+/**
+ * By default three members with quick boots, a standby, and `failover: act`. Nobody comes to help. A story ends after `minutes`, or when
+ * no request has failed and nothing has been under way for 20 s after its last trouble.
+ */
+export const story = (name: string, minutes: number, fleet: Partial<Fleet>, troubles: readonly Trouble[]): Story => {
+  const untilMs = T0 + minutes * 60_000;
+  const ends = troubles.map((each) =>
+    'lastsMs' in each && each.lastsMs !== Infinity ? each.at + each.lastsMs : each.at,
+  );
+  const script: Script = {
+    ...HEALTHY_FLEET,
+    failover: 'standby',
+    resyncMs: 12_000,
+    startAtMs: T0 - WATCHED_FOR_MS,
+    ...fleet,
+    troubles,
+    namesInstances: true,
+    untilMs,
+    quietFromMs: troubles.some(({ what }) => what === 'spot' || what === 'refresh') ? untilMs : Math.max(...ends),
+    calmMs: 20_000,
+  };
+  return { name, script };
+};

@@ -1,0 +1,240 @@
+/** Several things at once, as on ordinary days: Auto Scaling, people, a zone that is cut off. None of them may cost a healthy member. */
+import { describe, expect, it } from 'vitest';
+import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
+import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
+import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
+import { play as playOrderly } from '../../../support/core/graceful-replacement.ts';
+import * as w from '../../../support/core/world.ts';
+import type { Round } from '../../../support/members/evaluated.ts';
+
+const { T0, POLICY } = w;
+const ACTING = { ...POLICY, failover: 'act', standby: true } as const;
+
+const all = (lists: readonly number[], more: Readonly<Record<number, ProbeResponses>> = {}) => ({
+  ...Object.fromEntries(lists.map((n) => [n, w.works(...lists)])),
+  ...more,
+});
+const fiveFor = (seconds: number): State =>
+  w.play([{ fromMs: T0 - seconds * 1_000, scene: { sights: all([1, 2, 3, 4, 5]) } }], T0).at(-1)!.state;
+
+const actsOf = (steps: ReturnType<typeof w.play>): readonly string[] => steps.flatMap(({ plan }) => w.actsOf(plan));
+
+describe('newcomers that work together after Auto Scaling has replaced all members', () => {
+  it('are a cluster that forms, not a lost quorum', () => {
+    const scene: w.Scene = {
+      sights: all([4, 5, 6]),
+      instances: [4, 5, 6].map((n) => w.instance(n, { launchedAtMs: T0 - 60_000 })),
+    };
+    const steps = w.play([{ fromMs: T0 + 20_000, scene }], T0 + 50_000, {
+      state: w.quorate(),
+      policy: ACTING,
+    });
+    const conditions = new Set(steps.slice(6).map(({ cluster }) => cluster.condition));
+    expect([...conditions]).toEqual(['Forming', 'Quorate']);
+    expect(steps.every(({ state }) => state.failover === null)).toBe(true);
+  });
+});
+
+describe('a member that hangs while another one has just stopped in good order', () => {
+  it('is evicted: three members hold three seats', () => {
+    const standing = { lifecycle: 'Standby', impairments: [] };
+    const sceneAt = (s: number): w.Scene => {
+      const lists = s < 30 ? [1, 2, 3, 4] : [1, 2, 4];
+      const third = s < 30 ? w.works(...lists) : w.killed;
+      return {
+        sights: all(lists, { 3: third, ...(s >= 45 && { 2: w.hung }) }),
+        instances: [1, 2, 3, 4].map((n) => w.instance(n, n === 3 && s >= 2 ? standing : {})),
+        inventory: { desired: 3 },
+        ...(s === 1 && {
+          more: {
+            orders: [
+              {
+                id: 'o-1',
+                kind: 'replace' as const,
+                instanceId: 'i-3',
+                by: 'ops',
+                reason: 'old',
+                atMs: T0 + 1_000,
+              },
+            ],
+          },
+        }),
+      };
+    };
+    const { state, told } = playOrderly(sceneAt, [1, 70]);
+    expect(activeGroupState(state).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');
+    const kills = told.filter(({ what }) => what === 'kill');
+    // The one that stopped is proved to be gone, and 30 s after that the other one is out.
+    expect(kills.map(({ s }) => s)).toEqual([35, 65]);
+  });
+});
+
+/** Both observers, each with its own picture. */
+const scene = (first: Readonly<Record<number, ProbeResponses>>, second: typeof first): w.Scene => ({
+  sights: first,
+  more: { rounds: [w.round('probe-a', first), w.round('probe-b', second)] },
+});
+
+describe('a member whose zone is cut off', () => {
+  it('counts for no majority: a member elsewhere that pauses is not killed', () => {
+    const lists = [1, 2, 3];
+    const cut = scene(all(lists, { 3: w.vanished }), all(lists));
+    const paused = scene(all(lists, { 2: w.hung, 3: w.vanished }), all(lists, { 2: w.hung }));
+    const steps = w.play(
+      [
+        { fromMs: T0 + 1_000, scene: cut },
+        { fromMs: T0 + 20_000, scene: paused },
+      ],
+      T0 + 34_000,
+      { state: w.quorate() },
+    );
+    expect(actsOf(steps)).toEqual([]);
+  });
+});
+
+describe('a member that no observer reaches', () => {
+  const withPeers = (answers: readonly (readonly [via: number, PeerCheck['answer']])[]): w.Scene => {
+    const sights = all([1, 2, 3, 4, 5], { 5: w.vanished });
+    const crossings = answers.map(([n, answer]) => ({ via: `i-${n}`, to: 'i-5', answer }));
+    const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ ...w.round(name, sights), crossings }));
+    return { sights, more: { rounds } };
+  };
+  const played = (peers: Parameters<typeof withPeers>[0]) =>
+    actsOf(
+      w.play([{ fromMs: T0 + 1_000, scene: withPeers(peers) }], T0 + 30_000, {
+        state: fiveFor(30),
+      }),
+    );
+
+  it('is left alone on the word of one peer: the link between the two may be cut', () => {
+    expect(played([[1, 'silent']])).toEqual([]);
+  });
+
+  it('is evicted when two peers do not reach it either', () => {
+    expect(
+      played([
+        [1, 'silent'],
+        [2, 'silent'],
+      ]).slice(0, 2),
+    ).toEqual(['deregister', 'kill']);
+  });
+});
+
+describe('a member that our probers do not reach, although its peers do', () => {
+  it('is not killed when one of these falls sick, and the link of the other one is cut', () => {
+    const lists = [1, 2, 3, 4, 5];
+    const sceneAt = (s: number): w.Scene => {
+      // The second one hangs in the middle of a round: it has answered our probes, and asks its peer in vain.
+      const isSick = s >= 30;
+      const sights = all(lists, { 5: w.vanished, ...(s > 30 && { 2: w.hung }) });
+      const second: PeerCheck['answer'] = isSick ? 'silent' : 'ok';
+      const crossings: readonly PeerCheck[] = [
+        { via: 'i-1', to: 'i-5', answer: 'silent' },
+        ...(s <= 31 ? [{ via: 'i-2', to: 'i-5', answer: second }] : []),
+        ...(s > 31 ? [{ via: 'i-3', to: 'i-5', answer: 'ok' as const }] : []),
+      ];
+      const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ ...w.round(name, sights), crossings }));
+      return { sights, more: { rounds } };
+    };
+    const { told } = playOrderly(sceneAt, [1, 38], { state: fiveFor(30) });
+    expect(told).toEqual([]);
+  });
+});
+
+describe('a split that one sick member holds open', () => {
+  const split = (more: Readonly<Record<number, ProbeResponses>> = {}): w.Scene => ({
+    sights: { 1: w.works(1, 3), 2: w.works(2, 3), 3: w.hung, ...more },
+    instances: [1, 2, 3].map((n) => w.instance(n)),
+  });
+  const victims = (shown: w.Scene): readonly (string | null)[] => {
+    const steps = w.play([{ fromMs: T0 + 1_000, scene: shown }], T0 + 40_000, {
+      state: w.quorate(),
+    });
+    const acts = steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts : []));
+    // A question to a host changes nothing.
+    return acts.filter(({ kind }) => kind !== 'ask').map(w.instanceOf);
+  };
+
+  it.each<[string, w.Scene]>([
+    ['each part lists itself and that one', split()],
+    // So it is from Hazelcast 3.9 on: who would follow the master asks that one first.
+    ['the younger part has not given up the master yet', split({ 2: w.works(1, 2, 3) })],
+  ])('ends with the eviction of that one, which all others wait for, when %s', (_, shown) => {
+    expect(new Set(victims(shown))).toEqual(new Set(['i-3']));
+  });
+
+  it.each<[string, w.Scene]>([
+    ['not all others list it', split({ 2: w.works(2) })],
+    ['another one is sick, too', split({ 2: w.zombie })],
+  ])('is left alone when %s', (_, shown) => {
+    expect(victims(shown)).toEqual([]);
+  });
+});
+
+describe('a member whose application alone fails its users', () => {
+  const failing = (...numbers: readonly number[]): w.Scene => ({
+    sights: all(
+      [1, 2, 3],
+      Object.fromEntries(numbers.map((n) => [n, { ...w.works(1, 2, 3), application: w.CLOSED }] as const)),
+    ),
+  });
+  const played = (shown: w.Scene, untilS: number) =>
+    w.play([{ fromMs: T0 + 1_000, scene: shown }], T0 + untilS * 1_000, { state: w.quorate() });
+
+  it('is replaced in good order after five minutes', () => {
+    expect(actsOf(played(failing(3), 300))).toEqual([]);
+    const last = played(failing(3), 301).at(-1);
+    expect(last?.plan).toMatchObject({
+      acts: [{ kind: 'enterStandby', target: { instanceId: 'i-3' } }],
+      reason: expect.stringContaining('its application has failed for 5 min'),
+    });
+    expect(last?.cluster.condition).toBe('Quorate');
+  });
+
+  it('stays when others fail, too: no instance would cure that', () => {
+    expect(actsOf(played(failing(2, 3), 400))).toEqual([]);
+  });
+});
+
+describe.each(['Standby', 'Detached'])('a member that hangs when a person has it in %s', (lifecycle) => {
+  const standing: w.Scene = {
+    ...w.withVictim(w.hung),
+    instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle } : {})),
+    inventory: { desired: 2 },
+  };
+
+  it('is named, with what a person can do', () => {
+    const last = w.play([{ fromMs: T0 + 1_000, scene: standing }], T0 + 30_000, { state: w.quorate() }).at(-1);
+    const third = last?.nodes.find(({ instanceId }) => instanceId === 'i-3');
+    expect(third?.because).toMatch(/does not answer, and the cluster waits for it$/);
+    const holds = [{ rail: 'I5', instanceId: 'i-3', override: { name: 'evict' } }];
+    expect(last?.plan).toMatchObject({ kind: 'hold', holds });
+  });
+
+  it('is evicted when a person orders that', () => {
+    const order = {
+      id: 'order-1',
+      kind: 'evict',
+      instanceId: 'i-3',
+      by: 'ops',
+      reason: 'the others wait for it',
+      atMs: T0 + 20_000,
+    } as const;
+    const sceneAt = (s: number): w.Scene => ({
+      ...standing,
+      more: { orders: s < 20 ? [] : [order] },
+    });
+    const { words } = playOrderly(sceneAt, [1, 25]);
+    expect(words).toEqual(['20 deregister', '20 kill']);
+  });
+});
+
+describe('a member that hangs while Auto Scaling terminates it', () => {
+  it('is killed all the same: it drains for minutes, and the others wait for it', () => {
+    const draining: w.Scene = {
+      ...w.withVictim(w.hung),
+      instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle: 'Terminating', target: 'draining' } : {})),
+    };
+    expect(playOrderly(() => draining, [1, 30]).words).toContain('11 kill');
+  });
+});

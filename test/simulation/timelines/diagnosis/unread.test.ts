@@ -1,0 +1,40 @@
+/** Instances that Auto Scaling lists and EC2 tells nothing of: nothing is concluded from that. */
+import { expect, it } from 'vitest';
+import { activeGroupState } from '../../../../src/core/model/state.ts';
+import {
+  actsOf,
+  EVICTIONS_ONLY,
+  HEALTHY_THREE,
+  hung,
+  idOf,
+  instance,
+  play,
+  quorate,
+  type Scene,
+  T0,
+  works,
+} from '../../../support/core/world.ts';
+
+const UNTIL_MS = T0 + 60_000;
+const lacking = (scene: Scene): Scene => ({
+  ...scene,
+  instances: [instance(1), instance(2)],
+  inventory: { desired: 3, unread: [idOf(3)] },
+});
+const from = (scene: Scene) => [{ fromMs: T0 + 1_000, scene }];
+
+it('keeps its seat and is no ghost, although the others list it', () => {
+  const steps = play(from(lacking(HEALTHY_THREE)), UNTIL_MS, { state: quorate() });
+  const { state, nodes, cluster } = steps.at(-1)!;
+  expect(activeGroupState(state).seats).toHaveLength(3);
+  expect(nodes.map(({ instanceId }) => instanceId)).toEqual([idOf(1), idOf(2)]);
+  expect(cluster.condition).toBe('Degraded');
+  expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);
+});
+
+it('is no witness that a majority is lost, nor a sound member beside a sick one', () => {
+  const scene = lacking({ sights: { 1: works(1, 2, 3), 2: hung } });
+  const steps = play(from(scene), UNTIL_MS, { state: quorate(), policy: EVICTIONS_ONLY });
+  expect(steps.at(-1)!.cluster.condition).toBe('Unknown');
+  expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);
+});

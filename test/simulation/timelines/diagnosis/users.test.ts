@@ -1,0 +1,97 @@
+/** Users' calls fail and no member is to blame: it is said, and nothing is done. */
+import { describe, expect, it } from 'vitest';
+import { requestsFailingSince } from '../../../../src/core/diagnosis/request-failures.ts';
+import { INITIAL_STATE } from '../../../../src/core/model/state.ts';
+import {
+  HEALTHY_THREE,
+  hung,
+  instance,
+  killed,
+  play,
+  quorate,
+  type Scene,
+  sideAfter,
+  T0,
+  viewOf,
+  withVictim,
+  works,
+  zombie,
+} from '../../../support/core/world.ts';
+
+const unserved = { ...works(1, 2, 3), application: zombie.application };
+const ALL: Scene = { sights: { 1: unserved, 2: unserved, 3: unserved } };
+const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
+
+/** Seconds after the fault; `null`: not before the one where it fails alone is replaced. */
+const saidAfter = (scene: Scene, state = quorate(), untilS = 300): number | null => {
+  const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
+  expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
+  const first = steps.find((each) => requestsFailingSince(sideAfter(each)!) !== null);
+  return first === undefined ? null : (first.nowMs - T0 - 1_000) / 1_000;
+};
+
+describe('users fail and no member is to blame', () => {
+  it('after half a minute when the application fails on every member', () => {
+    expect(saidAfter(ALL)).toBe(30);
+  });
+
+  it('after half a minute also while a newcomer cannot start, which nobody waits for', () => {
+    const newcomer = instance(4, { launchedAtMs: T0, target: 'unhealthy' });
+    const sights = {
+      1: { ...unserved, view: viewOf(1, 2) },
+      2: { ...unserved, view: viewOf(1, 2) },
+    };
+    const scene: Scene = {
+      sights: { ...sights, 4: killed },
+      instances: [instance(1), instance(2), newcomer],
+    };
+    expect(saidAfter(scene, quorate(), 60)).toBe(30);
+  });
+
+  it('after half a minute also while the instance of a member that was killed drains', () => {
+    const unlisted = { ...unserved, view: viewOf(1, 2) };
+    const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
+    const scene: Scene = {
+      sights: { 1: unlisted, 2: unlisted, 3: killed },
+      instances: [instance(1), instance(2), going],
+    };
+    expect(saidAfter(scene, quorate(), 60)).toBeLessThanOrEqual(32);
+  });
+
+  it('after three minutes when they are still sent to the one where it fails', () => {
+    expect(saidAfter(ONE)).toBe(180);
+  });
+
+  it('not while the load balancer sends them elsewhere', () => {
+    const instances = [instance(1), instance(2), instance(3, { target: 'unhealthy' })];
+    expect(saidAfter({ ...ONE, instances })).toBeNull();
+  });
+
+  it('after three minutes when the load balancer finds no member healthy', () => {
+    const instances = [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' }));
+    expect(saidAfter({ ...HEALTHY_THREE, instances })).toBe(180);
+  });
+
+  it('not when they were never served: the check may be wrong', () => {
+    expect(saidAfter(ALL, INITIAL_STATE)).toBeNull();
+  });
+
+  it('not while a member is sick that the others wait for', () => {
+    const scene = withVictim(hung);
+    const sights = { 1: unserved, 2: unserved, 3: scene.sights[3]! };
+    const steps = play([{ fromMs: T0 + 1_000, scene: { sights } }], T0 + 100_000, {
+      state: quorate(),
+    });
+    expect(steps.every((each) => requestsFailingSince(sideAfter(each)!) === null)).toBe(true);
+  });
+
+  it('no longer when they are served again', () => {
+    const scenes = [
+      { fromMs: T0 + 1_000, scene: ALL },
+      { fromMs: T0 + 60_000, scene: HEALTHY_THREE },
+    ];
+    const steps = play(scenes, T0 + 61_000, { state: quorate() });
+    expect(requestsFailingSince(sideAfter(steps.at(-3))!)).toBe(T0 + 1_000);
+    expect(requestsFailingSince(sideAfter(steps.at(-1))!)).toBeNull();
+  });
+});

@@ -1,0 +1,198 @@
+/** Members that fall sick while the instance of an earlier victim still drains, or at the same time. */
+
+import { describe, expect, it } from 'vitest';
+import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
+import { finishingOf, inFlightOf } from '../../../../src/core/model/evictions.ts';
+import type { CommandResult } from '../../../../src/core/model/observed/commands.ts';
+import type { State } from '../../../../src/core/model/state.ts';
+import { recordOutcome } from '../../../../src/core/record-outcome.ts';
+import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
+import { hostsThat } from '../../../support/core/hosts.ts';
+import * as w from '../../../support/core/world.ts';
+import { step } from '../../../support/members/evaluated.ts';
+
+const { T0, POLICY } = w;
+
+/** AWS's default: Auto Scaling terminates an instance only after it has drained. */
+const DRAIN_S = 300;
+const BOOT_S = 10;
+
+interface Story {
+  readonly size: number;
+  /** By node number: the second in which it falls sick. */
+  readonly sickAtS: Readonly<Record<number, number>>;
+  readonly sick?: ProbeResponses;
+  readonly untilS: number;
+  /** Until then AWS has no time for a replacement. */
+  readonly busyUntilS?: number;
+  /** In these seconds AWS's list of the group lacks the third node, which EC2 still runs. */
+  readonly missing?: readonly [fromS: number, toS: number];
+  readonly policy?: typeof POLICY;
+  /** SSM never tells what became of an order. */
+  readonly isMute?: true;
+  /** Nodes that only our own probers find sick. */
+  readonly unconfirmed?: readonly number[];
+}
+
+interface Told {
+  readonly state: State;
+  readonly kills: readonly string[];
+  readonly acts: readonly string[];
+}
+
+/** A fleet that obeys: a killed member is off every list a second later, and its instance drains before it ends. */
+const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told => {
+  const { policy = POLICY, unconfirmed = [], busyUntilS = 0, missing = [0, 0] } = more;
+  const killedAtS = new Map<number, number>();
+  const leavingSinceS = new Map<number, number>();
+  const results: CommandResult[] = [];
+  const acts: string[] = [];
+  const hosts = hostsThat((_, n) => (killedAtS.has(n) && more.isMute !== true ? 'inactive' : undefined));
+  const nodesAt = (s: number): readonly number[] => [
+    ...Array.from({ length: size }, (_, n) => n + 1),
+    ...[...leavingSinceS.values()].flatMap((atS, n) => (s >= atS + BOOT_S ? [size + 1 + n] : [])),
+  ];
+  const isOut = (n: number, s: number): boolean => s > (killedAtS.get(n) ?? Infinity);
+  const isSick = (n: number, s: number): boolean => s >= (sickAtS[n] ?? Infinity);
+  const sceneAt = (s: number): w.Scene => {
+    const there = nodesAt(s);
+    const lists = there.filter((n) => !isOut(n, s));
+    const sightOf = (n: number): ProbeResponses => (isOut(n, s) ? w.killed : isSick(n, s) ? sick : w.works(...lists));
+    const isGone = (n: number): boolean => s >= (leavingSinceS.get(n) ?? Infinity) + DRAIN_S;
+    const isMissing = s >= missing[0] && s < missing[1];
+    const listed = there.filter((n) => n !== 3 || !isMissing);
+    const sights = Object.fromEntries(there.filter((n) => !isGone(n)).map((n) => [n, sightOf(n)] as const));
+    const sound = lists.filter((n) => !isSick(n, s));
+    const crossings = lists
+      .filter((n) => isSick(n, s) && !unconfirmed.includes(n))
+      .flatMap((n) => sound.slice(0, 2).map((via) => w.crossing(via, n, 'silent')));
+    const rounds = ['probe-a', 'probe-b'].map((name) => ({ ...w.round(name, sights), crossings }));
+    return {
+      sights,
+      instances: listed.map((n) =>
+        w.instance(n, {
+          ...(isGone(n) && { ec2State: 'terminated' }),
+          ...(s >= (leavingSinceS.get(n) ?? Infinity) && { lifecycle: 'Terminating' }),
+          target: isSick(n, s) && !unconfirmed.includes(n) ? 'unhealthy' : 'healthy',
+          launchedAtMs: n > size ? T0 + s * 1_000 - 20_000 : T0 - 3_600_000,
+        }),
+      ),
+      inventory: { desired: size, ...(isMissing && { outside: ['i-3'] }) },
+      more: { commands: [...results, ...hosts.answersAt(s)], rounds },
+    };
+  };
+  let state = w.play([{ fromMs: T0 - 20_000, scene: sceneAt(-20) }], T0, { policy }).at(-1)!.state;
+  for (let s = 1; s <= untilS; s += 1) {
+    const nowMs = T0 + s * 1_000;
+    const stepped = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
+    const { plan } = stepped;
+    state = hosts.asked(stepped, s);
+    if (plan.kind !== 'act') continue;
+    const outcomes = plan.acts.map((act): ActionOutcome => {
+      const instanceId = w.instanceOf(act);
+      const n = Number(instanceId?.slice(2));
+      acts.push(`${s} ${act.kind} ${n}`);
+      const commandId = act.kind === 'kill' ? `c-${s}-${n}` : null;
+      const isBusy = act.kind === 'replace' && s < busyUntilS;
+      if (act.kind === 'replace' && !isBusy) leavingSinceS.set(n, s);
+      if (commandId !== null) {
+        killedAtS.set(n, s);
+        if (more.isMute !== true) results.push(w.result(n, commandId, { status: 'succeeded', detail: 'killed' }));
+      }
+      const times = { startedAtMs: nowMs, finishedAtMs: nowMs, detail: '' };
+      const fence = 'fence' in act ? act.fence : null;
+      return {
+        ...times,
+        kind: act.kind,
+        outcome: isBusy ? 'deferred' : 'done',
+        commandId,
+        instanceId,
+        fence,
+        hosts: [],
+      };
+    });
+    state = recordOutcome(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, nowMs);
+  }
+  return { state, acts, kills: acts.filter((each) => each.includes('kill')) };
+};
+
+describe('a member that hangs while an earlier victim drains', () => {
+  it('is evicted as fast as the first one', () => {
+    const { kills } = play({ size: 3, sickAtS: { 3: 1, 2: 60 }, untilS: 90 });
+    expect(kills).toEqual(['11 kill 3', '70 kill 2']);
+  });
+
+  it('is evicted as fast when SSM never reports the first kill', () => {
+    const { kills } = play({ size: 3, sickAtS: { 3: 1, 2: 60 }, untilS: 90, isMute: true });
+    expect(kills).toEqual(['11 kill 3', '70 kill 2']);
+  });
+
+  it('leaves the first one its replacement, and both end with their instances', () => {
+    const { state, acts } = play({ size: 3, sickAtS: { 3: 1, 2: 60 }, untilS: 400 });
+    expect(acts.filter((each) => each.includes('replace'))).toEqual(['13 replace 3', '72 replace 2']);
+    expect([inFlightOf(state), finishingOf(state), state.fences]).toEqual([null, [], []]);
+  });
+});
+
+describe('a member that falls sick just after another one was killed', () => {
+  const sickAtS = { 2: 1, 4: 13 };
+
+  it('is evicted as fast as the first one', () => {
+    const { kills } = play({ size: 5, sickAtS, untilS: 60 });
+    expect(kills).toEqual(['11 kill 2', '23 kill 4']);
+  });
+
+  it('is not waited for when its peers get no answer from it: it can give no copies (I4)', () => {
+    const { kills } = play({ size: 5, sickAtS, sick: w.zombie, untilS: 60 });
+    expect(kills).toEqual(['6 kill 2', '18 kill 4']);
+  });
+
+  it('waits for the cooldown when only our own probers find it sick (I9)', () => {
+    const { kills } = play({ size: 5, sickAtS, unconfirmed: [4], untilS: 60 });
+    expect(kills).toEqual(['11 kill 2', '41 kill 4']);
+  });
+
+  it('is left alone when it is the fourth in a row: kills do not cure that (I9)', () => {
+    const one = { 2: 1, 4: 13, 5: 25, 6: 37 };
+    const { kills } = play({ size: 11, sickAtS: one, untilS: 90 });
+    expect(kills).toEqual(['11 kill 2', '23 kill 4', '35 kill 5']);
+  });
+});
+
+it('asks again for a replacement that AWS had no time for', () => {
+  const { acts } = play({ size: 3, sickAtS: { 3: 1 }, busyUntilS: 30, untilS: 40 });
+  expect(acts.findLast((each) => each.includes('replace'))).toBe('31 replace 3');
+});
+
+it('goes on when the inventory has left the victim out for a while', () => {
+  const { acts } = play({ size: 3, sickAtS: { 3: 1 }, missing: [12, 70], untilS: 80 });
+  expect(acts).toEqual(['11 deregister 3', '11 kill 3', '79 replace 3']);
+});
+
+describe('members that hang at the same time', () => {
+  it('are evicted one tick after the other', () => {
+    const { kills } = play({ size: 5, sickAtS: { 2: 1, 4: 1 }, untilS: 40 });
+    expect(kills).toEqual(['11 kill 2', '12 kill 4']);
+  });
+
+  it('are evicted as fast when their hosts are gone', () => {
+    const { kills } = play({ size: 5, sickAtS: { 2: 1, 4: 1 }, sick: w.vanished, untilS: 40 });
+    expect(kills).toEqual(['11 kill 2', '12 kill 4']);
+  });
+
+  it('never cost the rest its majority (I3)', () => {
+    const { kills } = play({ size: 5, sickAtS: { 2: 1, 3: 1, 4: 1 }, untilS: 40 });
+    expect(kills).toEqual([]);
+  });
+
+  it('wait for each other when only our own probers find the second one sick', () => {
+    const { kills } = play({ size: 5, sickAtS: { 2: 1, 4: 1 }, unconfirmed: [4], untilS: 40 });
+    expect(kills).toEqual(['11 kill 2', '14 kill 4']);
+  });
+
+  it('count as one incident against the budget, and later ones do not (I9)', () => {
+    const sickAtS = { 2: 1, 4: 1, 5: 1, 6: 30, 7: 31 };
+    const { kills } = play({ size: 11, sickAtS, untilS: 60 });
+    expect(kills).toEqual(['11 kill 2', '12 kill 4', '13 kill 5', '40 kill 6', '41 kill 7']);
+  });
+});

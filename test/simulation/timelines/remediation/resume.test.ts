@@ -1,0 +1,254 @@
+/** Evictions that stopped half way: what a later tick makes of them, seconds or days after. */
+
+import { describe, expect, it } from 'vitest';
+import type { ActionOutcome, PlanOutcome } from '../../../../src/core/model/actions.ts';
+import { inFlightOf } from '../../../../src/core/model/evictions.ts';
+import { activeGroupState, evictionsOf, type State } from '../../../../src/core/model/state.ts';
+import { recordOutcome } from '../../../../src/core/record-outcome.ts';
+import { hostsThat } from '../../../support/core/hosts.ts';
+import * as w from '../../../support/core/world.ts';
+import { step } from '../../../support/members/evaluated.ts';
+
+const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
+
+const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
+  kind,
+  startedAtMs: T0 + 11_000,
+  finishedAtMs: T0 + 11_000,
+  outcome: 'done',
+  detail: '',
+  commandId: kind === 'kill' ? 'command-1' : null,
+  instanceId: 'i-3',
+  fence: 1,
+  hosts: [],
+});
+
+/** Decided at T0 + 11 s; it is not known whether anything was done. */
+const committed = (): State => firstAct(withVictim(w.hung))!.state;
+/** The same with the last look behind it, at T0 + 12 s. */
+const confirmed = (): State => {
+  const outcomes = [done('deregister'), done('kill')];
+  return recordOutcome(POLICY, committed(), { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
+};
+const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
+/** Ticks of a second each, until one acts or the time is over. */
+const until = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) =>
+  w.play([{ fromMs: T0 + fromS * 1_000, scene }], T0 + toS * 1_000, { state }).find(({ plan }) => plan.kind === 'act');
+const DAY_S = 86_400;
+const without3 = (scene: w.Scene): w.Scene => ({
+  ...scene,
+  instances: [w.instance(1), w.instance(2)],
+  inventory: { desired: 3 },
+});
+
+describe('an eviction that was committed and perhaps not begun', () => {
+  it('needs the whole tolerance again after a gap without observation', () => {
+    const act = until(committed(), [DAY_S, DAY_S + 60], withVictim(w.hung));
+    expect(act?.nowMs).toBe(T0 + (DAY_S + 10) * 1_000);
+    expect(act?.plan).toMatchObject({
+      lastLook: true,
+      acts: [{ kind: 'deregister' }, { fence: 1, startedBeforeMs: T0 + DAY_S * 1_000 }],
+    });
+  });
+
+  it('asks every rail again', () => {
+    const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
+    const { plan, state } = next(committed(), T0 + 13_000, scene);
+    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }, { rail: 'I3' }] });
+    expect(inFlightOf(state)).not.toBeNull();
+  });
+
+  it('is not undone while no observer can see', () => {
+    const rounds = [{ observer: 'probe-a', failed: 'timed out' }];
+    const { plan, state } = next(committed(), T0 + 13_000, {
+      ...withVictim(w.hung),
+      more: { rounds },
+    });
+    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }] });
+    expect(inFlightOf(state)).not.toBeNull();
+  });
+
+  it('is undone when the witnesses no longer agree', () => {
+    const rounds = [w.round('probe-a', w.HEALTHY_THREE.sights), w.round('probe-b', withVictim(w.hung).sights)];
+    const lossy = { ...withVictim(w.hung), more: { rounds } };
+    const steps = w.play([{ fromMs: T0 + 12_000, scene: lossy }], T0 + 30_000, {
+      state: committed(),
+    });
+    // For a while it may be one that answers now and then; only the last look can tell.
+    const undone = steps.find(({ plan }) => plan.kind === 'act' && !plan.lastLook);
+    expect(undone?.nowMs).toBe(T0 + 17_000);
+    expect(acts(undone!.plan)).toEqual(['register']);
+  });
+
+  it('ends without an act when its instance is being taken out by others', () => {
+    const leaving = {
+      ...withVictim(w.hung),
+      instances: [1, 2].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Detaching' })),
+    };
+    const { plan, state } = next(committed(), T0 + 13_000, leaving);
+    expect(plan.kind).toBe('watch');
+    expect(inFlightOf(state)).toBeNull();
+  });
+});
+
+describe('an eviction that was perhaps begun, of a member whose process is gone by now', () => {
+  const gone = withVictim(w.killed, [1, 2]);
+  const actsWhenHostSays = (word: string): readonly string[] => {
+    const hosts = hostsThat(() => word);
+    let state = committed();
+    return Array.from({ length: 15 }, (_, n) => 60 + n).flatMap((s) => {
+      const stepped = next(state, T0 + s * 1_000, {
+        ...gone,
+        more: { commands: hosts.answersAt(s) },
+      });
+      state = hosts.asked(stepped, s);
+      return acts(stepped.plan);
+    });
+  };
+
+  it('only deregisters it while the host says that it is starting', () => {
+    expect(new Set(actsWhenHostSays('starting'))).toEqual(new Set(['deregister']));
+  });
+
+  it.each(['inactive', 'failed'])('goes on when the host says %s', (word) => {
+    expect(actsWhenHostSays(word)).toContain('kill');
+  });
+});
+
+describe('an eviction whose host finds another process', () => {
+  const detail = 'refused: pid 7 started 4500 ms after the member misbehaved';
+  const commands = [w.result(3, 'command-1', { status: 'failed', detail, exitCode: 14 })];
+  const told = (scene: w.Scene) => ({ ...scene, more: { commands } });
+  const heard = () => next(confirmed(), T0 + 13_000, told(withVictim(w.hung))).state;
+
+  it('puts the member back that was started again and works', () => {
+    const act = until(heard(), [14, 60], w.HEALTHY_THREE);
+    expect(acts(act!.plan)).toEqual(['register']);
+    expect(act?.nowMs).toBe(T0 + 14_000);
+  });
+
+  it('gives the process that is there now a tolerance of its own', () => {
+    const act = until(heard(), [14, 60], withVictim(w.hung));
+    expect(act?.plan).toMatchObject({ lastLook: true, acts: [{ kind: 'deregister' }, {}] });
+    expect(act?.plan).toMatchObject({ acts: [{}, { startedBeforeMs: T0 + 14_000 }] });
+  });
+});
+
+describe('an eviction that was interrupted after the last look', () => {
+  const later = T0 + 60_000;
+  const unpaused = (scene: w.Scene) => next(w.withHere(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
+  const stoodDown: PlanOutcome = { kind: 'stoodDown', reason: 'works', untouched: false };
+
+  it('looks once more before it goes on', () => {
+    expect(unpaused(withVictim(w.hung)).plan).toMatchObject({
+      kind: 'act',
+      lastLook: true,
+      acts: [{ kind: 'fence' }],
+    });
+  });
+
+  it('puts back a node that works again, and then only', () => {
+    const settled = recordOutcome(POLICY, unpaused(withVictim(w.hung)).state, stoodDown, later);
+    expect(inFlightOf(settled)).toMatchObject({ confirmedAtMs: null, rungs: [] });
+    expect(settled.fences).toEqual([]);
+    expect(settled.kills).toHaveLength(1);
+    const { plan } = next(settled, later + 1_000, w.HEALTHY_THREE);
+    expect(acts(plan)).toEqual(['register']);
+    const failing = until(settled, [61, 120], withVictim(w.hung));
+    // One good answer is no recovery.
+    expect(failing?.nowMs).toBe(later + 1_000);
+    expect(failing?.plan).toMatchObject({ lastLook: true });
+    expect(acts(failing!.plan)).toEqual(['deregister', 'kill']);
+  });
+
+  it('asks again as long as no look is clear', () => {
+    const { state } = unpaused(withVictim(w.hung));
+    const prevented: PlanOutcome = {
+      kind: 'prevented',
+      rail: 'I2',
+      reason: 'unclear',
+      untouched: false,
+    };
+    const { plan } = next(recordOutcome(POLICY, state, prevented, later), later + 1_000, withVictim(w.hung));
+    expect(plan).toMatchObject({ lastLook: true, acts: [{ kind: 'fence' }] });
+  });
+
+  it('does not look at what AWS is terminating already', () => {
+    const { plan } = unpaused({
+      ...withVictim(w.hung),
+      instances: [1, 2].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Terminating:Wait' })),
+    });
+    expect(plan).toMatchObject({ lastLook: false, acts: [{ kind: 'fence' }] });
+  });
+
+  it('takes no last look at a victim that its peers were asked to shut out: the eviction must go on', () => {
+    const fenced = recordOutcome(
+      POLICY,
+      unpaused(withVictim(w.hung)).state,
+      {
+        kind: 'acted',
+        confirmed: true,
+        outcomes: [{ ...done('fence'), commandId: 'command-2', hosts: ['i-1'] }],
+      },
+      later,
+    );
+    const back = next(w.withHere(fenced, { lastTickMs: later + 59_000 }), later + 60_000, {
+      ...w.HEALTHY_THREE,
+      sights: { 1: w.works(1, 2), 2: w.works(1, 2), 3: w.works(3) },
+    });
+    expect(back.plan).toMatchObject({ lastLook: false });
+  });
+
+  it('keeps a quorate core quorate when the victim has come back and another is gone', () => {
+    const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.works(1, 2, 3) } };
+    const { plan } = next(confirmed(), T0 + 18_000, scene);
+    expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I13' }] });
+  });
+});
+
+describe('an instance that the inventory leaves out', () => {
+  it('keeps its seat and its streak of work for one reading', () => {
+    const missed = next(w.quorate(), T0 + 1_000, without3(w.HEALTHY_THREE));
+    expect(missed.cluster.condition).toBe('Degraded');
+    const back = next(missed.state, T0 + 4_000, w.HEALTHY_THREE);
+    expect(back.cluster.condition).toBe('Quorate');
+    expect(activeGroupState(back.state).seats).toEqual(activeGroupState(w.quorate()).seats);
+    expect(activeGroupState(back.state).nodes['i-3']).toMatchObject({
+      hasWorked: true,
+      missingSinceMs: null,
+    });
+  });
+
+  it('ends no eviction before readings 5 s apart agree', () => {
+    const gone = without3(withVictim(w.killed, [1, 2]));
+    const steps = w.play([{ fromMs: T0 + 13_000, scene: gone }], T0 + 20_000, {
+      state: confirmed(),
+    });
+    const ended = steps.find(({ state }) => evictionsOf(state).length === 0);
+    expect(ended?.nowMs).toBe(T0 + 18_000);
+    expect(w.sideAfter(ended)?.seats.map(({ instanceId }) => instanceId)).toContain(null);
+    expect(steps.every(({ plan }) => plan.kind === 'watch')).toBe(true);
+  });
+});
+
+describe('a rung that AWS refuses', () => {
+  const commands = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
+  const gone = { ...withVictim(w.killed, [1, 2]), more: { commands } };
+  const refused = (): State => {
+    const proven = until(confirmed(), [13, 16], gone)!;
+    expect(acts(proven.plan)).toEqual(['replace']);
+    const no = (kind: 'replace' | 'terminate'): PlanOutcome => ({
+      kind: 'acted',
+      confirmed: false,
+      outcomes: [{ ...done(kind), outcome: 'failed', detail: 'protected' }],
+    });
+    const replaced = recordOutcome(POLICY, proven.state, no('replace'), proven.nowMs);
+    const forced = next(replaced, proven.nowMs + 1_000, gone);
+    expect(acts(forced.plan)).toEqual(['terminate']);
+    return recordOutcome(POLICY, forced.state, no('terminate'), proven.nowMs + 1_000);
+  };
+
+  it('is planned again, so that the back-off paces and reports it', () => {
+    expect(acts(until(refused(), [16, 18], gone)!.plan)).toEqual(['terminate']);
+  });
+});

@@ -1,0 +1,141 @@
+/** A fleet of two: there is no majority to keep, and doing nothing leaves users with a member that hangs. */
+import { describe, expect, it } from 'vitest';
+import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
+import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
+import { play } from '../../../support/core/graceful-replacement.ts';
+import * as w from '../../../support/core/world.ts';
+
+const { T0 } = w;
+const BOTH = [1, 2];
+const AT_WORK = { answer: 'ok', partition: 1, tookMs: 2 } as const;
+
+interface Pair {
+  readonly first?: ProbeResponses;
+  readonly second: ProbeResponses;
+  readonly peer?: PeerCheck['answer'];
+  readonly isSeenTwice?: boolean;
+  /** Its host says that its JVM has no memory left. */
+  readonly isExhausted?: true;
+}
+
+const sceneOf = ({ first, second, peer = 'silent', isSeenTwice = true }: Pair): w.Scene => {
+  const sights = { 1: first ?? { ...w.works(...BOTH), canary: AT_WORK }, 2: second };
+  const crossings = [{ via: 'i-1', to: 'i-2', answer: peer }];
+  const healthy = { 1: sights[1], 2: { ...w.works(...BOTH), canary: AT_WORK } };
+  return {
+    sights,
+    instances: BOTH.map((n) => w.instance(n)),
+    more: {
+      rounds: [
+        { ...w.round('probe-a', sights), crossings },
+        { ...w.round('probe-b', isSeenTwice ? sights : healthy), crossings },
+      ],
+    },
+  };
+};
+
+const well = { ...w.works(...BOTH), canary: AT_WORK };
+const established = w.play([{ fromMs: T0 - 20_000, scene: sceneOf({ second: well, peer: 'ok' }) }], T0).at(-1)!.state;
+
+const EXHAUSTED = {
+  instanceId: 'i-2',
+  address: w.addressOf(2),
+  askedAtMs: T0,
+  commandId: null,
+  isExhausted: true,
+};
+
+/** Without the question to a host, which changes nothing. */
+const actsOf = (pair: Pair): readonly string[] =>
+  w
+    .play([{ fromMs: T0 + 1_000, scene: sceneOf(pair) }], T0 + 60_000, {
+      state: pair.isExhausted ? { ...established, asked: [EXHAUSTED] } : established,
+    })
+    .flatMap(({ plan }) => w.actsOf(plan))
+    .filter((kind) => kind !== 'ask');
+
+describe('one of two members', () => {
+  it('that hangs is killed when the other one works and does not reach it', () => {
+    expect(actsOf({ second: w.hung }).slice(0, 2)).toEqual(['deregister', 'kill']);
+  });
+
+  it('of Hazelcast 2.x or 3.x, where no peer can tell, is killed by the word of its host', () => {
+    const pair: Pair = { second: w.hung, peer: 'none', isExhausted: true };
+    expect(actsOf(pair).slice(0, 2)).toEqual(['deregister', 'kill']);
+  });
+
+  it('where neither can tell is killed when a person orders it', () => {
+    const order = {
+      id: 'o',
+      kind: 'evict',
+      instanceId: 'i-2',
+      by: 'ana',
+      reason: 'hangs',
+    } as const;
+    const { more, ...scene } = sceneOf({ second: w.hung, peer: 'none' });
+    const ordered = (s: number): w.Scene => ({
+      ...scene,
+      more: { ...more, orders: s < 30 ? [] : [{ ...order, atMs: T0 + 30_000 }] },
+    });
+    const { words } = play(ordered, [1, 31], { state: established });
+    expect(words).toEqual(['30 deregister', '30 kill']);
+  });
+
+  it('that AWS will retire is replaced in good order, and stopped only once the spare works', () => {
+    const impairments = [{ kind: 'scheduledEvent', code: 'retire', atMs: T0 + 9e8 }] as const;
+    const scene = (s: number): w.Scene => {
+      const lists = s < 60 ? BOTH : [1, 2, 3];
+      const sight = { ...w.inSync(...lists), canary: AT_WORK };
+      const lifecycle = s < 2 ? 'InService' : 'Standby';
+      const standing = w.instance(2, { impairments, lifecycle, target: 'unknown' });
+      const spare = s < 60 ? [] : [w.instance(3, { launchedAtMs: T0 + 2_000 })];
+      return {
+        sights: Object.fromEntries(lists.map((n) => [n, sight])),
+        instances: [w.instance(1), standing, ...spare],
+        inventory: { desired: 2 },
+      };
+    };
+    const { words } = play(scene, [1, 130], { state: established });
+    expect(words[0]).toBe('1 enterStandby');
+    expect(words[1]).toMatch(/^([789]\d|1\d\d) stop$/);
+  });
+
+  it.each<[string, Pair]>([
+    ['while the other one does not prove its own work', { first: w.works(...BOTH), second: w.hung }],
+    ['while its peer reaches it', { second: w.hung, peer: 'ok' }],
+    ['while its peer cannot tell', { second: w.hung, peer: 'none' }],
+    ['while one observer finds it well', { second: w.hung, isSeenTwice: false }],
+    ['that works alone, like the other one', { first: w.works(1), second: w.works(2) }],
+    ['while both hang', { first: w.hung, second: w.hung }],
+  ])('is left alone %s', (_, pair) => {
+    expect(actsOf(pair)).toEqual([]);
+  });
+
+  it('is put back when it works again and the kill came to nothing', () => {
+    const scene = (s: number): w.Scene => sceneOf(s < 13 ? { second: w.hung } : { second: well, peer: 'ok' });
+    const { words } = play(scene, [1, 40], { state: established, isMute: true });
+    expect([words[0], words.at(-1)]).toEqual(['11 deregister', '21 register']);
+  });
+
+  it('is never shut out by its peer: hosts refuse that in so small a cluster', () => {
+    expect(actsOf({ second: w.hung })).not.toContain('fence');
+  });
+
+  it('whose instance is gone is left to the heart-beat of the other one, and that is said', () => {
+    const gone: w.Scene = {
+      ...sceneOf({ second: w.vanished }),
+      instances: [w.instance(1)],
+      inventory: { desired: 2, departed: ['i-2'] },
+    };
+    const steps = w.play([{ fromMs: T0 + 1_000, scene: gone }], T0 + 60_000, {
+      state: established,
+    });
+    expect(steps.flatMap(({ plan }) => w.actsOf(plan))).toEqual([]);
+    expect(steps.at(-1)?.state.fence).toBe(established.fence);
+    expect(steps.at(-1)?.plan).toMatchObject({
+      holds: expect.arrayContaining([
+        expect.objectContaining({ reason: expect.stringContaining('so small a cluster') }),
+      ]),
+    });
+  });
+});

@@ -1,0 +1,249 @@
+/** What EC2, Auto Scaling and the load balancer do by themselves, and what they report. */
+import type { GroupAction } from '../../../src/core/model/actions.ts';
+import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
+import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
+import type { Instance, Inventory, TargetState } from '../../../src/core/model/observed/inventory.ts';
+import * as w from '../../support/core/world.ts';
+import { delaysOf } from './canaries.ts';
+import type { Trouble } from './faults.ts';
+import { applicationMs, hasAddress, isBooted, LAUNCH_MS, NEVER, type Node, OUTSIDE } from './node.ts';
+import { DRAIN_MS } from './nodes.ts';
+import type { Truth } from './world.ts';
+
+/** How long the load balancer's check takes to notice. */
+const CHECK_MS = 5_000;
+/** How long a deregistered target is shown as draining. */
+const DRAINING_MS = 30_000;
+/** An application that takes longer fails the load balancer's check. */
+export const CHECK_TIMEOUT_MS = 2_000;
+/** How long a terminated instance stays in the group's list. */
+const LISTED_MS = 5_000;
+/** Auto Scaling notices after about 2 min that EC2 has ended an instance (lab/differences.md). */
+const NOTICE_MS = 120_000;
+const SPOT_NOTICE_MS = 120_000;
+/** With health check type ELB: the console's grace period, and how long Auto Scaling takes to mark an unhealthy target. */
+const GRACE_MS = 300_000;
+const MARK_MS = 15_000;
+const GROUP_MAX = 18;
+
+const SIDES = ['blue', 'green'] as const;
+const idsOf = (nodes: readonly Node[]) => nodes.map(({ instanceId }) => instanceId);
+
+export class Aws {
+  readonly #truth: Truth;
+  #stale: Readonly<Record<GroupColor, readonly Instance[]>> = { blue: [], green: [] };
+  /** The schedule that resumes a group's processes unless Quorate postpones it. */
+  readonly #resumes = new Map<GroupColor, { atMs: number; processes: readonly string[] }>();
+  #refresh: {
+    readonly left: Node[];
+    readonly everyMs: number;
+    readonly startedAtMs: number;
+    nextAtMs: number;
+  } | null = null;
+
+  constructor(truth: Truth) {
+    this.#truth = truth;
+  }
+
+  strike(trouble: Trouble, struck: readonly Node[]): void {
+    const truth = this.#truth;
+    const { nowMs } = truth;
+    if (trouble.what === 'stale') this.#stale = { blue: this.#instances('blue'), green: this.#instances('green') };
+    if (trouble.what === 'badRelease') truth.groups[truth.active].hasBadRelease = true;
+    if (trouble.what === 'listener') truth.balancer.lead({ side: trouble.side }, nowMs);
+    if (trouble.what === 'scaleOut') truth.groups[truth.active].scale(0, trouble.size, nowMs);
+    if (trouble.what === 'refresh')
+      this.#refresh = {
+        left: [...truth.staying()],
+        everyMs: trouble.everyMs,
+        startedAtMs: nowMs,
+        nextAtMs: nowMs,
+      };
+    for (const node of struck) {
+      const group = truth.groups[node.side];
+      if (trouble.what === 'scaleIn' && group.desired > 3) group.scaleIn(node, nowMs);
+      if (trouble.what === 'console') node.terminatedAtMs = nowMs + 2_000;
+      if (trouble.what === 'detach') group.detach(node, nowMs);
+      if (trouble.what === 'spot') node.reclaimedAtMs = nowMs + SPOT_NOTICE_MS;
+      if (trouble.what === 'ended') this.#end(node, NOTICE_MS);
+      if (trouble.what === 'terminating') {
+        group.terminate(node, nowMs, trouble.lastsMs);
+        node.lifecycle = trouble.state;
+      }
+    }
+  }
+
+  #end(node: Node, unnoticedMs: number): void {
+    const { nowMs } = this.#truth;
+    node.terminatedAtMs = Math.min(node.terminatedAtMs, nowMs);
+    if (node.lifecycle === 'InService') node.noticedFromMs = nowMs + unnoticedMs;
+  }
+
+  heal(): void {
+    this.#refresh = null;
+  }
+
+  live(): void {
+    const { nowMs, groups, nodes } = this.#truth;
+    for (const [side, { atMs, processes }] of this.#resumes) {
+      if (nowMs >= atMs) this.obey({ kind: 'unsuspend', side, processes });
+    }
+    const refresh = this.#refresh;
+    const isSuspended = groups[this.#truth.active].suspended.includes('InstanceRefresh');
+    if (refresh !== null && nowMs >= refresh.nextAtMs && !isSuspended) {
+      const next = refresh.left.shift();
+      refresh.nextAtMs = nowMs + refresh.everyMs;
+      if (next === undefined) this.#refresh = null;
+      else groups[next.side].terminate(next, nowMs);
+    }
+    for (const node of nodes) {
+      if (nowMs >= node.reclaimedAtMs && hasAddress(node, nowMs)) this.#end(node, 0);
+      if (node.lifecycle === 'InService') this.#check(node);
+    }
+  }
+
+  /** `HealthCheck` marks instances, also those that EC2 has ended, and `ReplaceUnhealthy` replaces the marked ones. */
+  #check(node: Node): void {
+    const { nowMs, groups } = this.#truth;
+    const group = groups[node.side];
+    const isFailing =
+      group.size.hasElbChecks === true &&
+      hasAddress(node, nowMs) &&
+      nowMs >= node.launchedAtMs + GRACE_MS &&
+      ['unhealthy', 'draining', 'unknown'].includes(this.targetOf(node));
+    node.unhealthySinceMs = isFailing ? Math.min(node.unhealthySinceMs, nowMs) : NEVER;
+    const isFound = nowMs >= (node.noticedFromMs ?? NEVER) || nowMs >= node.unhealthySinceMs + MARK_MS;
+    node.isMarkedUnhealthy ||= isFound && !group.suspended.includes('HealthCheck');
+    if (node.isMarkedUnhealthy && !group.suspended.includes('ReplaceUnhealthy')) group.terminate(node, nowMs);
+  }
+
+  obey(act: Extract<GroupAction, { kind: 'suspend' | 'unsuspend' | 'markHealthy' }>): void {
+    const group = this.#truth.groups[act.side];
+    if (act.kind === 'markHealthy') {
+      for (const node of group.all.filter(({ instanceId }) => instanceId === act.node.instanceId))
+        node.isMarkedUnhealthy = false;
+      return;
+    }
+    const { side, processes } = act;
+    const others = group.suspended.filter((each) => !processes.includes(each));
+    group.suspended = act.kind === 'suspend' ? [...others, ...processes] : others;
+    if (act.kind === 'suspend' && act.untilMs !== undefined) this.#resumes.set(side, { atMs: act.untilMs, processes });
+    const scheduled = this.#resumes.get(side)?.processes ?? [];
+    if (!scheduled.some((each) => group.suspended.includes(each))) this.#resumes.delete(side);
+  }
+
+  /** The processes that are suspended in either group. */
+  suspended(): readonly string[] {
+    return SIDES.flatMap((side) => this.#truth.groups[side].suspended);
+  }
+
+  inventory(side: GroupColor): Fallible<Inventory> {
+    const truth = this.#truth;
+    const { nowMs } = truth;
+    if (truth.lasting('inventoryError').length > 0) return { ok: false, error: 'Throttling' };
+    const instances = truth.lasting('stale').length > 0 ? this.#stale[side] : this.#instances(side);
+    const { desired, min, suspended, all, size } = truth.groups[side];
+    const own = all.filter(({ lifecycle }) => lifecycle !== OUTSIDE);
+    const omitted = own.filter((node) => truth.leftOutUntilMs(node) > nowMs);
+    const shown = instances.filter(({ instanceId }) => !idsOf(omitted).includes(instanceId));
+    const refresh = {
+      kind: 'instanceRefresh',
+      detail: 'instance refresh 1 is InProgress',
+    } as const;
+    const more: Partial<Inventory> = {
+      readAtMs: nowMs,
+      desired,
+      min: Math.min(min, desired),
+      max: GROUP_MAX,
+      suspended,
+      ...(size.hasElbChecks === true && { isCheckedByBalancer: true }),
+      otherActors: this.#refresh !== null && side === truth.active ? [refresh] : [],
+      ...(this.#refresh !== null &&
+        side === truth.active && {
+          refresh: {
+            id: '1',
+            group: 'api-blue',
+            region: 'eu-west-1',
+            isAdvancing: true,
+            startedAtMs: this.#refresh.startedAtMs,
+            warmupMs: this.#refresh.everyMs,
+          },
+        }),
+      deregistrationDelayMs: size.drainMs ?? DRAIN_MS,
+      departed: idsOf(own.filter((node) => !hasAddress(node, nowMs) && node.noticedFromMs === null)),
+      // EC2 is asked for those that the group has listed before.
+      outside: idsOf(omitted.filter((node) => hasAddress(node, nowMs))),
+    };
+    return { ok: true, value: w.inventoryOf(shown, more) };
+  }
+
+  #isListed({ lifecycle, terminatedAtMs, noticedFromMs, noticedAtMs }: Node): boolean {
+    if (lifecycle === OUTSIDE) return false;
+    const untilMs = Math.max(terminatedAtMs, noticedAtMs) + (lifecycle === 'Detached' ? 0 : LISTED_MS);
+    return noticedFromMs !== null || this.#truth.nowMs < untilMs;
+  }
+
+  #instances(side: GroupColor): readonly Instance[] {
+    const { nowMs, groups } = this.#truth;
+    const notice = { kind: 'spotNotice', code: 'marked-for-termination' } as const;
+    return groups[side].all
+      .filter((node) => node.launchedAtMs <= nowMs && this.#isListed(node))
+      .map((node) =>
+        w.instance(node.n, {
+          address: hasAddress(node, nowMs) ? node.address : '',
+          zone: node.zone,
+          ec2State: this.#ec2State(node),
+          lifecycle: node.lifecycle,
+          launchedAtMs: node.launchedAtMs,
+          target: groups[side].size.lacksTargetHealth ? 'unknown' : this.targetOf(node),
+          ...(node.isMarkedUnhealthy && { isMarkedUnhealthy: true }),
+          impairments: node.reclaimedAtMs === NEVER ? [] : [{ ...notice, atMs: node.reclaimedAtMs }],
+        }),
+      );
+  }
+
+  #ec2State(node: Node): string {
+    const { nowMs } = this.#truth;
+    if (!hasAddress(node, nowMs)) return 'terminated';
+    return nowMs < node.launchedAtMs + LAUNCH_MS ? 'pending' : 'running';
+  }
+
+  targetOf(node: Node): TargetState {
+    const { nowMs, balancer } = this.#truth;
+    const { side, preview } = balancer.routing;
+    if (node.deregisteredAtMs !== NEVER) return nowMs - node.deregisteredAtMs < DRAINING_MS ? 'draining' : 'unknown';
+    const isUsed = node.side === side || node.side === preview;
+    return isUsed && hasAddress(node, nowMs) ? this.#healthOf(node) : 'unused';
+  }
+
+  #healthOf(node: Node): TargetState {
+    const truth = this.#truth;
+    const { nowMs } = truth;
+    const lagMs = truth.groups[node.side].size.balancerLagMs ?? 0;
+    if (nowMs < node.registeredAtMs + lagMs) return 'initial';
+    const isPartial = node.process === 'up' && delaysOf(node).fastestMs <= CHECK_TIMEOUT_MS;
+    if (node.badSinceMs !== null && !isPartial) {
+      const hasNeverPassed = node.goodSinceMs > node.badSinceMs;
+      return hasNeverPassed || nowMs - node.badSinceMs > CHECK_MS ? 'unhealthy' : 'healthy';
+    }
+    if (applicationMs(node) > CHECK_TIMEOUT_MS) return 'unhealthy';
+    if (!isBooted(node, nowMs)) return 'initial';
+    const suffers = truth.wasStruck('symptoms', node) && truth.staying().some(({ badSinceMs }) => badSinceMs !== null);
+    return suffers ? 'unhealthy' : 'healthy';
+  }
+
+  /** The targets that get requests. When none is healthy, the load balancer fails open and uses all that are registered. */
+  routed(): readonly Node[] {
+    const { nowMs, groups, active } = this.#truth;
+    const { all, size } = groups[active];
+    const registered = all.filter(
+      (node) =>
+        node.lifecycle !== OUTSIDE &&
+        hasAddress(node, nowMs) &&
+        nowMs >= node.launchedAtMs + LAUNCH_MS &&
+        nowMs < node.deregisteredAtMs + (size.balancerLagMs ?? 0),
+    );
+    const healthy = registered.filter((node) => this.#healthOf(node) === 'healthy');
+    return healthy.length > 0 ? healthy : registered;
+  }
+}

@@ -1,0 +1,144 @@
+/**
+ * The guarantee, judged by ground truth at the moment of each action:
+ *
+ *   last copy      no action destroys the last copy of a partition that a responsive member holds
+ *   one kill       one cause kills at most one responsive member
+ *   restart grace  a member that reboots or restarts is not terminated within its grace
+ */
+import type { Action } from '../../../src/core/model/actions.ts';
+import type { Partition } from './data.ts';
+import { hasAddress, isAnswering, isHarmful, NEVER, type Node, SSM_MS } from './node.ts';
+import type { Truth } from './world.ts';
+
+/** A change is seen a round later, by probers that themselves take a second. */
+export const UNSEEN_MS = 4_000;
+/** A host's report counts as current for this long and one tick more. */
+const REPORT_AGE_MS = 9_000;
+
+export class Guarantee {
+  readonly #truth: Truth;
+  /** The responsive member that each cause has cost. */
+  readonly #victims = new Map<object, Node>();
+  /** When Quorate first ordered the end of a process that was running, as far as could be seen, or had failed for good. */
+  readonly #orderedAtMs = new Map<Node, number>();
+  /** Instances that Quorate is terminating. */
+  readonly #terminated = new Set<Node>();
+  readonly #fences = new Set<number>();
+  #switchedAtMs = NEVER;
+
+  constructor(truth: Truth) {
+    this.#truth = truth;
+  }
+
+  /** Call this before the action is performed. @returns each broken invariant, in words */
+  check(act: Action): readonly string[] {
+    // A fence is judged when it begins. It is then renewed, because a fenced member is never let back in.
+    if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
+    if (act.kind === 'fence') this.#fences.add(act.fence);
+    const doomed = this.#destroyedBy(act).filter(
+      (node) => !this.#isDoomed(node) && !this.#truth.wasCommanded(node, ...OVERRIDING),
+    );
+    const responsive = doomed.filter((node) => this.#truth.isResponsive(node));
+    const isRetired = (node: Node): boolean => node.side !== this.#truth.active;
+    // A host refuses to kill a process that is newer than the fault. What follows that refusal is judged.
+    const isRefused = ({ spawnedAtMs }: Node): boolean =>
+      act.kind === 'kill' && act.startedBeforeMs < spawnedAtMs && spawnedAtMs < this.#truth.nowMs + SSM_MS;
+    const broken = [
+      ...responsive.map((node) => this.#lastCopy(node, doomed)),
+      // A group that users have left is retired as a whole, and answers only for its data.
+      ...responsive.map((node) => (isRetired(node) ? null : this.#oneKill(node))),
+      ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : this.#restartGrace(node))),
+    ];
+    for (const node of doomed) {
+      const hasFailed = node.unit === 'failed' && node.returnsFromMs === NEVER;
+      const isDue = node.process !== 'dead' || hasFailed || this.#wasUnhealthy(node);
+      const isFirst = isDue && !this.#orderedAtMs.has(node);
+      if (isFirst) this.#orderedAtMs.set(node, this.#truth.nowMs);
+    }
+    return broken.filter((each) => each !== null);
+  }
+
+  /** Call this after an action that took effect. */
+  note(act: Action): void {
+    if (act.kind === 'switch') this.#switchedAtMs = this.#truth.nowMs;
+    if (act.kind === 'kill' || act.kind === 'fence') return;
+    for (const node of this.#destroyedBy(act)) this.#terminated.add(node);
+  }
+
+  #destroyedBy(act: Action): readonly Node[] {
+    const { nodes, nowMs } = this.#truth;
+    const there = nodes.filter((node) => hasAddress(node, nowMs));
+    if (act.kind === 'scale') {
+      return there.filter(({ side }) => side === act.side).slice(act.desired);
+    }
+    const isAimed = 'target' in act && DESTRUCTIVE.includes(act.kind);
+    const target = act.kind === 'dismiss' ? act.node : isAimed ? act.target : null;
+    return there.filter(({ instanceId }) => instanceId === target?.instanceId);
+  }
+
+  #isDoomed(node: Node): boolean {
+    return this.#terminated.has(node) || this.#truth.hosts.willKill(node);
+  }
+
+  #lastCopy(node: Node, doomed: readonly Node[]): string | null {
+    const { nowMs, groups } = this.#truth;
+    const { data, hasHadUsers } = groups[node.side];
+    if (!hasHadUsers) return null;
+    const isKept = (other: Node): boolean =>
+      !doomed.includes(other) &&
+      !this.#isDoomed(other) &&
+      (isAnswering(other) || nowMs - (other.badSinceMs ?? nowMs) < UNSEEN_MS);
+    const isLast = ({ holders, lostCopyAtMs, createdAtMs, isCopied }: Partition): boolean =>
+      holders.includes(node) &&
+      !holders.some(isKept) &&
+      nowMs - lostCopyAtMs >= UNSEEN_MS &&
+      // In a group that users have left, a partition that began again since then is still empty.
+      !((isCopied || createdAtMs > this.#switchedAtMs) && node.side !== this.#truth.active);
+    const { length } = data.partitions.filter(isLast);
+    return length === 0 ? null : `last copy: ${node.instanceId} is responsive and alone holds ${length} partitions`;
+  }
+
+  /** A member with several causes is charged to one that has cost no other member. */
+  #oneKill(node: Node): string | null {
+    const harmful = node.strains.filter(isHarmful);
+    const cut = node.process === 'up' ? null : this.#truth.groups[node.side].cutOf(node);
+    const causes = [...(harmful.length > 0 ? harmful : node.strains), ...(cut ? [cut] : [])];
+    const free = causes.find((cause) => (this.#victims.get(cause) ?? node) === node);
+    if (free !== undefined) this.#victims.set(free, node);
+    const [earlier] = free === undefined ? causes.map((cause) => this.#victims.get(cause)) : [];
+    return earlier === undefined
+      ? null
+      : `one kill: ${node.instanceId} is responsive, and its cause has cost ${earlier.instanceId} already`;
+  }
+
+  /** The previous process was unhealthy, and its restart is too recent to have been seen. */
+  #wasUnhealthy({ returnsFromMs, badSinceMs }: Node): boolean {
+    const sinceMs = this.#truth.nowMs - returnsFromMs;
+    return sinceMs >= 0 && sinceMs < UNSEEN_MS && (badSinceMs ?? Infinity) < returnsFromMs;
+  }
+
+  #restartGrace(node: Node): string | null {
+    const truth = this.#truth;
+    const { nowMs } = truth;
+    const sinceMs = nowMs - node.returnsFromMs;
+    const isReturning = node.process === 'dead' && sinceMs >= 0;
+    if (!isReturning || sinceMs >= truth.policy.startupGraceMs) return null;
+    const orderedAtMs = this.#orderedAtMs.get(node) ?? -Infinity;
+    const isRefused = (truth.hosts.refusals.get(node) ?? -Infinity) >= orderedAtMs;
+    const isExcused =
+      // Somebody else is terminating the instance.
+      node.lifecycle !== 'InService' ||
+      nowMs - node.failedAtMs < REPORT_AGE_MS + truth.policy.suspectTickEveryMs ||
+      // The eviction of the previous process was under way, and no host has reported the new one.
+      (orderedAtMs + SSM_MS >= node.goodSinceMs && !isRefused) ||
+      this.#wasUnhealthy(node) ||
+      // Peers beyond a network partition still wait for the previous process.
+      (truth.isListed(node) && truth.lasted('cut', node.returnsFromMs - UNSEEN_MS));
+    return isExcused ? null : `restart grace: ${node.instanceId} has been starting again for ${sinceMs} ms`;
+  }
+}
+
+/** The commands that override the guarantee (docs/safety.md). */
+const OVERRIDING = ['evict', 'failover', 'retire'];
+
+const DESTRUCTIVE: readonly Action['kind'][] = ['kill', 'fence', 'replace', 'terminate'];

@@ -1,0 +1,559 @@
+/** Nodes as they really are: processes that hang, die and boot, hosts that get lost, zones that are cut off, and the group that replaces them. */
+import type { MemberAction } from '../../../src/core/model/actions.ts';
+import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
+import * as w from '../../support/core/world.ts';
+import { Data } from './data.ts';
+import type { Fault, Restart, Size, Strain } from './faults.ts';
+import { Lists } from './lists.ts';
+import {
+  hasAddress,
+  isAnswering,
+  isBooted,
+  isHostUp,
+  LAUNCH_MS,
+  launched,
+  NEVER,
+  type Node,
+  OUTSIDE,
+  SSM_MS,
+  turn,
+} from './node.ts';
+
+export const DRAIN_MS = 8_000;
+/** Peers of a killed process see its connections break; those of a lost host wait for the heart-beat time-out. */
+const BREAK_MS = 400;
+/** From a network that is whole again until the smaller cluster has merged into the larger one. */
+export const MERGE_MS = 12_000;
+
+/** From asking systemd to start the service until its JVM runs. */
+const SPAWN_MS = 1_000;
+const APPLICATION_START_MS = 15_000;
+/** The standby group's instances and addresses are numbered from here. */
+const FIRST_GREEN = 100;
+
+const ZONES = ['a', 'b', 'c'] as const;
+/** Those with a prober. */
+const PROBED: readonly string[] = ['a', 'b'];
+
+/** One host's refusal of one address. */
+interface Refusal {
+  readonly host: string;
+  readonly victim: Node;
+  readonly fromMs: number;
+  untilMs: number;
+}
+
+/** A zone that nothing outside of it reaches. */
+interface Cut {
+  readonly zone: string;
+  readonly untilMs: number;
+  /** When the parts give each other up. */
+  readonly splitsAtMs: number;
+  isSplit: boolean;
+}
+
+export class Nodes {
+  readonly all: Node[] = [];
+  readonly data: Data;
+  desired: number;
+  min: number;
+  suspended: readonly string[] = [];
+  /** Users have been routed to this group since it was last empty. */
+  hasHadUsers: boolean;
+  /** The service of every new instance fails. */
+  hasBadRelease = false;
+  readonly size: Size;
+  readonly #side: GroupColor;
+  /** Each strain that lasts, with the process that it is bound to, if any. */
+  readonly #strains = new Map<Strain, Node | null>();
+  /** The network partition that last made each member useless. */
+  readonly #cutOf = new Map<Node, object>();
+  readonly #lists = new Lists();
+  /** Ended processes that stay listed, because only the master drops or admits a member. */
+  readonly #undropped = new Set<Node>();
+  readonly #refusals: Refusal[] = [];
+  #cut: Cut | null = null;
+  /** The part of a divided network that is of no use to users. */
+  #lost: readonly Node[] = [];
+  /** Nodes that have to merge, and when. */
+  #merging: { readonly nodes: readonly Node[]; readonly atMs: number } | null = null;
+
+  constructor(side: GroupColor, nowMs: number, size: Size) {
+    const { nodes, resyncMs, outsider } = size;
+    this.size = size;
+    this.#side = side;
+    this.data = new Data(resyncMs);
+    this.desired = nodes;
+    this.min = nodes;
+    this.hasHadUsers = nodes > 0;
+    for (let n = 1; n <= nodes; n += 1) this.#launch(nowMs, nowMs - 3_600_000, 0);
+    if (outsider !== undefined && nodes > 0) {
+      Object.assign(this.#launch(nowMs, nowMs - 3_600_000, 0), {
+        lifecycle: OUTSIDE,
+        isLite: false,
+      });
+    }
+    this.live(nowMs);
+  }
+
+  #launch(nowMs: number, atMs: number, bootMs: number): Node {
+    const first = this.#side === 'blue' ? 1 : FIRST_GREEN + 1;
+    const n = first + this.all.length;
+    const taken = new Set(this.all.filter((node) => hasAddress(node, nowMs)).map((x) => x.address));
+    // Few addresses: a newcomer soon gets one that another instance had.
+    const few = Array.from({ length: this.desired + 3 }, (_, index) => w.addressOf(first + index));
+    const zones = ZONES.filter((zone) => zone !== this.#cut?.zone);
+    const address = few.find((each) => !taken.has(each)) ?? w.addressOf(n + 50);
+    const zone = zones[n % zones.length] ?? 'a';
+    const names = { n, side: this.#side, instanceId: w.idOf(n), address, zone };
+    const node = launched({ ...names, launchedAtMs: atMs }, bootMs);
+    node.isLite = this.size.outsider === 'data';
+    if (this.hasBadRelease) this.#die(node, 'failed', nowMs);
+    this.all.push(node);
+    return node;
+  }
+
+  cutOf(node: Node): object | undefined {
+    return this.#cutOf.get(node);
+  }
+
+  listOf(node: Node, nowMs: number): readonly Node[] {
+    return this.#lists.of(node, nowMs);
+  }
+
+  /** Members of the cluster that a newcomer finds: not those that the network keeps apart. */
+  #members(nowMs: number): readonly Node[] {
+    return this.all.filter(
+      (node) =>
+        node.hasJoined &&
+        hasAddress(node, nowMs) &&
+        node.process !== 'dead' &&
+        node.process !== 'island' &&
+        node.zone !== this.#cut?.zone,
+    );
+  }
+
+  #join(node: Node, nowMs: number): void {
+    const peers = this.#members(nowMs).filter((each) => each !== node);
+    // A join from the address of a listed member makes the cluster remove that member.
+    for (const each of this.all) {
+      if (each !== node && each.address === node.address) this.#lists.drop(each, nowMs);
+    }
+    // A newcomer gets its list from a member that answers.
+    const sorted = peers.toSorted((a, b) => Number(isAnswering(b)) - Number(isAnswering(a)));
+    this.#lists.join(node, sorted, nowMs);
+    node.droppedAtMs = NEVER;
+    node.mergesAtMs = NEVER;
+    this.#cutOf.delete(node);
+    node.hasJoined = true;
+  }
+
+  staying(nowMs: number): readonly Node[] {
+    return this.all.filter((node) => node.lifecycle === 'InService' && hasAddress(node, nowMs));
+  }
+
+  /** The instances that Auto Scaling counts towards its desired capacity. */
+  #counted(nowMs: number): readonly Node[] {
+    return this.all.filter(
+      (node) => node.lifecycle === 'InService' && (hasAddress(node, nowMs) || node.noticedFromMs !== null),
+    );
+  }
+
+  /** Whether packets go from one zone to another. */
+  reaches(from: string, to: string): boolean {
+    const zone = this.#cut?.zone;
+    return zone === undefined || (from === zone) === (to === zone);
+  }
+
+  live(nowMs: number): void {
+    this.#divide(nowMs);
+    for (const node of this.#undropped) {
+      if (this.#waitsForMaster(node, nowMs)) continue;
+      this.#undropped.delete(node);
+      this.#lists.drop(node, nowMs + BREAK_MS);
+    }
+    for (const node of this.all) {
+      if (!hasAddress(node, nowMs)) {
+        if (!node.hasJoined) continue;
+        node.hasJoined = false;
+        this.data.lose(node, nowMs);
+        const lagMs = node.hostGone ? this.size.heartbeatMs : BREAK_MS;
+        this.#lists.drop(node, node.terminatedAtMs + lagMs);
+      } else if (!node.hostGone) {
+        this.#liveOn(node, nowMs);
+      }
+      const isUnreached = node.zone === this.#cut?.zone && !PROBED.includes(node.zone);
+      if (!isAnswering(node) || isUnreached) node.silentAtMs = nowMs;
+    }
+    this.#shutOut(nowMs);
+    const viewer = this.#viewer(nowMs);
+    const listed = viewer === undefined ? [] : this.listOf(viewer, nowMs);
+    this.data.live(
+      listed.filter(({ isLite }) => !isLite),
+      nowMs,
+    );
+    this.#applyStrains(nowMs);
+    for (let missing = this.desired - this.#counted(nowMs).length; missing > 0; missing -= 1) {
+      this.#launch(nowMs, nowMs + LAUNCH_MS, this.size.bootMs);
+    }
+  }
+
+  #waitsForMaster(node: Node, nowMs: number): boolean {
+    const viewer = this.#viewer(nowMs);
+    const [master] = viewer === undefined ? [] : this.listOf(viewer, nowMs);
+    return master !== node && master?.process === 'hung';
+  }
+
+  /** A member of the cluster that serves users. */
+  #viewer(nowMs: number): Node | undefined {
+    return this.all.find((x) => x.hasJoined && x.process === 'up' && hasAddress(x, nowMs));
+  }
+
+  /** @param node the process that the strain is bound to; `null`: none */
+  strain(strain: Strain, node: Node | null): void {
+    this.#strains.set(strain, node);
+  }
+
+  #applyStrains(nowMs: number): void {
+    if (this.#strains.size === 0) return;
+    for (const [strain, node] of this.#strains) {
+      const isOver = nowMs >= strain.at + strain.lastsMs || node?.process === 'dead';
+      if (isOver) this.#strains.delete(strain);
+    }
+    const isHit = (node: Node, [strain, bound]: readonly [Strain, Node | null]): boolean => {
+      if (strain.on === 'member') return node === bound;
+      if (strain.on === 'partition') return node === this.data.ownerOf(strain.node);
+      return nowMs >= strain.at + ((node.n + strain.node) % 3) * strain.staggerMs;
+    };
+    for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
+      const hits = [...this.#strains].filter((each) => node.hasJoined && isHit(node, each));
+      node.strains = hits.map(([strain]) => strain);
+      turn(node, node.process, nowMs);
+    }
+  }
+
+  /** The member finds that the others have dropped it, and runs on alone until it merges. */
+  #isolate(node: Node, nowMs: number): void {
+    this.#lists.join(node, [], nowMs);
+    node.mergesAtMs = nowMs + MERGE_MS;
+    turn(node, 'island', nowMs);
+  }
+
+  #liveOn(node: Node, nowMs: number): void {
+    if (node.waves !== null && nowMs >= node.waves.nextAtMs) {
+      const { nextAtMs, pauseMs, everyMs } = node.waves;
+      node.waves.nextAtMs += everyMs;
+      if (node.process === 'up' || node.pauseUntilMs <= nowMs) this.#hang(node, nextAtMs + pauseMs, nowMs);
+    }
+    if (node.process === 'hung' && nowMs >= node.pauseUntilMs) {
+      const isDropped = nowMs >= node.droppedAtMs && this.#viewer(nowMs) !== undefined;
+      if (isDropped) this.#isolate(node, nowMs);
+      else if (nowMs >= node.droppedAtMs) this.#rejoin(node, nowMs);
+      else turn(node, this.#lost.includes(node) ? 'cut' : 'up', nowMs);
+    }
+    if (node.process === 'island' && nowMs >= node.mergesAtMs) {
+      const isRefused = this.#refusalsNow(nowMs).some(({ victim }) => victim === node);
+      if (!isRefused) this.#rejoin(node, nowMs);
+    }
+    if (node.process === 'dead' && node.unit === 'failed' && node.returnsFromMs === NEVER) {
+      node.failedAtMs = nowMs;
+    }
+    if (node.process === 'dead' && nowMs >= node.bootedAtMs && !this.#undropped.has(node)) {
+      node.processMs = nowMs;
+      node.returnsFromMs = NEVER;
+      turn(node, 'up', nowMs);
+    }
+    const isApart = node.zone === this.#cut?.zone;
+    if (!node.hasJoined && node.process === 'up' && isBooted(node, nowMs) && !isApart) {
+      this.#join(node, nowMs);
+    }
+  }
+
+  #rejoin(node: Node, nowMs: number): void {
+    // A member without peers has nobody to wait for.
+    if (this.#cut !== null && this.#joined(nowMs).some((other) => other !== node)) return;
+    node.processMs = nowMs;
+    turn(node, 'up', nowMs);
+    this.#join(node, nowMs);
+  }
+
+  #die(node: Node, unit: Node['unit'], nowMs: number): void {
+    node.strains = [];
+    node.waves = null;
+    turn(node, 'dead', nowMs);
+    node.hasJoined = false;
+    node.unit = unit;
+    node.returnsFromMs = NEVER;
+    node.spawnedAtMs = NEVER;
+    node.bootedAtMs = NEVER;
+    this.data.lose(node, nowMs);
+    if (this.#waitsForMaster(node, nowMs)) this.#undropped.add(node);
+    else this.#lists.drop(node, nowMs + BREAK_MS);
+  }
+
+  /** The host carries out Quorate's kill: it stops the service and keeps it down. */
+  kill(node: Node, nowMs: number): void {
+    const hasFailed = node.process === 'dead' && node.returnsFromMs === NEVER;
+    this.#die(node, hasFailed ? node.unit : 'inactive', nowMs);
+    node.isMasked = true;
+  }
+
+  /** Quorate starts the service. A bad release fails again at once. */
+  start(node: Node, nowMs: number): void {
+    node.isMasked = false;
+    node.unit = 'failed';
+    if (!this.hasBadRelease) this.restart(node, { how: 'restart', downMs: 0, bootMs: APPLICATION_START_MS }, nowMs);
+  }
+
+  /** A person or a deployment ends the process, healthy or not, and a new one comes. */
+  restart(node: Node, { how, downMs, bootMs }: Restart, nowMs: number): void {
+    const isReturning = node.returnsFromMs !== NEVER;
+    if (!isHostUp(node, nowMs) || isReturning || (node.isMasked && how !== 'reboot')) return;
+    this.#die(node, 'inactive', nowMs);
+    const startsAtMs = how === 'restart' ? nowMs : nowMs + downMs;
+    node.isMasked = false;
+    if (how === 'reboot') {
+      node.hostUpAtMs = startsAtMs;
+      // Firewall rules do not survive a reboot.
+      for (const each of this.#refusals) if (each.host === node.instanceId) each.untilMs = 0;
+    }
+    node.returnsFromMs = how === 'stop' ? startsAtMs : nowMs;
+    node.spawnedAtMs = startsAtMs + SPAWN_MS;
+    node.bootedAtMs = startsAtMs + bootMs;
+  }
+
+  /** A zone is cut off from the others; those in the smaller part are of no use to users. */
+  cutOff(zone: string, nowMs: number, lastsMs: number): void {
+    if (this.#cut !== null || this.#merging !== null) return;
+    const untilMs = nowMs + lastsMs;
+    this.#cut = { zone, untilMs, splitsAtMs: nowMs + this.size.heartbeatMs, isSplit: false };
+    const there = this.#joined(nowMs);
+    const inside = there.filter((node) => node.zone === zone);
+    const outside = there.filter((node) => node.zone !== zone);
+    // Whatever is in a zone that neither users elsewhere nor a prober reach is lost, and so is it of two equal parts.
+    const isLost = outside.length > 0 && !PROBED.includes(zone);
+    // A member that a person has detached, or that hangs until it is dropped, serves nobody.
+    const serving = (part: readonly Node[]): number =>
+      part.filter((x) => x.lifecycle !== 'Detached' && x.droppedAtMs === NEVER).length;
+    const smaller = isLost || serving(inside) <= serving(outside) ? inside : outside;
+    this.#lost = smaller;
+    for (const node of smaller) {
+      this.#cutOf.set(node, this.#cut);
+      if (node.process === 'up') turn(node, 'cut', nowMs);
+    }
+  }
+
+  #joined(nowMs: number): readonly Node[] {
+    return this.all.filter((node) => node.hasJoined && hasAddress(node, nowMs));
+  }
+
+  /** What becomes of a divided network: a split after the heart-beat time-out, then two clusters, then one. */
+  #divide(nowMs: number): void {
+    const cut = this.#cut;
+    const there = this.#joined(nowMs);
+    if (cut !== null && !cut.isSplit && nowMs >= cut.splitsAtMs) {
+      cut.isSplit = true;
+      for (const node of there) {
+        const isInside = node.zone === cut.zone;
+        this.#lists.drop(node, nowMs, (viewer) => (viewer.zone === cut.zone) !== isInside);
+      }
+    }
+    if (cut !== null && nowMs >= cut.untilMs) {
+      this.#cut = null;
+      this.#lost = [];
+      const apart = there.filter(({ process }) => process === 'cut');
+      const inside = there.filter(({ zone }) => zone === cut.zone);
+      const merging = apart.length > 0 ? apart : inside;
+      if (cut.isSplit) this.#merging = { nodes: merging, atMs: nowMs + MERGE_MS };
+      for (const node of apart) turn(node, cut.isSplit ? 'island' : 'up', nowMs);
+    }
+    if (this.#merging !== null && nowMs >= this.#merging.atMs) this.#merge(nowMs);
+  }
+
+  #merge(nowMs: number): void {
+    const apart = (this.#merging?.nodes ?? []).filter(
+      (node) => hasAddress(node, nowMs) && node.hasJoined && node.process !== 'dead',
+    );
+    this.#merging = null;
+    // A process merges by its own action. One that hangs finds that it was dropped when it wakes up.
+    const nodes = apart.filter(({ process }) => process !== 'hung');
+    for (const node of apart.filter((each) => !nodes.includes(each))) {
+      node.droppedAtMs = Math.min(node.droppedAtMs, nowMs);
+    }
+    for (const node of nodes) node.hasJoined = false;
+    for (const node of nodes) {
+      if (node.process === 'island') turn(node, 'up', nowMs);
+      node.processMs = nowMs;
+      this.#join(node, nowMs);
+    }
+  }
+
+  /** A process that is faulty already keeps its kind of fault. */
+  harm(node: Node, fault: Fault, nowMs: number): void {
+    if (node.process !== 'up') return;
+    switch (fault.kind) {
+      case 'pause':
+        this.#hang(node, nowMs + fault.lastsMs, nowMs);
+        break;
+      case 'waves':
+        node.waves = { ...fault, nextAtMs: nowMs };
+        break;
+      case 'hang':
+      case 'hostGone':
+        node.hostGone = fault.kind === 'hostGone';
+        this.#hang(node, NEVER, nowMs);
+        break;
+      case 'zombie':
+        node.goodIn10 = fault.goodIn10;
+        turn(node, 'zombie', nowMs);
+        break;
+      case 'kill':
+        this.#die(node, 'failed', nowMs);
+        break;
+    }
+  }
+
+  #hang(node: Node, untilMs: number, nowMs: number): void {
+    node.pauseUntilMs = untilMs;
+    if (untilMs > nowMs + this.size.heartbeatMs) {
+      node.droppedAtMs = nowMs + this.size.heartbeatMs;
+      this.#lists.drop(node, node.droppedAtMs);
+    }
+    turn(node, 'hung', nowMs);
+  }
+
+  /** People and time put everything right. */
+  heal(nowMs: number): void {
+    if (this.#cut !== null) this.#cut = { ...this.#cut, untilMs: nowMs };
+    this.#divide(nowMs);
+    this.#merge(nowMs);
+    this.#strains.clear();
+    this.hasBadRelease = false;
+    for (const node of this.all.filter((each) => hasAddress(each, nowMs))) {
+      node.hostGone = false;
+      node.pauseUntilMs = 0;
+      node.waves = null;
+      node.strains = [];
+      if (node.process === 'dead' && node.returnsFromMs === NEVER) {
+        node.isMasked = false;
+        this.restart(node, { how: 'restart', downMs: 0, bootMs: this.size.bootMs }, nowMs);
+      }
+      if (node.process === 'dead') continue;
+      turn(node, 'up', nowMs);
+      if (node.hasJoined) this.#join(node, nowMs);
+    }
+  }
+
+  terminate(node: Node, nowMs: number, afterMs: number = this.size.drainMs ?? DRAIN_MS): void {
+    if (node.noticedFromMs !== null) node.noticedAtMs = nowMs;
+    node.noticedFromMs = null;
+    // A second call does not end a lifecycle hook.
+    if (!node.lifecycle.startsWith('Terminating')) node.lifecycle = 'Terminating';
+    node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+    node.terminatedAtMs = Math.min(node.terminatedAtMs, nowMs + afterMs);
+  }
+
+  scaleIn(node: Node, nowMs: number): void {
+    this.desired -= 1;
+    this.terminate(node, nowMs);
+  }
+
+  scale(min: number, desired: number, nowMs: number): void {
+    this.min = min;
+    this.desired = desired;
+    for (const node of this.#counted(nowMs).slice(desired)) this.terminate(node, nowMs);
+    if (desired > 0) return;
+    this.hasHadUsers = false;
+    for (const partition of this.data.partitions) partition.isCopied = false;
+  }
+
+  /** A person takes it out of the group. It runs on, and its peers go on listing it. */
+  detach(node: Node, nowMs: number): void {
+    node.lifecycle = 'Detached';
+    node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+  }
+
+  /** Addresses that a host which is there refuses, as `host address`. */
+  fenced(nowMs: number): readonly string[] {
+    return this.#refusalsNow(nowMs)
+      .filter(({ host }) => this.all.some((node) => node.instanceId === host && hasAddress(node, nowMs)))
+      .map(({ host, victim }) => `${host} ${victim.address}`);
+  }
+
+  #refusalsNow(nowMs: number): readonly Refusal[] {
+    return this.#refusals.filter(({ fromMs, untilMs }) => fromMs <= nowMs && nowMs < untilMs);
+  }
+
+  #fence(victim: Node, act: Extract<MemberAction, { kind: 'fence' | 'lift' }>, nowMs: number): void {
+    for (const host of act.hosts) {
+      const node = this.all.find(({ instanceId }) => instanceId === host);
+      if (node === undefined || !isHostUp(node, nowMs)) continue;
+      for (const each of this.#refusals) {
+        if (each.host === host && each.victim === victim) {
+          each.untilMs = Math.min(each.untilMs, nowMs + SSM_MS);
+        }
+      }
+      if (act.kind === 'lift') continue;
+      const fromMs = nowMs + SSM_MS;
+      this.#refusals.push({ host, victim, fromMs, untilMs: act.untilMs });
+    }
+  }
+
+  /** Members drop a member that their master refuses, and their master when all of them refuse it (measured). */
+  #shutOut(nowMs: number): void {
+    const refusals = this.#refusalsNow(nowMs);
+    if (refusals.length === 0) return;
+    const [viewer] = this.#members(nowMs).filter(({ process }) => process === 'up');
+    const members = viewer === undefined ? [] : this.listOf(viewer, nowMs);
+    const [master] = members;
+    for (const node of members) {
+      const others = members.filter((each) => each !== node).map((each) => each.instanceId);
+      const needed = master === node ? others : [master?.instanceId];
+      const isRefused = needed.every((id) => refusals.some(({ host, victim }) => host === id && victim === node));
+      if (!isRefused || needed.length === 0) continue;
+      this.#lists.drop(node, nowMs + BREAK_MS);
+      if (node.process === 'up') this.#isolate(node, nowMs);
+    }
+  }
+
+  /** What AWS and the peers' firewalls do. Commands for the member's own host are in hosts.ts. */
+  obey(node: Node, act: MemberAction, nowMs: number): void {
+    if (act.kind === 'fence' || act.kind === 'lift') {
+      this.#fence(node, act, nowMs);
+      return;
+    }
+    if (!hasAddress(node, nowMs) && node.noticedFromMs === null) return;
+    switch (act.kind) {
+      case 'deregister':
+        node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+        break;
+      case 'register':
+        if (node.deregisteredAtMs !== NEVER) node.registeredAtMs = nowMs;
+        node.deregisteredAtMs = NEVER;
+        break;
+      case 'kill':
+      case 'start':
+      case 'stop':
+        break;
+      case 'replace':
+        if (act.shrink && node.lifecycle === 'InService') this.desired -= 1;
+        this.terminate(node, nowMs);
+        break;
+      case 'terminate':
+        this.terminate(node, nowMs, 1_000);
+        break;
+      case 'enterStandby':
+        if (node.lifecycle === 'InService') node.lifecycle = 'Standby';
+        node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
+        break;
+      case 'exitStandby':
+        if (node.lifecycle === 'Standby') this.desired += 1;
+        node.lifecycle = 'InService';
+        node.deregisteredAtMs = NEVER;
+        break;
+      case 'resize':
+        this.desired = act.desired;
+        break;
+    }
+  }
+}

@@ -1,0 +1,23 @@
+/** No action repeats without end: whatever does not help is tried ever more rarely. */
+import type { Action } from '../../../src/core/model/actions.ts';
+import { instanceOf, T0 } from '../../support/core/world.ts';
+import type { Done } from './drive.ts';
+
+const WINDOW_MS = 600_000;
+/** A back-off that doubles from 1 s up to 30 s makes 24 attempts in the window. One attempt every 10 s makes 60. */
+const REPEATS_MAX = 40;
+
+const nameOf = (act: Action): string => {
+  const subject = 'side' in act ? act.side : instanceOf(act);
+  const detail = 'hosts' in act ? act.hosts : 'node' in act ? [act.node.instanceId] : [];
+  return [act.kind, subject, ...detail].join(' ');
+};
+
+/** @returns each action that was repeated too often, in words */
+export const endlessIn = (acts: readonly Done[]): readonly string[] =>
+  [...Map.groupBy(acts, ({ act }) => nameOf(act))].flatMap(([name, all]) => {
+    const first = all.find(({ atMs }, at) => (all[at + REPEATS_MAX]?.atMs ?? Infinity) - atMs < WINDOW_MS);
+    return first === undefined
+      ? []
+      : [`${(first.atMs - T0) / 1_000} s: ${name} repeats without back-off, ${all.length} times`];
+  });

@@ -1,0 +1,117 @@
+/** The kinds of stories, and what is wrong with how one of them ended. */
+import fc from 'fast-check';
+import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
+import { describeBreach } from '../../../lab/user-judge/view.ts';
+import { T0 } from '../../support/core/world.ts';
+import { drive, type Played, type Script } from './drive.ts';
+import {
+  anyFleet,
+  type Fleet,
+  fleet,
+  futility,
+  lastingTrouble,
+  ownTrouble,
+  type Trouble,
+  temptation,
+  trouble,
+} from './faults.ts';
+import { NEVER } from './node.ts';
+
+const MINUTE_MS = 60_000;
+/** By then every trouble is over that was drawn, but for what lasts. */
+const OVER_MS = T0 + 5 * MINUTE_MS;
+
+interface Ended {
+  readonly played: Played;
+  /** In words; empty: all is as it should be. */
+  readonly flaws: readonly string[];
+  /** What the users' judge finds beyond the known failures. long.ts reports these; random stories do not fail for them. */
+  readonly breaches: readonly string[];
+}
+
+/** People who heard that it began hear that it is over. */
+const untold = ({ reports }: Played): readonly string[] => {
+  const last = reports.findLast(({ message }) => message !== undefined)?.message;
+  return last === undefined || last.moment === 'over' ? [] : [`no end was told of: ${last.topic}`];
+};
+
+/** The users' judge covers faults of the cluster, its hosts and its group. An alarm reports a controller that has died. */
+const unknownBreaches = ({ ticksRarely, troubles }: Script, { breaches }: Played): string[] =>
+  troubles.some(({ what }) => what === 'die')
+    ? []
+    : breaches
+        .filter((each) => !knownFailureOf(ticksRarely ? 'random, rare ticks' : 'random', each))
+        .map(describeBreach);
+
+/** Whatever happens, until people put everything right after five minutes. */
+export const healed: fc.Arbitrary<Healed> = fc.tuple(anyFleet, fc.array(trouble, { maxLength: 8 }));
+type Healed = readonly [Fleet, readonly Trouble[]];
+
+/** Faults that tempt a controller to destroy data, beside few others. People come late enough for every deadline to pass. */
+export const tempted = fc
+  .tuple(anyFleet, temptation, fc.array(trouble, { maxLength: 2 }))
+  .map(([base, first, others]): Healed => [base, [...first, ...others]]);
+
+/** Actions that never help, until people come. */
+export const futile: fc.Arbitrary<Healed> = fc.tuple(anyFleet, futility);
+
+const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
+  ...base,
+  troubles,
+  healAtMs,
+  untilMs: healAtMs + 20 * MINUTE_MS,
+  // People come when an invocation ends, which is two minutes later at most.
+  quietFromMs: OVER_MS + 2 * MINUTE_MS,
+});
+
+const LATE_HEAL_MS = OVER_MS + 6 * MINUTE_MS;
+export const temptedScript = (story: Healed): Script => scriptOf(story, LATE_HEAL_MS);
+
+export const playTempted = async (story: Healed): Promise<Ended> => await playHealed(story, LATE_HEAL_MS);
+
+export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Promise<Ended> => {
+  const script = scriptOf(story, healAtMs);
+  const { troubles } = script;
+  const played = await drive(script);
+  const { truth, reports, wrongs } = played;
+  const last = reports.at(-1);
+  const isCalm = last?.plan.kind === 'watch' && last.inFlight === null && !last.finishing.length;
+  // Quorate does not repeat a registration that AWS has refused for good.
+  const isRefused = troubles.some((each) => each.what === 'answer' && each.act === 'register' && each.as === 'failed');
+  const left = truth.staying().filter((node) => node.deregisteredAtMs !== NEVER && !isRefused);
+  const flaws = [
+    ...wrongs,
+    ...(isCalm && last.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
+    ...left.map(({ instanceId }) => `${instanceId} is left out of the load balancer`),
+    ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
+    ...untold(played),
+  ];
+  return { played, flaws, breaches: unknownBreaches(script, played) };
+};
+
+/** One member is lastingly sick, and the controller has troubles of its own. */
+export const cured = fc.tuple(fleet, lastingTrouble, fc.array(ownTrouble, { maxLength: 4 }));
+type Cured = typeof cured extends fc.Arbitrary<infer Story> ? Story : never;
+
+export const playCured = async ([base, fault, others]: Cured): Promise<Ended> => {
+  // After a controller's death nothing tells a lost host that is no longer listed from a rebooting one, so it has its grace as well.
+  const mayReboot =
+    fault.what === 'node' && fault.fault.kind === 'hostGone' && others.some(({ what }) => what === 'die');
+  // A slow member's tolerance of a minute starts again after each death.
+  const deaths = fault.what === 'strain' ? others.filter(({ what }) => what === 'die').length : 0;
+  const cureMs = ((mayReboot ? 8 : 5) + deaths) * MINUTE_MS;
+  // The newcomer has twice the longest boot.
+  const untilMs = fault.at + cureMs + 5 * MINUTE_MS;
+  const script = { ...base, untilMs, troubles: [fault, ...others], quietFromMs: OVER_MS };
+  const played = await drive(script);
+  const victim = played.truth.nodes.find(({ badSinceMs }) => badSinceMs !== null);
+  const goneMs = (victim?.terminatedAtMs ?? Infinity) - fault.at;
+  const last = played.reports.at(-1);
+  const flaws = [
+    ...played.wrongs,
+    ...(goneMs < cureMs ? [] : ['the sick member was not replaced in time']),
+    ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
+    ...untold(played),
+  ];
+  return { played, flaws, breaches: unknownBreaches(script, played) };
+};

@@ -1,0 +1,101 @@
+/** The users of a story: which share of their requests fails, moment by moment, and which sessions they lose. */
+import type { Requests } from '../../../lab/user-judge/view.ts';
+import { PARTITIONS, type Partition } from './data.ts';
+import { hasAddress, isBooted, type Node } from './node.ts';
+import type { Truth } from './world.ts';
+
+/** The lab's users wait this long for a response. */
+const TIMEOUT_MS = 2_000;
+/** A partial stall blocks one of four partition threads, as in the lab. */
+const PARTIAL_SHARE = 0.25;
+
+export class Users {
+  /** One request a millisecond, so that a fraction of a step counts. */
+  readonly requests: Requests[] = [];
+  readonly #truth: Truth;
+  readonly #losses: { readonly atMs: number; readonly id: number }[] = [];
+  /** The partitions that users left behind at each traffic switch. Session replication may still bring them. */
+  readonly #behind: { readonly atMs: number; left: readonly Partition[] }[] = [];
+  #side: Truth['active'];
+  #last: { readonly atMs: number; readonly share: number } | null = null;
+
+  constructor(truth: Truth) {
+    this.#truth = truth;
+    this.#side = truth.active;
+    for (const [side, { data }] of Object.entries(truth.groups)) {
+      data.onLoss = ({ id }) => {
+        if (side === truth.active) this.#losses.push({ atMs: truth.nowMs, id });
+      };
+    }
+  }
+
+  /** Call this whenever time has passed. */
+  look(): void {
+    const { nowMs, active, groups } = this.#truth;
+    if (active !== this.#side) {
+      // Whoever changes the listener by hand answers for the sessions that stay behind.
+      if (!this.#truth.began('listener', nowMs - 1))
+        this.#behind.push({ atMs: nowMs, left: groups[this.#side].data.partitions });
+      this.#side = active;
+    }
+    for (const each of this.#behind) each.left = each.left.filter(({ isCopied }) => !isCopied);
+    if (this.#last !== null && nowMs > this.#last.atMs) {
+      const total = nowMs - this.#last.atMs;
+      this.requests.push({ atMs: this.#last.atMs, total, failed: total * this.#last.share });
+    }
+    this.#last = { atMs: nowMs, share: this.#failingShare() };
+  }
+
+  get #lost(): readonly { readonly atMs: number; readonly id: number }[] {
+    const behind = this.#behind.flatMap(({ atMs, left }) => left.map(({ id }) => ({ atMs, id })));
+    return [...this.#losses, ...behind];
+  }
+
+  get lossesAtMs(): readonly number[] {
+    return [...new Set(this.#lost.map(({ atMs }) => atMs))].toSorted((a, b) => a - b);
+  }
+
+  /** The share of the sessions from the start of the story that are lost. */
+  get lostShare(): number {
+    return new Set(this.#lost.map(({ id }) => id)).size / PARTITIONS;
+  }
+
+  #failingShare(): number {
+    const { groups, active, aws } = this.#truth;
+    if (!groups[active].hasHadUsers) return 0;
+    const targets = aws.routed();
+    if (targets.length === 0) return 1;
+    return targets.reduce((sum, target) => sum + this.#failingAt(target), 0) / targets.length;
+  }
+
+  /** A request fails at its target, or at the member that owns its session. Each member with data owns an equal part. */
+  #failingAt(target: Node): number {
+    const truth = this.#truth;
+    const { nowMs } = truth;
+    // An island answers from a cluster of its own, which is no answer for its users.
+    const isUseless = target.process === 'dead' || target.process === 'island' || !isBooted(target, nowMs);
+    const owners = truth.groups[target.side].listOf(target, nowMs).filter(({ isLite }) => !isLite);
+    if (isUseless || owners.length === 0) return 1;
+    const own = this.#unresponsiveShare(target);
+    const waiting = owners.map((owner) => {
+      const unresponsive = owner === target ? 0 : this.#unresponsiveShare(owner);
+      return truth.connects(target, owner) ? Math.max(unresponsive, stalledShare(owner)) : 1;
+    });
+    return own + ((1 - own) * waiting.reduce((sum, each) => sum + each, 0)) / owners.length;
+  }
+
+  /** The peers of a process that has ended drop it before any request times out, unless its host is gone too. */
+  #unresponsiveShare(node: Node): number {
+    const { nowMs } = this.#truth;
+    if (node.hostGone) return 1;
+    if (!hasAddress(node, nowMs)) return 0;
+    if (node.process === 'zombie') return 1 - node.goodIn10 / 10;
+    return node.process === 'hung' && node.pauseUntilMs > nowMs + TIMEOUT_MS ? 1 : 0;
+  }
+}
+
+const stalledShare = ({ strains }: Node): number =>
+  Math.max(
+    0,
+    ...strains.filter(({ delayMs }) => delayMs > TIMEOUT_MS).map(({ isPartial }) => (isPartial ? PARTIAL_SHARE : 1)),
+  );

@@ -1,0 +1,47 @@
+/** What AWS says, at its wire, of a fleet whose settings all fit together. */
+import { agentsJson, BLUE, goodAnswers, groupXml, IDS } from '../aws/wire-fleet.ts';
+import { json, type WireAnswer, xml } from '../aws/wire-server.ts';
+import { GOOD_HOST } from './fleet.ts';
+
+const member = (content: string): string => `<member>${content}</member>`;
+
+export const groupWith = (checkType: string): WireAnswer => {
+  const group = groupXml({ more: '<HealthCheckGracePeriod>300</HealthCheckGracePeriod>' });
+  return typeof group === 'string' ? group : { ...group, body: group.body.replace('Type>EC2<', `Type>${checkType}<`) };
+};
+
+export const targetGroup = (path: string): WireAnswer =>
+  xml(
+    'DescribeTargetGroups',
+    `<TargetGroups>${member(`<TargetGroupArn>${BLUE}</TargetGroupArn><TargetGroupName>blue</TargetGroupName><HealthCheckPath>${path}</HealthCheckPath><HealthCheckIntervalSeconds>10</HealthCheckIntervalSeconds><HealthCheckTimeoutSeconds>5</HealthCheckTimeoutSeconds><UnhealthyThresholdCount>2</UnhealthyThresholdCount><HealthyThresholdCount>2</HealthyThresholdCount>`)}</TargetGroups>`,
+  );
+
+export const attributes = (drainS: number): WireAnswer =>
+  xml(
+    'DescribeTargetGroupAttributes',
+    `<Attributes>${member(`<Key>deregistration_delay.timeout_seconds</Key><Value>${drainS}</Value>`)}</Attributes>`,
+  );
+
+export const outputOf = (text: string): WireAnswer =>
+  json({
+    CommandInvocations: IDS.map((InstanceId) => ({
+      CommandId: 'command-1',
+      InstanceId,
+      Status: 'Success',
+      CommandPlugins: [{ Name: 'aws:runShellScript', Output: text }],
+    })),
+  });
+
+export const goodAudit = () => ({
+  ...goodAnswers(),
+  DescribeAutoScalingGroups: groupWith('EC2'),
+  DescribeLifecycleHooks: xml('DescribeLifecycleHooks', '<LifecycleHooks/>'),
+  DescribeWarmPool: xml('DescribeWarmPool', '<Instances/>'),
+  DescribeTargetGroups: targetGroup('/health'),
+  DescribeTargetGroupAttributes: attributes(60),
+  DescribeInstanceInformation: agentsJson(Object.fromEntries(IDS.map((id) => [id, 'Online']))),
+  SendCommand: json({ Command: { CommandId: 'command-1' } }),
+  ListCommandInvocations: outputOf(GOOD_HOST),
+  // Lambda's, which has no name on the wire.
+  '': json({ ReservedConcurrentExecutions: 3 }),
+});

@@ -1,0 +1,88 @@
+/** A fleet whose settings all fit together, as the audit reads it: tests change one thing at a time. */
+
+import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
+import type { Facts, HostFacts } from '../../../src/doctor/audit/facts.ts';
+import { readHostText } from '../../../src/doctor/audit/host-text.ts';
+import { BLUE, FLEET, IDS } from '../aws/wire-fleet.ts';
+
+/** As infra/host/read-member.sh prints it. */
+export const GOOD_HOST = `refuses=yes
+TimeoutStopUSec=1min 30s
+memory=8000000k
+java=17.0.15
+MaxHeapSize=2g
+MaxMetaspaceSize=256m
+ExitOnOutOfMemoryError=yes
+configuration=member
+hazelcast.max.no.heartbeat.seconds=60
+hazelcast.shutdownhook.policy=GRACEFUL
+rest=true
+zones=ZONE_AWARE
+map=sessions 1 0 PutIfAbsentMergePolicy
+done`;
+
+export const hostsWith = (change: (text: string) => string): readonly HostFacts[] =>
+  IDS.map((id) => readHostText(id, change(GOOD_HOST)));
+
+const known = <T>(value: T) => ({ ok: true, value }) as const;
+
+export const GROUP = {
+  instances: IDS.map((instanceId, index) => ({
+    instanceId,
+    zone: `eu-central-1${'abc'[index]}`,
+    isProtected: false,
+  })),
+  tag: FLEET.name,
+  desired: 3,
+  min: 3,
+  checkTypes: ['EC2', 'ELB'],
+  graceS: 300,
+  suspended: [] as readonly string[],
+};
+
+export const TARGETS = {
+  arn: BLUE,
+  name: 'api',
+  // As docs/tuning.md recommends.
+  check: { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 },
+  path: '/health',
+  deregistrationS: 60,
+  healthyCount: 1,
+  healthyPercent: 0,
+};
+
+export const CONTROLLER = { isDeployed: true, idleFor: null, isMute: false, bootsS: [90, 95, 92] };
+
+export const WELL: Facts = {
+  fleet: {
+    ...FLEET,
+    member: { ...FLEET.member, canary: 'quorate-canary' },
+    policy: { ...DEFAULT_POLICY, mode: 'act', restart: true },
+  },
+  region: 'eu-central-1',
+  group: known(GROUP),
+  tags: known([]),
+  hooks: known([]),
+  pooled: known(0),
+  targetGroups: known([TARGETS]),
+  agents: known(IDS),
+  hosts: known(hostsWith((text) => text)),
+  controller: known(CONTROLLER),
+};
+
+/** The same with some of it changed. */
+export const wellBut = {
+  group: (changes: Partial<typeof GROUP>): Partial<Facts> => ({
+    group: known({ ...GROUP, ...changes }),
+  }),
+  targets: (changes: Partial<typeof TARGETS>): Partial<Facts> => ({
+    targetGroups: known([{ ...TARGETS, ...changes }]),
+  }),
+  hosts: (from: string | RegExp, to: string): Partial<Facts> => ({
+    hosts: known(hostsWith((text) => text.replace(from, to))),
+  }),
+  controller: (changes: Partial<Record<keyof typeof CONTROLLER, unknown>>): Partial<Facts> => ({
+    controller: known({ ...CONTROLLER, ...changes } as never),
+  }),
+  known,
+};

@@ -1,0 +1,62 @@
+/** Our deployed functions on Lambda's wire: what the command line invokes by name. */
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { onTestFinished, vi } from 'vitest';
+import { parseJson } from '../../../src/text/parse-json.ts';
+import { awsEnvironment, listen } from '../aws/listen.ts';
+
+export interface Asked {
+  readonly functionName: string;
+  readonly event: Readonly<Record<string, unknown>>;
+}
+
+/** A reply of the function, or how Lambda itself fails. */
+export type Answer =
+  | { readonly returns: unknown }
+  | { readonly fails: string }
+  | { readonly status: number; readonly code: string }
+  | 'silent';
+
+export const ACCOUNT = '123456789012';
+/** The deployment that these functions belong to, as commands name it. */
+export const TARGET = `account ${ACCOUNT}, region eu-central-1, stage prod`;
+const IDENTITY = `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>${ACCOUNT}</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
+
+/** As EC2 and Auto Scaling spell an error: each reads its own part. */
+const xmlOf = (code: string, message: string): string => {
+  const error = `<Error><Code>${code}</Code><Message>${message}</Message></Error>`;
+  return `<Response><Errors>${error}</Errors>${error}</Response>`;
+};
+
+/** Answers until the test is over. @returns what was asked, in order */
+export const startFunctions = async (answer: (asked: Asked) => Answer): Promise<readonly Asked[]> => {
+  const asked: Asked[] = [];
+  const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
+    const [, functionName = ''] = /functions\/([^/]+)\/invocations/.exec(request.url ?? '') ?? [];
+    const body = await text(request);
+    if (body.includes('Action=GetCallerIdentity')) return void response.end(IDENTITY);
+    const isJson = body.startsWith('{');
+    const one = { functionName, event: (isJson ? parseJson(body) : {}) as Asked['event'] };
+    asked.push(one);
+    const given = answer(one);
+    if (given === 'silent') return;
+    if ('returns' in given) response.end(JSON.stringify(given.returns));
+    else if ('fails' in given) {
+      response.setHeader('x-amz-function-error', 'Unhandled');
+      response.end(JSON.stringify({ errorType: 'Error', errorMessage: given.fails }));
+    } else {
+      response.writeHead(given.status, { 'x-amzn-errortype': given.code });
+      const message = `Function not found: ${functionName}`;
+      response.end(isJson || body === '' ? JSON.stringify({ message }) : xmlOf(given.code, message));
+    }
+  };
+  const server = createServer((request, response) => void reply(request, response));
+  onTestFinished(() => {
+    server.closeAllConnections();
+    server.close();
+    vi.unstubAllEnvs();
+  });
+  const endpoint = `http://127.0.0.1:${await listen(server)}`;
+  for (const [name, value] of Object.entries(awsEnvironment(endpoint))) vi.stubEnv(name, value);
+  return asked;
+};

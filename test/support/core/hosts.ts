@@ -1,0 +1,29 @@
+/** Hosts that answer the questions of a step, as the loop and SSM would bring it about. */
+
+import type { CommandResult } from '../../../src/core/model/observed/commands.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import { withQueryCommandIds } from '../../../src/core/remediation/host-queries.ts';
+import type { StepResult } from '../../../src/core/step.ts';
+import { result } from './world.ts';
+
+/** SSM dispatches and reports in 3 s. */
+export const ANSWER_S = 3;
+
+/** @param says what the host of node `n` says when it is asked at second `s`; `undefined`: it cannot be asked */
+export const hostsThat = (says: (s: number, n: number) => string | undefined) => {
+  const answers: (CommandResult & { readonly atS: number })[] = [];
+  return {
+    answersAt: (s: number): readonly CommandResult[] => answers.filter(({ atS }) => s >= atS + ANSWER_S),
+    asked: ({ state, questions }: StepResult, s: number): State => {
+      const commands = questions.map(({ target: { instanceId } }) => {
+        const n = Number(instanceId.slice(2));
+        const detail = says(s, n);
+        if (detail === undefined) return [instanceId, null] as const;
+        const commandId = `question-${s}-${n}`;
+        answers.push({ ...result(n, commandId, { status: 'succeeded', detail }), atS: s });
+        return [instanceId, commandId] as const;
+      });
+      return withQueryCommandIds(state, Object.fromEntries(commands));
+    },
+  };
+};

@@ -1,0 +1,21 @@
+/** The real parts of the controller for the ladder's hosts, which are addresses of the loopback. */
+import type { AwsClients } from '../../../src/aws/sdk/clients.ts';
+import type { Fleet, Settings } from '../../../src/config/fleet.ts';
+import type { Deps, ProbeRequest, Prober } from '../../../src/controller/ports.ts';
+import { localObserver } from '../../../src/prober/local-prober.ts';
+import { composeDeps } from '../../../src/wiring/controller.ts';
+import { loopbackOf } from './hosts.ts';
+
+export const ladderDeps = (fleet: Fleet, settings: Settings, clients: AwsClients): Deps => ({
+  ...composeDeps(fleet, settings, clients),
+  observers: [observer('probe-a', fleet), observer('probe-b', fleet)],
+});
+
+const observer = (name: string, fleet: Fleet): Prober => {
+  const local = localObserver(name, fleet);
+  const there = (request: ProbeRequest): ProbeRequest => ({
+    ...request,
+    nodes: request.nodes.map((node) => ({ ...node, address: loopbackOf(node.address) })),
+  });
+  return { ...local, look: async (request, signal) => await local.look(there(request), signal) };
+};

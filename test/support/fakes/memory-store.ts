@@ -1,0 +1,91 @@
+/** The store in memory, with the semantics that the contract suite asks of every store. */
+
+import { withOrder } from '../../../src/controller/command-queue.ts';
+import { StoreUnavailable } from '../../../src/controller/errors.ts';
+import type { Notes, Row, StateStore, StateWrite, Successor } from '../../../src/controller/ports.ts';
+import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
+
+const EMPTY: Row = {
+  version: 0,
+  state: null,
+  lease: null,
+  watcher: null,
+  pause: null,
+  orders: [],
+};
+
+export class MemoryStore implements StateStore {
+  readonly #rows = new Map<string, Row>();
+  readonly #notes = new Map<string, string>();
+  readonly notes: Notes = {
+    read: async (fleet, topic) => {
+      this.#check();
+      return await Promise.resolve(this.#notes.get(`${fleet} ${topic}`) ?? null);
+    },
+    write: async (fleet, topic, text) => {
+      this.#check();
+      this.#notes.set(`${fleet} ${topic}`, text);
+      await Promise.resolve();
+    },
+  };
+  /** Set to make every call fail as an unreachable store does. */
+  down = false;
+  /** Called before each write; lets a test write in between. */
+  beforeSave: ((write: StateWrite) => void) | null = null;
+
+  row(fleet: string): Row {
+    return this.#rows.get(fleet) ?? EMPTY;
+  }
+
+  put(fleet: string, change: Partial<Row>): void {
+    const row = this.row(fleet);
+    this.#rows.set(fleet, { ...row, ...change, version: row.version + 1 });
+  }
+
+  #check(): void {
+    if (this.down) throw new StoreUnavailable('the store is down');
+  }
+
+  async load(fleet: string): Promise<Row> {
+    this.#check();
+    // No copy: what is readonly does not change.
+    return await Promise.resolve(this.row(fleet));
+  }
+
+  async save(fleet: string, write: StateWrite): Promise<{ version: number } | 'conflict'> {
+    this.#check();
+    this.beforeSave?.(write);
+    if (this.row(fleet).version !== write.expectedVersion) return await Promise.resolve('conflict');
+    this.put(fleet, { state: write.state, lease: write.lease });
+    return { version: this.row(fleet).version };
+  }
+
+  async register(fleet: string, watcher: Successor): Promise<boolean> {
+    this.#check();
+    const known = this.row(fleet).watcher;
+    if (known !== null && known.id !== watcher.id && known.sinceMs > watcher.sinceMs) {
+      return await Promise.resolve(false);
+    }
+    this.put(fleet, { watcher });
+    return true;
+  }
+
+  async addOrder(fleet: string, order: OperatorCommand): Promise<void> {
+    this.#check();
+    const orders = withOrder(this.row(fleet).orders, order);
+    if (orders !== null) this.put(fleet, { orders });
+    await Promise.resolve();
+  }
+
+  async setPause(
+    fleet: string,
+    pause: Row['pause'],
+    _signal?: AbortSignal,
+    expectedVersion = this.row(fleet).version,
+  ): Promise<'conflict' | undefined> {
+    this.#check();
+    if (this.row(fleet).version !== expectedVersion) return await Promise.resolve('conflict');
+    this.put(fleet, { pause });
+    return undefined;
+  }
+}

@@ -1,0 +1,39 @@
+/** A member behind its connection: whether and when it answers is in the test's hands. */
+
+import type { Outcome } from '../../../src/prober/client/connection.ts';
+import type { Asker, Asking, ClientQuestion } from '../../../src/prober/client/requester.ts';
+
+export const REPLY: Outcome = { outcome: 'replied', tookMs: 4 };
+
+/** Answers at once unless it is told otherwise. */
+export class Member implements Pick<Asker, 'ask'> {
+  readonly asked: ClientQuestion[] = [];
+  readonly #held: ((outcome: Outcome) => void)[] = [];
+  answers: Outcome | 'holds' = REPLY;
+  connects: boolean | 'hangs' = true;
+  owned: readonly number[] = [3, 5, 8];
+
+  async ask(question: ClientQuestion): Promise<Asking> {
+    if (this.connects === 'hangs') await new Promise((resolve) => setTimeout(resolve, 3_000));
+    if (this.connects !== true) return { absent: 'notConnected' };
+    const { partition, turn } = question;
+    const chosen =
+      partition !== null && this.owned.includes(partition) ? partition : this.owned[turn % this.owned.length];
+    if (chosen === undefined) return { absent: 'noPartition' };
+    this.asked.push(question);
+    const ended = Promise.withResolvers<Outcome>();
+    if (this.answers === 'holds') this.#held.push(ended.resolve);
+    else ended.resolve(this.answers);
+    return { partition: chosen, ended: ended.promise };
+  }
+
+  /** Ends everything that it holds. */
+  release(outcome: Outcome): void {
+    for (const resolve of this.#held.splice(0)) resolve(outcome);
+  }
+
+  /** Ends what it has held longest. */
+  releaseFirst(outcome: Outcome): void {
+    this.#held.shift()?.(outcome);
+  }
+}

@@ -1,0 +1,121 @@
+/** A member that speaks the protocol of Hazelcast clients as real ones do, and tells them what a test likes. */
+import type { Socket } from 'node:net';
+import {
+  correlationOf,
+  createReader,
+  encode,
+  type Message,
+  typeOf,
+  type Value,
+} from '../../../src/prober/client/frames.ts';
+import { packMetrics } from './pack-metrics.ts';
+
+export interface Told {
+  readonly uuid: string;
+  readonly members: readonly { readonly host: string; readonly uuid: string }[];
+  /** 0: welcome, 1: wrong credentials, 3: not allowed. */
+  readonly status?: number;
+  /** 0: ACTIVE, 2: FROZEN. */
+  readonly state?: number;
+  /** That it has yet to make; absent: it does not measure itself. */
+  readonly migrations?: number;
+}
+
+const NOTHING = Buffer.alloc(0);
+
+const uuidBytes = (uuid: string): Buffer => {
+  const hex = uuid.replaceAll('-', '');
+  const bytes = Buffer.alloc(17);
+  bytes.writeBigUInt64LE(BigInt(`0x${hex.slice(0, 16)}`), 1);
+  bytes.writeBigUInt64LE(BigInt(`0x${hex.slice(16)}`), 9);
+  return bytes;
+};
+
+const intBytes = (...numbers: readonly number[]): Buffer => {
+  const bytes = Buffer.alloc(4 * numbers.length);
+  for (const [at, number] of numbers.entries()) bytes.writeInt32LE(number, 4 * at);
+  return bytes;
+};
+
+/** An answer's own fields begin 3 bytes before those of a request. */
+const answer = (asked: Message, fields: Buffer, values: readonly Value[] = []): Buffer => {
+  const bytes = encode({ type: typeOf(asked) + 1, fields, values }, correlationOf(asked));
+  const head = bytes.readInt32LE(0);
+  const shorter = Buffer.concat([bytes.subarray(0, 19), fields, bytes.subarray(head)]);
+  shorter.writeInt32LE(head - 3, 0);
+  shorter.writeUInt8(0, 18);
+  return shorter;
+};
+
+const event = (type: number, values: readonly Value[]): Buffer => encode({ type, fields: intBytes(1), values }, 0);
+
+/** After the frame's length and flags, and the message's type. */
+const CORRELATION_AT = 10;
+
+const inReplyTo = (asked: Message, message: Buffer): Buffer => {
+  const bytes = Buffer.from(message);
+  bytes.writeBigInt64LE(BigInt(correlationOf(asked)), CORRELATION_AT);
+  return bytes;
+};
+
+const memberValue = ({ host, uuid }: Told['members'][number]): Value => [
+  Buffer.concat([uuidBytes(uuid), Buffer.from([0])]),
+  [intBytes(5701), Buffer.from(host)],
+  [],
+  [Buffer.from([5, 7, 0])],
+  [],
+];
+
+const viewsOf = ({ members }: Told) => ({
+  members: event(0x00_03_02, [members.map(memberValue)]),
+  partitions: event(0x00_03_03, [
+    members.map((_, at) => intBytes(at)),
+    Buffer.concat(members.map((each) => uuidBytes(each.uuid))),
+  ]),
+});
+
+const answersTo = (asked: Message, told: Told, views: ReturnType<typeof viewsOf>): readonly Buffer[] => {
+  const { uuid, members, status = 0, state = 0 } = told;
+  switch (typeOf(asked)) {
+    case 0x00_01_00: {
+      const own = Buffer.concat([Buffer.from([status]), uuidBytes(uuid), Buffer.from([1])]);
+      const cluster = Buffer.concat([intBytes(members.length), uuidBytes(uuid), Buffer.from([0])]);
+      return [answer(asked, Buffer.concat([own, cluster]), [NOTHING, Buffer.from('5.7.0')])];
+    }
+    case 0x00_03_00:
+      return [inReplyTo(asked, views.members), answer(asked, NOTHING), inReplyTo(asked, views.partitions)];
+    case 0x20_0e_00:
+      return [answer(asked, Buffer.concat([Buffer.from([state]), Buffer.alloc(8)]))];
+    case 0x01_12_00:
+      return [answer(asked, Buffer.from([0]))];
+    case 0x20_01_00: {
+      const { migrations } = told;
+      // It answers when it has measured again.
+      if (migrations === undefined || asked[0].readBigInt64LE(33) > 0n) return [];
+      const next = Buffer.alloc(8, 1);
+      return [answer(asked, next, [[packMetrics({ migrationQueueSize: migrations })], next])];
+    }
+    default:
+      return [];
+  }
+};
+
+/**
+ * Encodes the member list at once, before any probe has begun. The member runs in the prober's process, and encoding 10,000 entries
+ * takes 0.5 s of CPU, which the prober would notice as a stall of its own.
+ *
+ * @returns what serves one connection; `first` has arrived already, with the three bytes that name the protocol
+ */
+export const createMember = (told: Told): ((socket: Socket, first: Buffer) => void) => {
+  const views = viewsOf(told);
+  return (socket, first) => {
+    const read = createReader();
+    const hear = (chunk: Buffer): void => {
+      const messages = chunk.length === 0 ? [] : read(chunk);
+      if (typeof messages === 'string') socket.destroy();
+      else for (const each of messages) socket.write(Buffer.concat(answersTo(each, told, views)));
+    };
+    hear(first.subarray(3));
+    socket.on('data', hear);
+  };
+};

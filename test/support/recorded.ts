@@ -1,0 +1,95 @@
+/** Recordings made at test time: the real loop and recorder in the simulated world, so that they follow the decision code. */
+import { gunzipSync, gzipSync } from 'node:zlib';
+import { runLoop } from '../../src/controller/loop.ts';
+import type { Deps } from '../../src/controller/ports.ts';
+import { EVIDENCE_MARK } from '../../src/incidents/recording/evidence.ts';
+import type { Line } from '../../src/incidents/recording/format.ts';
+import { createRecorder, type RecorderParts } from '../../src/incidents/recording/recorder.ts';
+import { systemClock } from '../../src/system/clock.ts';
+import { drive, type Played, type Script } from '../simulation/failover/drive.ts';
+import { MINUTE_MS, strike } from '../simulation/failover/play.ts';
+import { T0 } from './core/world.ts';
+
+export const METASPACE_OUTPUT = `killed pid 7, fence 1
+${EVIDENCE_MARK}
+process.state S
+sun.gc.collector.1.invocations 41
+sun.gc.lastCause Metadata GC Clear Soft References
+sun.gc.metaspace.capacity 67043328
+MaxMetaspaceSize 67108864
+killed pid 7, fence 1
+`;
+
+export interface Recorded extends Played {
+  /** By name, oldest first. */
+  readonly segments: ReadonlyMap<string, Uint8Array>;
+  /** All segments as one file. */
+  readonly bytes: Buffer;
+  readonly warnings: readonly string[];
+}
+
+/** @param parts `null`: the same world without a recorder. */
+export const record = async (script: Partial<Script>, parts: Partial<RecorderParts> | null = {}): Promise<Recorded> => {
+  const stored = new Map<string, Uint8Array>();
+  const warnings: string[] = [];
+  let recorder: Deps['recorder'];
+  const recording: typeof runLoop = async (deps, options) => {
+    recorder ??= createRecorder({
+      fleet: 'api',
+      // The recorder's own waiting must not advance the simulated world.
+      clock: { nowMs: () => deps.clock.nowMs(), sleep: systemClock.sleep.bind(systemClock) },
+      writer: { put: async (name, bytes) => void stored.set(name, await Promise.resolve(bytes)) },
+      calmTicks: 'all',
+      readOutput: async () => await Promise.resolve({ output: METASPACE_OUTPUT }),
+      warn: (message) => void warnings.push(message),
+      ...parts,
+    });
+    const actuator: Deps['actuator'] = {
+      ...deps.actuator,
+      perform: async (act, side, signal) => {
+        const performed = await deps.actuator.perform(act, side, signal);
+        const commandId = act.kind === 'kill' ? `kill-${act.target.instanceId}` : null;
+        return { ...performed, commandId };
+      },
+    };
+    return await runLoop({ ...deps, actuator, ...(parts && { recorder }) }, options);
+  };
+  const played = await drive({
+    untilMs: T0 + 3 * MINUTE_MS,
+    happens: () => undefined,
+    relay: { watchers: [recording, recording], endsAt: () => false },
+    ...script,
+  });
+  const segments = new Map([...stored].toSorted(([a], [b]) => a.localeCompare(b)));
+  return { ...played, segments, bytes: Buffer.concat([...segments.values()]), warnings };
+};
+
+export const EVICTION: Partial<Script> = { happens: strike(1, 'hung') };
+export const FAILOVER: Partial<Script> = {
+  happens: strike(2, 'hung'),
+  untilMs: T0 + 6 * MINUTE_MS,
+};
+/** A budget of zero blocks every eviction. */
+export const BLOCKED: Partial<Script> = { ...EVICTION, policy: { fleetKillsMax: 0 } };
+
+export const linesIn = (bytes: Uint8Array): Line[] =>
+  gunzipSync(bytes)
+    .toString()
+    .trimEnd()
+    .split('\n')
+    .map((text) => JSON.parse(text) as Line);
+
+export const packed = (lines: readonly object[]): Buffer =>
+  gzipSync(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
+
+/** Text that would run, link or break the layout wherever it was taken for markup. */
+export const HOSTILE = '</script><img src="x" onerror="document.title=1">|[link](http://localhost/) `code` \n# heading';
+
+/** Appends `HOSTILE` to every text that nodes, hosts or operators can influence. */
+export const withHostileText = (bytes: Uint8Array): Buffer => {
+  const fields = /^(because|sentence|reason|detail|answer|cause|fleet|observer|lastCollectionCause)$/;
+  const text = JSON.stringify(linesIn(bytes), (name, value: unknown) =>
+    typeof value === 'string' && fields.test(name) ? `${value} ${HOSTILE}` : value,
+  );
+  return packed(JSON.parse(text) as object[]);
+};

@@ -1,0 +1,31 @@
+/** A fleets file packaged as people do it, and deployed into the lab's AWS. */
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { Template } from '../../../lab/aws/cloudformation/intrinsics.ts';
+import { createWorld } from '../../../lab/aws/world/world.ts';
+import { packageInto } from '../package/template.ts';
+import { type Bench, startBench } from './region-fixture.ts';
+
+/** @throws Error with what packaging printed. */
+export const deployFleets = async (
+  fleets: string,
+): Promise<{ readonly bench: Bench; readonly stop: () => Promise<void> }> => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-fleets-'));
+  writeFileSync(join(folder, 'fleets.yml'), fleets);
+  const out = join(folder, 'out');
+  const packaged = packageInto(out, join(folder, 'fleets.yml'), '--stage', 'test');
+  if (packaged.exit !== 0) throw new Error(`packaging failed:\n${packaged.output}`);
+  const bench = await startBench();
+  await createWorld(bench.clients, {});
+  const file = join(out, 'cloudformation-template-update-stack.json');
+  const template = JSON.parse(readFileSync(file, 'utf8')) as Template;
+  await bench.deployTemplate(template, { codeDirectory: out, usesNamespaces: false });
+  return {
+    bench,
+    stop: async () => {
+      await bench.stop();
+      rmSync(folder, { recursive: true });
+    },
+  };
+};

@@ -1,0 +1,163 @@
+/** The package in the lab's region, with members to watch: processes on the loopback, and an instance of another owner. */
+import { CreateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
+import type { Template } from '../../../lab/aws/cloudformation/intrinsics.ts';
+import type { JournalEntry } from '../../../lab/aws/gateway/journal.ts';
+import { asRecord, type Parameters, record } from '../../../lab/aws/gateway/parameters.ts';
+import { GROUP, STANDBY } from '../../../lab/aws/world/world.ts';
+import { type Hypervisor, PLAN } from '../../../lab/run/interfaces.ts';
+import { createHosts, type Hosts } from '../eviction/hosts.ts';
+import { type Packaged, PREFIX, startPackaged } from './packaged-fixture.ts';
+import { until } from './region-fixture.ts';
+
+export interface PackagedFleet extends Packaged {
+  readonly hosts: Hosts;
+  /** Of another group of the region. */
+  readonly outsider: string;
+  /** Instances with a member, oldest first. */
+  readonly members: () => readonly string[];
+  /** Resolves when three members are in service, list each other and are watched as a quorate cluster. */
+  readonly whole: () => Promise<void>;
+  /** What the row holds, as the query tells it. */
+  readonly status: () => Promise<Status>;
+  /** Calls of our functions since the first `after` of the journal that may change the world, oldest first. */
+  readonly changes: (after: number) => readonly JournalEntry[];
+}
+
+export interface Status {
+  readonly cluster: { readonly condition: string } | null;
+  readonly nodes: readonly { readonly instanceId: string; readonly condition: string }[];
+  readonly seats: readonly { readonly instanceId: string | null }[];
+  readonly inFlight: { readonly instanceId: string } | null;
+  readonly orders: readonly { readonly id: string; readonly status: string }[];
+  readonly following?: { readonly group: string; readonly doubt: string | null };
+  readonly lease: { readonly holder: string } | null;
+}
+
+/** The eager profile, with time for a busy machine where time is not what is tested; nothing is rationed. */
+const fleetsOf = (port: number): string => `
+fleets:
+  api:
+    mode: act
+    group: ${GROUP}
+    networks: [${PLAN.vpc}]
+    member: { port: ${port}, service: member.service, canary: 'off' }
+    application: { port: ${port}, path: /check }
+    standby: { group: ${STANDBY}, cluster: ${STANDBY} }
+    routing: { listener: '${PLAN.listener}' }
+    profile: eager
+    policy:
+      tickEvery: 500ms
+      suspectTickEvery: 250ms
+      lateAfter: 10s
+      blindGap: 30s
+      stableAfter: 500ms
+      killDeadline: 60s
+      fenceAfter: 60s
+      replaceUnprovenDeadline: 10m
+      safetyDeadline: 1s
+      cooldown: 0s
+      seatKillsMax: 100
+      fleetKillsMax: 100
+`;
+
+const OTHERS = 'others';
+/** A group that a deployment may create. Its hosts have members too. */
+export const NEXT_GROUP = 'api-next';
+
+/** @param change alters the fleets file; it is also given the members' port */
+export const startPackagedFleet = async (
+  change: (fleets: string, port: number) => string = (fleets) => fleets,
+): Promise<PackagedFleet> => {
+  const hosts = await createHosts();
+  const hypervisor = withOtherGroups(hosts);
+  const packaged = await startPackaged({
+    fleets: change(fleetsOf(hosts.port), hosts.port),
+    world: { deregistrationDelayS: 1, standby: {} },
+    region: { hypervisor },
+    adapt: overLoopback,
+  });
+  const { bench, ask } = packaged;
+  const outsider = await launchOutsider(packaged);
+  const status = async (): Promise<Status> => {
+    const { report } = (await ask({ kind: 'status' })) as { readonly report: Status };
+    return report;
+  };
+  return {
+    ...packaged,
+    hosts,
+    outsider,
+    status,
+    members: () =>
+      hosts.members().map((address) => bench.instances.all().findLast((each) => each.address === address)?.id ?? '?'),
+    whole: async () => {
+      await until(async () => {
+        const { cluster, seats, inFlight } = await status();
+        const running = bench.instances.all().filter(({ group, state }) => group === GROUP && state === 'running');
+        const isQuorate = cluster?.condition === 'Quorate' && inFlight === null;
+        return isQuorate && [running, hosts.members(), seats].every(({ length }) => length === 3);
+      });
+    },
+    changes: (after) => bench.journal.find().slice(after).filter(isChange),
+    stop: async () => {
+      await packaged.stop();
+      await hosts.stop();
+    },
+  };
+};
+
+/** Questions, our own memory, and what is told. */
+const HARMLESS =
+  /^(Describe\w+|List\w+|Get\w+|Simulate\w+|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
+
+const isChange = ({ who, action, parameters }: JournalEntry): boolean =>
+  who.startsWith(PREFIX) && !HARMLESS.test(action) && !/"DocumentName":"[^"]*ask-host"/.test(parameters);
+
+/** Hosts of other groups have no member. */
+const withOtherGroups = (hosts: Hosts): Hypervisor => {
+  const others = new Set<string>();
+  return {
+    ...hosts,
+    powerOn: async (spec) => {
+      if (spec.group === GROUP || spec.group === NEXT_GROUP) await hosts.powerOn(spec);
+      else others.add(spec.instanceId);
+    },
+    isOn: (instanceId) => others.has(instanceId) || hosts.isOn(instanceId),
+  };
+};
+
+const launchOutsider = async ({ bench, world }: Packaged): Promise<string> => {
+  await bench.clients.autoScaling.send(
+    new CreateAutoScalingGroupCommand({
+      AutoScalingGroupName: OTHERS,
+      MinSize: 1,
+      MaxSize: 1,
+      LaunchTemplate: { LaunchTemplateId: world.launchTemplateId },
+      VPCZoneIdentifier: world.subnets.a,
+      Tags: [{ Key: 'quorate:fleet', Value: 'shop', PropagateAtLaunch: true }],
+    }),
+  );
+  const { id } = await until(async () =>
+    bench.instances.all().find(({ group, state }) => group === OTHERS && state === 'running'),
+  );
+  return id;
+};
+
+const BEND = new URL('./loopback-hosts.ts', import.meta.url).href;
+
+/** Observers alone reach hosts. */
+const overLoopback = ({ Resources = {}, ...template }: Template): Template => ({
+  ...template,
+  Resources: Object.fromEntries(
+    Object.entries(Resources).map(([id, resource]) => [
+      id,
+      /^ProbeDash[ab]LambdaFunction$/.test(id) ? bent(asRecord(resource)) : resource,
+    ]),
+  ),
+});
+
+const bent = (resource: Parameters): Parameters => {
+  const properties = record(resource, 'Properties');
+  const variables = record(record(properties, 'Environment'), 'Variables');
+  const Environment = { Variables: { ...variables, NODE_OPTIONS: `--import=${BEND}` } };
+  return { ...resource, Properties: { ...properties, Environment } };
+};

@@ -1,0 +1,276 @@
+/** Failovers that people ask for: what one would come to, the order itself, and its undoing. */
+import { describe, expect, it } from 'vitest';
+import type { Routing } from '../../../src/core/model/observed/failover.ts';
+import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
+import type { ReplicationCheck } from '../../../src/core/model/replication-check.ts';
+import type { Failover } from '../../../src/core/model/stored/failover.ts';
+import type { FailoverReport } from '../../../src/views/failover.ts';
+import { POLICY, T0 } from '../../support/core/world.ts';
+import { recordOf, setUp } from './fixture.ts';
+
+const TWO_SIDES = { ...POLICY, standby: true, sessions: true };
+const SESSIONS = { maps: ['sessions', 'carts'] };
+
+const setUpSides = (routing: Routing = { side: 'blue', preview: null }, policy = TWO_SIDES) => {
+  const set = setUp(undefined, policy);
+  const [fleet] = set.fleets;
+  if (fleet === undefined) throw new Error('no fleet');
+  Object.assign(fleet, {
+    sessions: SESSIONS,
+    deps: {
+      ...fleet.deps,
+      move: {
+        routing: async () => await Promise.resolve({ ok: true, value: routing }),
+        courier: async () => await Promise.resolve({ ok: true, value: null }),
+        vault: async () => await Promise.resolve({ ok: true, value: null }),
+      },
+    },
+  });
+  set.watched();
+  return set;
+};
+
+const DRY_RUN = { kind: 'failover', fleet: 'api', order: 'move' } as const;
+const ORDER = { fleet: 'api', reason: 'new version', by: 'ops@desk', requestId: 'request-1' };
+
+const failover: Failover = {
+  fence: 4,
+  path: 'move',
+  because: 'asked for by ops',
+  expected: 'no sessions',
+  begunBy: 'order',
+  orderId: 'request-1',
+  from: 'blue',
+  to: 'green',
+  size: 3,
+  startedAtMs: T0 - 30_000,
+  phase: 'copy',
+  phaseSinceMs: T0 - 10_000,
+  changed: [{ what: 'size', side: 'green', min: 0, desired: 0 }],
+  courier: null,
+  isolatedAtMs: 0,
+  undoes: null,
+  isPlanned: false,
+};
+
+const REACHED = { ok: true } as const;
+const checkWith = (named: number, more: Partial<ReplicationCheck> = {}): ReplicationCheck => ({
+  row: REACHED,
+  member: REACHED,
+  bucket: null,
+  maps: {
+    ok: true,
+    value: [
+      { name: 'sessions', size: named, isNamed: true },
+      { name: 'spring:session:sessions', size: 30, isNamed: false },
+    ],
+  },
+  ...more,
+});
+
+const dryRunWith = async (check: Fallible<ReplicationCheck>, query: object = {}) => {
+  const set = setUpSides();
+  Object.assign(set.fleets[0]!.deps, { checkReplication: async () => check });
+  const reply = await set.ask({ ...DRY_RUN, ...query });
+  return (reply as unknown as { report: FailoverReport }).report;
+};
+
+describe('the sessions in a dry run', () => {
+  it('lists every map with its size', async () => {
+    expect(await dryRunWith({ ok: true, value: checkWith(12) })).toMatchObject({
+      verdict: 'fine',
+      expected: 'no sessions',
+      maps: [
+        { name: 'sessions', size: 12, isNamed: true },
+        { name: 'spring:session:sessions', size: 30, isNamed: false },
+      ],
+    });
+  });
+
+  it('names the maps in use when the named ones are empty', async () => {
+    const { expected } = await dryRunWith({ ok: true, value: checkWith(0) });
+    expect(expected).toMatch(/^unknown.*"sessions".*"spring:session:sessions" \(30 entries\)/);
+  });
+
+  it('fails for empty maps until the operator allows them', async () => {
+    const check = { ok: true, value: checkWith(0) } as const;
+    expect((await dryRunWith(check)).answer).toEqual({
+      status: 'refused',
+      detail: expect.stringContaining('--allow-empty-maps'),
+    });
+    expect((await dryRunWith(check, { allowEmptyMaps: true })).verdict).toBe('fine');
+  });
+
+  it('fails when session replication cannot reach DynamoDB', async () => {
+    const value = checkWith(12, { row: { ok: false, error: 'timed out' } });
+    expect(await dryRunWith({ ok: true, value })).toMatchObject({
+      verdict: 'unhealthy',
+      expected: expect.stringMatching(/^every session: .*gateway endpoint/),
+    });
+  });
+
+  it('promises nothing when the check could not run', async () => {
+    expect(await dryRunWith({ ok: false, error: 'throttled' })).toMatchObject({
+      expected: 'unknown: session replication was not checked: throttled',
+      maps: null,
+    });
+  });
+});
+
+describe('a dry run', () => {
+  it('says which way, step by step, what would be lost, and what stays behind', async () => {
+    const set = setUpSides();
+    const reply = await set.ask(DRY_RUN);
+    expect(reply).toMatchObject({
+      ok: true,
+      report: {
+        verdict: 'fine',
+        path: 'move',
+        expected: 'no sessions',
+        against: [],
+        answer: { status: 'accepted', detail: 'move begun' },
+      },
+    });
+    const { report } = reply as unknown as {
+      report: { steps: string[]; notCarried: string[] };
+    };
+    expect(report.steps.map((step) => step.split(':')[0])).toEqual([
+      'launch',
+      'form',
+      'copy',
+      'level',
+      'verify',
+      'switch',
+      'drain',
+      'retire',
+    ]);
+    expect(report.notCarried[0]).toBe('every map but sessions, carts');
+  });
+
+  it('says that the nodes will be verified directly, and why', async () => {
+    const obstacle = { cause: 'rule', reason: 'the listener authenticates users' } as const;
+    expect(await setUpSides({ side: 'blue', preview: null, obstacle }).ask(DRY_RUN)).toMatchObject({
+      report: {
+        verdict: 'fine',
+        steps: expect.arrayContaining(['verify: requests succeed on most nodes of the green group']),
+        caveats: expect.arrayContaining([
+          'the new nodes will be verified directly, because the listener authenticates users',
+        ]),
+      },
+    });
+  });
+
+  it('sends the verification request to the active group, and warns if it fails', async () => {
+    const set = setUpSides();
+    for (const observer of set.fleets[0]?.deps.observers ?? []) {
+      observer.preview = async () =>
+        await Promise.resolve({ observer: 'a', answer: 'wrong', detail: 'HTTP 404', status: 404 });
+    }
+    expect(await set.ask(DRY_RUN)).toMatchObject({
+      report: {
+        caveats: expect.arrayContaining([
+          expect.stringMatching(/fails on the active group.*HTTP 404: check .* routing.verify/),
+        ]),
+      },
+    });
+  });
+
+  it('orders nothing and does nothing', async () => {
+    const set = setUpSides();
+    const before = set.fleet.store.row('api');
+    await set.ask(DRY_RUN);
+    expect(set.fleet.store.row('api')).toEqual(before);
+    expect(set.fleet.acts).toEqual([]);
+  });
+
+  it.each<[string, Routing, typeof TWO_SIDES, string]>([
+    [
+      'users are led from outside',
+      { side: null, preview: null },
+      TWO_SIDES,
+      'operator control (I5): the load balancer does not route all traffic to the active group',
+    ],
+    [
+      'the fleet is in shadow',
+      { side: 'blue', preview: null },
+      { ...TWO_SIDES, mode: 'shadow' },
+      'operator control (I5): the fleet is in shadow mode',
+    ],
+  ])('says that an order would be refused when %s', async (_, routing, policy, detail) => {
+    const reply = await setUpSides(routing, policy).ask(DRY_RUN);
+    expect(reply).toMatchObject({
+      report: {
+        verdict: 'unhealthy',
+        answer: { status: 'refused', detail: expect.stringContaining(detail) },
+      },
+    });
+  });
+
+  it('of a fleet without a standby is a rebuilding', async () => {
+    const set = setUp();
+    set.watched();
+    const reply = await set.ask({ ...DRY_RUN, order: 'failover' });
+    expect(reply).toMatchObject({ ok: true, report: { path: 'rebuild', notCarried: [] } });
+  });
+});
+
+describe('an order about the whole fleet', () => {
+  it.each(['failover', 'move', 'abort'] as const)('%s is one order, however often it is repeated', async (kind) => {
+    const set = setUpSides();
+    const event = { ...ORDER, kind };
+    const record = { ...recordOf('done', 'done'), kind, instanceId: null };
+    const ask = async () => await set.order(event);
+    const replies = await set.clock.run(Promise.all([ask(), set.decides(record, 2_000)]));
+    expect(replies[0]).toMatchObject({ ok: true, answer: 'done', requestId: 'request-1' });
+    expect(await set.command(event)).toMatchObject({ ok: true, answer: 'done' });
+    expect(set.fleet.store.row('api').orders).toMatchObject([
+      { id: 'request-1', kind, instanceId: null, reason: 'new version' },
+    ]);
+  });
+
+  it('carries the confirmation that the named maps may be empty', async () => {
+    const set = setUpSides();
+    const record = { ...recordOf('done', 'done'), kind: 'move' as const, instanceId: null };
+    const ordering = set.order({ ...ORDER, kind: 'move', allowEmptyMaps: true });
+    await set.clock.run(Promise.all([ordering, set.decides(record, 2_000)]));
+    expect(set.fleet.store.row('api').orders).toMatchObject([{ allowsEmptyMaps: true }]);
+  });
+
+  it('is refused where the same id stands for something else', async () => {
+    const set = setUpSides();
+    const record = { ...recordOf('done', 'done'), kind: 'abort' as const, instanceId: null };
+    set.watched({ orders: [record] });
+    expect(await set.command({ ...ORDER, kind: 'failover' })).toMatchObject({
+      ok: false,
+      why: 'refused',
+      message: expect.stringContaining('was used for another command'),
+    });
+  });
+
+  it('needs a reason, and no instance', async () => {
+    const set = setUpSides();
+    expect(await set.command({ ...ORDER, kind: 'abort', reason: '' })).toMatchObject({ ok: false });
+    expect(await set.command({ ...ORDER, kind: 'move', instanceId: 'i-1' })).toMatchObject({
+      ok: false,
+      why: 'wrong',
+    });
+  });
+});
+
+describe('a failover under way', () => {
+  it('is told by orders, status, plan and explain', async () => {
+    const set = setUpSides();
+    set.watched({ failover });
+    expect(await set.ask({ kind: 'orders', fleet: 'api' })).toMatchObject({
+      report: { failover: { fence: 4, orderId: 'request-1', phase: 'copy', path: 'move' } },
+    });
+    expect(await set.ask({ kind: 'status', fleet: 'api' })).toMatchObject({
+      report: { verdict: 'unhealthy', active: 'blue', failover: { phase: 'copy' } },
+    });
+    expect(await set.ask({ kind: 'plan', fleet: 'api' })).toMatchObject({
+      report: { verdict: 'unhealthy' },
+    });
+    const explained = await set.ask({ kind: 'explain', fleet: 'api' });
+    expect(JSON.stringify(explained)).toContain('failover 4: failing over from blue to green');
+  });
+});

@@ -1,0 +1,124 @@
+import { describe, expect, it } from 'vitest';
+import { createInventory } from '../../../../src/aws/inventory/inventory.ts';
+import type { Inventory } from '../../../../src/core/model/observed/inventory.ts';
+import { useWire } from '../../../support/aws/use-wire.ts';
+import { A, BLUE, FLEET, GREEN, goodAnswers, groupXml, refreshesXml } from '../../../support/aws/wire-fleet.ts';
+import { type WireAnswer, xml, xmlError } from '../../../support/aws/wire-server.ts';
+
+const { clients, inputsOf, answer } = useWire(goodAnswers);
+
+const NOW_MS = Date.parse('2026-11-23T10:00:00Z');
+const clock = { nowMs: () => NOW_MS, sleep: async () => {} };
+
+const reader = (): (() => Promise<Inventory>) => {
+  const inventory = createInventory({ fleet: FLEET, clock, clients: clients() });
+  return async () => {
+    const reading = await inventory.read('blue', AbortSignal.timeout(10_000));
+    if (!reading.ok) throw new Error(reading.error);
+    return reading.value;
+  };
+};
+
+describe('the active instance refresh', () => {
+  const refreshXml = (more: string): WireAnswer =>
+    xml(
+      'DescribeInstanceRefreshes',
+      `<InstanceRefreshes><member><InstanceRefreshId>r-7</InstanceRefreshId><Status>InProgress</Status>${more}</member></InstanceRefreshes>`,
+    );
+  const own = (seconds: number): string => `<Preferences><InstanceWarmup>${seconds}</InstanceWarmup></Preferences>`;
+  const standard = (seconds: number): string => `<DefaultInstanceWarmup>${seconds}</DefaultInstanceWarmup>`;
+
+  it('has what a command to cancel it needs, and its start', async () => {
+    const start = '<StartTime>2026-11-23T09:59:00Z</StartTime>';
+    answer({ DescribeInstanceRefreshes: refreshXml(start + own(45)) });
+    expect((await reader()()).refresh).toEqual({
+      id: 'r-7',
+      group: FLEET.group,
+      region: 'eu-central-1',
+      isAdvancing: true,
+      startedAtMs: NOW_MS - 60_000,
+      warmupMs: 45_000,
+    });
+  });
+
+  it.each([
+    ['its own', own(0), standard(120), 0],
+    ["the group's default", '', standard(120), 120_000],
+    ['a default of zero', '', standard(0), 0],
+    ['the grace period', '', '', 300_000],
+    ['the grace period once the default is removed', '', standard(-1), 300_000],
+  ])('takes as its warm-up %s', async (_, preferences, group, warmupMs) => {
+    answer({
+      DescribeInstanceRefreshes: refreshXml(preferences),
+      DescribeAutoScalingGroups: groupXml({
+        more: `${group}<HealthCheckGracePeriod>300</HealthCheckGracePeriod>`,
+      }),
+    });
+    expect((await reader()()).refresh?.warmupMs).toBe(warmupMs);
+  });
+
+  it.each([
+    ['Pending', true],
+    ['InProgress', true],
+    ['Cancelling', false],
+    ['RollbackInProgress', false],
+    ['Baking', false],
+  ])('that is %s advances: %s', async (status, isAdvancing) => {
+    answer({ DescribeInstanceRefreshes: refreshesXml([status, 0], ['Successful', 100]) });
+    expect((await reader()()).refresh).toMatchObject({ isAdvancing, startedAtMs: NOW_MS });
+  });
+
+  it.each([
+    ['is over', refreshesXml(['Cancelled', 33])],
+    ['cannot be read', xmlError('AccessDenied', 'no', 403)],
+  ])('is absent when it %s', async (_, wire) => {
+    answer({ DescribeInstanceRefreshes: wire });
+    expect(await reader()()).not.toHaveProperty('refresh');
+  });
+});
+
+describe('the deregistration delay', () => {
+  const delayXml = (seconds: number): WireAnswer =>
+    xml(
+      'DescribeTargetGroupAttributes',
+      `<Attributes><member><Key>deregistration_delay.timeout_seconds</Key><Value>${seconds}</Value></member></Attributes>`,
+    );
+  const terminating = (...targetGroups: readonly string[]): WireAnswer =>
+    groupXml({ targetGroups, lifecycles: { [A]: 'Terminating' } });
+
+  it('costs no call while no instance is terminating', async () => {
+    expect(await reader()()).not.toHaveProperty('deregistrationDelayMs');
+    expect(inputsOf('DescribeTargetGroupAttributes')).toEqual([]);
+  });
+
+  it('is the longest of the target groups, and is read once', async () => {
+    answer({
+      DescribeAutoScalingGroups: terminating(BLUE, GREEN),
+      DescribeTargetGroupAttributes: [delayXml(20), delayXml(90)],
+    });
+    const read = reader();
+    expect((await read()).deregistrationDelayMs).toBe(90_000);
+    expect((await read()).deregistrationDelayMs).toBe(90_000);
+    expect(inputsOf('DescribeTargetGroupAttributes')).toHaveLength(2);
+  });
+
+  it('leaves out a target group that was deleted', async () => {
+    answer({
+      DescribeAutoScalingGroups: terminating(BLUE, GREEN),
+      DescribeTargetGroupAttributes: [xmlError('TargetGroupNotFound', 'gone'), delayXml(20)],
+    });
+    expect((await reader()()).deregistrationDelayMs).toBe(20_000);
+  });
+
+  it.each([
+    ['the call is denied', [BLUE], xmlError('AccessDenied', 'no', 403)],
+    ['AWS does not state it', [BLUE], xml('DescribeTargetGroupAttributes', '<Attributes/>')],
+    ['the group has no target group', [], delayXml(20)],
+  ])('is unknown when %s', async (_, targetGroups, wire) => {
+    answer({
+      DescribeAutoScalingGroups: terminating(...targetGroups),
+      DescribeTargetGroupAttributes: wire,
+    });
+    expect(await reader()()).not.toHaveProperty('deregistrationDelayMs');
+  });
+});

@@ -1,0 +1,18 @@
+import { describe, expect, it } from 'vitest';
+import { sentenceOf } from '../../../../src/aws/sdk/failure.ts';
+
+const denied = (message: string) =>
+  sentenceOf('events:PutEvents', { kind: 'refused', code: 'AccessDeniedException', message });
+
+describe('a call that AWS denied', () => {
+  it('names who can mend it: the role, or the policy of what it is about', () => {
+    const user = 'User: arn:aws:sts::123456789012:assumed-role/watch-vm/i-0a is not authorized';
+
+    expect(denied(`${user} because no identity-based policy allows it`)).toMatch(
+      /: allow that action to the role or user that asked$/,
+    );
+    expect(denied(`${user} with an explicit deny in a resource-based policy`)).toMatch(
+      /: only the principals that the resource names may do that: docs\/security.md, "Entry points"$/,
+    );
+  });
+});

@@ -1,0 +1,97 @@
+/** `quorate doctor`: what is asked of the deployed function, and what a person is told. */
+import { expect, it } from 'vitest';
+import { readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { configurationOf } from '../../../src/doctor/drift.ts';
+import { type Check, capabilityOf, failed, notChecked, passed, verdictOf } from '../../../src/doctor/report.ts';
+import { FLEETS, NOW_MS, newFile, quorate, TWO_FLEETS } from '../../support/cli/cli.ts';
+import { type Answer, startFunctions } from '../../support/cli/functions.ts';
+
+const DEPLOYED = configurationOf(readFleetsFile(FLEETS)[0]!, {}, ['api']);
+
+const replyWith = (evict: readonly Check[], configuration: object | null = DEPLOYED): Answer => {
+  const capabilities = [
+    capabilityOf('detect', [passed('probes', '2 probers reach 3 members')]),
+    capabilityOf('evict', evict),
+  ];
+  const about = { fleet: 'api', atMs: NOW_MS, tookMs: 1, mode: 'act', incident: null };
+  const report = { ...about, verdict: verdictOf(capabilities), capabilities };
+  return { returns: { ok: true, report, configuration } };
+};
+
+const HOSTS = passed('hosts', '3 hosts can kill and fence');
+const COMMAND = `aws ec2 create-tags --resources i-0a1b2c3d4e5f60001 --tags Key=quorate:fleet,Value=api`;
+const UNTAGGED = failed('instance-tags', 'no tag', { fix: 'tag it', commands: [COMMAND] });
+
+it('prints a line for each capability, and each command in one piece', async () => {
+  const asked = await startFunctions(() => replyWith([HOSTS, UNTAGGED]));
+  const { exit, out } = await quorate('doctor');
+
+  expect(asked).toEqual([{ functionName: 'quorate-prod-doctor', event: { fleet: 'api', trigger: 'person' } }]);
+  expect(exit).toBe(1);
+  expect(out.split('\n')).toEqual([
+    'api  doctor, mode act',
+    'detect         OK           2 probers reach 3 members',
+    'evict          FAILED       no tag',
+    '               fix          tag it',
+    `  ${COMMAND}`,
+    '               passed       3 hosts can kill and fence',
+    'fleets file    OK           the deployment matches it',
+  ]);
+});
+
+it.each([
+  [[HOSTS], 0, 'fine'],
+  [[HOSTS, notChecked('permissions', 'shadow mode')], 3, 'unknown'],
+])('ends with the verdict: %#', async (checks, exit, verdict) => {
+  await startFunctions(() => replyWith(checks));
+  const ran = await quorate('doctor', '--json');
+
+  expect([ran.exit, JSON.parse(ran.out).verdict]).toEqual([exit, verdict]);
+});
+
+it('checks every fleet of the file, also when one is not deployed', async () => {
+  await startFunctions(({ event }) =>
+    event['fleet'] === 'api' ? { status: 404, code: 'ResourceNotFoundException' } : replyWith([UNTAGGED]),
+  );
+  const { exit, out } = await quorate('doctor', '--json', '--fleets', TWO_FLEETS);
+
+  expect(exit).toBe(1);
+  expect(JSON.parse(out).fleets).toMatchObject([
+    { verdict: 'unknown', because: expect.stringContaining('npx --no-install quorate deploy') },
+    { verdict: 'unhealthy' },
+  ]);
+});
+
+const CHANGED = newFile(`
+deploy: { watcherMemory: 320 }
+fleets:
+  api: { mode: act, group: api, networks: [10.77.0.0/16], member: { service: api.service }, policy: { cooldown: 1m } }
+  web: { group: web, networks: [10.77.0.0/16], member: { service: web.service } }
+`);
+const PINNED = ['--stage', 'prod', '--region', 'eu-central-1'];
+
+it('names each difference between the fleets file and the deployment', async () => {
+  await startFunctions(() => replyWith([HOSTS]));
+
+  const { exit, out } = await quorate('doctor', '--fleet', 'api', '--fleets', CHANGED, '--json');
+
+  expect(exit).toBe(1);
+  expect(JSON.parse(out).file.detail.split('; ').toSorted()).toEqual([
+    'deploy.watcherMemory is 320 in the file, but not set as deployed',
+    'fleets is api, web in the file, but api as deployed',
+    'mode is act in the file, but shadow as deployed',
+    'policy.cooldown is 1m in the file, but 30s as deployed',
+  ]);
+});
+
+it.each([
+  ['an earlier version', null, [], 3],
+  ['an invalid file', DEPLOYED, ['--fleets', newFile('fleets: { api: {} }'), ...PINNED], 3],
+  ["another stage's file", DEPLOYED, ['--fleets', CHANGED, ...PINNED.with(1, 'test')], 0],
+])('does not compare with %s', async (_, configuration, flags, code) => {
+  await startFunctions(() => replyWith([HOSTS], configuration));
+
+  const { exit, out } = await quorate('doctor', '--fleet', 'api', ...flags);
+
+  expect([exit, out]).toEqual([code, expect.stringMatching(/^fleets file +NOT CHECKED/m)]);
+});

@@ -1,0 +1,202 @@
+/** A repository of one's own, as `quorate init` writes it. */
+import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { describe, expect, inject, it } from 'vitest';
+import { run } from '../../../src/cli/program.ts';
+import { healthCheckOf, proposeHealth } from '../../../src/cli/setup/init/endpoints.ts';
+import { discoveryScript, parseHostReport } from '../../../src/cli/setup/init/host.ts';
+import { readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { NOW_MS } from '../../support/cli/cli.ts';
+import { LISTENER } from '../../support/package/fleets.ts';
+
+const newFolder = (): string => mkdtempSync(join(inject('scratch'), 'init-'));
+
+/** Runs it with a person who gives these answers by what the question is about, and else presses Enter. */
+const init = async (folder: string, answers: Readonly<Record<string, string>> = {}) => {
+  const [out, error, asked]: [string[], string[], string[]] = [[], [], []];
+  const exit = await run(
+    ['init', folder, '--no-aws'],
+    {
+      out: (line) => void out.push(line),
+      error: (line) => void error.push(line),
+      colours: false,
+      nowMs: () => NOW_MS,
+      ask: async (question) => {
+        asked.push(question);
+        const about = Object.keys(answers).find((words) => question.includes(words));
+        return await Promise.resolve(about === undefined ? '' : (answers[about] ?? ''));
+      },
+    },
+    new AbortController().signal,
+  );
+  return { exit, asked, out: out.join('\n'), error: error.join('\n') };
+};
+
+const STANDBY = {
+  'short name': 'shop',
+  'Auto Scaling group': 'shop-blue',
+  'cluster name [dev]': 'blue',
+  'standby group': 'shop-green',
+  'cluster name there': 'green',
+  'ARN of the listener': LISTENER,
+  'Session maps': '_web_My Shop, carts',
+};
+
+describe('quorate init', () => {
+  it('writes a fleet in shadow, the package, and what git ignores', async () => {
+    const folder = newFolder();
+
+    const { exit, out } = await init(folder);
+
+    expect(exit).toBe(0);
+    expect(out).toContain('fleets.yml is fine: 1 fleet');
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
+      { name: 'api', policy: { mode: 'shadow', failover: 'tell', restart: true } },
+    ]);
+    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe('node_modules/\n.quorate/\n.quorate-recordings/\n');
+    const { devDependencies } = JSON.parse(readFileSync(join(folder, 'package.json'), 'utf8')) as {
+      devDependencies: { quorate: string };
+    };
+    expect(resolve(folder, devDependencies.quorate.replace('file:', ''))).toBe(process.cwd());
+  });
+
+  it('leaves the restart off for a member that nothing is known to start', async () => {
+    const folder = newFolder();
+
+    const { out, error } = await init(folder, { 'systemd unit': 'none' });
+
+    expect(readFleetsFile(join(folder, 'fleets.yml'))[0]?.policy.restart).toBeUndefined();
+    expect(`${out}${error}`).toContain('policy.restart is off');
+  });
+
+  it('recommends a failover that begins by itself where there is a standby', async () => {
+    const folder = newFolder();
+
+    const { exit, asked } = await init(folder, STANDBY);
+
+    expect(exit).toBe(0);
+    expect(asked.find((question) => question.includes('may Quorate'))).toMatch(
+      /may Quorate fail over automatically\?.* \[yes, recommended\]: $/,
+    );
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
+      {
+        name: 'shop',
+        group: 'shop-blue',
+        member: { cluster: 'blue' },
+        standby: { group: 'shop-green', cluster: 'green' },
+        routing: { arn: LISTENER },
+        sessions: { maps: ['_web_My Shop', 'carts'] },
+        policy: { failover: 'act' },
+      },
+    ]);
+  });
+
+  it('lets a person begin it when that is the answer', async () => {
+    const folder = newFolder();
+
+    await init(folder, { ...STANDBY, 'automatically?': 'no' });
+
+    expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([{ policy: { failover: 'tell' } }]);
+  });
+
+  it('explains each line of the fleet, whose tag has its name', async () => {
+    const folder = newFolder();
+    await init(folder, STANDBY);
+
+    const lines = readFileSync(join(folder, 'fleets.yml'), 'utf8').split('\n');
+
+    const unexplained = lines.filter((line, at) => /^ {4}\w/.test(line) && !/^ +#/.test(lines[at - 1] ?? ''));
+    expect(unexplained).toEqual([]);
+    expect(lines.join('\n')).toContain('the tag quorate:fleet=shop on');
+  });
+
+  it('tells at once which answer is wrong, and where to mend it', async () => {
+    const { exit, error } = await init(newFolder(), { 'IPv4 block': '10.77.3.0/16' });
+
+    expect(exit).toBe(1);
+    expect(error).toMatch(/fleets\.yml:\d+: fleets\.api\.networks\.0: found "10\.77\.3\.0\/16"/);
+  });
+
+  it.each(['package.json', 'staging.yml'])('asks nothing when given the file %s', async (file) => {
+    const { exit, asked, error } = await init(file);
+
+    expect([exit, asked]).toEqual([2, []]);
+    expect(error).toContain('name the folder');
+  });
+
+  it("writes nothing into Quorate's own folder", async () => {
+    const { exit, asked, error } = await init('.');
+
+    expect([exit, asked]).toEqual([2, []]);
+    expect(error).toContain('name a folder, as in ../our-quorate');
+  });
+
+  it('changes nothing that is there', async () => {
+    const folder = newFolder();
+    writeFileSync(join(folder, 'package.json'), '{}');
+    writeFileSync(join(folder, '.gitignore'), 'dist/\n.quorate/');
+    await init(folder);
+    const fleets = readFileSync(join(folder, 'fleets.yml'), 'utf8');
+
+    const { exit, asked, error } = await init(folder, STANDBY);
+
+    expect([exit, asked]).toEqual([2, []]);
+    expect(error).toContain('fleets.yml is there already, and is left as it is');
+    expect(readFileSync(join(folder, 'fleets.yml'), 'utf8')).toBe(fleets);
+    expect(readFileSync(join(folder, 'package.json'), 'utf8')).toBe('{}');
+    expect(readFileSync(join(folder, '.gitignore'), 'utf8')).toBe(
+      'dist/\n.quorate/\nnode_modules/\n.quorate-recordings/\n',
+    );
+  });
+});
+
+it('copies a tarball from outside into the repository, so that a clone installs', async () => {
+  const base = newFolder();
+  const folder = join(base, 'ours');
+  const spec = 'file:../quorate-0.2.0.tgz';
+  mkdirSync(folder);
+  writeFileSync(join(base, 'quorate-0.2.0.tgz'), 'tarball');
+  writeFileSync(join(folder, 'package.json'), JSON.stringify({ devDependencies: { quorate: spec } }));
+  writeFileSync(join(folder, 'package-lock.json'), JSON.stringify({ resolved: spec }));
+
+  await init(folder);
+
+  const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
+  expect(read('vendor/quorate-0.2.0.tgz')).toBe('tarball');
+  expect(read('package.json')).toContain('"file:vendor/quorate-0.2.0.tgz"');
+  expect(read('package-lock.json')).toContain('"file:vendor/quorate-0.2.0.tgz"');
+});
+
+describe('the proposed health endpoint', () => {
+  const group = { Protocol: 'HTTP', Port: 8080, HealthCheckPath: '/up' } as const;
+  const redirects = { Matcher: { HttpCode: '200,302' } };
+
+  it.each([
+    [{ HealthCheckPort: 'traffic-port' }, undefined, 'http:8080/up', 0],
+    [{ HealthCheckPort: '8081', HealthCheckProtocol: 'HTTPS' }, 'none', 'https:8081/up', 0],
+    [redirects, 'http:8080/actuator/health', 'http:8080/actuator/health', 0],
+    [redirects, 'none', 'none', 1],
+    [redirects, undefined, 'http:8080/up', 1],
+    [{ HealthCheckPort: '5701', HealthCheckPath: '/hazelcast/health' }, undefined, 'none', 1],
+  ] as const)('for %j, where the host found %s, is %s', (own, answering, proposal, noted) => {
+    const notes: string[] = [];
+
+    expect(proposeHealth(healthCheckOf({ ...group, ...own }), answering, notes)).toBe(proposal);
+    expect(notes).toHaveLength(noted);
+  });
+});
+
+describe('the command on a host', () => {
+  it('gets no value that could be code', () => {
+    const script = discoveryScript(['10.0.0.1'], { endpoints: ['http:80'], path: "/it's" });
+
+    expect(script.split('\n').slice(1, 4)).toEqual(["peers='10.0.0.1'", "endpoints='http:80'", "path=''"]);
+    expect(script).not.toContain('{{');
+  });
+
+  it('proposes no map whose name SSM has cut', () => {
+    const output = `port=5701\n${'map=spring:session:sessions\n'.repeat(100)}`.slice(0, 2_500);
+
+    expect(new Set(parseHostReport(output).maps)).toEqual(new Set(['spring:session:sessions']));
+  });
+});

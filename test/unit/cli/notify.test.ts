@@ -1,0 +1,39 @@
+import { expect, it } from 'vitest';
+import { FLEETS, quorate } from '../../support/cli/cli.ts';
+import { startFunctions } from '../../support/cli/functions.ts';
+
+const DONE = {
+  ok: true,
+  answer: 'done',
+  requestId: 'r-1',
+  message: 'a test message is on its way',
+};
+
+it('a test message is asked of the deployed function, which sends the real ones', async () => {
+  const asked = await startFunctions(() => ({ returns: DONE }));
+
+  const { exit, out } = await quorate('notify', '--test');
+
+  expect(exit).toBe(0);
+  expect(out.split('\n')[0]).toBe('done: a test message is on its way.');
+  expect(out).toContain('Nothing came? docs/troubleshooting.md');
+  expect(asked).toMatchObject([{ functionName: 'quorate-prod-command', event: { kind: 'notify', fleet: 'api' } }]);
+});
+
+it('says when nobody was told, in JSON, too', async () => {
+  const refused = { ok: false, why: 'unknown', message: 'nobody was told: access denied' };
+  await startFunctions(() => ({ returns: refused }));
+
+  const { exit, out } = await quorate('notify', '--test', '--json', '--fleets', FLEETS);
+
+  expect([exit, JSON.parse(out)]).toEqual([3, refused]);
+});
+
+it('without --test tells nobody, and says so', async () => {
+  const { exit, error } = await quorate('notify');
+
+  expect([exit, error]).toEqual([
+    2,
+    'nobody was told: incidents are notified automatically; use --test to send a test',
+  ]);
+});

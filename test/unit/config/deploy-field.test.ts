@@ -1,0 +1,103 @@
+/** Where Quorate itself runs, as the fleets file says it. */
+import { mkdtempSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, expect, inject, it } from 'vitest';
+import { readDeployment, readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { readPlace } from '../../../src/config/read-place.ts';
+import { ConfigInvalid } from '../../../src/controller/errors.ts';
+
+const FLEET = 'fleets: { api: { group: a, networks: [10.77.0.0/16], member: { service: a.service } } }';
+const DEPLOY = `deploy:
+  region: us-east-1
+  account: "123456789012"
+  stage: test
+  subnets: [subnet-0a1b2c3d, subnet-0a1b2c3e]
+  securityGroup: sg-0a1b2c3d
+`;
+
+const file = (text: string): string => {
+  const path = join(mkdtempSync(join(inject('scratch'), 'deploy-')), 'fleets.yml');
+  writeFileSync(path, text);
+  return path;
+};
+
+describe('deploy', () => {
+  it('names region, account, stage and network', () => {
+    expect(readDeployment(file(`${DEPLOY}${FLEET}`))).toEqual({
+      region: 'us-east-1',
+      account: '123456789012',
+      stage: 'test',
+      subnets: ['subnet-0a1b2c3d', 'subnet-0a1b2c3e'],
+      securityGroup: 'sg-0a1b2c3d',
+    });
+  });
+
+  it('takes an account as it is written, without quotes as well', () => {
+    expect(readDeployment(file(`deploy: { account: 012345670123 }\n${FLEET}`))).toEqual({
+      account: '012345670123',
+    });
+  });
+
+  it("gives every fleet the runbook's URL", () => {
+    const runbookUrl = 'https://wiki.example.com/ops/runbook.md?ref=main';
+    const fleets = readFleetsFile(file(`deploy: { runbookUrl: "${runbookUrl}" }\n${FLEET}`));
+    expect(fleets).toMatchObject([{ runbookUrl }]);
+  });
+
+  it('may be left out, as in files that are older than it', () => {
+    expect(readDeployment(file(FLEET))).toEqual({});
+  });
+
+  it.each([
+    ['account: 12345678901', 'deploy.account: found 12345678901; allowed: an account id'],
+    ['subnets: [subnet-0a1b2c3d]', 'deploy.subnets: found 1; allowed: two subnets'],
+    ['region: eu_central', 'deploy.region: found "eu_central"; allowed: an AWS region'],
+    ['vpc: vpc-1', 'deploy.vpc'],
+    ['runbookUrl: "https://wiki.example.com/runbook#top"', 'without a user or a #fragment'],
+    ['runbookUrl: "https://ana@wiki.example.com/runbook"', 'without a user or a #fragment'],
+    ['watcherMemory: 64', 'deploy.watcherMemory: found 64; allowed: megabytes from 192'],
+    ['logRetentionDays: 31', 'deploy.logRetentionDays: found 31; allowed: 1, 3, 5'],
+    ['tags: { "quorate:fleet": api }', 'neither aws: nor quorate:'],
+    ['region: il-central-1, slack: hook', 'deploy.slack: found in region il-central-1'],
+    ['subnets: [subnet-0000000c, subnet-0000000c]', 'found the same subnet twice'],
+    ['region: ca-west-1, pagerduty: key', 'deploy.pagerduty: found in region ca-west-1'],
+  ])('%s is refused, with what is allowed', (line, problem) => {
+    expect(() => readDeployment(file(`deploy: { ${line} }\n${FLEET}`))).toThrow(problem);
+  });
+});
+
+describe('region and stage for other commands', () => {
+  it('are read from a file that is wrong elsewhere: a person must be able to pause', () => {
+    expect(readPlace(file(`${DEPLOY}fleets: {}`))).toMatchObject({
+      region: 'us-east-1',
+      stage: 'test',
+    });
+  });
+
+  it.each([
+    ['a duplicate key', 'fleets:\n  api:\n    mode: act\n    mode: act\n'],
+    ['an unclosed bracket', 'fleets:\n  api:\n    networks: [10.0.0.0/16\n'],
+    ['an unclosed quote', 'fleets:\n  api:\n    group: "api\n'],
+  ])('are read although a fleet has %s, before or after deploy', (_, fleets) => {
+    const deploy = 'deploy:\n  region: us-east-1\n\n# which one\n  stage: test\n';
+    for (const text of [`${deploy}${fleets}`, `${fleets}${deploy}`])
+      expect(readPlace(file(text))).toEqual({ region: 'us-east-1', stage: 'test' });
+  });
+
+  it('are those of the default deployment when a broken fleets file does not mention them', () => {
+    expect(readPlace(file('fleets: ["'))).toEqual({});
+  });
+
+  it.each([
+    ['no YAML', 'deploy: ["'],
+    ['no fleets file at all', 'a shopping list'],
+    ['an unknown field under deploy', `deploy: { stge: test, region: us-east-1 }\n${FLEET}`],
+    ['a misspelt deploy', `deplyo: { stage: test }\n${FLEET}`],
+    ['a stage outside of deploy', `deploy: { region: us-east-1 }\nstage: test\n${FLEET}`],
+    ['deploy twice', `deploy: { stage: a }\ndeploy: { stage: b }\n${FLEET}`],
+    ['a merge conflict', `deploy:\n<<<<<<< a\n  stage: a\n=======\n  stage: b\n>>>>>>> b\n${FLEET}`],
+    ['deploy among the fleets', 'fleets:\n  deploy: { stage: test }'],
+  ])('are refused with %s', (_, text) => {
+    expect(() => readPlace(file(text))).toThrow(ConfigInvalid);
+  });
+});

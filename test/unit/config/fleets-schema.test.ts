@@ -1,0 +1,21 @@
+import { readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { FLEETS_SCHEMA_FILE, fleetsJsonSchema } from '../../../tools/fleets-schema.ts';
+
+it('the schema for editors is up to date (node tools/fleets-schema.ts)', () => {
+  expect(readFileSync(FLEETS_SCHEMA_FILE, 'utf8')).toBe(fleetsJsonSchema());
+});
+
+it('the schema for editors refuses unknown fields in every block', () => {
+  const blocks = fleetsJsonSchema().match(/"additionalProperties": (false|\{)/g);
+
+  // The file, deploy, a fleet, ingress, member, application, memory, standby, routing, verify, sessions and policy are closed; `fleets` and `deploy.tags` are maps.
+  expect(blocks?.filter((found) => found.endsWith('false'))).toHaveLength(15);
+  expect(blocks?.filter((found) => found.endsWith('{'))).toHaveLength(2);
+});
+
+it('the example is short enough to be read', () => {
+  const example = readFileSync('fleets.example.yml', 'utf8');
+
+  expect(example.split('\n').length).toBeLessThan(40);
+});

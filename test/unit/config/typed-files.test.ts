@@ -1,0 +1,281 @@
+/** Fleets files as people, editors and web pages leave them: read as they are meant, or refused in one line. */
+import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { readFleets, readFleetsFile } from '../../../src/config/read-fleets.ts';
+import { ConfigInvalid } from '../../../src/controller/errors.ts';
+
+const FOLDER = 'test/fixtures/fleets';
+
+/** A sound fleet but for one line; a field that stands there twice counts once. */
+const withLines = (...lines: readonly string[]): string => {
+  const names = lines.map((line) => /^\w+/.exec(line)?.[0]);
+  const others = ['group: api-servers', 'networks: [10.77.0.0/16]', 'member: { service: api-server.service }'].filter(
+    (line) => !names.includes(/^\w+/.exec(line)?.[0]),
+  );
+  return `fleets:\n  api:\n${[...lines, ...others].map((line) => `    ${line}\n`).join('')}`;
+};
+
+const problemsOf = (text: string): readonly string[] => {
+  try {
+    readFleets(text, 'f.yml');
+  } catch (error) {
+    if (error instanceof ConfigInvalid) return error.message.split('\n');
+    throw error;
+  }
+  return [];
+};
+
+describe('is read as if it had been typed plainly', () => {
+  const files = globSync(`${FOLDER}/*.yml`).filter((file) => !file.endsWith('/plain.yml'));
+
+  it.each(files)('%s', (file) => {
+    expect(readFleetsFile(file)).toEqual(readFleetsFile(`${FOLDER}/plain.yml`));
+  });
+});
+
+describe('a canary', () => {
+  const canaryOf = (said: string): string | null | undefined =>
+    readFleets(withLines(`member: { service: a.service, canary: ${said} }`), 'f.yml')[0]?.member.canary;
+
+  it.each(['off', 'Off', 'no', 'No', 'NO', '"no"', 'none', 'false', 'False', 'disabled', '0'])(
+    'is off when it says %s',
+    (said) => expect(canaryOf(said)).toBeNull(),
+  );
+
+  it.each(['on', 'yes', 'true'])('is the usual one when it says %s', (said) => {
+    expect(canaryOf(said)).toBe('quorate-canary');
+  });
+
+  it.each(['nobody', 'offers', 'quorate-canary'])('is the map %s', (said) => {
+    expect(canaryOf(said)).toBe(said);
+  });
+});
+
+describe('what YAML takes for something else', () => {
+  it.each<[string, string, object]>([
+    ['a number in quotes', 'member: { service: a.service, port: "5702" }', { member: { port: 5702 } }],
+    ['typographic quotes', 'group: “api-servers”', { group: 'api-servers' }],
+    ['a list with the dashes of a word processor', 'networks:\n      – 10.77.0.0/16', { networks: ['10.77.0.0/16'] }],
+    ['a yes', 'application: { port: 8443, path: /health, https: yes }', { application: { https: true } }],
+    ['a no', 'application: { port: 8443, path: /health, https: "No" }', { application: { https: false } }],
+    ['a block that is all comments', 'application:\n      # port: 8080', { application: null }],
+  ])('%s', (_, line, fleet) => {
+    expect(readFleets(withLines(line), 'f.yml')).toMatchObject([fleet]);
+  });
+
+  it('a block beside the fleets, which they take over', () => {
+    const shared = 'x-base: &base\n  profile: careful\n  policy: { fleetKillsMax: 1 }\n';
+    const [fleet] = readFleets(`${shared}${withLines('<<: *base')}`, 'f.yml');
+
+    expect(fleet?.policy).toMatchObject({ fleetKillsMax: 1, silenceToleranceMs: 30_000 });
+  });
+
+  it('a fleet of which nothing is said is not left out', () => {
+    expect(problemsOf(`${withLines()}  web:\n`)).toEqual([
+      expect.stringMatching(/^f.yml:6: fleets.web: found nothing; allowed: a block with the fields /),
+    ]);
+  });
+});
+
+describe('names that look like numbers', () => {
+  it('are read as they are written', () => {
+    const [fleet] = readFleets(
+      withLines('group: 2024', 'member: { service: a.service, cluster: 1.10, canary: 007 }'),
+      'f.yml',
+    );
+
+    expect(fleet).toMatchObject({ group: '2024', member: { cluster: '1.10', canary: '007' } });
+  });
+
+  it('are read as they are written where another fleet takes them over', () => {
+    const two = '  web:\n    <<: *api\n    group: 1e3\n';
+    const text = withLines('member: { service: a.service, cluster: 1.10 }').replace('api:', 'api: &api');
+
+    const fleets = readFleets(`${text}${two}`, 'f.yml');
+
+    expect(fleets.map(({ group, member }) => [group, member.cluster])).toEqual([
+      ['api-servers', '1.10'],
+      ['1e3', '1.10'],
+    ]);
+  });
+});
+
+describe('is refused in one line', () => {
+  const NO_VARIABLE = 'allowed: the value itself, because no variable is replaced here';
+  const ONE_A_LINE = 'allowed: one field a line, as in name: value, as far in as the fields beside it';
+
+  it.each<[string, string]>([
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: as people write it
+    ['group: ${ASG_NAME}', 'f.yml:3: fleets.api.group: found "${ASG_NAME}"; '],
+    ['group: $ASG_NAME', 'f.yml:3: fleets.api.group: found "$ASG_NAME"; '],
+    ['group: "%ASG_NAME%"', 'f.yml:3: fleets.api.group: found "%ASG_NAME%"; '],
+    ['group: "{{ asg_name }}"', 'f.yml:3: fleets.api.group: found "{{ asg_name }}"; '],
+    ['group: {{ asg_name }}', 'f.yml:3: fleets.api.group: found "{{ asg_name }}"; '],
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: as people write it
+    ['mode: ${MODE}', 'f.yml:3: fleets.api.mode: found "${MODE}"; '],
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: as people write it
+    ['member: { service: ${UNIT}, cluster: a }', 'f.yml:3: found "${UNIT}"; '],
+  ])('a variable: %s', (line, problem) => {
+    expect(problemsOf(withLines(line))).toEqual([`${problem}${NO_VARIABLE}`]);
+  });
+
+  it('a comment may name one', () => {
+    // biome-ignore lint/suspicious/noTemplateCurlyInString: as people write it
+    expect(problemsOf(withLines('mode: act # was ${MODE}'))).toEqual([]);
+    expect(problemsOf(withLines('member: { service: a.service, canary: a.Order }'))).toEqual([]);
+  });
+
+  it.each<[string, string, string]>([
+    [
+      'a tab',
+      withLines('mode: act', 'profile: eager').replace('    mode', '\tmode'),
+      'f.yml:3: found "mode: act"; allowed: blanks before a field, not tabs',
+    ],
+    ['a field without a blank after its colon', withLines('mode:act'), `f.yml:3: found "mode:act"; ${ONE_A_LINE}`],
+    ['a field with an equals sign', withLines('profile = eager'), `f.yml:3: found "profile = eager"; ${ONE_A_LINE}`],
+    [
+      'fields that are not below each other',
+      withLines('mode: act\n      profile: eager'),
+      `f.yml:3: found "mode: act"; ${ONE_A_LINE}`,
+    ],
+    [
+      'a field without a blank in { }',
+      withLines('member: {service:a.service}'),
+      'f.yml:3: found "service:a.service"; allowed: a blank after the colon',
+    ],
+    [
+      'a list on the line of its field',
+      withLines('networks: - 10.77.0.0/16'),
+      'f.yml:3: found "networks: - 10.77.0.0/16"; allowed: a list as in [one, another]',
+    ],
+    [
+      'quotes that are not closed',
+      withLines('group: "api-servers'),
+      'f.yml:3: found "group: \\"api-servers"; allowed: quotes that are closed on their line',
+    ],
+    [
+      'quotes in quotes',
+      withLines(`group: '"api-servers"'`),
+      'f.yml:3: fleets.api.group: found "\\"api-servers\\""; allowed: quotes once, or none',
+    ],
+    [
+      'a comma after a name',
+      withLines('group: api-servers,'),
+      'f.yml:3: fleets.api.group: found "api-servers,"; allowed: the same without the sign at its end',
+    ],
+    [
+      'a comma after a block',
+      withLines('member: { service: a.service },'),
+      'f.yml:3: found "member: { service: a.service },"; allowed: the same without the comma at its end',
+    ],
+    [
+      'a placeholder',
+      withLines('group: <your group>'),
+      'f.yml:3: fleets.api.group: found "<your group>"; allowed: the value itself in place of this',
+    ],
+    [
+      'a function of CloudFormation',
+      withLines('group: !Ref ApiGroup'),
+      `f.yml:3: found "group: !Ref ApiGroup"; ${NO_VARIABLE}`,
+    ],
+    [
+      'a letter of another alphabet',
+      withLines('group: аpi-servers'),
+      'f.yml:3: fleets.api.group: found "аpi-servers" with "а" (U+0430); allowed: the name of an Auto Scaling group',
+    ],
+    [
+      'two versions that git could not merge',
+      withLines('mode: act').replace('    mode: act', '<<<<<<< HEAD\n    mode: act\n=======\n>>>>>>> b'),
+      'f.yml:3: found "<<<<<<< HEAD"; allowed: one of the two versions between which git could not choose',
+    ],
+    [
+      'a fleet without the line fleets:',
+      withLines().replace('fleets:\n', '').replaceAll(/^ {2}/gm, ''),
+      'f.yml:1: api: found a fleet; allowed: below a line fleets:, further in',
+    ],
+    [
+      'a document of a word processor',
+      String.raw`{\rtf1\ansi fleets: }`,
+      'f.yml:1: found no plain text; allowed: a text file with YAML',
+    ],
+    [
+      'a block that is not closed',
+      withLines('member: { service: a.service'),
+      'f.yml:4: Flow map in block collection must be sufficiently indented and end with a }',
+    ],
+    [
+      'a second document',
+      `${withLines()}---\n${withLines()}`,
+      'f.yml:6: found a second document after ---; allowed: one',
+    ],
+    [
+      'an alias of nothing',
+      withLines('<<: *base'),
+      'f.yml:3: found *base; allowed: what ends above it and is marked &base',
+    ],
+    [
+      'an alias of what is around it',
+      withLines('policy: &a { b: *a }'),
+      'f.yml:3: found *a; allowed: what ends above it and is marked &a',
+    ],
+    [
+      'a name where a block is taken over',
+      withLines('<<: base'),
+      'f.yml:3: <<: found no block; allowed: an alias of one such as *base, or a list of them',
+    ],
+  ])('%s', (_, text, problem) => {
+    expect(problemsOf(text)).toEqual([problem]);
+  });
+
+  it('a slip in what other fleets take over, at the first one', () => {
+    const text = `${withLines('mode: acts').replace('api:', 'api: &api')}  web:
+    <<: *api
+    group: web
+  shop: { <<: *api, group: shop }
+`;
+
+    expect(problemsOf(text)).toEqual([
+      'f.yml:3: fleets.api.mode: found "acts"; allowed: shadow, act (did you mean act?)',
+    ]);
+  });
+
+  it('a resource in another region or account than the others of its fleet', () => {
+    const listener = (place: string): string =>
+      `arn:aws:elasticloadbalancing:${place}:listener/app/web/50dc6c495c0c9188/0467ef3c8400ae65`;
+    const textOf = (key: string): string =>
+      withLines(
+        'member: { service: a.service, cluster: blue }',
+        'application: { port: 8080, path: /health }',
+        'standby: { group: green, cluster: green }',
+        `routing: { listener: "${listener('eu-central-1:123456789012')}" }`,
+        `sessions: { maps: [a], vault: { bucket: b-1, key: "arn:aws:kms:${key}:key/1a2b" } }`,
+      );
+    const problemOf = (place: string): string =>
+      `f.yml:7: fleets.api.sessions.vault.key: found ${place}; allowed: region eu-central-1 of account 123456789012, as in routing.listener`;
+
+    expect(problemsOf(textOf('eu-central-1:123456789012'))).toEqual([]);
+    expect(problemsOf(textOf('eu-west-1:123456789012'))).toEqual([
+      problemOf('region eu-west-1 of account 123456789012'),
+    ]);
+    expect(problemsOf(textOf('eu-central-1:210987654321'))).toEqual([
+      problemOf('region eu-central-1 of account 210987654321'),
+    ]);
+    const sound = textOf('eu-central-1:123456789012');
+    expect(problemsOf(`${sound}\ndeploy: { region: us-east-1, account: "123456789012" }\n`)).toEqual([
+      'f.yml:6: fleets.api.routing.listener: found region eu-central-1; allowed: us-east-1, as in deploy.region',
+      'f.yml:7: fleets.api.sessions.vault.key: found region eu-central-1; allowed: us-east-1, as in deploy.region',
+    ]);
+  });
+});
+
+it('a file that was saved under another name is named', () => {
+  const folder = mkdtempSync(join(tmpdir(), 'quorate-typed-'));
+  writeFileSync(join(folder, 'fleets.yaml'), withLines());
+
+  expect(() => readFleetsFile(join(folder, 'fleets.yml'))).toThrow(
+    `fleets.yml: no such file, but there is ${join(folder, 'fleets.yaml')}: rename it`,
+  );
+  rmSync(folder, { recursive: true });
+});

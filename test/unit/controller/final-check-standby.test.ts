@@ -1,0 +1,31 @@
+/** What the inventory says just before an act of one that leaves the group, and of one that stands by. */
+import { describe, expect, it } from 'vitest';
+import { refusalFor } from '../../../src/controller/preconditions.ts';
+import type { Instance } from '../../../src/core/model/observed/inventory.ts';
+import type { State } from '../../../src/core/model/state.ts';
+import { play } from '../../support/core/graceful-replacement.ts';
+import * as w from '../../support/core/world.ts';
+
+const third = (more: Partial<Instance>) => [w.instance(1), w.instance(2), w.instance(3, more)];
+const order = { id: 'o', kind: 'replace', instanceId: 'i-3', by: 'a', reason: 'b' } as const;
+/** The third is being replaced in good order. */
+const retiring = play(() => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }), [1, 1]).state;
+
+describe('at the last moment', () => {
+  it.each<[string, Partial<Instance>, State, string | null]>([
+    ['one in service', {}, w.quorate(), null],
+    ['one that leaves', { lifecycle: 'Detaching' }, retiring, 'it is leaving the group'],
+    ['one that waits in a hook', { lifecycle: 'Terminating:Wait' }, w.quorate(), null],
+    ['one that drains first', { lifecycle: 'Terminating' }, w.quorate(), null],
+    ['one that stands by for us', { lifecycle: 'Standby' }, retiring, null],
+    ['one that others put in standby', { lifecycle: 'Standby' }, w.quorate(), 'it is leaving the group'],
+  ])('%s', (_, more, state, reason) => {
+    const inventory = { ok: true, value: w.inventoryOf(third(more)) } as const;
+    const target = { instanceId: 'i-3', address: w.addressOf(3) };
+    const acts = [{ kind: 'deregister', target } as const];
+    const plan = { kind: 'act', acts, lastLook: true, reason: '', nextCheckAtMs: 0 } as const;
+    const unread = { ok: false, error: 'not asked for' } as const;
+    const fresh = { sides: { blue: inventory, green: unread }, routing: unread };
+    expect(refusalFor(fresh, state, plan)?.reason ?? null).toBe(reason);
+  });
+});

@@ -1,0 +1,180 @@
+/**
+ * DynamoDB takes 400 KB an item. How large a fleet's row can become by what people and AWS write: every text as long as it may
+ * be, in a language that takes three bytes a character, and no two alike.
+ */
+
+import { createHash } from 'node:crypto';
+import * as v from 'valibot';
+import { describe, expect, it } from 'vitest';
+import { withPause } from '../../../src/api/pause-list.ts';
+import { BY_MAX, By, REASON_MAX, Reason } from '../../../src/api/text-fields.ts';
+import { packed } from '../../../src/aws/store/packed-text.ts';
+import { withOrder } from '../../../src/controller/command-queue.ts';
+import { EMPTY_ROW, rowOf, textOfState } from '../../../src/controller/state-row.ts';
+import { inFlightOf } from '../../../src/core/model/evictions.ts';
+import type { OperatorCommand, Pause } from '../../../src/core/model/observed/commands.ts';
+import {
+  activeGroupState,
+  type OperatorCommandRecord,
+  type State,
+  withGroupState,
+} from '../../../src/core/model/state.ts';
+import { T0 } from '../../support/core/world.ts';
+import { stateWith } from '../../support/region/states.ts';
+
+/** Chinese characters without any order: nothing for deflate to find. */
+const textOf = (length: number, seed: string): string => {
+  let text = '';
+  for (let n = 0; text.length < length; n += 1) {
+    const bytes = createHash('sha256').update(`${seed} ${n}`).digest();
+    for (let at = 0; at < bytes.length; at += 2) {
+      text += String.fromCharCode(0x4e00 + (bytes.readUInt16BE(at) % 0x5000));
+    }
+  }
+  return text.slice(0, length);
+};
+
+const people = Array.from({ length: 30 }, (_, n) => ({
+  by: textOf(BY_MAX, `by ${n}`),
+  reason: textOf(REASON_MAX, `reason ${n}`),
+}));
+
+/** As much as a version without a limit could leave there. */
+const refused = people.map(
+  ({ by }, n): OperatorCommandRecord => ({
+    id: `${n}`.padEnd(64, 'x'),
+    kind: 'evict',
+    instanceId: `i-${textOf(40, `${n}`)}`,
+    by,
+    status: 'refused',
+    detail: textOf(129_000, `detail ${n}`),
+    atMs: T0,
+  }),
+);
+
+const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
+
+const NODES = 20;
+/** Texts for people in evictions, retirements and failovers: reasons, and what AWS answered. */
+const TEXTS = new Set(['because', 'detail', 'expected', 'undoneFor', 'abortedFor']);
+
+/** A fleet in its worst hour: something in every field, each text of others as long as it may be, three peers' fences not lifted yet. */
+const worstState = (): State => {
+  let texts = 0;
+  const state = JSON.parse(JSON.stringify(stateWith(1)), (key, value: unknown) => {
+    texts += 1;
+    return TEXTS.has(key) ? textOf(129_000, `${key} ${texts}`) : value;
+  }) as State;
+  const { fences } = state;
+  const inFlight = inFlightOf(state);
+  const { nodes } = activeGroupState(state);
+  const [rung] = inFlight?.rungs ?? [];
+  const [fence] = fences;
+  const [node] = Object.values(nodes);
+  if (inFlight === null || rung === undefined || fence?.hosts[0] === undefined || !node)
+    throw new Error('something is missing');
+  const [host] = fence.hosts;
+  const many = <T>(count: number, one: (n: number) => T): readonly T[] =>
+    Array.from({ length: count }, (_, n) => one(n));
+  const addresses = many(NODES, (n) => `10.77.${n}.4`);
+  return {
+    ...withGroupState(state, state.active, {
+      nodes: Object.fromEntries(
+        addresses.map((address, n) => [`i-${n}`, { ...node, address, view: addresses, lastView: addresses }]),
+      ),
+    }),
+    evictions: [
+      {
+        ...inFlight,
+        rungs: many(5, (n) => ({ ...rung, detail: textOf(2_000, `rung ${n}`) })),
+      },
+    ],
+    fences: many(3, (n) => ({
+      ...fence,
+      // What a host says last is cut where it is read (src/aws/ssm/command-results.ts).
+      hosts: many(NODES, (at) => ({ ...host, detail: textOf(300, `host ${n} ${at}`) })),
+    })),
+    orders: refused.slice(-20),
+    incident: {
+      sinceMs: T0,
+      endedMs: null,
+      quietSinceMs: null,
+      mode: 'act',
+      cluster: 'Down',
+      because: textOf(200, 'incident'),
+      feltMs: 1,
+      members: many(8, (n) => ({
+        instanceId: `i-${textOf(40, `member ${n}`)}`,
+        condition: 'Zombie',
+        because: textOf(200, `member ${n}`),
+        sinceMs: T0,
+        fate: 'evicted',
+        fateAtMs: T0,
+        askedBy: textOf(BY_MAX + REASON_MAX, `asked ${n}`),
+      })),
+    },
+  };
+};
+
+describe('the row of a fleet', () => {
+  const state = worstState();
+
+  it('can be saved whatever people and AWS wrote', () => {
+    const orders = people.reduce<readonly OperatorCommand[]>(
+      (known, { by, reason }, n) =>
+        withOrder(known, {
+          id: `${n}`.padEnd(64, 'x'),
+          kind: 'evict',
+          instanceId: 'i-1',
+          by,
+          reason,
+          atMs: T0,
+        }) ?? known,
+      [],
+    );
+    const pause = people.reduce<Pause | null>((known, one) => {
+      const next = withPause(known, { ...one, atMs: T0, untilMs: null });
+      return next === 'tooMany' ? known : next;
+    }, null);
+    const stateBytes = packed(textOfState(state)).B?.length ?? 0;
+    const all = stateBytes + bytesOf(orders) + bytesOf(pause);
+
+    expect(people.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
+    // 216,864 bytes.
+    expect(all).toBeLessThan(220_000);
+    expect(all).toBeGreaterThan(210_000);
+  });
+
+  it('cuts a reason that an older version let in, before anything is decided from it', () => {
+    const long = { by: 'x'.repeat(9_000), reason: textOf(129_000, ''), atMs: T0, untilMs: null };
+    const columns = {
+      version: 1,
+      state: null,
+      leaseHolder: null,
+      leaseUntilMs: null,
+      watcherId: null,
+    };
+    const { pause } = rowOf('api', {
+      ...columns,
+      watcherSinceMs: null,
+      orders: null,
+      pause: JSON.stringify({ ...long, others: [long] }),
+    });
+
+    expect(EMPTY_ROW.pause).toBeNull();
+    expect(pause?.reason).toMatch(/^.{397}\.\.\.$/);
+    expect(pause?.others?.[0]?.by).toMatch(/^x{197}\.\.\.$/);
+    expect(pause).toMatchObject({ atMs: T0, untilMs: null });
+  });
+
+  it('leaves our own sentences whole', () => {
+    const detail = `${'I5: paused by ana@desk: replacing the database; '.repeat(8)}I2: no observer can see`;
+    const [record] = refused;
+    const saved = textOfState({
+      ...state,
+      orders: record === undefined ? [] : [{ ...record, detail }],
+    });
+
+    expect(saved).toContain(detail);
+  });
+});

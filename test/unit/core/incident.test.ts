@@ -1,0 +1,149 @@
+/** What is kept of an incident for people who ask afterwards. */
+import { describe, expect, it } from 'vitest';
+import { INITIAL_STATE } from '../../../src/core/model/state.ts';
+import type { Incident } from '../../../src/core/model/stored/history.ts';
+import { DEFAULT_POLICY, type Policy } from '../../../src/core/policy.ts';
+import * as w from '../../support/core/world.ts';
+
+const { T0, POLICY } = w;
+const SHADOW: Policy = { ...DEFAULT_POLICY, mode: 'shadow' };
+
+type Scenes = readonly (readonly [fromS: number, scene: w.Scene])[];
+
+const play = (untilS: number, scenes: Scenes, policy = SHADOW) =>
+  w.play(
+    scenes.map(([fromS, scene]) => ({ fromMs: T0 + fromS * 1_000, scene })),
+    T0 + untilS * 1_000,
+    { state: w.quorate(), policy },
+  );
+
+const incidentIn = (untilS: number, scenes: Scenes, policy = SHADOW): Incident | undefined =>
+  play(untilS, scenes, policy).at(-1)?.state.incident;
+
+const HUNG = w.withVictim(w.hung);
+
+describe('an incident', () => {
+  it('does not begin before a tolerance is over', () => {
+    expect(incidentIn(10, [[1, HUNG]])).toBeUndefined();
+    expect(
+      incidentIn(9, [
+        [1, HUNG],
+        [8, w.HEALTHY_THREE],
+      ]),
+    ).toBeUndefined();
+  });
+
+  it('says since when, which member, why, and how long users felt it', () => {
+    expect(incidentIn(20, [[1, HUNG]])).toMatchObject({
+      sinceMs: T0 + 1_000,
+      endedMs: null,
+      quietSinceMs: null,
+      mode: 'shadow',
+      cluster: 'Degraded',
+      feltMs: 19_000,
+      members: [
+        {
+          instanceId: 'i-3',
+          condition: 'Zombie',
+          because: 'does not answer, but is still a cluster member',
+          sinceMs: T0 + 1_000,
+          fate: 'sick',
+          dueAtMs: T0 + 11_000,
+        },
+      ],
+    });
+  });
+
+  it('ends five minutes after all is well, with the time at which it was', () => {
+    const steps = play(400, [
+      [1, HUNG],
+      [30, w.HEALTHY_THREE],
+    ]);
+    const told = steps.flatMap(({ state: { incident } }) => incident ?? []);
+    const well = told.find(({ quietSinceMs }) => quietSinceMs !== null)?.quietSinceMs ?? 0;
+
+    expect(well).toBeGreaterThanOrEqual(T0 + 30_000);
+    expect(told.filter(({ endedMs }) => endedMs !== null)).toEqual([
+      expect.objectContaining({ endedMs: well, quietSinceMs: well }),
+    ]);
+    expect(steps.at(-1)?.state.incident).toBeUndefined();
+  });
+
+  it('goes on when a member fails again soon after', () => {
+    const scenes: Scenes = [
+      [1, HUNG],
+      [30, w.HEALTHY_THREE],
+      [200, HUNG],
+    ];
+
+    expect(incidentIn(220, scenes)).toMatchObject({
+      sinceMs: T0 + 1_000,
+      endedMs: null,
+      members: [{ instanceId: 'i-3', fate: 'sick' }],
+    });
+  });
+});
+
+describe('a member', () => {
+  it('that comes back by itself has recovered', () => {
+    const { members = [] } =
+      incidentIn(60, [
+        [1, HUNG],
+        [30, w.HEALTHY_THREE],
+      ]) ?? {};
+    expect(members).toMatchObject([{ fate: 'recovered', dueAtMs: T0 + 11_000 }]);
+  });
+
+  it('whose instance others take is taken', () => {
+    const instances = [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle: 'Terminating:Wait' } : {}));
+    const { members = [] } =
+      incidentIn(40, [
+        [1, HUNG],
+        [30, { ...HUNG, instances }],
+      ]) ?? {};
+    expect(members).toMatchObject([{ fate: 'taken', fateAtMs: T0 + 30_000 }]);
+  });
+
+  it('that only starts again would not have been evicted', () => {
+    const restarting: w.Scene = {
+      sights: { 1: w.works(1, 2), 2: w.works(1, 2), 3: w.killed },
+    };
+    const { members = [] } = incidentIn(60, [[1, restarting]]) ?? {};
+    expect(members).toMatchObject([{ instanceId: 'i-3', condition: 'Dead' }]);
+    expect(members[0]).not.toHaveProperty('dueAtMs');
+  });
+
+  it('that a rail would have held back would not have been evicted either', () => {
+    const two: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
+    const { members = [] } = incidentIn(20, [[1, two]]) ?? {};
+    expect(members.map(({ dueAtMs }) => dueAtMs)).toEqual([undefined, undefined]);
+  });
+
+  it('is never due where Quorate acts', () => {
+    const { members = [] } = incidentIn(20, [[1, HUNG]], POLICY) ?? {};
+    expect(members[0]).not.toHaveProperty('dueAtMs');
+  });
+});
+
+it('blindness is an incident of its own, and ends no other', () => {
+  const blind = { ...HUNG, more: { rounds: [{ observer: 'probe-a', failed: 'timed out' }] } };
+  expect(incidentIn(60, [[1, blind]])).toMatchObject({ impacts: ['blind'], members: [] });
+  expect(
+    incidentIn(60, [
+      [1, HUNG],
+      [30, blind],
+    ]),
+  ).toMatchObject({ endedMs: null, quietSinceMs: null });
+});
+
+it('member lists that cannot be matched with instances are no loss of quorum in a new fleet', () => {
+  const members = [1, 2, 3].map((n) => ({ address: `54.0.0.${n}`, uuid: '' }));
+  const sight = { ...w.works(), view: { answer: 'ok', tookMs: 2, value: { members } } } as const;
+  const scene = { sights: { 1: sight, 2: sight, 3: sight } };
+
+  const steps = w.play([{ fromMs: T0, scene }], T0 + 60_000, { state: INITIAL_STATE });
+
+  const impacts = steps.flatMap(({ state }) => state.summary?.impacts ?? []);
+  expect(steps.length).toBeGreaterThan(30);
+  expect(impacts.map(({ kind }) => kind)).not.toContain('quorum');
+});

@@ -1,0 +1,17 @@
+/** A rehearsed failure is labelled, and nothing else about it changes. */
+import { expect, it } from 'vitest';
+import { isRehearsal } from '../../../src/core/alerting/incident.ts';
+import { actsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/world.ts';
+
+const played = (rehearsed: number) => {
+  const instances = [1, 2, 3].map((n) => instance(n, n === rehearsed ? { isRehearsed: true } : {}));
+  const scene = { ...withVictim(hung), instances };
+  return play([{ fromMs: T0 + 1_000, scene }], T0 + 20_000, { state: quorate() });
+};
+
+it('labels the incident only if the failing member is the rehearsed one, and decides the same', () => {
+  const [rehearsed, real] = [played(3), played(1)];
+
+  expect([rehearsed, real].map((each) => isRehearsal(each.at(-1)!.state.incident!))).toEqual([true, false]);
+  expect(rehearsed.map(({ plan }) => actsOf(plan))).toEqual(real.map(({ plan }) => actsOf(plan)));
+});

@@ -1,0 +1,250 @@
+/** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
+import { describe, expect, it } from 'vitest';
+import { mayRetireGroup } from '../../../../src/core/failover/old-group.ts';
+import { type Action, type Assessment, actionPlan, blocksOf } from '../../../../src/core/model/actions.ts';
+import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
+import { activeGroupState, type State, withNode } from '../../../../src/core/model/state.ts';
+import type { Eviction, Fence, GracefulReplacement } from '../../../../src/core/model/stored/eviction.ts';
+import { type Failover, toForwardPhase } from '../../../../src/core/model/stored/failover.ts';
+import { tickOf } from '../../../../src/core/plan.ts';
+import { withPermit } from '../../../../src/core/safety/permit.ts';
+import { play, STALLED, type Story } from '../../../support/core/cluster.ts';
+import { failoverTo } from '../../../support/core/failover.ts';
+import { addressOf, idOf, T0 } from '../../../support/core/world.ts';
+
+const situationOf = (story: Story): Assessment => acting(play({ ...story, policy: { mode: 'shadow' } }).situation);
+const acting = (situation: Assessment): Assessment => ({
+  ...situation,
+  policy: { ...situation.policy, mode: 'act' },
+});
+const target = (n: number) => ({ instanceId: idOf(n), address: addressOf(n) });
+const times = { fence: 7, notAfterMs: 0 };
+const kill = (n: number): Action => ({
+  kind: 'kill',
+  target: target(n),
+  ...times,
+  startedBeforeMs: 0,
+});
+const fence: Action = { kind: 'fence', target: target(3), hosts: [], ...times, untilMs: 0, seats: 3 };
+const replace = (n: number, shrink: boolean): Action => ({
+  kind: 'replace',
+  target: target(n),
+  shrink,
+});
+
+const railsAgainst = (
+  situation: Assessment,
+  acts: readonly Action[],
+  planned: Partial<State> = {},
+): readonly string[] => {
+  const tick = tickOf({ ...situation, state: { ...situation.state, ...recordsOf(acts) } });
+  const { plan } = withPermit(tick, actionPlan(tick, { ...tick.state, ...planned }, acts, ''));
+  return blocksOf(plan).map(({ rail }) => rail);
+};
+
+/** The operations under way that explain the actions. */
+const recordsOf = (acts: readonly Action[]): Partial<State> =>
+  acts.some((act) => act.kind === 'stop' || (act.kind === 'replace' && act.shrink))
+    ? { retirement: { orderId: null } as GracefulReplacement }
+    : {
+        evictions: acts.flatMap((act) =>
+          'target' in act
+            ? [
+                {
+                  ...act.target,
+                  fence: 7,
+                  confirmedAtMs: 1,
+                  begunBy: 'tolerance',
+                  rungs: [],
+                } as unknown as Eviction,
+              ]
+            : [],
+        ),
+      };
+
+describe('a plan against a member that may hold the last copy', () => {
+  const spared = situationOf({ nodes: { 3: { 1: STALLED } }, backups: () => false, untilS: 10 });
+
+  it.each<Action>([
+    kill(3),
+    fence,
+    replace(3, false),
+    replace(3, true),
+    { kind: 'terminate', target: target(3) },
+    { kind: 'stop', target: target(3), ...times, stopMs: 1 },
+  ])('is blocked: $kind', (act) => {
+    expect(railsAgainst(spared, [{ kind: 'deregister', target: target(3) }, act])).toEqual(['I13']);
+  });
+
+  it.each<Action>([
+    { kind: 'deregister', target: target(3) },
+    { kind: 'scale', side: 'blue', min: 3, desired: 4 },
+  ])('passes when it loses nothing: $kind', (act) => {
+    expect(railsAgainst(spared, [act])).toEqual([]);
+  });
+
+  it('is refused when no stored operation explains it', () => {
+    expect(railsAgainst(spared, [kill(3)], { evictions: [] })).toEqual(['I6']);
+  });
+
+  it('may renew its own fence, but not begin another one', () => {
+    const standing = (number: number): Assessment => {
+      const fences: Fence[] = [{ fence: number, ...target(3), isMaster: false, untilMs: 0, hosts: [] }];
+      return { ...spared, state: { ...spared.state, fences } };
+    };
+    expect([railsAgainst(standing(7), [fence]), railsAgainst(standing(6), [fence])]).toEqual([[], ['I13']]);
+  });
+
+  it.each<[string, Partial<Failover>, readonly string[]]>([
+    ["an operator's failover", { isForced: true }, []],
+    ['an automatic failover', {}, ['I13']],
+    ["an operator's failover that has switched to this group", { isForced: true, from: 'green', to: 'blue' }, ['I13']],
+  ])('within %s', (_, change, rails) => {
+    expect(railsAgainst(spared, [kill(3)], { failover: failoverTo(change) })).toEqual(rails);
+  });
+
+  it("after an operator's failover has ended or is rolled back", () => {
+    const forced = failoverTo({ isForced: true });
+    const undoing = {
+      ...forced,
+      phase: 'undo',
+      undoneFor: '',
+      abortedFor: null,
+      isSwitchAsked: false,
+    } as const;
+    for (const failover of [undoing, toForwardPhase(forced, 'settle')])
+      expect(railsAgainst(spared, [kill(3)], { failover })).toEqual(['I13']);
+  });
+});
+
+it('a plan destroys at most one responsive member, and any number of silent ones', () => {
+  const healthy = situationOf({ nodes: {}, untilS: 0 });
+  const hung = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: 'hung' } }, untilS: 12 });
+  expect(railsAgainst(healthy, [kill(3), replace(3, false)])).toEqual([]);
+  expect(railsAgainst(healthy, [kill(2), kill(3)])).toContain('I13');
+  expect(railsAgainst(hung, [kill(2), kill(3)])).toEqual([]);
+});
+
+it('a spare that is not running is taken back at once; as a member it would have its grace', () => {
+  const down = situationOf({ nodes: { 3: { 1: 'down' } }, untilS: 10 });
+  expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual([[], ['I15']]);
+});
+
+describe('a graceful replacement, whose stop systemd may turn into a kill', () => {
+  const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: null }] as const;
+  const replaced = (areBackupsInSync: boolean) =>
+    play({
+      nodes: { 4: { 10: 'healthy' } },
+      backups: () => areBackupsInSync,
+      instance: (s, n) =>
+        n === 3 && s >= 1 ? { impairments, ...(s >= 3 && { lifecycle: 'Standby', target: 'unused' }) } : {},
+      untilS: 100,
+    });
+
+  it('stops a member whose data has a backup', () => {
+    expect(replaced(true).acts).toContainEqual(expect.stringContaining('stop 3'));
+  });
+
+  it('waits while the member may hold the last copy', () => {
+    expect(replaced(false)).toMatchObject({ acts: ['1 enterStandby 3'], blocks: ['I13 i-3'] });
+  });
+});
+
+describe('the old group after a failover', () => {
+  const VERIFIED: ReplicationReport = {
+    job: 1,
+    beat: 9,
+    phase: 'ended',
+    passes: 1,
+    lagMs: 0,
+    moved: 9,
+    expired: 0,
+    unreachable: 0,
+    conflicts: 0,
+    detail: '',
+  };
+  const responsive = situationOf({ nodes: { 2: { 1: 'hung' }, 3: { 1: STALLED } }, untilS: 12 });
+  const silent = situationOf({
+    nodes: { 1: { 1: 'hung' }, 2: { 1: 'hung' }, 3: { 1: 'down' } },
+    untilS: 12,
+  });
+  const mayGo = (
+    report: Partial<ReplicationReport>,
+    old: Assessment | null,
+    change: Partial<Failover> = {},
+    sessions = true,
+  ): boolean => {
+    const courier = { ok: true, value: { ...VERIFIED, ...report } } as const;
+    const move = { other: null, routing: { ok: false, error: '' }, previews: [], courier } as const;
+    const situation = {
+      ...responsive,
+      policy: { ...responsive.policy, sessions },
+      observation: { ...responsive.observation, move },
+    };
+    return mayRetireGroup(situation, failoverTo(change), old && { ...old, memory: activeGroupState(old.state) });
+  };
+
+  it('may go after a verified copy', () => {
+    expect([mayGo({}, responsive), mayGo({}, null)]).toEqual([true, true]);
+  });
+
+  it('stays when the copy had a problem before the switch', () => {
+    expect(mayGo({}, responsive, { copyProblem: 'no session was copied' })).toBe(false);
+  });
+
+  it.each<[string, Partial<ReplicationReport>]>([
+    ['some sessions could not be read', { unreachable: 1 }],
+    ['the copy was behind', { lagMs: 1_000 }],
+    ['the lag is unknown', { lagMs: null }],
+    ['no pass was completed', { passes: 0 }],
+    ['the courier did not end', { phase: 'level' }],
+    ['the report is of another failover', { job: 2 }],
+  ])('stays when %s, unless none of its members responds', (_, report) => {
+    expect([mayGo(report, responsive), mayGo(report, null), mayGo(report, silent)]).toEqual([false, false, true]);
+  });
+
+  it('stays when the sessions came from a snapshot', () => {
+    expect(mayGo({}, responsive, { changed: [{ what: 'courier', job: 1, isRestoring: true }] })).toBe(false);
+  });
+
+  /** Their instances were launched before this time, and their processes first seen after it. */
+  const MINUTE_AGO = { startedAtMs: T0 - 60_000 };
+  const BEFORE_LAUNCH = { startedAtMs: T0 - 86_400_000 };
+
+  it('may go when its responsive members were launched during the failover, and so never had the sessions', () => {
+    expect(mayGo({ passes: 0 }, responsive, BEFORE_LAUNCH)).toBe(true);
+  });
+
+  it.each([
+    ['may go when its members were seen to restart', { refusedAtMs: T0 - 30_000 }, true],
+    ['stays when its members only got new uuids, as in a merge,', {}, false],
+  ])('%s during the failover', (_, seen, expected) => {
+    const state = responsive.nodes.reduce(
+      (each, { instanceId }) => withNode(each, instanceId, { firstSeenMs: T0 - 120_000, ...seen }),
+      responsive.state,
+    );
+    expect(mayGo({ passes: 0 }, { ...responsive, state }, MINUTE_AGO)).toBe(expected);
+  });
+
+  it('stays when its instances resumed from hibernation, with a new launch time and the same process', () => {
+    const state = responsive.nodes.reduce(
+      (each, { instanceId }) => withNode(each, instanceId, { uuidSinceMs: BEFORE_LAUNCH.startedAtMs - 1 }),
+      responsive.state,
+    );
+    expect(mayGo({ passes: 0 }, { ...responsive, state }, BEFORE_LAUNCH)).toBe(false);
+  });
+
+  it('stays when older instances were first seen during the failover', () => {
+    expect(mayGo({ passes: 0 }, responsive, MINUTE_AGO)).toBe(false);
+  });
+
+  it('stays in a move back, although its members started during the failover', () => {
+    expect(mayGo({ passes: 0 }, responsive, { ...BEFORE_LAUNCH, wasCopied: true })).toBe(false);
+  });
+
+  it('may go when the fleets file names no maps to copy, unless it is stalled or cannot be read', () => {
+    const healthy = situationOf({ nodes: {}, untilS: 0 });
+    const groups = [healthy, null, responsive];
+    expect(groups.map((old) => mayGo({ passes: 0 }, old, {}, false))).toEqual([true, false, false]);
+  });
+});

@@ -1,0 +1,66 @@
+/** The model against what the lab measured: `npm run lab -- SCENARIO --json FILE`. */
+import { describe, expect, it } from 'vitest';
+import { type RecoverySettings, WELL_SET } from '../../../../src/doctor/audit/recovery-settings.ts';
+import { withoutQuorate, worstCase } from '../../../../src/doctor/audit/worst-cases.ts';
+
+/** The lab's: the incident's heart-beat, a load balancer that asks every 5 s. */
+const LAB: RecoverySettings = {
+  ...WELL_SET,
+  heartbeatS: 300,
+  endsOutOfMemory: false,
+  check: { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 },
+};
+/** Before 4.0 only the load balancer says that a host is gone. */
+const OLD: RecoverySettings = { ...LAB, asksPeers: false };
+/** Auto Scaling believes a check of 5 s x 2, and drains for as long as AWS does by default. */
+const ELB: RecoverySettings = { ...LAB, believesBalancer: true, deregistrationS: 300 };
+
+/** Within a fifth. */
+const expectNear = (reckoned: number | null, measured: number): void => {
+  expect(reckoned).toBeGreaterThan(0.8 * measured);
+  expect(reckoned).toBeLessThan(1.2 * measured);
+};
+
+describe('the worst case', () => {
+  // Seconds until users' calls succeeded again, in the longest run of each.
+  it.each([
+    ['the-incident', 'hangs', OLD, 15.3],
+    ['the-incident-host', 'vanishes', OLD, 17.5],
+    ['hung-member', 'hangs', LAB, 15],
+    ['hung-member-elb', 'hangs', ELB, 15.4],
+    ['hung-master', 'hangs', LAB, 15.4],
+    ['stuck-member', 'stuck', LAB, 10.2],
+    ['host-vanishes', 'vanishes', LAB, 14.7],
+    ['metaspace-zombie', 'metaspace', LAB, 10.8],
+  ] as const)('of %s is within a fifth of what was measured', (_, fault, chain, relievedS) => {
+    expectNear(worstCase(chain, fault).relievedS, relievedS);
+  });
+
+  // Until the fleet was whole, and how long the newcomer took to boot.
+  it.each([
+    ['paged-eviction', 'hangs', 46.7, 7],
+    ['metaspace-zombie', 'metaspace', 46.9, 14.2],
+  ] as const)('of %s ends within a fifth of what was measured', (_, fault, wholeS, bootS) => {
+    expectNear(worstCase({ ...LAB, bootS }, fault).wholeS, wholeS);
+  });
+
+  it.each([
+    ['the-incident', 'hangs', 294.7],
+    ['the-incident-host', 'vanishes', 295],
+    ['hung-member', 'hangs', 313.8],
+    ['host-vanishes', 'vanishes', 314.6],
+  ] as const)('of %s without a controller is within a fifth, too', (_, fault, relievedS) => {
+    expectNear(worstCase(withoutQuorate(LAB), fault).relievedS, relievedS);
+  });
+
+  it('of a restart with health check type ELB is a new instance only without Quorate', () => {
+    const chain = { ...ELB, bootS: 60 };
+    expect(worstCase(chain, 'restarts').wholeS).toBe(70);
+    expect(worstCase(withoutQuorate(chain), 'restarts').wholeS).toBeGreaterThan(370);
+  });
+
+  it('has no end when nothing ends it', () => {
+    const never = { noticedS: null, relievedS: null, wholeS: null, weakest: null };
+    expect(worstCase({ ...WELL_SET, namesStuck: false }, 'stuck')).toEqual(never);
+  });
+});

@@ -1,0 +1,150 @@
+/** What the next instance would get, in cases that the lab's AWS cannot produce: overrides, instance profiles and the age of a hook. */
+import { expect, it } from 'vitest';
+import { readGroupSetup } from '../../../src/doctor/aws/group-setup.ts';
+import type { CheckContext } from '../../../src/doctor/context.ts';
+import { checkLaunch } from '../../../src/doctor/launch.ts';
+import { record } from '../../../src/doctor/record.ts';
+import { capabilityOf } from '../../../src/doctor/report.ts';
+import { useWire } from '../../support/aws/use-wire.ts';
+import { FLEET, SETTINGS } from '../../support/aws/wire-fleet.ts';
+import { ec2Xml, type WireAnswer, xml } from '../../support/aws/wire-server.ts';
+import { instance, T0 } from '../../support/core/world.ts';
+
+const templateOf = (name: string): string =>
+  `<LaunchTemplateSpecification><LaunchTemplateName>${name}</LaunchTemplateName><Version>1</Version></LaunchTemplateSpecification>`;
+
+const GROUP = `<AutoScalingGroups><member><AutoScalingGroupName>shop-asg</AutoScalingGroupName>
+  <VPCZoneIdentifier>subnet-a</VPCZoneIdentifier><MixedInstancesPolicy><LaunchTemplate>${templateOf('base')}<Overrides>
+  <member><InstanceType>m7i.large</InstanceType></member>
+  <member><InstanceType>m7g.large</InstanceType>${templateOf('arm')}</member>
+  </Overrides></LaunchTemplate></MixedInstancesPolicy></member></AutoScalingGroups>`;
+
+const PROFILE = '<iamInstanceProfile><arn>arn:aws:iam::123456789012:instance-profile/a/node</arn></iamInstanceProfile>';
+const inGroup = (id: string): string => `<securityGroupIdSet><item>${id}</item></securityGroupIdSet>`;
+const GOOD = `<iamInstanceProfile><name>node</name></iamInstanceProfile>${inGroup('sg-1')}`;
+
+const version = (data: string): WireAnswer =>
+  ec2Xml(
+    'DescribeLaunchTemplateVersions',
+    `<launchTemplateVersionSet><item><launchTemplateData>${data}</launchTemplateData></item></launchTemplateVersionSet>`,
+  );
+
+const subnet = (cidr: string, free = 9): WireAnswer =>
+  ec2Xml(
+    'DescribeSubnets',
+    `<subnetSet><item><subnetId>subnet-a</subnetId><vpcId>vpc-1</vpcId><cidrBlock>${cidr}</cidrBlock><availableIpAddressCount>${free}</availableIpAddressCount></item></subnetSet>`,
+  );
+
+const ALL = '<ipRanges><item><cidrIp>0.0.0.0/0</cidrIp></item></ipRanges>';
+const SECURITY_GROUPS: Readonly<Record<string, string>> = {
+  'sg-1': '<groups><item><groupId>sg-1</groupId></item></groups>',
+  'sg-vpc': '<ipRanges><item><cidrIp>10.0.0.0/16</cidrIp></item></ipRanges>',
+};
+
+const securityGroup = (input: Readonly<Record<string, unknown>>): WireAnswer => {
+  const id = String(input['Filter.1.Value.1']);
+  const rules = (peers = ''): string => `<item><ipProtocol>-1</ipProtocol>${peers}</item>`;
+  const found = `<item><groupId>${id}</groupId><vpcId>vpc-1</vpcId><ipPermissions>${rules(SECURITY_GROUPS[id])}</ipPermissions><ipPermissionsEgress>${rules(ALL)}</ipPermissionsEgress></item>`;
+  return ec2Xml(
+    'DescribeSecurityGroups',
+    `<securityGroupInfo>${id in SECURITY_GROUPS ? found : ''}</securityGroupInfo>`,
+  );
+};
+
+const { clients, answer } = useWire(() => ({
+  DescribeAutoScalingGroups: xml('DescribeAutoScalingGroups', GROUP),
+  DescribeLaunchTemplateVersions: version(GOOD),
+  DescribeSubnets: subnet('10.0.0.0/24'),
+  DescribeInstances: ec2Xml(
+    'DescribeInstances',
+    `<reservationSet><item><instancesSet><item><instanceId>i-1</instanceId><subnetId>subnet-a</subnetId>${PROFILE}<groupSet><item><groupId>sg-1</groupId></item></groupSet></item></instancesSet></item></reservationSet>`,
+  ),
+  DescribeLifecycleHooks: xml('DescribeLifecycleHooks', ''),
+  DescribeScalingActivities: xml('DescribeScalingActivities', ''),
+}));
+
+const examine = async (store = {}, launchedAtMs = 0) => {
+  answer({ DescribeSecurityGroups: securityGroup });
+  const signal = AbortSignal.timeout(60_000);
+  const group = await readGroupSetup(clients(), FLEET, signal);
+  const examination = {
+    fleet: FLEET,
+    settings: SETTINGS,
+    clients: clients(),
+    own: { region: 'eu-central-1' },
+    deps: { store, clock: { nowMs: () => T0 } },
+    members: [instance(1, { launchedAtMs })],
+    inventory: { balancerAddresses: [] },
+    group,
+    signal,
+  };
+  return await checkLaunch(examination as unknown as CheckContext, group);
+};
+
+const found = async (): Promise<readonly string[]> =>
+  (await examine()).map(({ status, detail }) => `${status} ${detail}`);
+
+it.each([
+  ['nothing wrong', GOOD, /^ok /],
+  ['no instance profile', inGroup('sg-1'), /^failed .* template arm has no instance profile/],
+  ['a deleted security group', `${PROFILE}${inGroup('sg-2')}`, /^failed .*no security group sg-2/],
+  [
+    'a security group that the members do not admit',
+    `${PROFILE}${inGroup('sg-vpc')}`,
+    /^failed .*arm.* block new instances to the members \(port 5701\)$/,
+  ],
+  ['termination protection', `${GOOD}<disableApiTermination>true</disableApiTermination>`, /^failed .*protection/],
+  [
+    'no metadata',
+    `${GOOD}<metadataOptions><httpEndpoint>disabled</httpEndpoint></metadataOptions>`,
+    /^failed .*metadata/,
+  ],
+])("judges an override's own template with %s", async (_, data, expected) => {
+  answer({
+    DescribeLaunchTemplateVersions: ({ LaunchTemplateName }) => version(LaunchTemplateName === 'arm' ? data : GOOD),
+  });
+
+  expect(await found()).toEqual([expect.stringMatching(expected)]);
+});
+
+it.each([
+  [subnet('10.0.0.0/15'), /outside the fleet's networks/],
+  [subnet('10.0.0.0/24', 0), /no free address/],
+  [ec2Xml('DescribeSubnets', ''), /subnet-a, which does not exist/],
+])('names a subnet that would not do: %#', async (DescribeSubnets, expected) => {
+  answer({ DescribeSubnets });
+
+  expect(await found()).toEqual([expect.stringMatching(expected)]);
+});
+
+it("repeats Auto Scaling's reason for the last launch, if that failed", async () => {
+  const activity = (what: string, status: string): string =>
+    `<member><Description>${what}</Description><StatusCode>${status}</StatusCode><StatusMessage>KMS key is disabled</StatusMessage></member>`;
+  const all = `${activity('Terminating EC2 instance', 'Successful')}${activity('Launching a new EC2 instance', 'Failed')}`;
+  answer({
+    DescribeScalingActivities: xml('DescribeScalingActivities', `<Activities>${all}</Activities>`),
+  });
+
+  expect(await found()).toContainEqual(expect.stringMatching(/^not-checked .*KMS key is disabled/));
+});
+
+it('accepts a launch hook once an instance has passed it', async () => {
+  const hook =
+    '<LifecycleHookName>warm</LifecycleHookName><LifecycleTransition>autoscaling:EC2_INSTANCE_LAUNCHING</LifecycleTransition><DefaultResult>ABANDON</DefaultResult>';
+  answer({
+    DescribeLifecycleHooks: xml('DescribeLifecycleHooks', `<LifecycleHooks><member>${hook}</member></LifecycleHooks>`),
+  });
+  let note: string | null = null;
+  const write = async (_fleet: string, _topic: string, text: string): Promise<void> => {
+    note = text;
+  };
+  const store = { notes: { read: async () => note, write } };
+  const run = async (launchedAtMs: number): Promise<string> => {
+    const capability = capabilityOf('replace', await examine(store, launchedAtMs));
+    const about = { fleet: 'shop', atMs: T0, tookMs: 1, mode: 'act', incident: null };
+    await record(store, { ...about, verdict: 'fine', capabilities: [capability] });
+    return capability.status;
+  };
+
+  expect([await run(T0 - 1), await run(T0 - 1), await run(T0 + 1)]).toEqual(['not-checked', 'not-checked', 'ok']);
+});

@@ -1,0 +1,63 @@
+/** Which blocks of the safety rules doctor reports, on fleets that the real decision code has watched. */
+import { expect, it } from 'vitest';
+import type { Policy } from '../../../src/core/policy.ts';
+import { safetyChecks } from '../../../src/doctor/safety.ts';
+import { FLEET } from '../../support/aws/wire-fleet.ts';
+import { inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/world.ts';
+import { lookAt } from '../../support/evaluation.ts';
+
+const sceneOf = (size: number, sight: typeof works): Scene => {
+  const all = Array.from({ length: size }, (_, index) => index + 1);
+  return {
+    sights: Object.fromEntries(all.map((n) => [n, sight(...all)])),
+    inventory: { desired: size },
+  };
+};
+
+const unsynced: typeof works = (...lists) => ({
+  ...works(...lists),
+  safe: { answer: 'ok', value: false, tookMs: 1 },
+});
+
+interface Setup {
+  readonly policy?: Partial<Policy>;
+  readonly canary?: null;
+}
+
+/** The checks after the fleet has been watched for `seconds`. */
+const checksAfter = (seconds: number, scene: Scene, setup: Setup = {}): readonly string[] => {
+  const policy = { ...POLICY, ...setup.policy };
+  const nowMs = T0 + seconds * 1_000;
+  const state = play([{ fromMs: T0, scene }], nowMs - 1_000, { policy }).at(-1)?.state ?? null;
+  const member = { ...FLEET.member, canary: setup.canary === null ? null : 'canary' };
+  const subject = {
+    fleet: { ...FLEET, member },
+    own: { region: 'eu-central-1' } as never,
+    members: Object.keys(scene.sights).map((n) => instance(Number(n))),
+    group: { name: 'api' },
+  };
+  return safetyChecks(subject, lookAt(scene, { state, policy, nowMs })).map(
+    ({ status, id, detail }) => `${status} ${id}: ${detail}`,
+  );
+};
+
+it.each<[string, number, Scene, Setup, RegExp]>([
+  ['three members', 30, sceneOf(3, inSync), {}, /^ok .* allow the eviction of each of 3/],
+  ['shadow mode', 30, sceneOf(3, inSync), { policy: { mode: 'shadow' } }, /^ok .* allow/],
+  ['a fleet that was never watched', 0, sceneOf(3, inSync), {}, /^ok .*for now/],
+  ['two members', 30, sceneOf(2, inSync), {}, /^ok .* allow/],
+  ['two members without a canary', 30, sceneOf(2, inSync), { canary: null }, /^failed safety:I3/],
+  ['one member', 30, sceneOf(1, inSync), {}, /^failed safety:I3/],
+  ['a limit of 0', 30, sceneOf(3, inSync), { policy: { fleetKillsMax: 0 } }, /^failed safety:I9/],
+  ['members that cannot report on backups, at first', 30, sceneOf(3, works), {}, /^ok .*for now.*I13/],
+  ['members that cannot report on backups, later', 610, sceneOf(3, works), {}, /^ok .* allow/],
+  ['backups that never get in sync', 610, sceneOf(3, unsynced), {}, /^failed safety:I13/],
+])('judges %s', (...[, seconds, scene, setup, expected]) => {
+  expect(checksAfter(seconds, scene, setup)).toEqual([expect.stringMatching(expected)]);
+});
+
+it.each([2, 3])('fails a correct fleet of %i at no time after its first deploy', (size) => {
+  const checks = Array.from({ length: 25 }, (_, seconds) => checksAfter(seconds, sceneOf(size, inSync)));
+
+  expect(checks.flat().filter((each) => !each.startsWith('ok '))).toEqual([]);
+});
