@@ -1,14 +1,14 @@
-# Reports the state of the member in one word, and records its owner. Run by the SSM agent as root, behind the scripts that
+# Reports the state of the member in one word, and records its owner. Run by the SSM agent as root, after the scripts that
 # ask-host.yml lists.
 #
-#   running    it runs, or is being stopped; behind the word: how full its JVM's memory is, its age in seconds, and "stopping"
+#   running    it runs or is stopping; followed by its JVM's memory usage, its age in seconds, and "stopping"
 #   exhausted  it runs, and its JVM has no memory left
 #   starting   it starts, or its owner will start it again
 #   failed     it has ended, and its owner does not start it again
 #   inactive   it was stopped, or has ended gracefully
-#   unknown    it has no owner that knows, or the owner does not answer
+#   unknown    no owner knows the state, or the owner does not respond
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi

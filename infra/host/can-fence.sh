@@ -1,4 +1,4 @@
-# Whether fence-peer.sh has one of its ways on this host: yes, no, or nothing when that cannot be told.
+# Prints whether a method of fence-peer.sh works on this host: yes, no, or nothing if unknown.
 can_refuse() {
   if ! command -v ip >/dev/null; then echo no; return; fi
   if command -v nft >/dev/null || command -v iptables >/dev/null; then echo yes; return; fi

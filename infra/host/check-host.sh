@@ -1,11 +1,11 @@
-# Reports whether a kill, a stop, a start and a fence would pass their preconditions on this host. It runs the functions that they run, but takes
-# no lock, reads and writes no fence number, and leaves no file. Run by the SSM agent as root, behind the scripts that
+# Reports whether kill, stop, start and fence would pass their preconditions on this host. It runs the same functions, but takes
+# no lock, reads and writes no fencing token, and leaves no file. Run by the SSM agent as root, after the scripts that
 # check-host.yml lists.
 #
 # It prints the host's time as now=MS, then one line for each precondition: NAME=ok, NAME=unknown or NAME=reason.
-# `owner` says what owns the member, and `restart` whether that owner could start it again.
+# `owner` names the member's owner, and `restart` reports whether that owner could restart it.
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_Hosts+x}" ]; then export SSM_Hosts="{{Hosts}}"; fi
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
@@ -28,7 +28,7 @@ check_identity() {
   case ,$SSM_Hosts, in *",$own,"*) ;; *) finish 1 "takes itself for $own, and refuses every command" ;; esac
 }
 
-# A folder that does not exist yet is tried under another name. Removing the real one again could take it away from a kill.
+# A missing folder is tested under another name. Removing the real one afterwards could disrupt a kill.
 check_disk() {
   for real in "$root/run/quorate" "$root/var/lib/quorate"; do
     if [ -e "$real" ] || [ -L "$real" ]; then
@@ -43,7 +43,7 @@ check_disk() {
   finish 1 'cannot store the fence number: neither /run/quorate nor /var/lib/quorate is writable'
 }
 
-# A unit that runs the member but is not named would start it again after a kill.
+# A unit that runs the member but is not configured would restart it after a kill.
 check_unit() {
   [ "$SSM_Service" = none ] || [ "$owner" != unit ] || [ -z "$pids" ] || return 0
   actual=$(actual_unit)

@@ -1,4 +1,4 @@
-# Speaks Hazelcast's Open Binary Client Protocol (4.0 and newer) on file descriptor 3, for read-member.sh and ./discover-member.sh.
+# Implements Hazelcast's Open Binary Client Protocol (4.0+) on file descriptor 3, for read-member.sh and ./discover-member.sh.
 # A message is made of frames: length (4 bytes), flags (2), content. All numbers are little-endian.
 
 number() { # bytes, value
@@ -11,7 +11,7 @@ frame() { # flags, text
   printf %s "$2"
 }
 
-# The first frame of a request: 0xC000 says that the message is in one piece, 0x2000 that it ends here.
+# The first frame of a request: 0xC000 marks an unfragmented message, 0x2000 its last frame.
 request() { # flags, length, kind
   number 4 $(($2 + 6))
   number 2 "$1"
@@ -20,7 +20,7 @@ request() { # flags, length, kind
   number 4 0xffffffff
 }
 
-# Reads exactly so many bytes. The head of uutils 0.0.30 reads ahead, and would swallow the next frame.
+# Reads an exact byte count. The head of uutils 0.0.30 reads ahead, and would consume the next frame.
 receive() { timeout 3 dd bs="$1" count=1 iflag=fullblock <&3 2>/dev/null; }
 
 # Sets `size` and `is_last`.

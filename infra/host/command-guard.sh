@@ -1,20 +1,20 @@
 #!/bin/bash
-# What every order to a host has in common. The order may be late, repeated, for an instance that is gone, or older
-# than one already carried out: AWS checks none of that, so the host does. What is done follows in a script of its own.
+# Checks shared by all host commands. A command may be late, duplicated, meant for a terminated instance, or older than one
+# already executed. AWS checks none of that, so the host does. The action itself is in a separate script.
 #
-# An order says what it did in its last line and in its exit code. Common to all:
+# A command reports its result in its last line and its exit code. Shared exit codes:
 #
-#   0 done, or nothing left to do   10 bad parameter   11 too late   12 another instance   13 older fence number
-#   15 cannot remember the fence   16 another run is busy
+#   0 done, or nothing to do   10 bad parameter   11 too late   12 wrong instance   13 stale fencing token
+#   15 cannot store the token   16 another run is busy
 #
-# The deployment tool reads dollar-brace-word-colon as a variable of its own: no such expansion here or below.
+# The Serverless Framework reads dollar-brace-word-colon as its own variable: do not use it here or below.
 set -u
 PATH=$PATH:/usr/sbin:/sbin:/usr/local/bin:/snap/bin
 export LC_ALL=C
-# What is written here is evidence, and orders that root carries out: no other user may read or change it.
+# These files hold evidence, and commands that root executes: no other user may read or change them.
 umask 077
 
-# Where a host keeps its files; only tests set it.
+# The root of the host's files; only tests set it.
 root=${QUORATE_ROOT-}
 
 finish() { # exit code, last line
@@ -24,15 +24,15 @@ finish() { # exit code, last line
 
 is_number() { case $1 in '' | *[!0-9]*) return 1 ;; *) [ "${#1}" -le 15 ] ;; esac; }
 
-# Seconds and nanoseconds are read apart, because only GNU's date takes a width for %N. That of uutils 0.8 (Ubuntu 26.04) ignores
-# the width, and that of BusyBox may not know %N at all.
+# Seconds and nanoseconds are read separately, because only GNU date takes a width for %N. uutils 0.8 (Ubuntu 26.04) ignores the
+# width, and BusyBox may not support %N at all.
 now_ms() {
   set -- $(date '+%s %N') 0
   is_number "$2" || set -- "$1" 0
   echo $(($1 * 1000 + 10#$2 / 1000000))
 }
 
-# The document's patterns have said so already; an agent may be old, and a document may be edited.
+# Repeats the document's patterns, because an agent may be old and a document may be edited.
 require_numbers() { # names of parameters
   for name in "$@"; do
     variable=SSM_$name
@@ -70,11 +70,11 @@ all_namespaces() {
     sort -n -k1,1 -k2,2 | awk '!seen[$1]++'
 }
 
-# The first folder that can be written: a full or read-only disk must not save a zombie. It is root's own and closed:
-# other users could hold our locks, or leave links there that root would follow.
+# The first writable folder: a full or read-only disk must not block a kill. It must be private to root, or other users could hold
+# our locks, or leave links there that root would follow.
 writable_folder() {
   for folder in "$@"; do
-    # A name of its own: two runs that met here must not send each other to different folders and locks.
+    # A unique name, so that concurrent runs cannot push each other to different folders and locks.
     probe=$folder/.probe.$BASHPID
     own_folder "$folder" 2>/dev/null || continue
     # The probe has content, because a full disk still takes empty files.
@@ -101,8 +101,8 @@ take_lock() { # its name
   flock -w 5 9 || finish 16 'refused: another run is busy on this host'
 }
 
-# All orders about one victim are numbered by its eviction, whichever host they go to; orders about different victims
-# say nothing of each other. The same number again is the same order delivered twice, or the next step.
+# All commands about one victim carry the fencing token of its eviction, on any host; tokens of different victims are unrelated.
+# An equal token is a duplicate delivery, or the next step.
 refuse_older_fence() { # victim
   check_fence "$1"
   remember_fence "$1"

@@ -51,7 +51,7 @@ container_of() { # pid
 
 shares_namespace() { [ "/proc/$1/ns/$2" -ef "/proc/$$/ns/$2" ]; } # pid, kind
 
-# What a docker-proxy says of where it forwards to; only root's is believed, because any process can take that name.
+# The forwarding target of a docker-proxy. Only root's is trusted, because any process can take that name.
 behind_proxy() { # pid
   [ "$(id_of "$1" Uid)" = "$EUID" ] || return 0
   option= address= inside_port=

@@ -1,8 +1,8 @@
-# What a JVM counts of its own work. It writes that into a file, which `jstat` reads too: no answer of the JVM is needed. An entry is 20 bytes
-# (its own length first, in the last four where its value begins), then its name, then the value.
+# Reads a JVM's performance counters from the file that `jstat` uses, so the JVM need not respond. An entry is a 20-byte header
+# (the entry's length first, the value's offset in the last four), the name and the value.
 
 counters_of() { # pid
-  # In a container the process has another number, which comes last.
+  # In a container the process has another pid, which is listed last.
   inside=$(sed -n 's/^NSpid:.*[[:space:]]//p' "/proc/$1/status" 2>/dev/null)
   [ -n "$inside" ] || inside=$1
   for file in "/proc/$1/root/tmp/hsperfdata_"*"/$inside"; do
@@ -21,33 +21,33 @@ value_at() { # file, name; sets `at`
 number_in() { value_at "$1" "$2" && od -An -v -tu8 -j "$at" -N 8 "$1" | tr -d ' '; }
 text_in() { value_at "$1" "$2" && tail -c "+$((at + 1))" "$1" | head -c 8000 | tr '\0' '\n' | head -n 1; }
 
-# Full collections: how many, and for how long in the units of the JVM's clock.
+# Full collections: their count, and their duration in JVM clock ticks.
 full_collections() {
   collections=$(number_in "$1" sun.gc.collector.1.invocations) && took=$(number_in "$1" sun.gc.collector.1.time)
 }
 
-# At least two, and for more than half of the time.
+# At least two full collections, taking over half of the time.
 collects_only() { # half seconds
   full_collections "$file" && [ "$((collections - before))" -ge 2 ] && [ "$((4 * (took - took_before)))" -gt "$(($1 * frequency))" ]
 }
 
-# Whether the JVM has no memory left: one full collection follows the other, and yet classes find no room (Metaspace, PermGen), or objects do
-# not. A single long collection is a pause, which passes.
+# Whether the JVM is out of memory: full collections run back to back, yet free no room for classes (Metaspace, PermGen) or
+# objects. A single long collection is only a pause.
 is_out_of_memory() { # pid
   file=$(counters_of "$1") && full_collections "$file" || return 1
   before=$collections took_before=$took frequency=$(number_in "$file" sun.os.hrt.frequency)
-  # The others wait meanwhile, so half a second is enough where it is clear by then.
+  # Other members are waiting, so a clear result after half a second is enough.
   sleep 0.5
   collects_only 1 || { sleep 0.5 && collects_only 2; } || return 1
   case "$(text_in "$file" sun.gc.cause) $(text_in "$file" sun.gc.lastCause)" in
-    # Also to load many classes takes such collections, each before the JVM takes more memory for them.
+    # Loading many classes also causes full collections, each before the class space grows.
     *Metadata* | *Permanent*) if have_classes_all; then return 0; fi ;;
   esac
   used=$(number_in "$file" sun.gc.generation.1.space.0.used) || return 1
   [ "$((10 * used))" -gt "$((9 * $(number_in "$file" sun.gc.generation.1.space.0.maxCapacity)))" ]
 }
 
-# Whether the JVM has taken all the memory that classes may have.
+# Whether the JVM has reached its memory limit for classes.
 have_classes_all() {
   if taken=$(number_in "$file" sun.gc.metaspace.capacity); then
     most=$(bytes_of "$(metaspace_limit)")
@@ -57,17 +57,17 @@ have_classes_all() {
   [ -n "$most" ] && [ "$((10 * taken))" -gt "$((9 * most))" ]
 }
 
-# As the JVM was told it; nothing: there is none.
+# The limit in the JVM's arguments; empty if none.
 metaspace_limit() { text_in "$file" java.rt.vmArgs | tr ' ' '\n' | sed -nE 's/^-XX:MaxMetaspaceSize=//p' | tail -n 1; }
 
-# How full its memory is, in parts of 10,000 of what it may have: ` classes=6123 heap=7100 collections=12 since=40`. The heap's counters are
-# written after each collection of a part of it, so they tell what is kept only just after a full one: beside stands how many there were, and how
-# many seconds ago the last one ended. `g1=1` says that the collector is G1, whose old generation tells of a leak at any time.
+# Prints memory usage in 1/10,000 of the limit: ` classes=6123 heap=7100 collections=12 since=40`. Partial collections also update
+# the heap counters, so they show live data only just after a full one: hence the count of full collections, and the seconds since
+# the last. `g1=1` marks G1, whose old generation shows a leak at any time.
 memory_of() { # pid
   file=$(counters_of "$1") || return 0
   classes_come_and_go || tell_classes
   tell_share heap "$(number_in "$file" sun.gc.generation.1.space.0.used)" "$(number_in "$file" sun.gc.generation.1.space.0.maxCapacity)"
-  # G1 collects the old generation beside the application, and counts that apart.
+  # G1 collects the old generation concurrently, and counts that separately.
   beside=$(number_in "$file" sun.gc.collector.2.invocations) || beside=0
   full_collections "$file" || return 0
   if [ "$beside" = 0 ]; then last=1; else last=2; fi
@@ -87,7 +87,7 @@ jvm_uptime_ms() {
   fi
 }
 
-# Those fill their memory up to its limit before a collection takes them, so that it tells nothing of what is kept.
+# Short-lived classes fill their space to the limit before a collection, so its usage does not indicate a leak.
 classes_come_and_go() {
   loaded=$(number_in "$file" java.cls.loadedClasses) && unloaded=$(number_in "$file" java.cls.unloadedClasses) && [ "$((20 * unloaded))" -gt "$loaded" ]
 }
@@ -106,7 +106,7 @@ tell_share() { # name, used, limit
   if is_number "$2" && is_number "$3" && [ "$3" -gt 0 ]; then printf ' %s=%s' "$1" "$((10000 * $2 / $3))"; fi
 }
 
-# As the JVM reads sizes: `64m`.
+# Parses a JVM size such as `64m`.
 bytes_of() {
   case $1 in
     *[kK]) factor=1024 ;; *[mM]) factor=1048576 ;; *[gG]) factor=1073741824 ;; *) factor=1 ;;

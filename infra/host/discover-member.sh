@@ -1,13 +1,13 @@
 # Finds the Hazelcast member on this host for `quorate init`, prints one `name=value` a line, and changes nothing. It runs as root through
 # AWS-RunShellScript, because Quorate's own documents are not deployed yet. It connects only to ports of the member's JVM.
 #
-# The caller puts the scripts that it needs from documents/ above this text, and sets these variables:
+# The caller prepends the scripts that it needs from infra/host/, and sets these variables:
 #   peers      the addresses of the group's other instances
 #   endpoints  PROTOCOL:PORT of the load balancer's health check, and of its traffic
 #   path       the health check's path, or nothing
 #   wanted     the port of the member to describe, or nothing
 #
-# Of several members it prints only `member=PORT OWNER` for each, so that the caller can ask which one is meant.
+# With several members it prints only `member=PORT OWNER` for each, so that the caller can ask the user to choose.
 #
 # Command lines, environments and logs may hold secrets. Only a cluster name and a version are printed from them.
 set +u
@@ -74,7 +74,7 @@ configured() {
   {
     file=$(options | sed -n 's/^-Dhazelcast\.config=//p' | tail -n 1)
     jar=$(options | grep -m 1 -xE '[^:]+\.[jw]ar')
-    # An absolute path is one of the JVM's own file system, which may be a container's.
+    # An absolute path refers to the JVM's own file system, which may be a container's.
     case $file in /*) file=/proc/$jvm/root$file ;; esac
     case $jar in /*) jar=/proc/$jvm/root$jar ;; esac
     cd "/proc/$jvm/cwd" || return

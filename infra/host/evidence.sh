@@ -3,9 +3,8 @@
 # Only numbers, JVM keywords and stack frames are printed. Thread names, lock owners, arguments and properties can hold secrets or
 # session keys, and never leave the host.
 
-# The JVM keeps its counters in a file that needs no answer from the JVM. The header gives the offset of the first entry at byte 24.
-# An entry holds its length, the offset of its name, and at byte 16 the offset of its value. Both supported architectures are
-# little-endian.
+# The counters file can be read without the JVM's help. The header gives the offset of the first entry at byte 24. An entry holds
+# its length, the offset of its name, and at byte 16 the offset of its value. Both supported architectures are little-endian.
 jvm_counters() { # pid, a pattern for other counters than those of the evidence
   file=$(counters_of "$1") || return 0
   timeout -s KILL "$limit" od -An -v -tu1 -w1024 -N 131072 "$file" | awk -v only="${2-}" '
@@ -87,7 +86,7 @@ follow_output() { # pid, size of the file
   mv "$log-$1-stacks.new" "$log-$1-stacks.txt"
 }
 
-# From the dump of jcmd if that is complete, or else from the one in the log file, the journal or the container's log.
+# Uses the jcmd dump if complete, or else the one in the log file, the journal or the container's log.
 captured_stacks() { # prefix of the files of the process
   if grep -q '^JNI global ref' "$1-threads.txt"; then
     partition_stacks <"$1-threads.txt"

@@ -1,12 +1,11 @@
-# How a host refuses a peer (`address`, of instance `peer_id`), and how it stops. This also runs by itself when the
-# fence expires.
+# How a host blocks and unblocks a peer (`address`, of instance `peer_id`). This script also runs alone when the fence expires.
 
-# The mark on our routes, beside the metric: no routing daemon has this number (iproute2, rt_protos).
+# Marks our routes, along with the metric. No routing daemon uses this number (iproute2, rt_protos).
 mark='proto 77 metric 1'
 
 own_namespace() { stat -Lc %i /proc/self/ns/net; }
 
-# The process that leads into a namespace; nothing when the namespace is gone. A number may have gone to another process.
+# Prints a process through which to enter a namespace, or nothing if the namespace is gone. A pid may have been reused.
 way_into() { # inode
   inside=$(echo "$spaces" | sed -n "s/^$1 //p")
   if [ "$(stat -Lc %i "/proc/$inside/ns/net" 2>/dev/null)" != "$1" ]; then
@@ -16,7 +15,7 @@ way_into() { # inode
   echo "$inside"
 }
 
-# Fails without a word when the namespace is gone, and everything in it too.
+# Fails silently if the namespace, and so everything in it, is gone.
 in_namespace() { # inode, command
   wanted=$1
   shift
@@ -37,7 +36,7 @@ list_route() { in_namespace "$1" ip route show "$address/32" $mark 2>/dev/null; 
 
 nft_table() { echo "quorate_$peer_id" | tr .- __; }
 
-# The comment tells our rule from a like one of another program.
+# The comment distinguishes our rule from another program's.
 iptables_rule() { # inode, command
   in_namespace "$1" iptables -w 2 "$2" OUTPUT -p tcp -d "$address/32" -m comment --comment "quorate $peer_id" \
     -j REJECT --reject-with tcp-reset 2>/dev/null
@@ -49,8 +48,8 @@ block() { # inode, way
       [ -n "$(list_route "$1")" ] || in_namespace "$1" ip route add prohibit "$address/32" $mark 2>/dev/null
       ;;
     nft)
-      # One transaction, and the same table however often it runs. The rules go through a pipe, because bash before 5.1 writes a
-      # here-document to /tmp, which may be full.
+      # One idempotent transaction. The rules go through a pipe, because bash before 5.1 writes a here-document to /tmp, which may
+      # be full.
       table="ip $(nft_table)"
       printf '%s\n' "add table $table" "delete table $table" "add table $table" \
         "add chain $table output { type filter hook output priority -1; }" \
@@ -62,7 +61,7 @@ block() { # inode, way
   esac
 }
 
-# Whatever of ours is there, however often it was added.
+# Removes all of our rules, including duplicates.
 unblock() { # inode
   for _ in 1 2 3 4 5 6 7 8 9; do
     in_namespace "$1" ip route del prohibit "$address/32" $mark 2>/dev/null || break
@@ -71,7 +70,7 @@ unblock() { # inode
   for _ in 1 2 3 4 5 6 7 8 9; do iptables_rule "$1" -D || break; done
 }
 
-# Also when iptables cannot say, because another program holds its lock (exit code 4): it has to be tried again.
+# Also true when another program holds the iptables lock (exit code 4), so that removal is retried.
 is_blocked() { # inode
   if [ -n "$(list_route "$1")" ] || in_namespace "$1" nft list table ip "$(nft_table)" >/dev/null 2>&1; then return 0; fi
   iptables_rule "$1" -C
@@ -86,7 +85,7 @@ up_ms() {
   echo $((10#${up/./} * 10))
 }
 
-# Waits until the fence is over, renewals included, and takes it away. One of these is enough for each peer.
+# Waits until the fence expires, renewals included, and removes it. One waiter per peer is enough.
 expire() { # record, lock
   here=$(own_namespace)
   spaces=$(all_namespaces)
@@ -94,7 +93,7 @@ expire() { # record, lock
   flock -w 5 8 || return 0
   while read -r until_ms address namespaces 2>/dev/null <"$1"; do
     left_ms=$((until_ms - $(up_ms)))
-    # In short steps: it may be lifted, or renewed, at any time.
+    # Short steps: the fence may be lifted or renewed at any time.
     if [ "$left_ms" -gt 2000 ]; then
       sleep 2
     elif [ "$left_ms" -gt 0 ]; then
@@ -102,14 +101,14 @@ expire() { # record, lock
     else
       exec 9>"$2"
       flock -w 30 9
-      # It may have been renewed before the lock was free.
+      # The fence may have been renewed during the wait.
       if read -r until_ms address namespaces 2>/dev/null <"$1" && [ "$until_ms" -le "$(up_ms)" ]; then remove_fence "$1"; fi
       exec 9>&-
     fi
   done
 }
 
-# The record goes last: as long as a rule of ours may be left, it is tried again.
+# The record is deleted last, so removal is retried while a rule may remain.
 remove_fence() { # record
   still=
   for inode in $namespaces; do

@@ -1,13 +1,13 @@
-# Makes this host refuse one peer of its member, or stop refusing it, and proves it. Run by the SSM agent as root on
-# the hosts of the core, behind command-guard.sh and fence-methods.sh, when the victim's own host does not execute orders.
+# Blocks or unblocks one peer of this host's member, and verifies the result. Run by the SSM agent as root on the majority's
+# hosts, after command-guard.sh and fence-methods.sh, when the victim's host does not execute commands.
 #
 # Its own exit codes:
 #
-#   0 fenced, or lifted   14 an address that is never refused   17 more than a minority would be fenced
-#   20 it could not be proven, and nothing is left of the try   21 it would not expire by itself
-#   22 no ip (iproute2) to look with   23 something of the fence is left
+#   0 fenced, or lifted   14 protected address   17 more than a minority would be fenced
+#   20 not verified, and rolled back   21 the fence would not expire automatically
+#   22 ip (iproute2) is missing   23 part of the fence remains
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_Action+x}" ]; then export SSM_Action="{{Action}}"; fi
 if [ -z "${SSM_Hosts+x}" ]; then export SSM_Hosts="{{Hosts}}"; fi
 if [ -z "${SSM_PeerId+x}" ]; then export SSM_PeerId="{{PeerId}}"; fi
@@ -21,7 +21,7 @@ if [ -z "${SSM_Networks+x}" ]; then export SSM_Networks="{{Networks}}"; fi
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 
-# However long was asked for: a forgotten fence ends too.
+# Caps the requested duration, so a forgotten fence expires.
 longest_ms=600000
 
 # --------------------------------------------------------------------------------------------------- refusals
@@ -65,7 +65,7 @@ check_parameters() {
   done
 }
 
-# Each address of the peer has rules, a record and an end of its own.
+# Each address of the peer has its own rules, record and expiry.
 about() { # address
   address=$1
   peer=$(number_of "$address")
@@ -81,12 +81,12 @@ refuse_unless_meant() {
   [ "$own" != "$SSM_PeerId" ] || finish 12 "refused: this host is $own, the peer itself"
 }
 
-# What a host cannot do without, and addresses outside the fleet.
+# Refuses addresses that the host depends on or that are outside the fleet.
 refuse_address() {
   for block in 0.0.0.0/8 127.0.0.0/8 169.254.0.0/16 224.0.0.0/3; do
     if is_inside "$peer" "$block"; then finish 14 "refused: $address is in $block, where no peer is"; fi
   done
-  # Its other addresses may be public.
+  # The peer's other addresses may be public.
   foreign=yes
   [ "$address" = "$SSM_PeerAddress" ] || foreign=no
   for block in ${SSM_Networks//,/ }; do
@@ -101,21 +101,21 @@ refuse_address() {
       finish 14 "refused: $address is a gateway"
     fi
   done
-  # systemd-resolved keeps the real ones in a file of its own.
+  # systemd-resolved lists the real name servers in its own file.
   if cat "$root/etc/resolv.conf" "$root/run/systemd/resolve/resolv.conf" 2>/dev/null |
     grep -qE "^nameserver +${address//./\\.} *\$"; then
     finish 14 "refused: $address is a resolver"
   fi
 }
 
-# A host that refuses half of the fleet would be the one that is cut off.
+# A host that blocks half of the fleet would cut itself off.
 refuse_majority() {
   others=0
   for other in "$fences"/i-*; do
     case ${other##*/} in *.* | "$SSM_PeerId") continue ;; esac
     read -r until_ms _ 2>/dev/null <"$other" || continue
     left_ms=$((until_ms - $(up_ms)))
-    # What would last longer than any fence may is from before a reboot.
+    # An expiry beyond the maximum duration dates from before a reboot.
     if [ "$left_ms" -gt 0 ] && [ "$left_ms" -le "$longest_ms" ]; then others=$((others + 1)); fi
   done
   minority=$(((10#$SSM_Seats - 1) / 2))
@@ -124,7 +124,7 @@ refuse_majority() {
   fi
 }
 
-# A renewal that was sent before the lift and comes after it must not bring the fence back.
+# A renewal sent before the lift but delivered after it must not restore the fence.
 refuse_lifted() {
   read -r lifted not_after_ms 2>/dev/null <"$record.lifted" || return 0
   if [ "$lifted" = "$fence" ] && [ "$((10#$SSM_NotAfter))" -lt "$not_after_ms" ]; then
@@ -134,8 +134,8 @@ refuse_lifted() {
 
 # ------------------------------------------------------------------------------------------------------ where
 
-# Connections to the peer in a network namespace, established or on their way, one a line. From the kernel's own
-# table, in which addresses are hexadecimal and the last octet comes first; a JVM's may be IPv6 in form.
+# Prints established and pending connections to the peer in a network namespace, one per line. In the kernel's table addresses are
+# hexadecimal, last octet first; a JVM's may be in IPv6 form.
 connections() { # inode
   in_namespace "$1" sh -c 'cat /proc/net/tcp && { cat /proc/net/tcp6 2>/dev/null || :; }' 2>/dev/null |
     awk -v peer="$(printf '%02X%02X%02X%02X' $((peer & 255)) $((peer >> 8 & 255)) $((peer >> 16 & 255)) $((peer >> 24)))" '
@@ -143,8 +143,8 @@ connections() { # inode
       ($4 == "01" || $4 == "02") && (remote[1] == peer || remote[1] == "0000000000000000FFFF0000" peer) { print $2, $3 }'
 }
 
-# The member's network namespace: a container may have its own. That of its unit's main process, and, where a container
-# engine stands between, every other one that is connected to the peer.
+# The member's network namespaces (a container may have its own): that of its unit's main process and, with a container engine,
+# every other one that is connected to the peer.
 find_namespaces() {
   main=$(timeout 3 systemctl show -p MainPID "$SSM_Service" 2>/dev/null) || main=
   main=${main#MainPID=}
@@ -162,14 +162,14 @@ connections_left() {
 
 # ------------------------------------------------------------------------------------------------------ fence
 
-# Returns whether the kernel can: some are built without (CONFIG_INET_DIAG_DESTROY), and then nothing is said.
+# Fails if the kernel cannot reset connections: without CONFIG_INET_DIAG_DESTROY, ss reports no error.
 reset_connections() {
   before=$(connections_left)
   for inode in $namespaces; do in_namespace "$inode" ss -K -t dst "$address" >/dev/null 2>&1 || return 1; done
   [ -z "$before" ] || [ "$(connections_left)" != "$before" ]
 }
 
-# A new connection fails, at once and here: an answer in time cannot come from a host that is gone or hangs.
+# Verifies that a new connection fails at once, and so locally: a host that is gone or hung cannot respond in time.
 is_refused() { # inode
   said=$(in_namespace "$1" timeout 2 bash -c 'exec 3<>"/dev/tcp/$0/$1"' "$address" "$((10#$SSM_Port))" 2>&1) && return 1
   [ $? -ne 124 ] && [[ $said =~ refused|denied|unreachable|'No route' ]]
@@ -185,7 +185,7 @@ prove() { # how long to wait for it, in ms
     else
       clean=$((clean + 1))
     fi
-    # Twice: a connection that was on its way may still have come.
+    # Twice: a pending connection may have completed meanwhile.
     if [ "$clean" -ge 2 ]; then
       for inode in $namespaces; do is_refused "$inode" || return 1; done
       return 0
@@ -195,8 +195,8 @@ prove() { # how long to wait for it, in ms
   done
 }
 
-# Also for what answers from one of this host's addresses: with more than one network interface, rules may send that by
-# another table than the one that the route is in.
+# Also covers replies from each of this host's addresses: with several network interfaces, rules may send them through another
+# routing table.
 route_holds() { # inode
   in_namespace "$1" ip -4 -o addr show | awk '$2 != "lo" { sub("/.*", "", $4); print $4 }' | while read -r own; do
     if in_namespace "$1" ip route get "$address" from "$own" >/dev/null 2>&1; then return 1; fi
@@ -209,11 +209,11 @@ try() { # way
     if [ "$1" = route ]; then route_holds "$inode" || return 1; fi
   done
   if reset_connections; then prove 2000; return; fi
-  # A prohibited route resets nothing by itself. A rule does with the next packet; heart-beats go every 5 s.
+  # A prohibited route resets no connection. A rule does so with the next packet; heartbeats are sent every 5 s.
   [ "$1" != route ] && prove 6000
 }
 
-# Everything that takes the fence away, as a program of its own: this file is gone when the agent has run it.
+# Writes the removal as a standalone script, because this file is deleted after the agent has run it.
 arm_expiry() {
   {
     declare -f own_namespace all_namespaces way_into in_namespace list_route nft_table iptables_rule unblock is_blocked \
@@ -221,7 +221,7 @@ arm_expiry() {
     declare -p PATH LC_ALL mark peer_id
     printf 'expire %q %q\n' "$record" "$lock_folder/fence-lock"
   } >"$record.expire.new" && mv "$record.expire.new" "$record.expire" || return 1
-  # A timer of systemd outlives even the process that waits below; where there is no systemd, that one has to do.
+  # A systemd timer outlives even the waiting process below, which is the fallback without systemd.
   if [ -d "$root/run/systemd/system" ] && timeout 3 systemd-run --quiet --unit "quorate-fence-$peer_id-$BASHPID" \
     --on-active "$(((until_ms - $(up_ms) + 999) / 1000))s" --timer-property AccuracySec=1s \
     /bin/bash "$record.expire" >/dev/null 2>&1 9>&-; then
@@ -234,7 +234,7 @@ arm_expiry() {
     done
     exec setsid /bin/bash "$record.expire" </dev/null >/dev/null 2>&1
   ) &
-  # Until it holds the lock that shows that it waits.
+  # Waits until that process holds its lock.
   for _ in {1..40}; do
     flock -n "$record.waits" true 9>&- || return 0
     sleep 0.05
@@ -242,14 +242,14 @@ arm_expiry() {
   return 1
 }
 
-# Before anything is changed: should this script die half-way, the end of the fence is on record.
+# Records the expiry before any change, in case this script dies halfway.
 remember() {
   ahead_ms=$((10#$SSM_Until - $(now_ms)))
   [ "$ahead_ms" -gt 0 ] || finish 11 "refused: the fence was over $(((999 - ahead_ms) / 1000)) s ago"
   [ "$ahead_ms" -le "$longest_ms" ] || ahead_ms=$longest_ms
   wanted_ms=$(($(up_ms) + ahead_ms))
   if read -r until_ms known_address known_namespaces 2>/dev/null <"$record"; then
-    # Of the same eviction, so of the same instance; EC2 does not change its address.
+    # The same eviction means the same instance, whose address EC2 does not change.
     [ "$known_address" = "$address" ] || finish 14 "refused: $peer_id is fenced as $known_address, not $address"
     namespaces=$(printf '%s\n' $namespaces $known_namespaces | sort -u)
     [ "$until_ms" -gt "$wanted_ms" ] || until_ms=$wanted_ms
@@ -298,7 +298,7 @@ lift() {
   finish 0 "lifted $address ($peer_id), fence $fence"
 }
 
-# Takes the fences of its other addresses away, without those that are named.
+# Lifts the fences of the peer's other addresses, except the given ones.
 lift_others() { # addresses
   for known in "$fences/$SSM_PeerId".*[0-9]; do
     case ,$1, in *",${known#"$fences/$SSM_PeerId."},"*) continue ;; esac
@@ -310,10 +310,10 @@ lift_others() { # addresses
   done
 }
 
-# All of its addresses or none: its member would go on by the one that is left.
+# Fences all of the peer's addresses or none: its member would use a remaining one.
 fence_all() {
   refuse_lifted
-  # One may belong to another instance by now.
+  # An address may have been reassigned.
   lift_others "$SSM_OtherAddresses"
   for other in ${SSM_OtherAddresses//,/ }; do
     said=$(about "$other" && fence) && continue
@@ -334,7 +334,7 @@ refuse_unless_meant
 take_lock fence-lock
 refuse_older_fence "$SSM_PeerId"
 
-# Where it goes with a reboot, as what it speaks of does.
+# A reboot clears /run, as it clears the fences.
 fences=$(writable_folder "$root/run/quorate/fences" "$root/var/lib/quorate/fences") ||
   finish 15 'refused: cannot remember the fence, no folder is writable'
 about "$SSM_PeerAddress"

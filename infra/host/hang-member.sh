@@ -1,14 +1,14 @@
-# Holds the cluster member on this host still (SIGSTOP), as a JVM that pauses for long does: a rehearsal, which people ask for and no
-# function may. When its time is over the member goes on by itself, whatever has become of the caller, the agent and Quorate. Run by the SSM
-# agent as root, behind the scripts that hang-member.yml lists.
+# Suspends the member on this host (SIGSTOP) to simulate a long JVM pause. Only operators may run this rehearsal, no function. The
+# member resumes automatically when the time is over, even if the caller, the agent or Quorate has failed. Run by the SSM agent as
+# root, after the scripts that hang-member.yml lists.
 #
 # Its own exit codes:
 #
-#   0 held still   20 no process of the member runs   21 it would not go on by itself
+#   0 suspended   20 no member process runs   21 it would not resume automatically
 #   22 cannot see which process listens, or which one it is in a container   23 it is process 1
 #   24 neither the member nor its owner was found
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
 if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
 if [ -z "${SSM_Seconds+x}" ]; then export SSM_Seconds="{{Seconds}}"; fi
@@ -27,7 +27,7 @@ check_parameters() {
   fi
 }
 
-# The number of a process may have gone to another one by then.
+# The pid may have been reused by then.
 go_on() { # seconds, then of each process its number and its start
   sleep "$1"
   shift
@@ -37,7 +37,7 @@ go_on() { # seconds, then of each process its number and its start
   done
 }
 
-# Before anything is held still: should this script die half-way, its end is on its way.
+# Schedules the resume before suspending, in case this script dies halfway.
 arm_end() {
   script=$lock_folder/rehearsal-$BASHPID
   {
@@ -45,13 +45,13 @@ arm_end() {
     declare -p PATH
     echo "rm -f '$script'; go_on $seconds$held; exit"
   } >"$script" || return 1
-  # A service of systemd outlives the agent; where there is no systemd, a process of its own has to do.
+  # A systemd service outlives the agent; without systemd, a separate process is the fallback.
   if [ -d "$root/run/systemd/system" ] && timeout 3 systemd-run --quiet --unit "quorate-rehearsal-$BASHPID" \
     /bin/bash "$script" >/dev/null 2>&1 9>&-; then
     return 0
   fi
   setsid /bin/bash "$script" </dev/null >/dev/null 2>&1 9>&- &
-  # It has read its script, and waits.
+  # The process has read its script, and waits.
   for _ in {1..40}; do
     [ -e "$script" ] || return 0
     sleep 0.05

@@ -1,12 +1,12 @@
-# Kills the cluster member on this host and proves it. Run by the SSM agent as root, behind the scripts that kill-member.yml lists.
+# Kills the member on this host and verifies it. Run by the SSM agent as root, after the scripts that kill-member.yml lists.
 #
 # Its own exit codes:
 #
-#   0 killed, or already gone   14 the process is newer than the order   20 the process does not die
+#   0 killed, or already gone   14 the process is newer than the command   20 the process does not die
 #   21 something listens again   22 cannot see which process listens, or which one it is in a container
 #   23 it is process 1   24 neither the member nor its owner was found   27 spared, with IfSilentAt (witness.sh)
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
 if [ -z "${SSM_Fence+x}" ]; then export SSM_Fence="{{Fence}}"; fi
 if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
@@ -46,22 +46,22 @@ refuse_newer_processes() {
 
 # -------------------------------------------------------------------------------------------------- evidence
 
-# What says how the JVM was sized. Everything else on a command line may be a secret; of properties the names are kept.
+# The JVM's sizing options. The rest of a command line may hold secrets; only the names of properties are kept.
 options_of() { # pid
   sed -znE '
     s/^(-D[A-Za-z0-9_.-]+)(=.*)?$/\1=.../p
     /^-(X(ms|mx|mn|ss)[0-9]+[kKmMgG]?|XX:[+-]?[A-Za-z0-9]+(=[0-9.]+[kKmMgGtT]?)?)$/p' "/proc/$1/cmdline" | tr '\0' '\n'
 }
 
-# The tool from the folder of the process's own binary is whatever the process's user has put there, so it runs with that
-# user's rights, and without the agent's environment. It stands outside of the limits of the service's unit, so no sudo and
-# no other set-uid program gives it more. From a container's folder nothing runs here.
+# The process's user may control the tool next to its binary, so the tool runs as that user, without the agent's environment. It
+# runs outside the unit's limits, so it must not gain privileges from sudo or another set-uid program. Nothing in a container's
+# folder is run.
 capture_jvm() { # pid
   request_thread_dump "$1"
   jcmd= uid=$(id_of "$1" Uid) gid=$(id_of "$1" Gid) as_member=(env -i "PATH=$PATH")
   if [ "/proc/$1/root" -ef / ] && [ -n "$uid" ] && [ -n "$gid" ]; then
     if [ "$uid" = "$EUID" ]; then
-      # Root's own path only: a process that is root now may have named its binary as another user.
+      # Only root's PATH: a process that is root now may have chosen its binary as another user.
       jcmd=$(command -v jcmd)
     elif command -v setpriv; then
       jcmd=$(dirname "$(readlink "/proc/$1/exe")")/jcmd
@@ -73,23 +73,23 @@ capture_jvm() { # pid
     timeout -s KILL "$limit" "${as_member[@]}" "$jcmd" "$1" Thread.print >"$log-$1-threads.txt" 2>&1 &
     timeout -s KILL "$limit" "${as_member[@]}" "$jcmd" "$1" VM.metaspace >"$log-$1-metaspace.txt" 2>&1 &
   else
-    # No tool holds the kill back, so the JVM gets this long to write its thread dump.
+    # No tool delays the kill, so the JVM gets this long to write its thread dump.
     timeout -s KILL "$limit" sleep 0.3 &
   fi
 }
 
-# As much as can be had in CaptureMs. Everything runs beside the rest and is cut off: a hung JVM answers none of it.
+# Captures what it can within CaptureMs. All steps run in parallel and are cut off, because a hung JVM does not respond.
 capture() {
   limit=$(printf '%d.%03d' $((10#$SSM_CaptureMs / 1000)) $((10#$SSM_CaptureMs % 1000)))
-  # In KiB for each file: a tool that outlives its time keeps its file open, and must not fill the disk.
+  # KiB per file: a tool that outlives its deadline keeps its file open, and must not fill the disk.
   ulimit -f 65536
   for pid in $pids; do
     { options_of "$pid"; cat "/proc/$pid/status" "/proc/$pid/limits"; } >"$log-$pid-process.txt"
     jvm_counters "$pid" >"$log-$pid-counters.txt" &
     [ -z "${is_passive-}" ] || continue
-    # A process that is stopped can give no dump, so the kill does not wait for one.
+    # A stopped process cannot write a dump, so the kill does not wait for one.
     case $(stat_field "$pid" 3) in [Tt]) continue ;; esac
-    # Attaching sends SIGQUIT, which ends every other program.
+    # Attaching sends SIGQUIT, which would end anything but a JVM.
     if grep -q libjvm "/proc/$pid/maps"; then capture_jvm "$pid"; fi
   done
   timeout -s KILL "$limit" ss -tanop >"$log-sockets.txt" &

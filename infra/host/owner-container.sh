@@ -20,7 +20,7 @@ container_state() {
   esac
 }
 
-# Whether a container that has ended was stopped or has failed. Exit code 137 alone does not tell: it also ends a stop that timed out.
+# Whether an exited container was stopped or has failed. Exit code 137 is ambiguous: a stop that timed out also gives it.
 container_ending() { # exit code, OOMKilled, restart policy
   case $(was_container_stopped):$1:$2:$3 in
     yes:* | *:0:* | *:130:* | *:143:*) echo inactive ;;

@@ -2,7 +2,7 @@
 
 process_name() { echo "the process of port $SSM_Port"; }
 
-# Only the parent of a process learns how it ended, so a crash cannot be told from a stop.
+# Only a process's parent learns how it ended, so a crash looks the same as a stop.
 process_state() { if [ -n "$pids" ]; then echo running; else echo unknown; fi; }
 
 process_kill() { kill_pids; }

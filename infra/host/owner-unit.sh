@@ -68,7 +68,7 @@ unit_runs_container() {
     for each in $unit_main $(children_of "$unit_main"); do program_of "$each" && tr '\0' '\n' <"/proc/$each/cmdline"; done 2>/dev/null
   )
   echo "$commands" | grep -qwE 'docker|podman|conmon|nerdctl' || return 1
-  # Without an answer from the engine, the fleets file is believed.
+  # Without a response from the engine, the fleets file is trusted.
   [ -n "$container" ] || return 0
   for each in "$container" $(inspect '[.Name] [.Config.Image]' "$container"); do
     if echo "$commands" | grep -qwF -- "${each#/}"; then return 0; fi
@@ -98,7 +98,7 @@ unit_state() {
     activating) echo starting ;;
     inactive) echo inactive ;;
     failed)
-      # A JVM that is stopped ends with 143, a failure unless its unit says SuccessExitStatus=143. One that hands its data over for
+      # A stopped JVM exits with 143, a failure unless its unit sets SuccessExitStatus=143. A JVM that migrates its data for
       # longer than TimeoutStopSec is killed (9).
       case $(unit_property Result):$(unit_property ExecMainStatus) in
         exit-code:143 | timeout:9) echo inactive ;;
@@ -119,7 +119,7 @@ unit_kill() {
   if [ -n "$container" ]; then container_kill; else kill_pids && ask_systemd kill -s SIGKILL; fi
 }
 
-# The mask is against whatever else might start the unit: a timer, a dependency, a person.
+# The mask keeps a timer, a dependency or an operator from starting the unit.
 unit_keep_down() {
   ask_systemd mask --runtime
   [ -z "$container" ] || container_keep_down

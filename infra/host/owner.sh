@@ -42,7 +42,7 @@ find_member() {
   elif unit_runs_member; then
     owner=unit
   else
-    # The engine may not answer now, although it did when the record was written.
+    # The engine may not respond now, although it did when the record was written.
     [ -n "$container" ] || recall_container
     if [ -n "$container" ]; then owner=container; else owner=process; fi
   fi

@@ -4,9 +4,8 @@ require_sight() {
   command -v ss >/dev/null || finish 22 'failed: this host has no ss (iproute2) to see which process listens'
 }
 
-# The processes that hold a socket that listens on the port. `ss -p` prints the names that processes gave themselves, and a name may
-# read like `pid=638`: so sockets are taken from a list without names, and a process counts if the kernel says that it
-# holds one of them.
+# The processes that hold a listening socket on the port. `ss -p` prints names that processes choose, which may look like
+# `pid=638`. So sockets are listed without names, and the kernel is asked which process holds them.
 listening_pids() { # port, command that leads to another network namespace
   port=$1 holders=
   shift
@@ -25,7 +24,7 @@ listening_pids() { # port, command that leads to another network namespace
 # Clock ticks from boot to the start of a process, and its state: what follows the last ")" in its stat.
 stat_field() { # pid, number of the field (see proc(5))
   line=
-  # All of it: a name may contain line breaks.
+  # Reads the whole file: a name may contain newlines.
   { IFS= read -r -d '' line <"/proc/$1/stat"; } 2>/dev/null
   [ -n "$line" ] || return 1
   set -- "$2" ${line##*)}
@@ -54,7 +53,7 @@ id_of() { # pid, Uid or Gid
 
 declare -A ticks_of
 
-# The number may have gone to another process; a zombie in the kernel's sense holds nothing any more.
+# The pid may have been reused, and a zombie process holds no resources.
 is_running() { # pid
   [ -n "${ticks_of[$1]-}" ] && [ "$(start_ticks "$1")" = "${ticks_of[$1]}" ] && [ "$(stat_field "$1" 3)" != Z ]
 }

@@ -1,15 +1,15 @@
-# Prints how the member on this host is set up, one `name=value` a line, and changes nothing. Run by the SSM agent as root, behind
+# Prints how the member on this host is set up, one `name=value` a line, and changes nothing. Run by the SSM agent as root, after
 # the scripts that read-member.yml lists.
 #
-# Of settings that are known by name it prints numbers and single words. Whatever else stands on a command line, in the environment or
-# in a configuration may be a secret.
+# Only numbers and single words of known settings are printed. Anything else in a command line, the environment or a configuration
+# may be a secret.
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_Service+x}" ]; then export SSM_Service="{{Service}}"; fi
 if [ -z "${SSM_Port+x}" ]; then export SSM_Port="{{Port}}"; fi
 if [ -z "${SSM_Cluster+x}" ]; then export SSM_Cluster="{{Cluster}}"; fi
 
-# Of Hazelcast's properties, as a pattern of grep -E.
+# The Hazelcast properties to print, for grep -E.
 properties='hazelcast\.(max\.no\.heartbeat\.seconds|shutdownhook\.(policy|enabled)|rest\.enabled|http\.healthcheck\.enabled)'
 
 # --------------------------------------------------------------------------------------------------- the host
@@ -34,7 +34,7 @@ tell_owner() {
 
 # ---------------------------------------------------------------------------------------------------- the JVM
 
-# The options that the JVM took, one a line; of two, the later one counts. The JVM lists them in its counters, but cuts that list at
+# The JVM's options, one per line; a later one overrides an earlier. The JVM lists them in its counters, but cuts that list at
 # 1,024 characters (PerfMaxStringConstLength).
 options_of() { # pid
   if counters=$(counters_of "$1") && taken=$(text_in "$counters" java.rt.vmArgs) && [ "${#taken}" -lt 1024 ]; then
@@ -84,7 +84,7 @@ configuration_of_member() { # address
   next_frame && content >/dev/null && next_frame && content
 }
 
-# Of a configuration in XML, one element a line.
+# Parses an XML configuration, one element per line.
 settings_in() {
   tr '\r\n' '  ' | sed 's/</\n</g' | awk '
     function value() { text = $0; sub(/^[^>]*>[ \t\r]*/, "", text); sub(/[ \t\r]+$/, "", text); return word(text) }
@@ -93,7 +93,7 @@ settings_in() {
       return match($0, "[ \t]" name "=(\"[^\"]*\"|\047[^\047]*\047)") ? substr($0, RSTART + length(name) + 3, RLENGTH - length(name) - 4) : ""
     }
     function attribute(name) { return quoted(name) == "" ? "" : word(quoted(name)) }
-    # A name may have any character, so it is percent-encoded. One with a placeholder is not known.
+    # A name may contain any character, so it is percent-encoded. A name with a placeholder is unknown.
     function encoded(name,    at, letter, all) {
       if (name == "" || length(name) > 200 || name ~ /[$][{]/) return "?"
       for (at = 1; at <= length(name); at++) {
@@ -128,7 +128,7 @@ tell_member() { # pid
   if [ -n "$told" ]; then
     echo configuration=member
   else
-    # Older ones: the file that Hazelcast looks for first, where it is none inside of an archive.
+    # Older versions: the first file that Hazelcast looks for, unless it is in an archive.
     file=$(options_of "$1" | sed -n 's/^-Dhazelcast\.config=//p' | tail -n 1)
     case $file in '') file=cwd/hazelcast.xml ;; /*) file=root$file ;; *) file=cwd/$file ;; esac
     told=$(settings_in 2>/dev/null <"/proc/$1/$file")
@@ -136,7 +136,7 @@ tell_member() { # pid
     echo configuration=file
   fi
   echo "$told" | grep -xE "($properties|zones|rest|imports|protection)=.*"
-  # The maps come last, because SSM cuts long output. The reader knows by the missing `done` that some are not listed.
+  # The maps come last, because SSM truncates long output. A missing `done` shows that the list is incomplete.
   echo "$told" | grep '^map='
 }
 

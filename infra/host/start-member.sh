@@ -1,12 +1,12 @@
-# Asks the member's owner to start it again, and does not wait until it listens. Run by the SSM agent as root, behind the scripts
-# that start-member.yml lists. It starts only a member that has failed, or that a kill or stop with the same fence number took down.
+# Asks the member's owner to restart it, and does not wait until it listens. Run by the SSM agent as root, after the scripts that
+# start-member.yml lists. It starts only a member that has failed, or that a kill or stop with the same fencing token took down.
 #
 # Its own exit codes:
 #
-#   0 started, or already running   21 its owner refuses the start   22 its state cannot be told
+#   0 started, or already running   21 its owner refuses the start   22 its state is unknown
 #   24 neither the member nor its owner was found   25 it has no owner that could start it   26 an operator has stopped it
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
 if [ -z "${SSM_Fence+x}" ]; then export SSM_Fence="{{Fence}}"; fi
 if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi

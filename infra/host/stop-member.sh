@@ -1,12 +1,12 @@
-# Stops the cluster member on this host in good order and proves it. Run by the SSM agent as root, behind the scripts that
-# stop-member.yml lists. It kills no process: when the time passes it says so, and Quorate decides what follows.
+# Stops the member on this host gracefully and verifies it. Run by the SSM agent as root, after the scripts that stop-member.yml
+# lists. It kills no process: it reports a timeout, and Quorate decides what follows.
 #
 # Its own exit codes:
 #
-#   0 stopped, or already gone   20 still there when the time had passed   21 its owner refuses the stop
+#   0 stopped, or already gone   20 still running at the timeout   21 its owner refuses the stop
 #   22 cannot see which process listens   24 neither the member nor its owner was found
 
-# Agents before 3.3.2746 know no environment variables and put the values into the text instead.
+# SSM agents before 3.3.2746 substitute parameters into the text instead of the environment.
 if [ -z "${SSM_InstanceId+x}" ]; then export SSM_InstanceId="{{InstanceId}}"; fi
 if [ -z "${SSM_Fence+x}" ]; then export SSM_Fence="{{Fence}}"; fi
 if [ -z "${SSM_NotAfter+x}" ]; then export SSM_NotAfter="{{NotAfter}}"; fi
@@ -25,7 +25,7 @@ seconds_since() { # ms
   echo "$((tenths / 10)).$((tenths % 10))"
 }
 
-# Until none of the processes is left, and nothing listens on the port.
+# Waits until no process is left and nothing listens on the port.
 wait_for_end() {
   while :; do
     left=
@@ -56,7 +56,7 @@ if [ -z "$pids" ]; then
   finish 0 "already gone: $(owner name) does not run and nothing listens on port $SSM_Port, fence $fence$caveat"
 fi
 if [ "$asked" = no ]; then finish 21 "failed: $(owner name) could not be asked to stop, fence $fence"; fi
-# A kill that comes meanwhile must not wait for this.
+# A concurrent kill must not wait for this stop.
 exec 9>&-
 if ! wait_for_end; then
   finish 20 "failed: pid $(echo $left $listening | tr ' ' '\n' | sort -un | xargs) is still there after $(seconds_since "$began_ms") s, fence $fence"

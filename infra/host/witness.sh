@@ -1,5 +1,5 @@
-# For a kill with IfSilentAt: the host waits until that time, and agrees only if the member is silent on its own host and does no work.
-# In doubt it spares the member, and the usual tolerance applies. Process state T counts neither way.
+# For a kill with IfSilentAt: the host waits until that time, and kills only if the member is unresponsive locally and idle. In
+# doubt it spares the member, and the usual tolerance applies. Process state T counts neither way.
 
 # The member is watched for at least this long, also when the command arrives late.
 watch_ms=400
@@ -10,7 +10,7 @@ spare() {
   finish 27 "spared: $1"
 }
 
-# Every version of Hazelcast rejects these bytes at once, with or without REST or TLS. Any byte and a closed connection are answers.
+# Every Hazelcast version rejects these bytes at once, with or without REST or TLS. Any byte or a close counts as a response.
 # The probe stays open until the signal, and reports on file descriptor 7.
 begin_probe() {
   local address
@@ -87,7 +87,7 @@ witness() {
   [ -n "$told" ] || spare 'it has ended'
   [ "$(owner state)" = running ] || spare "$(owner name) is being stopped, or its state cannot be told"
   require_silence_until 0
-  # A thread dump would make the JVM busy, so only what can be read from outside is kept.
+  # A thread dump would make the JVM busy, so evidence is read only from outside.
   is_passive=yes capture_within
   [ "$at_ms" -ge "$((probed_at_ms + watch_ms))" ] || at_ms=$((probed_at_ms + watch_ms))
   require_silence_until "$((at_ms - watch_ms))"

@@ -1,12 +1,16 @@
 /**
- * Alarms for each fleet, on the metrics that report-metrics.ts sends, and for the probers. They notify people; no decision depends on them.
- * CommonJS, because that is what the Serverless Framework loads.
+ * Alarms for each fleet, on the metrics that report-metrics.ts sends, and for the probers. They notify operators; no
+ * decision depends on them.
  */
+/** @import { AlarmProperties, Fleet, LogicalIdOf, StackContext, TemplateResource, TemplateResources } from './types.d.ts' */
 
-/** What is sent only when there is something to send is all right when it is missing. */
+/** For metrics that are sent only when there is something to report. */
 const FINE_WHEN_MISSING = 'notBreaching';
 
-/** Three beats in a row are missing. */
+/**
+ * Fires when three consecutive heartbeats are missing.
+ * @param {string} name the fleet's name
+ */
 const silentOf = (name) => ({
   AlarmDescription: `critical: Quorate is not running for fleet ${name}. docs/runbook.md, "silent"`,
   MetricName: 'Heartbeat',
@@ -20,9 +24,10 @@ const silentOf = (name) => ({
   WarmUpConfiguration: { WarmUpPeriodDurationInMinutes: 15 },
 });
 
+/** @param {string} name the fleet's name */
 const alarmsOf = (name) => ({
   silent: silentOf(name),
-  /** For two beats not one tick could see and judge. Now and then a minute has no beat, because it came a second late. */
+  /** No evaluation succeeded for two heartbeats. A late heartbeat can leave a minute without a data point. */
   blind: {
     AlarmDescription: `critical: Quorate cannot evaluate fleet ${name} or store its state, and takes no action. docs/runbook.md, "blind"`,
     MetricName: 'Heartbeat',
@@ -34,7 +39,7 @@ const alarmsOf = (name) => ({
     DatapointsToAlarm: 2,
     TreatMissingData: FINE_WHEN_MISSING,
   },
-  /** For ten minutes: twice the slowest honest boot (policy.ts, startupGraceMs), so that a replacement should be there. */
+  /** Ten minutes is twice the slowest normal boot (policy.ts, startupGraceMs): enough for a replacement. */
   'quorum-at-risk': {
     AlarmDescription: `Fleet ${name} has been one failure away from losing quorum for 8 minutes. docs/runbook.md, "quorum at risk"`,
     MetricName: 'QuorumAtRisk',
@@ -46,7 +51,7 @@ const alarmsOf = (name) => ({
     DatapointsToAlarm: 8,
     TreatMissingData: FINE_WHEN_MISSING,
   },
-  /** The metric is sent once that has lasted (diagnosis/request-failures.ts). */
+  /** The metric is sent only after the failures have persisted (diagnosis/request-failures.ts). */
   'users-fail': {
     AlarmDescription: `Requests to fleet ${name} are failing, but all members are healthy. docs/runbook.md, "users fail"`,
     MetricName: 'UsersFailing',
@@ -60,8 +65,10 @@ const alarmsOf = (name) => ({
 });
 
 /**
- * A fleet that is looked at once a minute sends a heart-beat every five (reporter.ts). One alarm says that it is missing or
- * that nothing could be seen; of the rest people hear by events. Each alarm more would be a tenth of what such a fleet costs.
+ * A fleet in low-cost mode is probed once a minute and sends a heartbeat every five (reporter.ts). One alarm covers
+ * both a missing heartbeat and failed evaluations; events report the rest. Each further alarm would add a tenth to the
+ * fleet's cost.
+ * @param {string} name the fleet's name
  */
 const frugalAlarmsOf = (name) => ({
   silent: {
@@ -73,8 +80,9 @@ const frugalAlarmsOf = (name) => ({
 });
 
 /**
- * Probers are invoked synchronously, so their errors do not reach the dead-letter queue. With one broken prober Quorate still sees, but
- * needs a second witness for every act.
+ * Probers are invoked synchronously, so their errors do not reach the dead-letter queue. With one broken prober Quorate
+ * still monitors the fleet, but every action needs confirmation by a second source.
+ * @type {(zone: string) => AlarmProperties}
  */
 const proberAlarmOf = (zone) => ({
   AlarmDescription: `The prober in zone ${zone} fails. docs/runbook.md, "prober"`,
@@ -83,19 +91,30 @@ const proberAlarmOf = (zone) => ({
   Dimensions: [{ Name: 'FunctionName', Value: { Ref: `ProbeDash${zone}LambdaFunction` } }],
   Statistic: 'Sum',
   ComparisonOperator: 'GreaterThanOrEqualToThreshold',
-  // A single one is a deployment, or a host of Lambda's that was lost.
+  // A single error can come from a deployment, or from the loss of a Lambda host.
   Threshold: 3,
   Period: 300,
   EvaluationPeriods: 1,
   TreatMissingData: FINE_WHEN_MISSING,
 });
 
+/**
+ * Whether the fleet is in low-cost mode.
+ * @type {(fleet: Fleet) => boolean}
+ */
 const isFrugal = ({ policy }) => policy.tickEveryMs >= 60_000;
 
-/** `quorum-at-risk` -> `QuorumAtRisk`. */
+/**
+ * `quorum-at-risk` -> `QuorumAtRisk`.
+ * @type {(text: string) => string}
+ */
 const pascal = (text) => text.replaceAll(/(^|-)([a-z])/g, (_, _dash, letter) => letter.toUpperCase());
 
-/** The rules in webhooks.cjs select alarms by the start of their description. A name's prefix would also match the stage `prod-2`. */
+/**
+ * The rules in webhooks.cjs select alarms by the start of their description. A name's prefix would also match the stage
+ * `prod-2`.
+ * @type {(stack: string, name: string, properties: AlarmProperties) => TemplateResource<AlarmProperties>}
+ */
 const told = (stack, name, properties) => ({
   Type: 'AWS::CloudWatch::Alarm',
   Properties: {
@@ -107,11 +126,7 @@ const told = (stack, name, properties) => ({
   },
 });
 
-/**
- * @param idOf logical id of something of a fleet
- * @param stack what the names of the deployed parts begin with
- * @returns resources of all fleets by logical id
- */
+/** @type {(context: StackContext & { idOf: LogicalIdOf }) => TemplateResources<AlarmProperties>} */
 const fleetAlarms = ({ fleets, idOf, stack }) =>
   Object.fromEntries(
     fleets.flatMap((fleet) => {
@@ -132,7 +147,10 @@ const fleetAlarms = ({ fleets, idOf, stack }) =>
     }),
   );
 
-/** Worth their price where a fleet is watched. */
+/**
+ * The prober alarms are not worth their cost if every fleet is in low-cost mode.
+ * @type {(context: StackContext) => TemplateResources<AlarmProperties>}
+ */
 const proberAlarms = ({ fleets, stack }) =>
   fleets.every(isFrugal)
     ? {}

@@ -1,6 +1,6 @@
-# The alarm of the deployment as a whole; those of fleets and probers come from infra/stack/alarms.cjs.
+# The alarm for the deployment as a whole. The alarms for fleets and probers are in infra/stack/alarms.cjs.
 Resources:
-  # An invocation that failed, a tick that could not be delivered, an event that grew too old. Who has read them empties it.
+  # Fires on a failed invocation, an undelivered tick or an expired event. Purge the queue after reading its messages.
   UndeliveredAlarm:
     Type: AWS::CloudWatch::Alarm
     Properties:
@@ -17,8 +17,8 @@ Resources:
       TreatMissingData: notBreaching
       AlarmActions: [!Ref PeopleTopic]
       OKActions: [!Ref PeopleTopic]
-  # A mail that could not be published raises the alarm above, which needs neither the state machine nor its role. An alarm of its own
-  # would add a tenth to the cost of a frugal fleet.
+  # A failed email raises the alarm above, which needs neither the state machine nor its role. A separate alarm would
+  # add a tenth to the cost of a fleet in low-cost mode.
   MailFailedRule:
     Type: AWS::Events::Rule
     Properties:

@@ -2,16 +2,18 @@
  * IAM cannot look into a request, but it can allow one alias of a function. Through this alias the functions that change
  * something answer only checks (src/wiring/middleware.ts), so the doctor, query and scheduler roles cannot cause an action.
  */
+/** @import { TemplateResources, TemplateString } from './types.d.ts' */
 
 /** The same name is in src/config/checks-alias.ts. */
 const NAME = 'checks';
 
-/** @param name as the function's logical id begins, such as `Command` */
+/** @param {string} name the prefix of the function's logical id, such as `Command` */
 const aliasIdOf = (name) => `${name}ChecksAlias`;
 
+/** @type {(name: string) => TemplateString} */
 const aliasArnOf = (name) => ({ Ref: aliasIdOf(name) });
 
-/** @returns resources by logical id */
+/** @type {(names: readonly string[]) => TemplateResources} */
 const aliasesOf = (names) =>
   Object.fromEntries(
     names.map((name) => [

@@ -1,16 +1,22 @@
-/** One dashboard: each fleet's story in three rows. CommonJS, because that is what the Serverless Framework loads. */
+/** The CloudWatch dashboard, with three rows for each fleet: alarms, graphs and logs. */
+/** @import { StackContext, TemplateResources, TemplateString } from './types.d.ts' */
 
-/** Of CloudWatch's grid. */
+/** The number of columns in CloudWatch's grid. */
 const WIDTH = 24;
 
+/** @type {(fleet: string, name: string, options?: object) => unknown[]} */
 const metric = (fleet, name, options = {}) => ['Quorate', name, 'Fleet', fleet, options];
 
-/** What is not sent is zero. */
+/**
+ * Plots missing data points as zero.
+ * @type {(fleet: string, name: string, id: string, options?: object) => unknown[][]}
+ */
 const orZero = (fleet, name, id, options = {}) => [
   metric(fleet, name, { id, visible: false, ...options }),
   [{ expression: `FILL(${id}, 0)`, label: name, id: `${id}0` }],
 ];
 
+/** @type {(title: string, metrics: unknown[][], more?: object) => object} */
 const graph = (title, metrics, more = {}) => ({
   type: 'metric',
   width: WIDTH / 4,
@@ -26,6 +32,7 @@ const graph = (title, metrics, more = {}) => ({
   },
 });
 
+/** @type {(name: string, sources: { alarms: readonly string[]; logGroup: string }) => object[]} */
 const widgetsOf = (name, { alarms, logGroup }) => [
   { type: 'text', width: WIDTH, height: 1, properties: { markdown: `## ${name}` } },
   { type: 'alarm', width: WIDTH, height: 2, properties: { title: 'Alarms', alarms } },
@@ -66,9 +73,8 @@ const widgetsOf = (name, { alarms, logGroup }) => [
 ];
 
 /**
- * @param alarmIdsOf logical ids of a fleet's alarms
- * @param stack what the names of the deployed parts begin with
- * @returns the resource by logical id
+ * `alarmIdsOf` returns the logical ids of a fleet's alarms.
+ * @type {(context: StackContext & { alarmIdsOf: (fleetName: string) => string[] }) => TemplateResources}
  */
 module.exports = ({ fleets, alarmIdsOf, stack }) => {
   const alarmIds = fleets.flatMap(({ name }) => alarmIdsOf(name));
@@ -79,10 +85,10 @@ module.exports = ({ fleets, alarmIdsOf, stack }) => {
     }),
   );
   const text = JSON.stringify({ widgets });
-  // CloudFormation puts in what only it knows: the pieces between are plain text.
+  // CloudFormation fills in the region and the alarm ARNs; the pieces between them are plain text.
   const known = new Map([
-    ['$REGION', { Ref: 'AWS::Region' }],
-    ...alarmIds.map((id) => [`$${id}`, { 'Fn::GetAtt': [id, 'Arn'] }]),
+    /** @type {[string, TemplateString]} */ (['$REGION', { Ref: 'AWS::Region' }]),
+    ...alarmIds.map((id) => /** @type {const} */ ([`$${id}`, { 'Fn::GetAtt': [id, 'Arn'] }])),
   ]);
   const pieces = text.split(/(\$[A-Z]\w*)/).map((piece) => known.get(piece) ?? piece);
   return {

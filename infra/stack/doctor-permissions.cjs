@@ -1,23 +1,29 @@
 /**
- * What doctor needs to compare the stack with its template (src/doctor/aws/resource-kinds.ts). The statements only read, and
- * name patterns: the doctor's role cannot refer to schedules that depend on its function, and a list of every ARN would exceed IAM's limit.
+ * The IAM permissions that doctor needs to compare the stack with its template (src/doctor/aws/resource-kinds.ts). The
+ * statements are read-only and use name patterns: the doctor's role cannot refer to schedules that depend on its
+ * function, and a list of every ARN would exceed IAM's limit.
  */
+/** @import { CompiledResources, InlinePolicy, PolicyStatement, TemplateString } from './types.d.ts' */
 
 /** CloudFormation shortens the stack's name in the names that it generates (src/deploy/deployer-policy.ts). */
 const KEPT_CHARS = 23;
 
+/** @type {(service: string, rest: string) => TemplateString} */
 const arnOf = (service, rest) => ({
   'Fn::Sub': `arn:\${AWS::Partition}:${service}:\${AWS::Region}:\${AWS::AccountId}:${rest}`,
 });
 
+/**
+ * @type {(Sid: string, Action: PolicyStatement['Action'], Resource: PolicyStatement['Resource']) => PolicyStatement}
+ */
 const allow = (Sid, Action, Resource) => ({ Sid, Effect: 'Allow', Action, Resource });
 
-/** @param resources of the finished template */
+/** @type {(resources: CompiledResources) => InlinePolicy} */
 module.exports = (resources) => {
   const stack = resources.Bus.Properties.Name;
   const generated = [`\${AWS::StackName}-*`, ...(stack.length > KEPT_CHARS ? [`${stack.slice(0, KEPT_CHARS)}*`] : [])];
   const connections = Object.keys(resources)
-    .filter((id) => resources[id].Type === 'AWS::Events::Connection')
+    .filter((id) => resources[id]?.Type === 'AWS::Events::Connection')
     .map((id) => arnOf('events', `connection/\${${id}}*`));
   const rules = [`${stack}/*`, ...generated].map((name) => arnOf('events', `rule/${name}`));
   const schedules = generated.map((name) => arnOf('scheduler', `schedule/default/${name}`));

@@ -1,7 +1,10 @@
 /**
- * Adds what `deploy:` of the fleets file asks the stack for: the probers' security group with its ingress rules, email subscriptions, a
- * permissions boundary, and a trial without reserved concurrency. It is a plugin that changes the finished template, so that no new role or function can be forgotten.
+ * Applies the `deploy:` settings of the fleets file: the probers' security group with its ingress rules, email
+ * subscriptions, a permissions boundary, and a trial without reserved concurrency. This plugin changes the finished
+ * template, so that no new role or function can be missed.
  */
+/** @import { BuiltFleets, CompiledResources, IngressRule, PropertiesByType, Serverless } from './types.d.ts' */
+/** @import { TemplateResource, TemplateResources } from './types.d.ts' */
 const { createHash } = require('node:crypto');
 const doctorReads = require('./doctor-permissions.cjs');
 const { isFrugal } = require('./alarms.cjs');
@@ -10,9 +13,21 @@ const { readBuilt } = require('./preflight.cjs');
 const GROUP = 'ProbersSecurityGroup';
 const GROUP_ID = { 'Fn::GetAtt': [GROUP, 'GroupId'] };
 
-const ofType = (resources, type) => Object.values(resources).filter(({ Type }) => Type === type);
+/**
+ * @template {keyof PropertiesByType} Type
+ * @param {TemplateResources} resources
+ * @param {Type} type
+ */
+const ofType = (resources, type) =>
+  Object.values(resources).filter(
+    /** @returns {resource is TemplateResource<PropertiesByType[Type]>} */
+    (resource) => resource.Type === type,
+  );
 
-/** The logical id follows from the rule's content, so that a changed rule is created before the old one is deleted. */
+/**
+ * The logical id follows from the rule's content, so that a changed rule is created before the old one is deleted.
+ * @type {(rule: IngressRule) => [string, TemplateResource]}
+ */
 const ingressOf = ({ group, fromPort, toPort }) => [
   `Ingress${group.replace('sg-', '')}From${fromPort}To${toPort}`,
   {
@@ -28,6 +43,7 @@ const ingressOf = ({ group, fromPort, toPort }) => [
   },
 ];
 
+/** @type {(resources: TemplateResources, vpc: string, ingress: readonly IngressRule[]) => void} */
 const addSecurityGroup = (resources, vpc, ingress) => {
   const rules = Object.fromEntries(ingress.map(ingressOf));
   // The group admits nothing, and keeps EC2's default egress rule.
@@ -41,6 +57,7 @@ const addSecurityGroup = (resources, vpc, ingress) => {
   }
 };
 
+/** @type {(address: string) => [string, TemplateResource]} */
 const subscriptionOf = (address) => [
   `Email${createHash('sha256').update(address).digest('hex').slice(0, 12)}`,
   {
@@ -49,7 +66,10 @@ const subscriptionOf = (address) => [
   },
 ];
 
-/** IAM cannot limit this permission to the load balancer's metrics, so a stack has it only if a fleet reads them. */
+/**
+ * IAM cannot limit this permission to the load balancer's metrics, so a stack has it only if a fleet reads them.
+ * @type {(resources: TemplateResources) => void}
+ */
 const removeMetricReads = (resources) => {
   const policies = ofType(resources, 'AWS::IAM::Role').flatMap((role) => role.Properties.Policies);
   for (const { PolicyDocument: document } of policies) {
@@ -57,7 +77,8 @@ const removeMetricReads = (resources) => {
   }
 };
 
-const addPlumbing = (resources, { fleets = [], deploy = {}, ingress = [] }) => {
+/** @type {(resources: CompiledResources, built: Partial<BuiltFleets>) => void} */
+const applyDeploySettings = (resources, { fleets = [], deploy = {}, ingress = [] }) => {
   if (!fleets.some((each) => each.balancerMetrics ?? !isFrugal(each))) removeMetricReads(resources);
   const { vpc, email = [], permissionsBoundary, reserveConcurrency = true } = deploy;
   for (const each of reserveConcurrency ? [] : ofType(resources, 'AWS::Lambda::Function')) {
@@ -74,10 +95,11 @@ const addPlumbing = (resources, { fleets = [], deploy = {}, ingress = [] }) => {
 
 // oxlint-disable-next-line typescript/no-extraneous-class -- Serverless requires a plugin to be a class.
 module.exports = class {
+  /** @param {Serverless} serverless */
   constructor({ service }) {
     this.hooks = {
       'after:aws:package:finalize:mergeCustomProviderResources': () =>
-        addPlumbing(service.provider.compiledCloudFormationTemplate.Resources, readBuilt() ?? {}),
+        applyDeploySettings(service.provider.compiledCloudFormationTemplate.Resources, readBuilt() ?? {}),
     };
   }
 };

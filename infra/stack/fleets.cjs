@@ -1,7 +1,9 @@
 /**
- * What the template takes from the fleets file, by way of dist/fleets.json: so that schedules and rights are those of
- * the fleets in the bundles. CommonJS, because that is what the Serverless Framework loads.
+ * The template values that depend on the fleets file. They come from dist/fleets.json, so that schedules and IAM
+ * permissions match the fleets in the bundles. The files in this folder are CommonJS, because the Serverless Framework
+ * loads that format.
  */
+/** @import { BuiltOrEmpty, Fleet, LogicalIdOf, TemplateResource, TemplateString } from './types.d.ts' */
 const announcing = require('./webhooks.cjs');
 const { fleetAlarms, isFrugal, proberAlarms } = require('./alarms.cjs');
 const { aliasArnOf, aliasesOf } = require('./checks-alias.cjs');
@@ -12,11 +14,16 @@ const { courierName, couriers, sideResources } = require('./standby.cjs');
 /** No tag has this value: parentheses are not allowed in a fleet's name. */
 const NO_FLEET = '(no fleet acts)';
 
-/** A letter first, then letters and digits, and different for different fleets. */
+/**
+ * A logical id starts with a letter, is alphanumeric, and must differ between fleets.
+ * @type {LogicalIdOf}
+ */
 const logicalIdOf = (what, name) => `${what}${name.charAt(0).toUpperCase()}${name.slice(1).replaceAll('-', 'Dash')}`;
 
+/** @type {(id: string) => TemplateString} */
 const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 
+/** @type {(fleet: Fleet) => TemplateResource} */
 const scheduleOf = ({ name, policy }) => ({
   Type: 'AWS::Scheduler::Schedule',
   // `deploy --dry-run` reads the deployed modes from here and from the description (src/deploy/stack-changes.ts).
@@ -31,7 +38,7 @@ const scheduleOf = ({ name, policy }) => ({
       Arn: arnOf('ScheduleLambdaFunction'),
       RoleArn: arnOf('SchedulerRole'),
       Input: JSON.stringify({ fleet: name, scheduledAt: '<aws.scheduler.scheduled-time>' }),
-      // The scheduler's own habit is 185 tries in 24 hours: a storm of stale ticks after an outage.
+      // The default of 185 retries in 24 hours would deliver a flood of stale ticks after an outage.
       RetryPolicy: { MaximumRetryAttempts: 0, MaximumEventAgeInSeconds: 60 },
       DeadLetterConfig: { Arn: arnOf('DeadLetters') },
     },
@@ -39,9 +46,10 @@ const scheduleOf = ({ name, policy }) => ({
 });
 
 /**
- * Lambda takes away what a function needs when nobody has called it for weeks, and the first calls after that fail, for 40 to 106 s as
- * people saw (github.com/aws-solutions-library-samples/accelerated-intelligent-document-processing-on-aws, issue 801). These are called
- * in an emergency only.
+ * A daily call for a function that is otherwise called only in an emergency. Lambda reclaims the resources of a
+ * function that is idle for weeks, and calls then fail for a reported 40 to 106 s
+ * (github.com/aws-solutions-library-samples/accelerated-intelligent-document-processing-on-aws, issue 801).
+ * @type {(Arn: TemplateString) => TemplateResource}
  */
 const awakeOf = (Arn) => ({
   Type: 'AWS::Scheduler::Schedule',
@@ -53,16 +61,22 @@ const awakeOf = (Arn) => ({
     Target: {
       Arn,
       RoleArn: arnOf('SchedulerRole'),
-      // No request that any of them knows: it is refused, and this is in the log beside it. The doctor function runs its checks and the audit then.
+      // The functions reject this request and log its text. The doctor function runs its checks and the audit instead.
       Input: JSON.stringify({ awake: 'once a day, so that Lambda keeps this function ready' }),
     },
   },
 });
 
-/** The functions that are seldom called and can change something. */
+/**
+ * The functions that are seldom called and can change something.
+ * @type {(fleets: readonly Fleet[]) => string[]}
+ */
 const guarded = (fleets) => ['Alarm', 'Command', 'Pause', 'Doctor', ...(courierName(fleets) === '' ? [] : ['Courier'])];
 
-/** The functions that are seldom called, each with the ARN that the scheduler may invoke. */
+/**
+ * The functions that are seldom called, each with the ARN that the scheduler may invoke.
+ * @type {(fleets: readonly Fleet[]) => { name: string; arn: TemplateString }[]}
+ */
 const seldom = (fleets) => [
   { name: 'Query', arn: arnOf('QueryLambdaFunction') },
   ...guarded(fleets).map((name) => ({ name, arn: aliasArnOf(name) })),
@@ -71,8 +85,9 @@ const seldom = (fleets) => [
 const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
 
 /**
- * `aws sts get-caller-identity` prints a session's ARN, but `aws:PrincipalArn` is the role's. The session's ARN omits the role's
- * path, so any path matches; role names are unique in an account.
+ * `aws sts get-caller-identity` prints a session's ARN, but `aws:PrincipalArn` is the role's. The session's ARN omits
+ * the role's path, so any path matches; role names are unique in an account.
+ * @type {(arn: string) => string[]}
  */
 const principalsOf = (arn) => {
   const [, partition, account, role] = /^arn:([^:]+):sts::(\d+):assumed-role\/([^/]+)/.exec(arn) ?? [];
@@ -80,7 +95,11 @@ const principalsOf = (arn) => {
   return [role, `*/${role}`].map((name) => `arn:${partition}:iam::${account}:role/${name}`);
 };
 
-/** Who may tell on the bus: the functions that watch, and roles that run `quorate watch`, by the fleets file or with commas between them. */
+/**
+ * The principals that may publish to the event bus: the functions' roles, and roles that run `quorate watch`.
+ * @param {readonly string[]} known ARNs from the fleets file
+ * @param {string} others comma-separated ARNs from the `watchers` parameter
+ */
 const watchersOf = (known, others) => [
   ...ROLES.map(arnOf),
   ...[...known, ...others.split(',')]
@@ -89,7 +108,9 @@ const watchersOf = (known, others) => [
     .flatMap(principalsOf),
 ];
 
+/** @param {{ resolveVariable: (name: string) => Promise<string> }} serverless */
 module.exports = async ({ resolveVariable }) => {
+  /** @type {BuiltOrEmpty} */
   const { fleets, deploy = {} } = readBuilt() ?? { fleets: [] };
   const stack = `${await resolveVariable('self:service')}-${await resolveVariable('sls:stage')}`;
   const alarms = fleetAlarms({ fleets, idOf: logicalIdOf, stack });
@@ -102,7 +123,7 @@ module.exports = async ({ resolveVariable }) => {
       ...fleets.map((fleet) => [logicalIdOf('Schedule', fleet.name), scheduleOf(fleet)]),
       ...seldom(fleets).map(({ name, arn }) => [`Awake${name}LambdaFunction`, awakeOf(arn)]),
     ]),
-    /** What the schedules may call. */
+    /** The ARNs that the schedules may invoke. */
     scheduled: [arnOf('ScheduleLambdaFunction'), ...seldom(fleets).map(({ arn }) => arn)],
     aliases: aliasesOf(guarded(fleets)),
     alarms: { ...alarms, ...proberAlarms({ fleets, stack }) },
@@ -110,23 +131,25 @@ module.exports = async ({ resolveVariable }) => {
       ? dashboardOf({
           fleets: watched,
           stack,
-          alarmIdsOf: (name) => Object.keys(alarms).filter((id) => alarms[id].Properties.Dimensions[0].Value === name),
+          alarmIdsOf: (name) =>
+            Object.keys(alarms).filter((id) => alarms[id]?.Properties.Dimensions[0]?.Value === name),
         })
       : {},
     /**
-     * How many at once, at most. A fleet's watcher lives for 150 s and one begins each minute: three are all there can
-     * ever be, so a fourth is a mistake. A round of probes is asked for once a second, and each ends within its
-     * deadlines: five a fleet are a prober that hardly keeps up, and two are for people's questions. In a move both sides
-     * are looked at; the largest fleet takes four on each.
+     * Reserved concurrency. A fleet's controller runs for up to 150 s and one starts each minute, so at most three
+     * overlap. A probe round starts once a second and ends within its deadlines: five per fleet cover a prober that
+     * barely keeps up, and two more serve operators' queries. A failover probes both groups, and the largest fleet
+     * needs four for each.
      *
-     * It is also a reservation: whatever else the account runs cannot take these away. It is no lock; that is the lease.
+     * Other functions in the account cannot use this capacity. The limit is not a lock; the lease is.
      */
     concurrency: {
       schedule: 3 * fleets.length,
       probe: fleets.reduce((sum, { standby }) => sum + (standby === null ? 5 : 8), 2),
-      // One that watches and one that finds it watching; any alarm of the account may wake it, so it has a ceiling too.
+      // One invocation runs the loop and another finds it running. Any alarm in the account may invoke the function, so
+      // it needs a limit too.
       alarm: 2 * fleets.length,
-      // Two people at once; a third one has to repeat the command.
+      // Two operators at once; a third has to repeat the command.
       people: 2,
       // Doctor warns of a stack whose reservations finalize-template.cjs has removed.
       kind: deploy.reserveConcurrency === false ? 'shared' : 'reserved',
@@ -145,9 +168,9 @@ module.exports = async ({ resolveVariable }) => {
     }),
     courierName: courierName(fleets),
     watchers: watchersOf(deploy.watchers ?? [], await resolveVariable('param:watchers')),
-    /** Whose hosts may be read. */
+    /** The fleets whose hosts may be read. */
     known: fleets.length > 0 ? fleets.map(({ name }) => name) : [NO_FLEET],
-    /** Fleets in shadow are not only not acted on: there is no right to. */
+    /** The fleets in act mode. IAM permits no action on a fleet in shadow mode. */
     acting: acting.length > 0 ? acting : [NO_FLEET],
     outputs: {
       PeopleTopic: {

@@ -1,12 +1,12 @@
-# How people and machines hear of it.
+# The event bus, and the notification channels for operators and programs.
 Resources:
   Bus:
     Type: AWS::Events::EventBus
     Properties:
       Name: ${self:service}-${sls:stage}
       Description: What Quorate saw and did, source quorate
-  # The right to write here is enough to report failovers that never happened. Within an account any role with
-  # events:PutEvents could; a Deny goes above that.
+  # Permission to publish here is enough to report a failover that never happened. Any role in the account with
+  # events:PutEvents could do so; an explicit Deny overrides that.
   BusPolicy:
     Type: AWS::Events::EventBusPolicy
     Properties:
@@ -18,7 +18,7 @@ Resources:
         Action: events:PutEvents
         Resource: !GetAtt Bus.Arn
         Condition: { ArnNotEquals: { aws:PrincipalArn: '${file(infra/stack/fleets.cjs):watchers}' } }
-  # Subscribe an address, a chat or a pager: aws sns subscribe --topic-arn (output PeopleTopic) ...
+  # To subscribe an email address, a chat or a pager: aws sns subscribe --topic-arn (output PeopleTopic) ...
   PeopleTopic:
     Type: AWS::SNS::Topic
     Properties:
@@ -30,7 +30,8 @@ Resources:
       PolicyDocument:
         Version: '2012-10-17'
         Statement:
-          # Within an account any role with sns:Publish could write to people: only the one that mails may, and alarms.
+          # Only the mail role and alarms may publish. Otherwise any role in the account with sns:Publish could notify
+          # operators.
           - Sid: NoPerson
             Effect: Deny
             Principal: { AWS: '*' }
@@ -58,7 +59,7 @@ Resources:
           Arn: !GetAtt Mail.Arn
           RoleArn: !GetAtt PeopleRole.Arn
           DeadLetterConfig: { Arn: !GetAtt DeadLetters.Arn }
-  # EventBridge itself would send mails without a subject, and each line in quotation marks.
+  # Formats emails. EventBridge alone would send them without a subject, and with each line in quotation marks.
   Mail:
     Type: AWS::StepFunctions::StateMachine
     Properties:
@@ -75,7 +76,7 @@ Resources:
               TopicArn: !Ref PeopleTopic
               Subject.$: $.detail.subject
               Message.$: $.detail.text
-            # For five minutes.
+            # Retries for five minutes.
             Retry: [{ ErrorEquals: [States.ALL], IntervalSeconds: 5, BackoffRate: 2, MaxAttempts: 6 }]
             End: true
   # Whole events as JSON, for programs: aws sns subscribe --topic-arn (output EventsTopic) ...
@@ -103,13 +104,13 @@ Resources:
     Properties:
       Description: Events for programs that subscribe to a topic
       EventBusName: !Ref Bus
-      # Conditions of single nodes are too frequent, and notifications for people have their own topic.
+      # Member condition events are too frequent, and notifications for operators have their own topic.
       EventPattern: { source: [quorate], detail-type: [{ anything-but: [NodeConditionChanged, Message] }] }
       Targets: [{ Id: events, Arn: !Ref EventsTopic, RoleArn: !GetAtt PeopleRole.Arn }]
-  # Invocations that failed, and ticks that the scheduler could not deliver. Empty when all is well.
+  # Failed invocations, and ticks that the scheduler could not deliver. The queue is normally empty.
   DeadLetters:
     Type: AWS::SQS::Queue
     Properties:
       SqsManagedSseEnabled: true
-      # SQS's longest: 14 days.
+      # The SQS maximum: 14 days.
       MessageRetentionPeriod: 1209600

@@ -1,39 +1,52 @@
 /**
- * Refuses to package or deploy what would go wrong, in one line: a plugin, because what fails while the Serverless Framework
- * resolves its variables is told once for each of them. CommonJS, because that is what it loads.
+ * Rejects a package or deploy command that would go wrong, with a one-line error. This is a plugin because the
+ * Serverless Framework repeats an error from variable resolution once for each variable.
  */
+/** @import { AccountLimit } from '@aws-sdk/client-lambda' */
+/** @import { BuiltFleets, BuiltOrEmpty, Fleet, Serverless, ServerlessFunction, ServerlessService } from './types.d.ts' */
 const { createHash } = require('node:crypto');
 const { existsSync, readFileSync } = require('node:fs');
-const { join, resolve } = require('node:path');
+const path = require('node:path');
 
-const SERVICE = resolve(__dirname, '../..');
-const BUILT = join(SERVICE, 'dist', 'fleets.json');
+const SERVICE = path.resolve(__dirname, '../..');
+const BUILT = path.join(SERVICE, 'dist', 'fleets.json');
 
-/** What the bundles were built for; `null`: nothing was built. */
+/**
+ * Reads the fleets that the bundles were built for; `null`: nothing was built.
+ * @type {() => BuiltFleets | null}
+ */
 const readBuilt = () => (existsSync(BUILT) ? JSON.parse(readFileSync(BUILT, 'utf8')) : null);
 
-/** Region and account of each ARN in the fleets file, whichever field it stands in. */
+/**
+ * The region and account of each ARN in any field of the fleets.
+ * @param {readonly Fleet[]} fleets
+ */
 const placesOf = (fleets) =>
   Array.from(JSON.stringify(fleets).matchAll(/"arn:[^:"]+:[^:"]+:([^:"]+):([^:"]+):/g), ([, region, account]) => ({
     region,
     account,
   }));
 
-const isAsBuilt = ({ source, path = source, sha256 }) => {
-  const file = resolve(SERVICE, path);
+/** @type {(built: BuiltFleets) => boolean} */
+const isAsBuilt = ({ source, path: builtFrom = source, sha256 }) => {
+  const file = path.resolve(SERVICE, builtFrom);
   return existsSync(file) && createHash('sha256').update(readFileSync(file)).digest('hex') === sha256;
 };
 
-/** China, GovCloud, the isolated and the sovereign regions: other names, other services. */
+/** China, GovCloud, and the isolated and sovereign regions, where names and available services differ. */
 const OTHER_PARTITION = /^(cn|us-gov|us-iso[a-z]*|eu-iso[a-z]*|eusc)-/;
 
+/** @type {Readonly<Record<string, string>>} */
 const PLACEHOLDERS = {
   subnetA: 'subnet-0000000a',
   subnetB: 'subnet-0000000b',
   securityGroup: 'sg-00000000',
 };
 
-/** What is wrong with deploying this, or `null`. */
+/**
+ * Returns why this build cannot be deployed, or `null`.
+ * @type {(built: BuiltFleets, service: ServerlessService) => string | null}
+ */
 const deployProblem = (built, { provider, custom }) => {
   const { source, fleets, deploy = {} } = built;
   if (source === 'fleets.example.yml') {
@@ -66,8 +79,12 @@ const deployProblem = (built, { provider, custom }) => {
     : `deploying needs your own subnets, and vpc or securityGroup: write them under deploy: in ${source} (or give ${missing.map((name) => `--param ${name}=...`).join(' ')})`;
 };
 
-/** Only when something is about to change are there credentials, whose account can be asked for. */
+/**
+ * Checks the account of the credentials, which are available only to commands that change the stack.
+ * @type {(serverless: Serverless) => Promise<string | null>}
+ */
 const accountProblem = async (serverless) => {
+  /** @type {BuiltOrEmpty} */
   const { source, fleets, deploy = {} } = readBuilt() ?? { fleets: [] };
   const meant = deploy.account ?? placesOf(fleets)[0]?.account;
   if (meant === undefined) return null;
@@ -77,7 +94,10 @@ const accountProblem = async (serverless) => {
     : `${source} is for account ${meant}, and these credentials are of ${account}: set AWS_PROFILE`;
 };
 
-/** What is wrong with a command before it begins, or `null`. */
+/**
+ * Returns why a command must not start, or `null`.
+ * @type {(command: string, service: ServerlessService) => string | null}
+ */
 const problemOf = (command, service) => {
   if (!['deploy', 'deployed', 'package'].includes(command)) return null;
   const built = readBuilt();
@@ -85,51 +105,66 @@ const problemOf = (command, service) => {
   return command === 'package' ? null : deployProblem(built, service);
 };
 
-/** What Lambda leaves to functions that reserve nothing. */
+/** The concurrency that Lambda keeps for functions without a reservation. */
 const UNRESERVED = 100;
 
 /**
- * Without this CloudFormation says so, in words of Lambda's, after minutes and a rollback: a new account may have 10.
+ * Checks the account's concurrency quota, which may be 10 in a new account. Otherwise CloudFormation reports Lambda's
+ * error only after minutes and a rollback.
  *
- * @param needed what the functions of this deployment reserve
- * @param held what they reserve already; `null`: that may not be read, and then the others' share is Lambda's to judge
+ * @param {number} needed the concurrency that this deployment's functions reserve
+ * @param {number | null} held their current reservations; `null`: unreadable, so Lambda checks other functions' share
+ * @param {AccountLimit} limits
  */
 const quotaProblem = (needed, held, { ConcurrentExecutions, UnreservedConcurrentExecutions }) => {
+  if (ConcurrentExecutions === undefined || UnreservedConcurrentExecutions === undefined) return null;
   const others = held === null ? 0 : Math.max(0, ConcurrentExecutions - UnreservedConcurrentExecutions - held);
   if (ConcurrentExecutions - others >= needed + UNRESERVED) return null;
   const taken = others === 0 ? '' : `, of which other functions reserve ${others}`;
   return `this needs ${needed + UNRESERVED} concurrent executions, and the account has ${ConcurrentExecutions}${taken}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions"), or for a trial set reserveConcurrency: false under deploy:`;
 };
 
+/** @type {(numbers: readonly number[]) => number} */
 const sum = (numbers) => numbers.reduce((all, each) => all + each, 0);
 
-/** `null` also for people who may not read the quota: then Lambda itself judges. */
+/**
+ * Also returns `null` if the caller may not read the quota, which Lambda then enforces during the deploy.
+ * @type {(serverless: Serverless) => Promise<string | null>}
+ */
 const findQuotaProblem = async (serverless) => {
   if (readBuilt()?.deploy?.reserveConcurrency === false) return null;
-  // The Serverless Framework's own SDK: this file may stand where there is none.
-  const { GetAccountSettingsCommand, GetFunctionConcurrencyCommand, LambdaClient } =
-    require.main.require('@aws-sdk/client-lambda');
+  // The SDK comes from the Serverless Framework, because none may be installed next to this file.
+  /** @type {typeof import('@aws-sdk/client-lambda')} */
+  const { GetAccountSettingsCommand, GetFunctionConcurrencyCommand, LambdaClient } = (require.main ?? module).require(
+    '@aws-sdk/client-lambda',
+  );
   const client = new LambdaClient(await serverless.getProvider('aws').getAwsSdkV3Config());
+  /** @type {(fn: ServerlessFunction) => Promise<number | null>} */
   const heldBy = async ({ name: FunctionName }) => {
     try {
-      const told = await client.send(new GetFunctionConcurrencyCommand({ FunctionName }));
-      return told.ReservedConcurrentExecutions ?? 0;
+      const response = await client.send(new GetFunctionConcurrencyCommand({ FunctionName }));
+      return response.ReservedConcurrentExecutions ?? 0;
     } catch (error) {
-      return error.name === 'ResourceNotFoundException' ? 0 : null;
+      return error instanceof Error && error.name === 'ResourceNotFoundException' ? 0 : null;
     }
   };
   const functions = Object.values(serverless.service.functions);
   const settings = await client.send(new GetAccountSettingsCommand({})).catch(() => null);
-  if (settings === null) return null;
+  if (settings?.AccountLimit === undefined) return null;
   const held = await Promise.all(functions.map(heldBy));
   const needed = sum(functions.map(({ reservedConcurrency = 0 }) => reservedConcurrency));
-  return quotaProblem(needed, held.includes(null) ? null : sum(held), settings.AccountLimit);
+  return quotaProblem(needed, held.every((each) => each !== null) ? sum(held) : null, settings.AccountLimit);
 };
 
-// oxlint-disable-next-line typescript/no-extraneous-class -- what Serverless takes for a plugin
+// oxlint-disable-next-line typescript/no-extraneous-class -- Serverless requires a plugin to be a class.
 module.exports = class {
+  static readBuilt = readBuilt;
+  static quotaProblem = quotaProblem;
+
+  /** @param {Serverless} serverless */
   constructor(serverless) {
-    // Its own kind of error is told without a stack.
+    // The Serverless Framework prints its own error class without a stack trace.
+    /** @param {string | null} problem */
     const refuse = (problem) => {
       if (problem !== null) throw new serverless.classes.Error(problem, 'QUORATE_REFUSED');
     };
@@ -139,7 +174,7 @@ module.exports = class {
       refuse(await findQuotaProblem(serverless));
     };
     this.hooks = {
-      initialize: () => refuse(problemOf(serverless.processedInput.commands[0], serverless.service)),
+      initialize: () => refuse(problemOf(serverless.processedInput.commands[0] ?? '', serverless.service)),
       'before:deploy:deploy': refuseDeploy,
       // A dry run refuses what the deploy would refuse.
       'before:deployed:save': refuseDeploy,
@@ -147,5 +182,3 @@ module.exports = class {
     };
   }
 };
-module.exports.readBuilt = readBuilt;
-module.exports.quotaProblem = quotaProblem;

@@ -2,11 +2,14 @@
  * The command `serverless deployed`, which only reads: it saves the deployed stack's template and tags for `quorate deploy --dry-run`.
  * It is a plugin because the Serverless Framework has the CloudFormation client, and resolves the stack's name and region.
  */
+/** @import { Serverless } from './types.d.ts' */
 const { writeFileSync } = require('node:fs');
-const { join } = require('node:path');
+const path = require('node:path');
 
+/** @param {Serverless} serverless */
 const saveDeployed = async (serverless) => {
-  const { CloudFormationClient, DescribeStacksCommand, GetTemplateCommand } = require.main.require(
+  /** @type {typeof import('@aws-sdk/client-cloudformation')} */
+  const { CloudFormationClient, DescribeStacksCommand, GetTemplateCommand } = (require.main ?? module).require(
     '@aws-sdk/client-cloudformation',
   );
   const provider = serverless.getProvider('aws');
@@ -15,19 +18,20 @@ const saveDeployed = async (serverless) => {
   const read = async () => {
     const { Stacks } = await client.send(new DescribeStacksCommand({ StackName }));
     const { TemplateBody } = await client.send(new GetTemplateCommand({ StackName }));
-    const tags = Object.fromEntries((Stacks[0].Tags ?? []).map(({ Key, Value }) => [Key, Value]));
+    const tags = Object.fromEntries((Stacks?.[0]?.Tags ?? []).map(({ Key, Value }) => [Key, Value]));
     return { template: TemplateBody, tags };
   };
-  const deployed = await read().catch((error) => {
+  const deployed = await read().catch((/** @type {Error} */ error) => {
     if (/does not exist/.test(error.message)) return null;
     throw new serverless.classes.Error(error.message, 'QUORATE_UNREAD');
   });
   const tags = { STAGE: provider.getStage(), ...serverless.service.provider.stackTags };
-  writeFileSync(join(serverless.serviceDir, 'deployed.json'), JSON.stringify({ deployed, tags }));
+  writeFileSync(path.join(serverless.serviceDir, 'deployed.json'), JSON.stringify({ deployed, tags }));
 };
 
 // oxlint-disable-next-line typescript/no-extraneous-class -- Serverless requires a plugin to be a class.
 module.exports = class {
+  /** @param {Serverless} serverless */
   constructor(serverless) {
     this.commands = {
       deployed: { usage: 'Save the deployed template', lifecycleEvents: ['save'] },

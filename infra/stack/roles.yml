@@ -1,5 +1,6 @@
-# Who may do what. Rights or reach, never both: the watcher acts and reaches no node, observers reach nodes and may do nothing.
-# What only fleets with a second side need is in standby.cjs. Each statement names the function that needs it. `*` stands only where AWS knows nothing narrower.
+# IAM roles. The controller has IAM permissions but no network access to members; the probers have the reverse.
+# Permissions for fleets with a standby group are in standby.cjs. Each statement names the code that needs it. `*` is
+# used only where AWS supports nothing narrower.
 Resources:
   ScheduleRole:
     Type: AWS::IAM::Role
@@ -9,25 +10,26 @@ Resources:
         Statement:
           - { Effect: Allow, Principal: { Service: lambda.amazonaws.com }, Action: sts:AssumeRole }
       Policies:
-        # Also of the alarm and the command, which run the same loop.
+        # The alarm and command functions run the same loop and share this policy.
         - &watch
           PolicyName: watch
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # Lambda itself: what log.ts prints.
+              # The Lambda service writes the output of log.ts.
               - Sid: Log
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: [!GetAtt ScheduleLogGroup.Arn, !GetAtt AlarmLogGroup.Arn, !GetAtt CommandLogGroup.Arn]
-              # dynamo-store.ts: load (GetItem); save, register, setPause (UpdateItem). replication-report.ts: the courier's item.
+              # dynamo-store.ts: load (GetItem); save, register, setPause (UpdateItem). replication-report.ts: the
+              # replication status item.
               - Sid: Remember
                 Effect: Allow
                 Action: [dynamodb:GetItem, dynamodb:UpdateItem]
                 Resource: !GetAtt StateTable.Arn
               # group.ts readGroup, other-actors.ts readRefreshes, inventory.ts createInventory, impairments.ts readImpairments,
               # target-health.ts readTargetHealth, balancer-addresses.ts readAddresses, agents.ts readAgents, deregistration-delay.ts.
-              # `*`: these reads have no resource level.
+              # `*`: these reads have no resource-level permissions.
               - &see
                 Sid: See
                 Effect: Allow
@@ -49,13 +51,13 @@ Resources:
                 Effect: Allow
                 Action: lambda:InvokeFunction
                 Resource: [!GetAtt ProbeDashaLambdaFunction.Arn, !GetAtt ProbeDashbLambdaFunction.Arn]
-              # registration.ts deregister, register: target groups with the tag of a fleet that acts.
+              # registration.ts deregister, register: target groups with the tag of a fleet in act mode.
               - Sid: Deregister
                 Effect: Allow
                 Action: [elasticloadbalancing:DeregisterTargets, elasticloadbalancing:RegisterTargets]
                 Resource: !Sub 'arn:${AWS::Partition}:elasticloadbalancing:${AWS::Region}:${AWS::AccountId}:targetgroup/*'
                 Condition: &tagged { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):acting}' } }
-              # host-commands.ts orderHosts, askHost: our own documents ...
+              # host-commands.ts orderHosts, askHost: Quorate's own documents ...
               - Sid: OrderDocument
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -71,13 +73,14 @@ Resources:
                 Action: ssm:SendCommand
                 Resource: !Sub 'arn:${AWS::Partition}:ec2:${AWS::Region}:${AWS::AccountId}:instance/*'
                 Condition: { StringEquals: { ssm:resourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):acting}' } }
-              # command-results.ts readCommandResults. `*`: no resource level.
+              # command-results.ts readCommandResults. `*`: no resource-level permissions.
               - &killOutcome
                 Sid: KillOutcome
                 Effect: Allow
                 Action: ssm:ListCommandInvocations
                 Resource: '*'
-              # command-output.ts createOutputReader: the evidence that a kill command printed. `*`: no resource level.
+              # command-output.ts createOutputReader: the evidence that a kill command printed. `*`: no resource-level
+              # permissions.
               - Sid: KillEvidence
                 Effect: Allow
                 Action: ssm:GetCommandInvocation
@@ -97,19 +100,19 @@ Resources:
                   - autoscaling:TerminateInstanceInAutoScalingGroup
                 Resource: !Sub 'arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/*'
                 Condition: *tagged
-              # group-actions.ts changeGroup: Auto Scaling's hasty checks are held still while a cluster forms, and let go again; their
-              # marks are taken back from members that work.
+              # group-actions.ts changeGroup: suspends Auto Scaling's health checks while a cluster forms, resumes them,
+              # and clears the unhealthy status of healthy members.
               - Sid: HoldStill
                 Effect: Allow
                 Action: [autoscaling:ResumeProcesses, autoscaling:SetInstanceHealth, autoscaling:SuspendProcesses]
                 Resource: !Sub 'arn:${AWS::Partition}:autoscaling:${AWS::Region}:${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/*'
                 Condition: *tagged
-              # resumer.ts: a schedule that resumes them if nothing else does, and no other schedule ...
+              # resumer.ts: only the fallback schedule that resumes the suspended processes ...
               - Sid: Schedule
                 Effect: Allow
                 Action: [scheduler:CreateSchedule, scheduler:DeleteSchedule, scheduler:UpdateSchedule]
                 Resource: !Sub 'arn:${AWS::Partition}:scheduler:${AWS::Region}:${AWS::AccountId}:schedule/default/${self:service}-${sls:stage}-resume-*'
-              # ... in the name of a role that can do just that.
+              # ... with a role that can do nothing else.
               - Sid: LetResume
                 Effect: Allow
                 Action: iam:PassRole
@@ -127,18 +130,19 @@ Resources:
                 Action: events:PutEvents
                 Resource: !GetAtt Bus.Arn
                 Condition: { StringEquals: { events:source: quorate } }
-              # reporter.ts: metrics. `*`: metrics have no resource level; the namespace bounds it.
+              # reporter.ts: metrics. `*`: no resource-level permissions; the namespace limits the statement.
               - Sid: Measure
                 Effect: Allow
                 Action: cloudwatch:PutMetricData
                 Resource: '*'
                 Condition: { StringEquals: { cloudwatch:namespace: Quorate } }
-              # balancer-metrics.ts. `*`: no resource level, and no key for the namespace. finalize-template.cjs removes it if no fleet reads them.
+              # balancer-metrics.ts. `*`: no resource-level permissions, and no condition key for the namespace.
+              # finalize-template.cjs removes the statement if no fleet reads these metrics.
               - Sid: ReadMetrics
                 Effect: Allow
                 Action: cloudwatch:GetMetricData
                 Resource: '*'
-              # Lambda itself: the on-failure destination.
+              # The Lambda service writes to the on-failure destination.
               - Sid: Fail
                 Effect: Allow
                 Action: sqs:SendMessage
@@ -153,7 +157,7 @@ Resources:
     Properties:
       AssumeRolePolicyDocument: *lambda
       Policies: [*watch]
-  # Questions: whatever is asked, nothing can be changed.
+  # The role of the query function, which cannot change anything.
   QueryRole:
     Type: AWS::IAM::Role
     Properties:
@@ -163,12 +167,12 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # Lambda itself: its errors.
+              # The Lambda service logs the function's errors.
               - Sid: Log
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt QueryLogGroup.Arn
-              # dynamo-store.ts: load alone.
+              # dynamo-store.ts: load only.
               - Sid: Recall
                 Effect: Allow
                 Action: dynamodb:GetItem
@@ -187,12 +191,12 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # Lambda itself: what log.ts prints.
+              # The Lambda service writes the output of log.ts.
               - Sid: Log
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: !GetAtt DoctorLogGroup.Arn
-              # dynamo-store.ts: the row, the history and the last result ...
+              # dynamo-store.ts: the fleet's state, the history and the last result ...
               - Sid: Recall
                 Effect: Allow
                 Action: dynamodb:GetItem
@@ -207,7 +211,8 @@ Resources:
               - *see
               - *ask
               - *killOutcome
-              # group-setup.ts, launch-history.ts, launch-template.ts, security-groups.ts, subnets.ts. `*`: these reads have no resource level.
+              # group-setup.ts, launch-history.ts, launch-template.ts, security-groups.ts, subnets.ts. `*`: no
+              # resource-level permissions.
               - Sid: SeeSetup
                 Effect: Allow
                 Action:
@@ -234,7 +239,7 @@ Resources:
                 Effect: Allow
                 Action: [lambda:GetFunctionConcurrency, lambda:GetFunctionConfiguration]
                 Resource: !Sub 'arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${self:service}-${sls:stage}-*'
-              # host-check.ts: the document that only reads ...
+              # host-check.ts: the read-only document ...
               - Sid: CheckDocument
                 Effect: Allow
                 Action: ssm:SendCommand
@@ -266,12 +271,14 @@ Resources:
                 Action: events:PutEvents
                 Resource: !GetAtt Bus.Arn
                 Condition: { StringEquals: { events:source: quorate, events:detail-type: Message } }
-        # Once a day, in shadow mode too. It reads what `quorate audit` reads, on the hosts that CheckHost names.
+        # The daily audit, which also runs in shadow mode. It reads what `quorate audit` reads, on the hosts that
+        # CheckHost names.
         - PolicyName: audit
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # audit/read.ts readFacts, and audit/hosts.ts for an output that is too long for the list. `*`: no resource level.
+              # audit/read.ts readFacts, and audit/hosts.ts for output too long for the list. `*`: no resource-level
+              # permissions.
               - Sid: ReadSettings
                 Effect: Allow
                 Action:
@@ -279,12 +286,13 @@ Resources:
                   - autoscaling:DescribeWarmPool
                   - ssm:GetCommandInvocation
                 Resource: '*'
-              # audit/hosts.ts readHosts: a document that only reads.
+              # audit/hosts.ts readHosts: a read-only document.
               - Sid: ReadDocument
                 Effect: Allow
                 Action: ssm:SendCommand
                 Resource: !Sub 'arn:${AWS::Partition}:ssm:${AWS::Region}:${AWS::AccountId}:document/${ReadDocument}'
-  # The right to invoke the function lets people pause and resume Quorate; neither they nor its code can order anything.
+  # Permission to invoke this function lets operators pause and resume Quorate. Neither they nor its code can issue
+  # other commands.
   PauseRole:
     Type: AWS::IAM::Role
     Properties:
@@ -294,7 +302,7 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # Lambda itself: what log.ts prints.
+              # The Lambda service writes the output of log.ts.
               - Sid: Log
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
@@ -322,12 +330,13 @@ Resources:
           PolicyDocument:
             Version: '2012-10-17'
             Statement:
-              # Lambda itself: what the function prints.
+              # The Lambda service writes the function's logs.
               - Sid: Log
                 Effect: Allow
                 Action: [logs:CreateLogStream, logs:PutLogEvents]
                 Resource: [!GetAtt ProbeDashaLogGroup.Arn, !GetAtt ProbeDashbLogGroup.Arn]
-              # Lambda itself, to put the function into the VPC. `*`: it checks for these rights before the interface exists.
+              # The Lambda service attaches the function to the VPC. `*`: it checks these permissions before the network
+              # interface exists.
               - Sid: Attach
                 Effect: Allow
                 Action: &interfaces
@@ -338,7 +347,7 @@ Resources:
                   - ec2:DescribeSubnets
                   - ec2:UnassignPrivateIpAddresses
                 Resource: '*'
-              # The same are taken away from the function's own code, so that it has no right at all.
+              # The function's own code is denied the same actions, so that it has no permissions at all.
               - Sid: NotFromCode
                 Effect: Deny
                 Action: *interfaces
@@ -347,7 +356,7 @@ Resources:
                   ArnLike:
                     lambda:SourceFunctionArn: !Sub 'arn:${AWS::Partition}:lambda:${AWS::Region}:${AWS::AccountId}:function:${self:service}-${sls:stage}-probe-*'
   ProbeBRole: *probe
-  # EventBridge: the rule PeopleRule.
+  # The role of the EventBridge rule PeopleRule.
   PeopleRole:
     Type: AWS::IAM::Role
     Properties:
@@ -371,7 +380,7 @@ Resources:
                 Effect: Allow
                 Action: sns:Publish
                 Resource: !Ref EventsTopic
-  # Step Functions: what the state machine Mail does.
+  # The role of the Step Functions state machine Mail.
   MailRole:
     Type: AWS::IAM::Role
     Properties:
@@ -391,7 +400,7 @@ Resources:
                 Effect: Allow
                 Action: sns:Publish
                 Resource: !Ref PeopleTopic
-  # Resumes what Quorate has suspended, at a time, whatever has become of Quorate.
+  # Resumes the Auto Scaling processes that Quorate suspended, at a scheduled time, even if Quorate is not running.
   ResumerRole:
     Type: AWS::IAM::Role
     Properties:
@@ -401,7 +410,7 @@ Resources:
           - Effect: Allow
             Principal: { Service: scheduler.amazonaws.com }
             Action: sts:AssumeRole
-            # No other account's schedule may use it.
+            # Schedules of other accounts must not use this role.
             Condition: { StringEquals: { aws:SourceAccount: !Ref AWS::AccountId } }
       Policies:
         - PolicyName: resume

@@ -1,8 +1,16 @@
 /**
- * Rights to see and to change what leads users to one of two sides, by its kind, and none of a kind that no fleet has. CommonJS,
- * because that is what the Serverless Framework loads.
+ * IAM permissions to read and change the routing of traffic to the blue or green group. A routing kind that no fleet
+ * uses gets no permissions.
  */
+/** @import { Fleet, PolicyStatement, RoutedFleet, RoutingKind, TemplateString } from './types.d.ts' */
 
+/**
+ * @param {string} Sid
+ * @param {PolicyStatement['Action']} Action
+ * @param {PolicyStatement['Resource']} Resource
+ * @param {object} [Condition]
+ * @returns {PolicyStatement}
+ */
 const allow = (Sid, Action, Resource, Condition) => ({
   Sid,
   Effect: 'Allow',
@@ -15,25 +23,38 @@ const GROUPS = {
   'Fn::Sub': `arn:\${AWS::Partition}:autoscaling:\${AWS::Region}:\${AWS::AccountId}:autoScalingGroup:*:autoScalingGroupName/*`,
 };
 
+/** @type {(fleets: readonly Fleet[]) => object} */
 const taggedAs = (fleets) => ({
   StringEquals: { 'aws:ResourceTag/quorate:fleet': fleets.map(({ name }) => name) },
 });
 
-const ofKind = (fleets, kind) => fleets.filter(({ routing }) => routing.kind === kind);
+/** @type {<Kind extends RoutingKind>(fleets: readonly RoutedFleet[], kind: Kind) => RoutedFleet<Kind>[]} */
+const ofKind = (fleets, kind) =>
+  fleets.filter(/** @returns {fleet is RoutedFleet<typeof kind>} */ (fleet) => fleet.routing.kind === kind);
+
+/** @type {(values: readonly string[]) => string[]} */
 const unique = (values) => [...new Set(values)];
 
+/** @type {(arn: string) => string} */
 const listenerOf = (arn) => arn.replace(/:listener-rule\/(.+)\/[^/]+$/, ':listener/$1');
-/** Every rule of a listener. */
+/**
+ * Matches every rule of a listener.
+ * @type {(listener: string) => string}
+ */
 const rulesOf = (listener) => `${listener.replace(':listener/', ':listener-rule/')}/*`;
-/** Of this account's load balancers. */
+/**
+ * Matches every load balancer resource of one type in this account and region.
+ * @type {(what: string) => TemplateString}
+ */
 const anyOf = (what) => ({
   'Fn::Sub': `arn:\${AWS::Partition}:elasticloadbalancing:\${AWS::Region}:\${AWS::AccountId}:${what}/*`,
 });
+/** @type {(fleet: RoutedFleet<'record'>) => TemplateString} */
 const zoneOf = ({ routing }) => ({
   'Fn::Sub': `arn:\${AWS::Partition}:route53:::hostedzone/${routing.zone}`,
 });
 
-/** What reads where users are sent, by kind. `*`: no resource level. */
+/** The IAM actions that read the routing, by kind. They have no resource-level permissions, so they need `*`. */
 const SEEN = {
   // routing.ts readRules, other-rules.ts readOtherRules.
   application: [
@@ -47,10 +68,10 @@ const SEEN = {
   classic: ['autoscaling:DescribeLoadBalancers'],
 };
 
-/** @param fleets those with routing, acting or not */
+/** @param {readonly RoutedFleet[]} fleets the fleets with routing, in act or shadow mode */
 const seeRouting = (fleets) => {
-  const kinds = Object.keys(SEEN).filter((kind) => ofKind(fleets, kind).length > 0);
-  const actions = unique(kinds.flatMap((kind) => SEEN[kind]));
+  const inUse = Object.entries(SEEN).filter(([kind]) => fleets.some(({ routing }) => routing.kind === kind));
+  const actions = unique(inUse.flatMap(([, ofThisKind]) => ofThisKind));
   const named = ofKind(fleets, 'record');
   return [
     ...(actions.length === 0 ? [] : [allow('SeeRouting', actions, '*')]),
@@ -59,35 +80,38 @@ const seeRouting = (fleets) => {
   ];
 };
 
-/** The fleets' own listeners and rules, by their ARNs; our own rule, by the tag of a fleet that acts. */
+/**
+ * The fleets' listeners and rules are matched by ARN, and Quorate's preview rule by the tag of a fleet in act mode.
+ * @param {readonly RoutedFleet<'application'>[]} fleets
+ */
 const changeApplication = (fleets) => {
   const arns = fleets.map(({ routing }) => routing.arn);
   const listeners = unique(arns.map(listenerOf));
   const led = arns.filter((arn) => listenerOf(arn) === arn);
   const ruled = arns.filter((arn) => listenerOf(arn) !== arn);
   return [
-    // routing-actions.ts preview: a rule on the listener ...
+    // routing-actions.ts preview: creates a rule on the listener.
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
-    // ... which admits only the probers' subnets (prober-source.ts; `*`: no resource level) ...
+    // The rule admits only the probers' subnets (prober-source.ts; `*`: no resource-level permissions).
     allow(
       'SeeProbers',
       ['lambda:GetFunctionConfiguration'],
       ['a', 'b'].map((zone) => ({ 'Fn::GetAtt': [`ProbeDash${zone}LambdaFunction`, 'Arn'] })),
     ),
     allow('SeeSubnets', ['ec2:DescribeSubnets'], '*'),
-    // ... which is born with the fleet's tag ...
+    // The rule gets the fleet's tag at creation.
     allow('TagPreview', ['elasticloadbalancing:AddTags'], listeners.map(rulesOf), {
       StringEquals: {
         'elasticloadbalancing:CreateAction': 'CreateRule',
         'aws:RequestTag/quorate:fleet': fleets.map(({ name }) => name),
       },
     }),
-    // ... and endPreview: no rule goes that has not that tag.
+    // endPreview: only a rule with that tag can be deleted.
     allow('EndPreview', ['elasticloadbalancing:DeleteRule'], listeners.map(rulesOf), taggedAs(fleets)),
     // routing-actions.ts switchTo.
     ...(led.length === 0 ? [] : [allow('Switch', ['elasticloadbalancing:ModifyListener'], led)]),
     ...(ruled.length === 0 ? [] : [allow('SwitchRule', ['elasticloadbalancing:ModifyRule'], ruled)]),
-    // The same for rules and listeners that carry the fleet's tag: the tag asks for it.
+    // Other rules and listeners opt in to the switch by carrying the fleet's tag.
     allow(
       'SwitchAlong',
       ['elasticloadbalancing:ModifyListener', 'elasticloadbalancing:ModifyRule'],
@@ -97,6 +121,7 @@ const changeApplication = (fleets) => {
   ];
 };
 
+/** @type {{ [Kind in RoutingKind]: (fleets: readonly RoutedFleet<Kind>[]) => PolicyStatement[] }} */
 const CHANGED = {
   application: changeApplication,
   // network-routing.ts switchNetwork.
@@ -107,7 +132,7 @@ const CHANGED = {
       fleets.map(({ routing }) => routing.arn),
     ),
   ],
-  // classic-routing.ts switchClassic: their load balancers, on their groups.
+  // classic-routing.ts switchClassic: only the fleets' load balancers, on the fleets' groups.
   classic: (fleets) => [
     allow('SwitchClassic', ['autoscaling:AttachLoadBalancers', 'autoscaling:DetachLoadBalancers'], GROUPS, {
       ...taggedAs(fleets),
@@ -133,11 +158,19 @@ const CHANGED = {
   ],
 };
 
-/** @param fleets those that act */
-const changeRouting = (fleets) =>
-  Object.keys(CHANGED).flatMap((kind) => {
-    const those = ofKind(fleets, kind);
-    return those.length === 0 ? [] : CHANGED[kind](those);
-  });
+/** @param {readonly RoutedFleet[]} fleets the fleets in act mode */
+const changeRouting = (fleets) => {
+  /** @type {<Kind extends RoutingKind>(kind: Kind, change: (typeof CHANGED)[Kind]) => PolicyStatement[]} */
+  const forKind = (kind, change) => {
+    const routed = ofKind(fleets, kind);
+    return routed.length === 0 ? [] : change(routed);
+  };
+  return [
+    ...forKind('application', CHANGED.application),
+    ...forKind('network', CHANGED.network),
+    ...forKind('classic', CHANGED.classic),
+    ...forKind('record', CHANGED.record),
+  ];
+};
 
 module.exports = { allow, changeRouting, GROUPS, seeRouting, taggedAs };

@@ -1,7 +1,9 @@
 /**
- * What a second side needs: rights to lead users there, and a courier that carries their sessions. Only for fleets that have
- * one, so that all others are deployed without. CommonJS, because that is what the Serverless Framework loads.
+ * Resources for fleets with a standby group: IAM permissions to route traffic to it, and the session replication
+ * function (`courier`). A stack without such fleets has neither.
  */
+/** @import { Fleet, ProberNetwork, RoutedFleet, SessionFleet, SnapshotFleet, StackContext } from './types.d.ts' */
+/** @import { InlinePolicy, PolicyStatement, TemplateResource, TemplateString } from './types.d.ts' */
 
 const { aliasArnOf } = require('./checks-alias.cjs');
 const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routing-permissions.cjs');
@@ -9,7 +11,10 @@ const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routin
 const LEADERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
 const COURIER = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] };
 
-/** On groups, by the tag of a fleet that acts; on what leads users, as routing-permissions.cjs says. */
+/**
+ * Failover permissions: on groups with the tag of a fleet in act mode, and on the routing (routing-permissions.cjs).
+ * @type {(moving: readonly RoutedFleet[]) => PolicyStatement[]}
+ */
 const leadStatements = (moving) => {
   const tagged = taggedAs(moving);
   return [
@@ -21,12 +26,16 @@ const leadStatements = (moving) => {
   ];
 };
 
+/** @type {(PolicyName: string, Statement: readonly PolicyStatement[]) => InlinePolicy} */
 const policy = (PolicyName, Statement) => ({
   PolicyName,
   PolicyDocument: { Version: '2012-10-17', Statement },
 });
 
-/** The first policies of a role are in roles.yml: what is empty here leaves them as they are when the two are merged. */
+/**
+ * Appends a policy to a role of roles.yml. The lists are merged by index, so each `{}` keeps an existing policy.
+ * @type {(added: InlinePolicy, ...first: object[]) => object}
+ */
 const beside = (added, ...first) => ({ Properties: { Policies: [{}, ...first, added] } });
 
 const INTERFACES = [
@@ -38,9 +47,28 @@ const INTERFACES = [
   'ec2:UnassignPrivateIpAddresses',
 ];
 
-const hasVault = ({ sessions }) => sessions.vault !== null;
+/**
+ * @param {SessionFleet} fleet
+ * @returns {fleet is SnapshotFleet}
+ */
+const hasVault = (fleet) => fleet.sessions.vault !== null;
 
-/** snapshot-bucket.ts: objects under the fleet's own prefix, with the fleet's own key, and that by way of S3 alone. */
+/**
+ * @param {Fleet} fleet
+ * @returns {fleet is SessionFleet}
+ */
+const hasSessions = (fleet) => fleet.sessions !== null;
+
+/**
+ * @param {Fleet} fleet
+ * @returns {fleet is RoutedFleet}
+ */
+const hasRouting = (fleet) => fleet.routing !== null;
+
+/**
+ * snapshot-bucket.ts: objects under the fleet's prefix, and the fleet's KMS key only through S3.
+ * @type {(fleet: SnapshotFleet, place: number) => PolicyStatement[]}
+ */
 const vaultStatements = ({ name, sessions: { vault } }, place) => {
   const bucket = { 'Fn::Sub': `arn:\${AWS::Partition}:s3:::${vault.bucket}` };
   const objects = { 'Fn::Sub': `arn:\${AWS::Partition}:s3:::${vault.bucket}/quorate/${name}/*` };
@@ -49,13 +77,14 @@ const vaultStatements = ({ name, sessions: { vault } }, place) => {
     allow(`List${place}`, ['s3:ListBucket'], bucket, {
       StringLike: { 's3:prefix': `quorate/${name}/*` },
     }),
-    // S3 itself asks for these in the courier's name.
+    // S3 makes these calls on behalf of the function.
     allow(`Seal${place}`, ['kms:GenerateDataKey', 'kms:Decrypt'], vault.key, {
       StringEquals: { 'kms:ViaService': { 'Fn::Sub': `s3.\${AWS::Region}.amazonaws.com` } },
     }),
   ];
 };
 
+/** @type {(carrying: readonly SessionFleet[], stack: string) => TemplateResource} */
 const courierRole = (carrying, stack) => ({
   Type: 'AWS::IAM::Role',
   Properties: {
@@ -71,11 +100,11 @@ const courierRole = (carrying, stack) => ({
     },
     Policies: [
       policy('carry', [
-        // Lambda itself: what the function prints.
+        // The Lambda service writes the function's logs.
         allow('Log', ['logs:CreateLogStream', 'logs:PutLogEvents'], {
           'Fn::GetAtt': ['CourierLogGroup', 'Arn'],
         }),
-        // Its row and its journal: items of its own, and never a fleet's.
+        // The function's own status and journal items, never a fleet's state.
         allow(
           'Tell',
           ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'],
@@ -87,9 +116,10 @@ const courierRole = (carrying, stack) => ({
           },
         ),
         ...carrying.filter(hasVault).flatMap(vaultStatements),
-        // Lambda itself, to put the function into the VPC. `*`: it checks for these rights before the interface exists.
+        // The Lambda service attaches the function to the VPC. `*`: it checks these permissions before the network
+        // interface exists.
         allow('Attach', INTERFACES, '*'),
-        // The same are taken away from the function's own code.
+        // The function's own code is denied the same actions.
         {
           Sid: 'NotFromCode',
           Effect: 'Deny',
@@ -108,13 +138,16 @@ const courierRole = (carrying, stack) => ({
   },
 });
 
-/** @returns resources by logical id, merged with those of roles.yml */
+/**
+ * @param {StackContext} context
+ * @returns resources by logical id, merged with those of roles.yml
+ */
 const sideResources = ({ fleets, stack }) => {
-  const moving = fleets.filter(({ routing, policy: { mode } }) => routing !== null && mode === 'act');
-  const carrying = fleets.filter(({ sessions }) => sessions !== null);
-  const routed = fleets.filter(({ routing }) => routing !== null);
+  const moving = fleets.filter(hasRouting).filter(({ policy: { mode } }) => mode === 'act');
+  const carrying = fleets.filter(hasSessions);
+  const routed = fleets.filter(hasRouting);
   const see = seeRouting(routed);
-  // check-replication.ts: the dry run of a failover asks the courier for its read-only check.
+  // check-replication.ts: a failover dry run calls the replication function's read-only check.
   const check =
     carrying.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))] : [];
   const lead = policy('lead', [...see, ...(moving.length > 0 ? leadStatements(moving) : [])]);
@@ -123,7 +156,7 @@ const sideResources = ({ fleets, stack }) => {
       ? {
           ...Object.fromEntries(LEADERS.map((role) => [role, beside(lead)])),
           QueryRole: beside(policy('routing', [...see, ...check])),
-          // It has a second one, for the daily audit.
+          // This role has a second policy in roles.yml, for the daily audit.
           DoctorRole: beside(policy('routing', [...see, ...check]), {}),
         }
       : {}),
@@ -131,18 +164,21 @@ const sideResources = ({ fleets, stack }) => {
   };
 };
 
-/** Inside the VPC, where it reaches both sides' members, and the state table through a gateway endpoint. */
+/**
+ * The function runs in the VPC. It reaches the members of both groups, and the state table through a gateway endpoint.
+ * @type {(carrying: readonly SessionFleet[], network: ProberNetwork) => object}
+ */
 const courierFunction = (carrying, { securityGroup, subnets }) => ({
   description: 'Carries sessions to the other side, while a fleet moves',
   handler: 'dist/courier/index.handler',
   role: 'CourierRole',
-  // Lambda's longest: it works in slices of less than 10 minutes, and rests until its successor has taken over.
+  // Lambda's maximum. An invocation works for less than 10 minutes, then waits until its successor has taken over.
   timeout: 900,
-  // A million entries are a ledger of 200 MB.
+  // Tracking a million entries takes 200 MB.
   memorySize: 1024,
-  // One that works and its successor, of each fleet; and one that takes a generation for a vault.
+  // For each fleet: the running invocation, its successor, and one for snapshots if the fleet takes them.
   reservedConcurrency: 2 * carrying.length + carrying.filter(hasVault).length,
-  // The controller repeats the request when the courier does not report.
+  // The controller repeats the request when the function does not report.
   maximumRetryAttempts: 0,
   maximumEventAge: 60,
   environment: { TABLE: { Ref: 'StateTable' } },
@@ -150,13 +186,16 @@ const courierFunction = (carrying, { securityGroup, subnets }) => ({
   package: { patterns: ['dist/courier/*'] },
 });
 
-/** @returns the function by name, or nothing */
+/** @type {(fleets: readonly Fleet[], network: ProberNetwork) => { courier?: object }} */
 const couriers = (fleets, network) => {
-  const carrying = fleets.filter(({ sessions }) => sessions !== null);
+  const carrying = fleets.filter(hasSessions);
   return carrying.length > 0 ? { courier: courierFunction(carrying, network) } : {};
 };
 
-/** What the watchers know it by; empty: there is none. */
+/**
+ * The replication function's name for the controller; empty if no fleet replicates sessions.
+ * @type {(fleets: readonly Fleet[]) => TemplateString}
+ */
 const courierName = (fleets) =>
   fleets.some(({ sessions }) => sessions !== null) ? { Ref: 'CourierLambdaFunction' } : '';
 

@@ -1,13 +1,13 @@
-# What Quorate remembers, and the documents it may run on hosts.
+# Quorate's stored state, and the SSM documents that it may run on hosts.
 Resources:
   StateTable:
     Type: AWS::DynamoDB::Table
-    # A lost table forgets evictions in flight and fence numbers: it outlives the stack. But not a first deployment that fails: it would
-    # stand in the way of the next one.
+    # The table outlives the stack, because it holds evictions in progress and fencing tokens. A failed first deployment
+    # deletes it, because it would block the next attempt.
     DeletionPolicy: RetainExceptOnCreate
     UpdateReplacePolicy: Retain
     Properties:
-      # The name that the command line knows by itself.
+      # The CLI derives this name without a lookup.
       TableName: ${self:service}-${sls:stage}-state
       BillingMode: PAY_PER_REQUEST
       AttributeDefinitions: [{ AttributeName: pk, AttributeType: S }]
@@ -15,7 +15,7 @@ Resources:
       TimeToLiveSpecification: { AttributeName: ttl, Enabled: true }
       PointInTimeRecoverySpecification: { PointInTimeRecoveryEnabled: true }
       SSESpecification: { SSEEnabled: true }
-      # The command line finds the bucket by this tag, also after the stack is removed.
+      # The CLI finds the bucket by this tag, even after the stack is removed.
       Tags: [{ Key: 'quorate:recordings', Value: !Ref Recordings }]
   # The flight recorder. CloudFormation names the bucket, so a retained one never blocks the next deploy.
   Recordings:
@@ -28,7 +28,7 @@ Resources:
         { BlockPublicAcls: true, BlockPublicPolicy: true, IgnorePublicAcls: true, RestrictPublicBuckets: true }
       BucketEncryption:
         ServerSideEncryptionConfiguration: [{ ServerSideEncryptionByDefault: { SSEAlgorithm: AES256 } }]
-      # As long as the history keeps an incident.
+      # Recordings are kept as long as the history keeps an incident.
       LifecycleConfiguration:
         Rules: [{ Id: expire, Status: Enabled, ExpirationInDays: 90 }]
   RecordingsPolicy:
@@ -51,7 +51,7 @@ Resources:
       DocumentType: Command
       DocumentFormat: JSON
       TargetType: /AWS::EC2::Instance
-      # A change becomes the default version at once; the name, which IAM knows, stays.
+      # An update becomes the default version at once, and keeps the name that IAM policies refer to.
       UpdateMethod: NewVersion
       Content: ${file(infra/host/kill-member.yml)}
   FenceDocument:
@@ -90,7 +90,7 @@ Resources:
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
       Content: ${file(infra/host/ask-host.yml)}
-  # People run it: `quorate rehearse`. No function may.
+  # Operators run this document with `quorate rehearse`. No function may run it.
   HangDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -100,7 +100,7 @@ Resources:
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
       Content: ${file(infra/host/hang-member.yml)}
-  # `quorate doctor`. It changes nothing.
+  # The read-only document of `quorate doctor`.
   CheckDocument:
     Type: AWS::SSM::Document
     Properties:
@@ -110,7 +110,7 @@ Resources:
       TargetType: /AWS::EC2::Instance
       UpdateMethod: NewVersion
       Content: ${file(infra/host/check-host.yml)}
-  # `quorate audit`, and once a day the function for alarms.
+  # The read-only document of `quorate audit` and of the daily audit.
   ReadDocument:
     Type: AWS::SSM::Document
     Properties:

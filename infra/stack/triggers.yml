@@ -1,4 +1,5 @@
-# Who may wake the loop, besides the schedule. All of these only make it look: see docs/notifications.md, "Trigger Quorate from an alarm".
+# What may invoke the controller besides the schedule. These triggers only start a probe round: see
+# docs/notifications.md, "Trigger Quorate from an alarm".
 Resources:
   # An alarm of this account and region may name the function as its action.
   AlarmsMayWake:
@@ -9,7 +10,7 @@ Resources:
       Principal: lambda.alarms.cloudwatch.amazonaws.com
       SourceAccount: !Ref AWS::AccountId
       SourceArn: !Sub 'arn:${AWS::Partition}:cloudwatch:${AWS::Region}:${AWS::AccountId}:alarm:*'
-  # So may a topic of this account that it is subscribed to.
+  # An SNS topic of this account may invoke the function through a subscription.
   TopicsMayWake:
     Type: AWS::Lambda::Permission
     Properties:
@@ -17,7 +18,7 @@ Resources:
       Action: lambda:InvokeFunction
       Principal: sns.amazonaws.com
       SourceArn: !Sub 'arn:${AWS::Partition}:sns:${AWS::Region}:${AWS::AccountId}:*'
-  # Alarms by name alone, so that a storm of others does not use up the account's Lambdas when they are needed.
+  # Alarms are matched by name, so that a flood of other alarms cannot use up the account's Lambda concurrency.
   AlarmRule:
     Type: AWS::Events::Rule
     Properties:
@@ -57,7 +58,7 @@ Resources:
       Qualifier: notices
       MaximumRetryAttempts: 0
       MaximumEventAgeInSeconds: 60
-  # EC2 takes an instance: looking at once gains most of the two minutes that a spot notice gives.
+  # EC2 is taking an instance away. Probing at once gains most of the two minutes that a Spot interruption notice gives.
   NoticeRule:
     Type: AWS::Events::Rule
     Properties:
@@ -69,7 +70,7 @@ Resources:
   NoticeRuleMayNotify:
     Type: AWS::Lambda::Permission
     Properties: { <<: *mayWake, FunctionName: !Ref NoticesAlias, SourceArn: !GetAtt NoticeRule.Arn }
-  # The other states follow from these and tell nothing new.
+  # The other states follow from these and add no information.
   StopRule:
     Type: AWS::Events::Rule
     Properties:

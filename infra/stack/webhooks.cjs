@@ -1,21 +1,29 @@
 /**
- * What EventBridge itself posts to the web, without code of ours (docs/adr/0010-a-webhook-is-eventbridges.md): a failover's events to the webhook
- * of a fleet, and messages and alarms to Slack and PagerDuty. Keys come from Secrets Manager. CommonJS, because that is what the Serverless
- * Framework loads.
+ * Webhooks that EventBridge calls directly, without Quorate's code (docs/adr/0010-a-webhook-is-eventbridges.md):
+ * failover events go to a fleet's webhook, and notifications and alarms to Slack and PagerDuty. The keys come from
+ * Secrets Manager.
  */
+/** @import { AlarmForwarding, Deployment, LogicalIdOf, StackContext, WebhookFleet, WebhookSpec } from './types.d.ts' */
+/** @import { TemplateResource, TemplateResources, TemplateString } from './types.d.ts' */
 
+/** @type {(id: string) => TemplateString} */
 const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 
-/** CloudFormation reads it while it deploys: it is in no file and no template. */
+/**
+ * CloudFormation resolves the secret during the deploy, so its value is in no file or template.
+ * @type {(name: string) => string}
+ */
 const secret = (name) => `{{resolve:secretsmanager:${name}}}`;
 
+/** @type {(ApiKeyName: string, ApiKeyValue: string) => object} */
 const keyed = (ApiKeyName, ApiKeyValue) => ({ ApiKeyAuthParameters: { ApiKeyName, ApiKeyValue } });
 
-/** From the decision to the end: receivers must also learn that an announced failover was undone. */
+/** The events of a failover from start to end: receivers must also learn that it was rolled back. */
 const TOLD = ['FailoverStarted', 'UsersMoving', 'UsersMoved', 'FailoverEnded'];
 
+/** @type {(fleet: WebhookFleet, idOf: LogicalIdOf) => WebhookSpec} */
 const webhookOf = ({ name, announce }, idOf) => ({
-  ids: ['WebhookKey', 'Webhook', 'WebhookRule'].map((what) => idOf(what, name)),
+  ids: [idOf('WebhookKey', name), idOf('Webhook', name), idOf('WebhookRule', name)],
   descriptions: [
     `What fleet ${name} is known by at its webhook`,
     `Is told of failovers of fleet ${name}`,
@@ -28,9 +36,10 @@ const webhookOf = ({ name, announce }, idOf) => ({
   marks: { Metadata: { fleet: name } },
 });
 
-/** EventBridge wants a header of its own; these two know their customers by the address, or by a key in what is posted. */
+/** EventBridge requires an authorization header, but Slack authenticates by URL and PagerDuty by a key in the body. */
 const SENDER = keyed('x-sender', 'quorate');
 
+/** @type {(name: string) => WebhookSpec} */
 const chatOf = (name) => ({
   ids: ['SlackKey', 'Slack', 'SlackRule'],
   descriptions: ['Names the sender to Slack', 'Shows messages in Slack', 'What Slack shows'],
@@ -40,6 +49,7 @@ const chatOf = (name) => ({
   input: { InputPath: '$.detail.chat' },
 });
 
+/** @type {(name: string, region: Deployment['pagerdutyRegion']) => WebhookSpec} */
 const pagerOf = (name, region) => ({
   ids: ['PagerDutyKey', 'PagerDuty', 'PagerDutyRule'],
   descriptions: ['The routing key of PagerDuty', 'Pages people', 'What people are paged for'],
@@ -50,7 +60,7 @@ const pagerOf = (name, region) => ({
     },
   },
   address: `https://events.${region === 'eu' ? 'eu.' : ''}pagerduty.com/v2/enqueue`,
-  // Nobody is woken for what Quorate deals with by itself.
+  // Incidents that Quorate remediates automatically page nobody.
   pattern: {
     'detail-type': ['Message'],
     detail: { moment: ['person', 'reminder', 'over', 'test'] },
@@ -59,14 +69,16 @@ const pagerOf = (name, region) => ({
 });
 
 /**
- * CloudWatch puts each state change of an alarm on the default bus, so these rules work while none of Quorate's functions runs. Only the
- * alarm's name goes into the text, because EventBridge does not escape the quotation marks in a description.
+ * CloudWatch puts each state change of an alarm on the default bus, so these rules work while none of Quorate's
+ * functions runs. Only the alarm's name goes into the text, because EventBridge does not escape the quotation marks in
+ * a description.
+ * @type {(forwarding: AlarmForwarding) => [string, TemplateResource][]}
  */
 const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
-  [
+  /** @type {const} */ ([
     ['Raised', { state: { value: ['ALARM'] } }, raised],
     ['Cleared', { state: { value: ['OK'] }, previousState: { value: ['ALARM'] } }, cleared],
-  ].map(([change, states, body]) => [
+  ]).map(([change, states, body]) => [
     `${id}Alarm${change}Rule`,
     {
       Type: 'AWS::Events::Rule',
@@ -94,10 +106,12 @@ const alarmRulesOf = ({ id, descriptionPrefix, raised, cleared }) =>
   ]);
 
 const ALARM_TITLE = 'Alarm <alarm> in <region>';
+/** @type {(stack: string) => string} */
 const alarmHelpOf = (stack) =>
   `Quorate may not be protecting the cluster. Run npx --no-install quorate status --stage ${stack.replace(/^quorate-/, '')} --region <region> --account <account> and see Alarms in docs/runbook.md.`;
 const ALARM_KEY = '<region>/<alarm>';
 
+/** @type {(stack: string) => AlarmForwarding} */
 const chatAlarmsOf = (stack) => ({
   id: 'Slack',
   descriptionPrefix: `[${stack}] `,
@@ -105,7 +119,10 @@ const chatAlarmsOf = (stack) => ({
   cleared: { text: `${ALARM_TITLE} has cleared.` },
 });
 
-/** The other alarms repeat what a message has paged for, or can wait. */
+/**
+ * Only critical alarms page. The others duplicate a page from a notification, or are not urgent.
+ * @type {(stack: string) => AlarmForwarding}
+ */
 const pagerAlarmsOf = (stack) => ({
   id: 'PagerDuty',
   descriptionPrefix: `[${stack}] critical: `,
@@ -122,17 +139,19 @@ const pagerAlarmsOf = (stack) => ({
   cleared: { event_action: 'resolve', dedup_key: ALARM_KEY },
 });
 
+/** @type {(destination: string, input: object) => object} */
 const targetOf = (destination, input) => ({
   Id: 'webhook',
   Arn: arnOf(destination),
   RoleArn: arnOf('WebhookRole'),
   ...input,
-  // Each try has 5 s (EventBridge's own). After five minutes it is no announcement any more.
+  // EventBridge allows 5 s for each attempt. After five minutes the event is too stale to be useful.
   RetryPolicy: { MaximumRetryAttempts: 3, MaximumEventAgeInSeconds: 300 },
   // The alarm `undelivered` watches this queue for events that the receiver did not accept.
   DeadLetterConfig: { Arn: arnOf('DeadLetters') },
 });
 
+/** @type {(webhook: WebhookSpec) => TemplateResources} */
 const resourcesOf = ({ ids, descriptions, auth, address, pattern, input, marks }) => {
   const [connection, destination, rule] = ids;
   return {
@@ -169,6 +188,7 @@ const resourcesOf = ({ ids, descriptions, auth, address, pattern, input, marks }
   };
 };
 
+/** @type {(destinations: readonly string[]) => TemplateResource} */
 const webhookRole = (destinations) => ({
   Type: 'AWS::IAM::Role',
   Properties: {
@@ -179,7 +199,7 @@ const webhookRole = (destinations) => ({
           Effect: 'Allow',
           Principal: { Service: 'events.amazonaws.com' },
           Action: 'sts:AssumeRole',
-          // No other account's rule may use it.
+          // Rules of other accounts must not use this role.
           Condition: { StringEquals: { 'aws:SourceAccount': { Ref: 'AWS::AccountId' } } },
         },
       ],
@@ -203,7 +223,10 @@ const webhookRole = (destinations) => ({
   },
 });
 
-/** The rules may leave what was not taken in the queue. */
+/**
+ * Allows the rules to send undelivered events to the dead-letter queue.
+ * @type {(rules: readonly string[]) => TemplateResource}
+ */
 const deadLettersPolicy = (rules) => ({
   Type: 'AWS::SQS::QueuePolicy',
   Properties: {
@@ -225,12 +248,13 @@ const deadLettersPolicy = (rules) => ({
 });
 
 /**
- * @param people where they are told beside mails: `deploy` of the fleets file
- * @returns resources by logical id
+ * `people` is the `deploy` section of the fleets file, which names the notification channels.
+ * @type {(context: StackContext & { idOf: LogicalIdOf; people: Deployment }) => TemplateResources}
  */
 module.exports = ({ fleets, idOf, stack, people: { slack, pagerduty, pagerdutyRegion } }) => {
+  const withWebhook = fleets.filter(/** @returns {fleet is WebhookFleet} */ (fleet) => fleet.announce !== null);
   const posts = [
-    ...fleets.filter(({ announce }) => announce !== null).map((fleet) => webhookOf(fleet, idOf)),
+    ...withWebhook.map((fleet) => webhookOf(fleet, idOf)),
     ...(slack === undefined ? [] : [chatOf(slack)]),
     ...(pagerduty === undefined ? [] : [pagerOf(pagerduty, pagerdutyRegion)]),
   ];

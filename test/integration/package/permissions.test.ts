@@ -245,7 +245,7 @@ describe('rights', () => {
 
   it('name adapters that exist', () => {
     const named = ['infra/stack/roles.yml', 'infra/stack/standby.cjs', 'infra/stack/routing-permissions.cjs'].flatMap(
-      (file) => readFileSync(file, 'utf8').match(/\b[a-z-]+\.ts\b/g) ?? [],
+      (file) => readFileSync(file, 'utf8').match(/(?<![\w.-])[a-z-]+\.ts\b/g) ?? [],
     );
     const files = new Set(
       globSync(['src/{aws,prober,system}/**/*.ts', 'src/doctor/{aws,audit}/*.ts']).map((file) => basename(file)),
