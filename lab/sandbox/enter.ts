@@ -1,20 +1,14 @@
 /**
- * The way into the lab: a script runs as root of its own user, network, mount and process namespaces.
- * Nothing in there reaches a network or another process, and everything in there ends with it.
+ * Enters the lab: a script runs as root of its own user, network, mount and process namespaces. Nothing inside can
+ * reach a network or another process, and everything inside ends with the script.
  */
 import { type StdioOptions, spawn } from 'node:child_process';
-import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { PATHS } from '../setup/paths.ts';
 import { exitCodeOf } from './command.ts';
 
-/** Made by inside.sh on the lab's own /run. */
-const MARK = '/run/lab/inside';
-
-export const isInside = (): boolean => existsSync(MARK);
-
 export interface EnterOptions {
-  /** Its standard streams; this process's own when absent. */
+  /** The script's standard streams; this process's own when absent. */
   readonly stdio?: StdioOptions;
   /** Ends everything inside. */
   readonly signal?: AbortSignal;

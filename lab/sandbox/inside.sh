@@ -28,7 +28,6 @@ mount --move /run/lab/var-lib /var/lib
 rmdir /run/lab/var-lib
 
 ip link set lo up
-touch /run/lab/inside
 
 code=0
 # In the foreground: it keeps the terminal, and bash reaps every orphan meanwhile.

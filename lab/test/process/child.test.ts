@@ -14,8 +14,8 @@ const start = async (how: 'ready' | 'exit') => {
   return { child, told };
 };
 
-describe('a part in a process of its own', () => {
-  it('is told its argument and talks both ways', async () => {
+describe('a child process', () => {
+  it('receives its argument and exchanges messages in both directions', async () => {
     const { child, told } = await start('ready');
     child.send({ order: 'echo' });
     await eventually(
@@ -24,7 +24,7 @@ describe('a part in a process of its own', () => {
     );
     expect(told).toEqual(['ready']);
     await child.stop();
-    expect(child.ended()).toBe('lab-unit/child-fixture.ts ended: code 0');
+    expect(child.ended()).toBe('support/child-fixture.ts ended: code 0');
   });
 
   it('fails to start when it ends before it is ready', async () => {
