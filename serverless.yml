@@ -1,28 +1,30 @@
-# What Quorate deploys. Packaged offline and deployed by `quorate package` and `quorate deploy`, or in the checkout by `npm run package` and
-# `npx serverless deploy`, which refuses without a fleets.yml. Region, stage and network are those of the fleets file, unless a flag says otherwise.
+# Quorate's stack. `quorate package` packages it offline and `quorate deploy` deploys it. In the checkout, use `npm run
+# package` and `npx serverless deploy`, which needs a fleets.yml. Region, stage and network come from the fleets file,
+# unless a flag overrides them.
 service: quorate
 configValidationMode: error
 frameworkVersion: '>=4'
 
 params:
   default:
-    # Placeholders, which deploying refuses. Where the observers run: two subnets in different zones that reach the
-    # nodes, and a security group that may leave towards them. No NAT gateway: observers call the nodes alone.
+    # The probers' network: two subnets in different zones that reach the members, and a security group with egress to
+    # them. A deploy rejects the placeholders. No NAT gateway is needed, because probers call only the members.
     # With `deploy.vpc` the stack creates the security group instead (infra/stack/finalize-template.cjs).
     subnetA: ${file(dist/fleets.json):deploy.subnets.0, 'subnet-0000000a'}
     subnetB: ${file(dist/fleets.json):deploy.subnets.1, 'subnet-0000000b'}
     securityGroup: ${file(dist/fleets.json):deploy.securityGroup, 'sg-00000000'}
-    # Roles and users, by ARN and with commas between them, that run `quorate watch` or order with `--local`: they may write to
-    # the event bus as the functions may, and no others.
+    # Comma-separated ARNs of the roles and users that run `quorate watch` or commands with `--local`. Only they and the
+    # functions may publish to the event bus.
     watchers: ''
-    # `yes` draws one of all watched fleets: $3 a month, or nothing in an account with fewer than four.
+    # `yes` creates one dashboard for all fleets not in low-cost mode: $3 a month, or free in an account with fewer than
+    # four.
     dashboard: 'no'
-    # MB of the function that watches: more for a fleet of more than 20 nodes.
+    # The memory of the schedule function in MB. Raise it for a fleet of more than 20 members.
     watcherMemory: ${file(dist/fleets.json):deploy.watcherMemory, 192}
 
 plugins: [./infra/stack/preflight.cjs, ./infra/stack/finalize-template.cjs, ./infra/stack/read-deployed.cjs]
 custom:
-  # What it looks at before a deploy.
+  # infra/stack/preflight.cjs checks these values before a deploy.
   network:
     subnetA: ${param:subnetA}
     subnetB: ${param:subnetB}
@@ -34,10 +36,10 @@ provider:
   architecture: arm64
   region: ${opt:region, file(dist/fleets.json):deploy.region, env:AWS_REGION, 'eu-central-1'}
   stage: ${opt:stage, file(dist/fleets.json):deploy.stage, 'prod'}
-  # Lambda gives CPU by memory. A function that computes costs the same with more of both, and is done sooner: a round of probes has
-  # to be, because a probe that waits for its own CPU looks like silence.
+  # Lambda allocates CPU in proportion to memory, so a CPU-bound function finishes sooner at the same cost. A probe
+  # round must be fast, because a probe that waits for CPU makes the member look unresponsive.
   memorySize: 512
-  # An incident is looked into within days; a year of ticks is of no use.
+  # Incidents are investigated within days, so a year of tick logs is of no use.
   logRetentionInDays: ${file(dist/fleets.json):deploy.logRetentionDays, 30}
   # Old versions are never invoked, and each one would be a resource.
   versionFunctions: false
@@ -48,24 +50,26 @@ provider:
 
 package:
   individually: true
-  # Nothing of node_modules is in it: asking npm which are needed would take most of the time.
+  # The packages contain nothing from node_modules, and asking npm for the dependencies would dominate the packaging
+  # time.
   excludeDevDependencies: false
   patterns: ['!**']
 
 functions:
-  # Outside the VPC: it may act, and it reaches no node.
+  # The controller runs outside the VPC: it has IAM permissions to act, but cannot reach members.
   - schedule:
       description: Watches one fleet until the next invocation takes over
       handler: dist/schedule/index.handler
       role: ScheduleRole
-      # It is billed for every second of the month and waits in most of them. `npm run bench` reports its peak memory.
+      # This function is billed for every second of the month and is mostly idle. `npm run bench` reports its peak
+      # memory.
       # Even with the CPU share of 160 MB a tick takes 0.14 s (at most 0.7 s), which does not slow remediation.
       memorySize: ${param:watcherMemory}
-      # It watches for 120 s; what is left is for the act under way.
+      # The loop runs for 120 s; the rest lets an action in progress finish.
       timeout: 150
-      # Guaranteed, and no more: see infra/stack/fleets.cjs.
+      # Both a guarantee and a limit: see infra/stack/fleets.cjs.
       reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.schedule}
-      # A repeated or late start knows nothing that the next minute's does not know better.
+      # A retried or late invocation is useless, because the next minute's has newer information.
       maximumRetryAttempts: 0
       maximumEventAge: 60
       destinations: { onFailure: { type: sqs, arn: !GetAtt DeadLetters.Arn } }
@@ -80,7 +84,7 @@ functions:
         STAGE: ${sls:stage}
         RECORDINGS: !Ref Recordings
       package: { patterns: ['dist/schedule/*'] }
-    # The same, woken by alarms and notices of EC2 (infra/stack/triggers.yml).
+    # The same controller, invoked by alarms and EC2 notices (infra/stack/triggers.yml).
     alarm:
       description: Looks when an alarm says so, and watches if no other function does
       handler: dist/alarm/index.handler
@@ -92,36 +96,36 @@ functions:
       destinations: { onFailure: { type: sqs, arn: !GetAtt DeadLetters.Arn } }
       environment: *controller
       package: { patterns: ['dist/alarm/*'] }
-    # People ask: quorate plan, explain, probe; any program with the right to invoke it. It may change nothing.
+    # Read-only queries: quorate plan, explain and probe, or any program with permission to invoke the function.
     query:
       description: Answers questions about the fleets
       handler: dist/query/index.handler
       role: QueryRole
-      # AWS's inventory and one round of probes, both slow, take 13 s.
+      # A slow AWS inventory and a slow probe round together take 13 s.
       timeout: 30
       reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.people}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: *controller
       package: { patterns: ['dist/query/*'] }
-    # People order: quorate evict, replace, failover, abort. It pauses, too, for programs that ask it to.
+    # Operator commands: quorate evict, replace, failover and abort. It also accepts pause requests from programs.
     command:
       description: Hands orders to the loop and answers with its decision
       handler: dist/command/index.handler
       role: CommandRole
-      # It answers after 25 s; what is left is for the act under way when it had to tick itself.
+      # The function responds within 25 s; the rest lets an action finish if the function had to run the loop itself.
       timeout: 60
       reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.people}
       maximumRetryAttempts: 0
       maximumEventAge: 60
       environment: *controller
       package: { patterns: ['dist/command/*'] }
-    # People stop it: quorate pause, resume. IAM cannot look into a request, so who may do this and no more has a function of its own.
+    # quorate pause and resume. IAM cannot inspect a request, so pause-only access needs a separate function.
     pause:
       description: Pauses fleets and resumes them
       handler: dist/pause/index.handler
       role: PauseRole
-      # The row is read and written in milliseconds; the store's deadlines come to this when it fails.
+      # Reading and writing the state takes milliseconds; this is the sum of the store's deadlines when it fails.
       timeout: 15
       reservedConcurrency: ${file(infra/stack/fleets.cjs):concurrency.people}
       maximumRetryAttempts: 0
@@ -148,7 +152,7 @@ functions:
         DEAD_LETTERS: !Ref DeadLetters
         CONCURRENCY: ${file(infra/stack/fleets.cjs):concurrency.kind}
       package: { patterns: ['dist/doctor/*'] }
-    # Inside the VPC, one a zone: they reach the nodes, and have no rights.
+    # The probers run in the VPC, one per zone: they reach the members, but have no IAM permissions.
     probe-a: &probe
       description: Tells how the nodes look from its zone
       handler: dist/probe/index.handler
@@ -163,7 +167,7 @@ functions:
       <<: *probe
       role: ProbeBRole
       vpc: { securityGroupIds: ['${param:securityGroup}'], subnetIds: ['${param:subnetB}'] }
-  # Where a fleet has sessions to carry: the courier (infra/stack/standby.cjs).
+  # The session replication function, if a fleet replicates sessions (infra/stack/standby.cjs).
   - ${file(infra/stack/fleets.cjs):couriers}
 
 resources:

@@ -1,4 +1,7 @@
-/** Invoked by an alarm: looks at once, and watches if no other invocation does. Outside the VPC, with the right to act. */
+/**
+ * Invoked by an alarm: probes immediately, and monitors the fleet if no other invocation does. Runs outside the VPC,
+ * with the IAM permissions to act.
+ */
 
 import { wake } from '../src/controller/alarms/trigger.ts';
 import { placeOf, watchUntilMs } from '../src/controller/invocation.ts';

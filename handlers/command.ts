@@ -1,4 +1,7 @@
-/** Orders of people: checked, handed to the loop, and answered when it has decided. Outside the VPC, with the right to act. */
+/**
+ * Validates an operator's command, passes it to the controller, and responds with the controller's decision. Runs
+ * outside the VPC, with the IAM permissions to act.
+ */
 import * as v from 'valibot';
 import { carryOut } from '../src/api/command.ts';
 import { answerExercise } from '../src/doctor/exercises.ts';
@@ -7,10 +10,10 @@ import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
 import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 
-/** The caller waits for the answer: ten ticks of the loop. After that it should ask again. */
+/** The caller waits up to ten controller ticks for the decision, and should retry after that. */
 const DECIDE_MS = 25_000;
 
-/** The doctor function's request for harmless calls with this function's role. */
+/** The doctor function's request to make harmless calls with this function's role. */
 const Exercise = v.object({ exercise: v.string() });
 
 const isCheck = (event: unknown): boolean => v.is(Exercise, event);

@@ -1,6 +1,6 @@
 /**
- * Carries sessions to the other side, and to the vault and back: inside the VPC, with the right to its own items of the state
- * table, to its fleets' part of the vault where there is one, and no other.
+ * Replicates sessions to the other group, and saves and restores session snapshots. Runs inside the VPC. Its IAM
+ * permissions cover only its own items in the state table and its fleets' part of the snapshot bucket, if there is one.
  */
 
 import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';

@@ -1,6 +1,6 @@
 /**
- * Checks whether every emergency path would work: on request for one fleet, and once a day for all. The daily run also audits
- * the fleets, because only this role may reach hosts in shadow mode. Outside the VPC.
+ * Checks whether every emergency path would work: on request for one fleet, and once a day for all. The daily run also
+ * audits the fleets, because only this role may reach hosts in shadow mode. Runs outside the VPC.
  */
 import * as v from 'valibot';
 import { answerDoctor, runDaily } from '../src/doctor/runs.ts';
@@ -12,7 +12,7 @@ import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 /** The event of `awakeOf` in infra/stack/fleets.cjs. */
 const Daily = v.object({ awake: v.string() });
 
-/** The daily run creates no listener rule, so it is all that the scheduler may ask for. */
+/** The scheduler may request only the daily run, which creates no listener rule. */
 const isCheck = (event: unknown): boolean => v.is(Daily, event);
 
 const doctors = composeDoctors();

@@ -1,4 +1,7 @@
-/** Pauses and resumes fleets, and nothing else: the right to invoke it gives no right to order anything. Its role may write pauses alone. */
+/**
+ * Only pauses and resumes fleets, so permission to invoke this function does not allow any other command. Its role can
+ * write nothing but pauses.
+ */
 import { createFunctionLog } from '../src/system/log.ts';
 import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
 import { composePauses } from '../src/wiring/pauses.ts';

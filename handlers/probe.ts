@@ -1,6 +1,6 @@
 /**
- * The prober: inside the VPC, without any right in AWS. It answers one closed question, how a fleet's
- * nodes look from here; which ports, paths and networks that means comes from its own bundle.
+ * The prober. Runs inside the VPC, without any IAM permissions, and only reports how a fleet's members respond from
+ * there. The ports, paths and networks to probe come from its own bundle, not from the request.
  */
 
 import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
@@ -16,7 +16,7 @@ interface Question {
   readonly question: ProberQuestion;
 }
 
-// Made once: what is kept for a fleet is kept for this object.
+// Created once, because per-fleet caches are keyed by the identity of these objects.
 const sides = new Map(
   bundledFleets.map((fleet) => [fleet.name, { blue: fleet, green: fleetOn(fleet, 'green') } as const]),
 );

@@ -1,4 +1,7 @@
-/** Questions of people and programs. Its role may read, invoke the probers and the check of session replication, and nothing else. */
+/**
+ * Handles queries from operators and programs. Its role can only read, and invoke the probers and the session
+ * replication check.
+ */
 
 import { answerQuery } from '../src/api/query.ts';
 import { createFunctionLog } from '../src/system/log.ts';

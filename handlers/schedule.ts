@@ -1,4 +1,7 @@
-/** The minute's invocation: watches one fleet until the next one takes over. Outside the VPC, with the right to act. */
+/**
+ * Invoked every minute: monitors one fleet until the next invocation takes over. Runs outside the VPC, with the IAM
+ * permissions to act.
+ */
 import * as v from 'valibot';
 import { fleetsSource } from '../src/config/bundled-fleets.ts';
 import { fileInvalid } from '../src/controller/errors.ts';
@@ -12,7 +15,7 @@ const Tick = v.object({ fleet: v.string(), scheduledAt: v.pipe(v.string(), v.iso
 
 const fleets = new Map(composeFleets().map((fleet) => [fleet.name, fleet]));
 
-/** Nobody waits for an answer: an event that is not understood goes to the dead-letter queue. */
+/** The invocation is asynchronous, so an invalid event throws and goes to the dead-letter queue. */
 const read = (event: unknown) => {
   const { fleet: name, scheduledAt } = v.parse(Tick, event);
   const fleet = fleets.get(name);

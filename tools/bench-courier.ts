@@ -1,6 +1,7 @@
 /**
- * How fast one process carries sessions, and with how much memory: `node tools/bench-courier.ts [--entries N] [--members N]
- * [--bytes N] [--backups N]`. Real members of the newest line on loopback, beside it on the same machine, whose cores they share.
+ * Measures the throughput and memory use of session replication in one process:
+ * `node tools/bench-courier.ts [--entries N] [--members N] [--bytes N] [--backups N]`.
+ * Real members of the newest release line run on loopback, and share the machine's cores with that process.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -16,7 +17,7 @@ import { createMemoryRow } from '../test/support/fakes/memory-row.ts';
 
 const MAP = 'sessions';
 const NET = 94;
-/** What a session takes with its copy, a key of 40 bytes and the member's own bookkeeping. */
+/** The memory overhead per session, including its backup, a 40-byte key and the member's own bookkeeping. */
 const OVERHEAD_BYTES = 600;
 const BATCH = 2_000;
 const MIB = 1024 * 1024;
@@ -24,7 +25,7 @@ const MIB = 1024 * 1024;
 interface Carried {
   readonly entries: number;
   readonly seconds: number;
-  /** CPU that this process used, user and system. */
+  /** User and system CPU time of this process. */
   readonly cpuSeconds: number;
   readonly peakMib: number;
 }
@@ -56,10 +57,10 @@ const cpuSeconds = (): number => {
   return (user + system) / 1_000_000;
 };
 
-/** In the process that is measured: nothing else has run in it. */
+/** Runs in the measured process, in which nothing else has run. */
 const measure = async (way: Endpoints): Promise<Carried> => {
   const memory = createMemoryRow();
-  // What is written is kept elsewhere.
+  // Journal entries are discarded here, because in production they are stored outside the process.
   const journal = { ...memory.journal, append: async () => ({ ok: true, value: null }) as const };
   const begunMs = performance.now();
   let doneMs: number | null = null;

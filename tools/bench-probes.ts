@@ -1,7 +1,8 @@
 /**
- * What a round costs a prober: `node tools/bench-probes.ts [--nodes N] [--rounds N] [--stand-ins]`. Three real members of the newest line, with their REST API and
- * without; then N stand-ins, of which each tenth hangs. They run beside the process that is measured, and share the machine's cores with it.
- * `--stand-ins`: those alone.
+ * Measures what a probe round costs a prober: `node tools/bench-probes.ts [--nodes N] [--rounds N] [--stand-ins]`.
+ * It probes three real members of the newest release line, with and without their REST API, then N stub members, of
+ * which every tenth hangs. The members share the machine's cores with the measured process.
+ * `--stand-ins` probes only the stub members.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,7 +21,7 @@ import { fleetAt } from '../test/support/members/members.ts';
 const NET = 96;
 const CLUSTER = 'probed';
 const DEADLINE_MS = 1_000;
-/** Until the code is compiled and every member has its connection. */
+/** Warm-up rounds, until the code is compiled and every member has a connection. */
 const WARM_UP = 20;
 const PAUSE_MS = 50;
 
@@ -39,7 +40,10 @@ const cpuMs = (): number => {
   return (user + system) / 1_000;
 };
 
-/** In the process that is measured: as the deployed prober does, from the request to the text of its reply. */
+/**
+ * Runs in the measured process, and covers the same work as the deployed prober: from the request to the serialised
+ * response.
+ */
 const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> => {
   const plain = fleetAt(port, { application: null });
   const member = { ...plain.member, cluster: CLUSTER, canary: 'quorate-canary' };
@@ -48,7 +52,7 @@ const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> =
   const heard: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
   const known = Object.fromEntries(nodes.map(({ instanceId }) => [instanceId, heard]));
   const took: number[] = [];
-  // On a busy machine a prober may stand still itself.
+  // On a busy machine the prober itself may stall.
   const failures: string[] = [];
   let spentMs = 0;
   let bytes = 0;
@@ -82,7 +86,7 @@ const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> =
     ...(failures.length === 0 ? [] : [`${failures.length} rounds failed: ${failures.at(-1)}`]),
   ];
   console.log(`${name}: ${figures.join('; ')}`);
-  // Connections to members are kept for the next round.
+  // Exits explicitly, because connections to members stay open for the next round.
   process.exit(0);
 };
 
@@ -95,7 +99,10 @@ const measureApart = async (wanted: Wanted): Promise<void> => {
 
 const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).padStart(12, '0')}`;
 
-/** Members that answer REST and clients as real ones do; each tenth takes connections and says nothing. */
+/**
+ * Starts stub members that respond to REST and client requests like real ones. Every tenth accepts connections but
+ * never responds.
+ */
 const standIns = async (
   count: number,
 ): Promise<{ members: InstanceRef[]; port: number; readonly stop: () => void }> => {

@@ -1,4 +1,4 @@
-/** `npm run bench`: measures every figure that the project publishes. `--help` tells how to play a part of it. */
+/** `npm run bench`: measures every figure that the project publishes. `--help` explains how to run a subset. */
 import { resolve } from 'node:path';
 import { canRehearse } from '../lab/run/launch.ts';
 import { createPackages, packageQuorate } from '../lab/setup/packages.ts';
@@ -35,7 +35,7 @@ const measureRecorder = async (): Promise<NonNullable<Report['recorder']>> => ({
   reports: [...(await measureLargeReports())],
 });
 
-/** `--recorder`: with `--publish` the figures replace those on the page, and everything else stays. */
+/** Handles `--recorder`. With `--publish`, only the recorder's figures on the page are replaced. */
 const benchRecorder = async (options: Options, before: readonly Report[]): Promise<number> => {
   const recorder = await measureRecorder();
   console.log(recorderSection({ recorder }).join('\n'));
@@ -75,11 +75,11 @@ const measureAll = async (options: Options, before: readonly Report[]): Promise<
   return await keep(played, commands);
 };
 
-/** A run that is shorter, or from before the table had production conditions, cannot stand beside the others. */
+/** A run is not comparable if it is shorter, or predates the table's production conditions. */
 const isIncomparable = ({ settings, offCapMs, result }: PlayedRun): boolean =>
   settings !== undefined && (offCapMs < WATCH_S * 1_000 || (result !== null && !result.conditions));
 
-/** Each run of the table was played: one that came to no result is on the page as such. */
+/** Whether every run of the table was attempted. A run without a result counts, and the page shows it as such. */
 const isWhole = (report: Report): boolean => {
   const runs = runsOf(report);
   const played = new Set(runs.filter((run) => !isIncomparable(run)).map(keyOf));

@@ -1,7 +1,7 @@
 /**
  * Builds every handler: `npm run build -- [--fleets FILE] [--out DIR]`.
  *
- * Leaves `DIR/FUNCTION/index.js` for each handler and `DIR/fleets.json`, which says what they were built for.
+ * Writes `DIR/FUNCTION/index.js` for each handler, and `DIR/fleets.json`, which records the fleets they were built for.
  */
 import { existsSync, readdirSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
@@ -28,7 +28,7 @@ export const chooseFleets = (file?: string): WatchedFleets => {
   return watchedFleets(join(CHECKOUT, source), source);
 };
 
-/** Every function, without fleets: they are the same in each deployment. */
+/** Builds every function without fleets, so the result is the same for every deployment. */
 export const buildFunctions = async (dir: string): Promise<readonly Bundle[]> => {
   const names = readdirSync(join(CHECKOUT, 'handlers'))
     .filter((file) => file.endsWith('.ts'))

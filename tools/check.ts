@@ -1,4 +1,4 @@
-/** `npm run check`: everything that tools can say about the source. One line a tool, then what the failed ones said. */
+/** `npm run check`: runs all static checks. Prints one line per tool, then the output of those that failed. */
 import {
   type ChildProcessByStdio,
   type SpawnOptionsWithStdioTuple,
@@ -32,7 +32,10 @@ const OPTIONS = {
 
 type Tool = ChildProcessByStdio<null, Readable, Readable>;
 
-/** What git tracks: a fleets file or local notes are not checked. Without git: everything. */
+/**
+ * Returns the files that git tracks, so that a fleets file or local notes are not checked. Without git, everything is
+ * checked.
+ */
 const ownFiles = (): readonly string[] => {
   const args = ['ls-files', '-z', '*.ts', '*.cjs', '*.json'];
   const { status, stdout } = spawnSync('git', args, { cwd: CHECKOUT, encoding: 'utf8' });
@@ -40,9 +43,10 @@ const ownFiles = (): readonly string[] => {
   return status === 0 ? files.filter((file) => existsSync(join(CHECKOUT, file))) : [];
 };
 
-/** Slowest first, so that the others fill the gaps beside it. */
+/** Slowest first, so that the faster checks run in parallel with it. */
 const CHECKS: readonly { readonly name: string; readonly start: () => Tool }[] = [
-  // By the compiler's own checker, each file under the nearest tsconfig.json: the core's has neither Node's types nor its globals.
+  // Uses the compiler's own checker, with the nearest tsconfig.json for each file. The core's tsconfig.json has neither
+  // Node's types nor its globals.
   {
     name: 'types, lint',
     start: () => spawn('oxlint', ['--type-aware', '--type-check'], OPTIONS),

@@ -8,10 +8,10 @@ export const FLEETS_SCHEMA_FILE = 'docs/fleets.schema.json';
 export const fleetsJsonSchema = (): string => {
   const schema = toJsonSchema(fleetsSchema, {
     typeMode: 'input',
-    // What no JSON Schema can say; `quorate check` says it.
+    // JSON Schema cannot express these checks; `quorate check` applies them.
     ignoreActions: ['check'],
   });
-  // Blocks that fleets take over: see src/config/coercion.ts.
+  // Top-level `x-` keys hold blocks that fleets share: see src/config/coercion.ts.
   const whole = { title: 'Quorate fleets file', ...schema, patternProperties: { '^x-': {} } };
   return `${JSON.stringify(whole, null, 2)}\n`;
 };

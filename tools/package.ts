@@ -1,9 +1,10 @@
 /**
- * Builds and packages for deployment, offline and without credentials: `npm run package -- [--fleets FILE] [--out DIR] [--stage NAME] [--param KEY=VALUE]...`.
+ * Builds and packages for deployment, offline and without credentials:
+ * `npm run package -- [--fleets FILE] [--out DIR] [--stage NAME] [--param KEY=VALUE]...`.
  *
- * Without DIR: bundles in dist, zips and template in .serverless, ready for `npx serverless deploy`.
- * With DIR: a service folder of its own: DIR/dist, DIR/cloudformation-template-update-stack.json, zips.
- * With `--functions DIR`: takes them from there, where `npm run build` left them. They are the same for all fleets.
+ * Without `--out`: writes bundles to dist, and zips and template to .serverless, ready for `npx serverless deploy`.
+ * With `--out`: writes a separate service folder: DIR/dist, DIR/cloudformation-template-update-stack.json and the zips.
+ * With `--functions DIR`: reuses the functions that `npm run build` wrote there. They are the same for all fleets.
  */
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,7 @@
-/** `npm run demo:record [-- SCENARIO]`: plays the demo's scenarios in the lab, and replaces their recordings and the README's picture. */
+/**
+ * `npm run demo:record [-- SCENARIO]`: runs the demo's scenarios in the lab, and replaces their recordings and the
+ * README's screenshot.
+ */
 import { copyFile, mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { shortcomings } from '../lab/measure/verdict.ts';

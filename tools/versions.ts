@@ -1,6 +1,7 @@
 /**
- * `npm run test:versions -- [--only VERSION]...`: the jobs of the tier `versions` (tools/test/jobs.ts). With releases named, only the adapter's
- * contract with real members of those releases. Downloads what is missing. Exit 1 when a case failed.
+ * `npm run test:versions -- [--only VERSION]...`: runs the jobs of the `versions` tier (tools/test/jobs.ts). With
+ * `--only`, runs just the adapter's contract tests against real members of those releases. Downloads missing releases.
+ * Exits with 1 if a case fails.
  */
 import { parseArgs } from 'node:util';
 import { RELEASES } from '../test/e2e/hazelcast/releases.ts';

@@ -17,7 +17,7 @@ export const SPRING = {
   publicPath: '/about',
   /** A request takes 7 ms of processor time (measured). At 100 a second, six servers in a failover overload two cores. */
   maxPerSecond: 60,
-  /** For host/bin/api-server. */
+  /** Read by hosts/bin/api-server. */
   environment: {
     MAIN_CLASS: 'quorate.lab.SpringShop',
     WARM_UP: 'on',

@@ -1,9 +1,9 @@
-/** The lines of Hazelcast that the lab has members of. */
+/** The Hazelcast release lines that the lab can run. */
 
-/** By line: the release that runs, and the word for it in a fleets file. */
+/** For each release line: the version that runs, and its name in a fleets file. */
 export const LINES = {
   '5.7': { version: '5.7.0', inFleets: '5.x' },
-  /** The incident's: its heart-beat time-out is 300 s by default, and its list of members is plain text. */
+  /** The incident's version. Its heartbeat timeout is 300 s by default, and its member list is plain text. */
   '2.6': { version: '2.6.10', inFleets: '2.x' },
 } as const;
 

@@ -1,6 +1,6 @@
 /**
- * Commands of the AWS CLI as docs and `quorate audit` print them for people to copy, carried out without the AWS CLI: Bash takes the line
- * apart, as it does for people, and the SDK sends what the options say.
+ * Executes the AWS CLI commands that the docs and `quorate audit` print, without the AWS CLI. Bash splits the line as
+ * it would for an operator, and the SDK sends the request that the options describe.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -20,7 +20,9 @@ import type { Clients } from './gateway/clients.ts';
 const CHECKOUT = join(import.meta.dirname, '../..');
 const BLOCK = /^```\w*\n([\s\S]*?)^```$/gm;
 
-/** @param words that its code block has in it. @throws Error when the page has no such command, or two. */
+/**
+ * @param words text that the command's code block contains. @throws Error unless the page has exactly one such command.
+ */
 export const printedCommand = (page: string, words: string): string => {
   const blocks = [...readFileSync(join(CHECKOUT, page), 'utf8').matchAll(BLOCK)];
   const found = blocks.map(([, text = '']) => text).filter((text) => text.includes(words));
@@ -32,8 +34,8 @@ export const printedCommand = (page: string, words: string): string => {
 };
 
 /**
- * `aws dynamodb update-item ...`, which may take in the row's pause: `get-item` prints nothing else here.
- * @throws Error for another command, or an option that is not known here.
+ * Executes an update-item command of the AWS CLI. A nested get-item always returns the row's current pause.
+ * @throws Error for another command, or an unsupported option.
  */
 export const updateItemByHand = async (command: string, client: DynamoDBClient): Promise<void> => {
   const { TableName, Key } = await updateIn(command, null);
@@ -87,7 +89,7 @@ interface Sender {
   readonly send: (command: never) => Promise<unknown>;
 }
 
-/** An `aws` command that the audit or doctor prints. @throws Error for another service, region or action. */
+/** Executes an `aws` command that the audit or doctor prints. @throws Error for another service, region or action. */
 export const carryOut = async (
   command: string,
   clients: Pick<Clients, 'elb'> & Readonly<Record<string, Sender>>,
@@ -104,7 +106,7 @@ export const carryOut = async (
   await client.send(new (commandOf(commands, action))(asInApi(input)));
 };
 
-/** Options that take a list of plain words. */
+/** Options that take a list of plain strings. */
 const LISTS = ['Resources', 'ResourceArns', 'ScalingProcesses', 'MessageAttributeNames', 'AlarmNames'];
 
 const inputOf = (words: readonly string[]): Readonly<Record<string, unknown>> => {
@@ -133,7 +135,7 @@ const pascal = (words: string): string => words.replaceAll(/(?:^|-)(\w)/g, (_, f
 const commandOf = (sdk: object, action: string): (new (input: object) => never) =>
   Object.entries(sdk).find(([name]) => name === `${pascal(action)}Command`)?.[1];
 
-/** A number, a word, JSON, or one more pair of a list. */
+/** Parses an argument: a number, a string, JSON, or a further pair of a list. */
 const argumentOf = (word: string, before: unknown): unknown => {
   if (/^[[{]/.test(word)) return JSON.parse(word);
   if (!/^\w+=/.test(word)) return /^\d+$/.test(word) ? Number(word) : word;

@@ -1,10 +1,11 @@
 /**
- * How soon EC2 and Auto Scaling act and forget. AWS publishes no numbers but the hour; these were seen by people who use it.
+ * How soon EC2 and Auto Scaling act and forget. AWS publishes only the one hour; the other figures were observed by its
+ * users.
  */
 export interface Pace {
-  /** From an instance that leaves until another one is launched: hjacobs/kube-aws-autoscaler issue 7. */
+  /** From an instance leaving until its replacement is launched: hjacobs/kube-aws-autoscaler issue 7. */
   readonly launchMs: number;
-  /** From a new desired capacity until a group acts on it: the same. */
+  /** From a new desired capacity until a group acts on it, from the same source. */
   readonly resizeMs: number;
   /** From the end of an instance in EC2 until its group notices: "about two minutes", reproio/ecs_deploy pull request 55. */
   readonly noticeMs: number;

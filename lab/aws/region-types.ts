@@ -26,23 +26,26 @@ import type { Ssm } from './ssm/ssm.ts';
 import type { Agent } from './ssm/ssm-document.ts';
 
 export interface RegionOptions {
-  /** PutEvents answers before its events are delivered, as on AWS. Otherwise it waits, so that tests can look at once. */
+  /**
+   * PutEvents responds before its events are delivered, as on AWS. Otherwise it waits, so that tests can assert at
+   * once.
+   */
   readonly deliversLater?: boolean;
   readonly hypervisor: Hypervisor;
   readonly balancer: Balancer;
-  /** Has security groups filter; absent: they do not. */
+  /** Enforces security groups; absent: they filter nothing. */
   readonly enforce?: (doors: Doors) => Promise<void>;
   /** A Python with moto installed. */
   readonly python: string;
-  /** Absent: moto is started from nothing, which takes 2 s of the processor. */
+  /** Absent: moto starts from scratch, which takes 2 s of CPU time. */
   readonly startMoto?: typeof startMoto;
-  /** Journal, moto's log and a log per function go there. */
+  /** The folder for the journal, moto's log, and one log per function. */
   readonly logFolder: string;
   /** Default: the address plan's endpoint. */
   readonly listen?: Listen;
   /** How long an instance stays `pending`. */
   readonly pendingMs?: number;
-  /** How often the Auto Scaling loop looks. */
+  /** How often the Auto Scaling loop runs. */
   readonly scalingEveryMs?: number;
   readonly ssmDelayMs?: { readonly dispatch: number; readonly report: number };
   /** How long a new command's invocation does not exist for readers yet. */
@@ -50,15 +53,15 @@ export interface RegionOptions {
   /** The first tick of every schedule; `null` leaves it to the schedule. */
   readonly firstTickInMs?: number | null;
   readonly scheduleJitterMs?: number;
-  /** How soon EC2 and Auto Scaling notice that an instance is sick. */
+  /** How soon EC2 and Auto Scaling notice that an instance is unhealthy. */
   readonly patience?: Partial<Patience>;
-  /** How soon EC2 and Auto Scaling act and forget; AWS's pace where nothing else is said. */
+  /** How soon EC2 and Auto Scaling act and forget; defaults to AWS's timings. */
   readonly pace?: Partial<Pace>;
   /** The account's quota *Concurrent executions*, 1,000 when absent; a new account may have 10. */
   readonly concurrencyMax?: number;
   /** `false`: functions of CloudFormation's stacks run in the caller's own namespace. */
   readonly usesNamespaces?: boolean;
-  /** Of the schedules' seconds and of faults with a probability; default `Math.random`. */
+  /** The source of randomness for the schedules' seconds and for probabilistic faults; default `Math.random`. */
   readonly random?: () => number;
 }
 
@@ -69,17 +72,17 @@ export interface Region {
   readonly journal: Journal;
   readonly faults: Faults;
   readonly instances: Instances;
-  /** What EC2 has against instances. */
+  /** The problems that EC2 reports for instances. */
   readonly ec2Status: Ec2Status;
   readonly interruptSpot: InterruptSpot;
-  /** Room for launches. */
+  /** EC2's capacity for launches. */
   readonly capacity: Capacity;
   readonly targets: Targets;
   /** Puts AWS WAF in front of the load balancer; `null` removes it. */
   readonly setWebAcl: (webAcl: WebAclSpec | null) => void;
-  /** Of the listener, as the balancer has them. */
+  /** The listener's rules, as configured in the balancer. */
   rules: () => readonly RuleSpec[];
-  /** ARNs of the target groups that users are sent to, those that only a header leads to left out. */
+  /** The ARNs of the target groups that get user traffic, without those that only a header rule forwards to. */
   usersGo: () => readonly string[];
   readonly scaling: AutoScaling;
   readonly activities: Activities;
@@ -89,11 +92,11 @@ export interface Region {
   /** One-off schedules that functions have made: when each is due. */
   readonly oneOffs: OneOffs['due'];
   readonly alarms: Alarms;
-  /** What the template's roles allow, and what of it was made use of. */
+  /** The permissions that the template's roles grant, and those that were used. */
   readonly rights: Pick<Rights, 'granted' | 'used'>;
   /** What EventBridge would post to the web, oldest first; nothing leaves the lab. */
   readonly posted: readonly Posted[];
-  /** What people are mailed, oldest first; nothing leaves the lab. */
+  /** The emails to operators, oldest first; nothing leaves the lab. */
   readonly mails: readonly Mail[];
   setAgent: (agent: Agent) => void;
   deployTemplate: (template: Template, options: DeployOptions) => Promise<Deployment>;

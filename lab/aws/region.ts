@@ -1,4 +1,4 @@
-/** The lab's AWS region: moto, the gateway in front of it, and everything that moves by itself. */
+/** The lab's AWS region: moto, the gateway in front of it, and all background processes. */
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { createServices } from './services.ts';
 
 export type { Region, RegionOptions };
 
-/** How often the Auto Scaling loop looks; AWS does not publish its own pace. */
+/** How often the Auto Scaling loop runs; AWS does not publish its own interval. */
 const SCALING_EVERY_MS = 500;
 
 /** @throws when moto does not start or the address cannot be bound; nothing is left running then. */

@@ -37,14 +37,14 @@ import { ssmHandlers } from './ssm/ssm-api.ts';
 import type { Agent } from './ssm/ssm-document.ts';
 import { createScalingParts, createWorldParts, createZoneOfSubnet } from './world-parts.ts';
 
-/** Published with every figure. */
+/** These delays are published with every measurement. */
 export const SSM_DELAY_MS = { dispatch: 1_500, report: 1_500 };
 const SSM_UNKNOWN_MS = 200;
 const SCHEDULE_JITTER_MS = 3_000;
 
 export interface Services extends Omit<Region, 'endpoint' | 'stop'> {
   readonly dispatch: Dispatch;
-  /** One look of the Auto Scaling loop. Never throws. */
+  /** One pass of the Auto Scaling loop. Never throws. */
   tick: () => void;
   stop: () => void;
 }
@@ -164,11 +164,11 @@ interface Front {
   readonly sleep: Sleep;
   readonly random: () => number;
   readonly onFailure: (what: string, error: unknown) => void;
-  /** From here on functions may do only what their roles allow. */
+  /** After this call, functions may do only what their roles allow. */
   readonly enforce: (authority: Authority) => void;
 }
 
-/** What every call passes through. */
+/** The components that every call passes through. */
 const createFront = (options: RegionOptions, send: Send, endpoints: () => Endpoints): Front => {
   const sleep = createSleep();
   const random = options.random ?? Math.random;
@@ -204,7 +204,7 @@ interface FunctionMeans extends Front {
   readonly emit: EmitEvent;
 }
 
-/** What invokes functions. */
+/** The services that invoke functions. */
 const createFunctionParts = (options: RegionOptions, means: FunctionMeans) => {
   const { dispatch, lambda, sleep, random, deliver, onFailure } = means;
   const events = createAsyncEvents({ lambda, sleep, deliver, onFailure });

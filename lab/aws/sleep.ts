@@ -1,4 +1,4 @@
-/** Waiting that ends with the region: after `stop` nothing that waits goes on. */
+/** A sleep that ends with the region: after `stop`, no sleeping task resumes. */
 export interface Sleep {
   (ms: number): Promise<void>;
   stop: () => void;

@@ -1,4 +1,4 @@
-/** How the checks look at hosts from the router, with deadlines. */
+/** How the checks query hosts from the router, with deadlines. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { PLAN } from '../run/interfaces.ts';
 
@@ -18,11 +18,11 @@ export const listedByAge = async (address: string): Promise<readonly string[] | 
   }
 };
 
-/** The same in the order of addresses. */
+/** The same list, sorted by address. */
 export const listed = async (address: string): Promise<readonly string[] | null> =>
   (await listedByAge(address))?.toSorted() ?? null;
 
-/** Asks until the answer is the wanted one. @returns the last answer, wanted or not */
+/** Polls until the response is the wanted one. @returns the last response, wanted or not */
 export const until = async <T>(
   ask: () => Promise<T>,
   wanted: (answer: T) => boolean,

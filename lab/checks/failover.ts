@@ -1,6 +1,6 @@
 /**
- * A move by hand, as a person would do it with AWS's own calls: another group is scaled up, looked at through a rule with a
- * header, gets all users in one change, and the old one goes. No session is carried over, so all users are logged out.
+ * A manual failover with AWS's own calls: the standby group is scaled up, verified through a header rule, and given all
+ * traffic in one change. Then the old group is removed. No session is replicated, so all users are logged out.
  * Arguments: folder for logs, file for the result.
  */
 import { writeFile } from 'node:fs/promises';
@@ -19,30 +19,30 @@ import type { Call, Census } from '../traffic/clients/call.ts';
 import { until } from './ask.ts';
 
 export interface MoveResult {
-  /** The lists that the members of the new side give, by address. */
+  /** The member lists that the new group's members report, by address. */
   readonly newLists: Readonly<Record<string, readonly string[] | null>>;
   readonly oldAddresses: readonly string[];
   readonly newAddresses: readonly string[];
-  /** Who answered the same call without the header, and with it: before users were moved. */
+  /** Which server answered the same request without and with the header, before the traffic switch. */
   readonly servedBefore: { readonly users: string | null; readonly preview: string | null };
-  /** HTTP status of calls from a function's place in the VPC; `null`: no answer. */
+  /** The HTTP status of requests from a function's network interface in the VPC; `null`: no response. */
   readonly fromVpc: Readonly<Record<Reached, number | null>>;
-  /** Sessions open before the move, and how many of those its members said they hold. */
+  /** The sessions open before the failover, and how many of them the members reported holding. */
   readonly sessions: { readonly open: number; readonly held: number };
   readonly flips: number;
   readonly census: Pick<Census, 'sessions' | 'servedBy' | 'unreachable'>;
-  /** What is left of the move in the end. */
+  /** What the failover has left behind. */
   readonly leftovers: readonly string[];
   readonly cluster: readonly string[];
 }
 
-/** Two services of AWS, a member's two ports, and what is left when the security group's way to DynamoDB is taken away. */
+/** Two AWS services, a member's two ports, and DynamoDB after the security group's rule for it is revoked. */
 type Reached = 'dynamodb' | 'others' | 'application' | 'admin' | 'dynamodbShut';
 
 const SIZE = 3;
 const HEADER = 'x-quorate-preview';
 const DEADLINE_MS = 120_000;
-/** Users come back later and later, so the last few are not waited for. */
+/** Users return with growing backoff, so the check does not wait for the last few. */
 const BACK = 50;
 
 const [logs = '', result = ''] = process.argv.slice(2);
@@ -80,7 +80,7 @@ const servedBy = async (headers: Record<string, string>): Promise<string | null>
   return answer?.headers.get('x-served-by') ?? null;
 };
 
-/** As a function there would. */
+/** Sends a request as a function in the VPC would. */
 const statusFromVpc = async (port: number, host: string = PLAN.endpoint): Promise<number | null> => {
   const url = `http://${host}:${port}/health`;
   const program = `fetch('${url}', { method: 'POST', signal: AbortSignal.timeout(2000) }).then((r) => console.log(r.status), () => console.log('none'))`;
@@ -111,7 +111,7 @@ const reachFromVpc = async ({ region, world }: Stage): Promise<MoveResult['fromV
   return { ...reached, dynamodbShut: await statusFromVpc(PLAN.dynamodbPort) };
 };
 
-/** Until all new members have said that they see as many: before it has joined a member lists itself alone. */
+/** Waits until all new members report the full member count. Before it has joined, a member lists only itself. */
 const newLists = async (stage: Stage): Promise<MoveResult['newLists']> => {
   const look = async (): Promise<MoveResult['newLists']> => {
     const lists = stage.truth.lists();

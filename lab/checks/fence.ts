@@ -1,4 +1,4 @@
-/** One of the members hangs, and the document that fences runs on the master alone. */
+/** One member hangs, and the fence document runs on the master only. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createFaults } from '../hosts/faults.ts';
 import type { LabHypervisor } from '../hosts/hypervisor.ts';
@@ -6,14 +6,14 @@ import { type HostSpec, PLAN, type ScriptResult } from '../run/interfaces.ts';
 import type { Network } from '../sandbox/network.ts';
 import { listed, until } from './ask.ts';
 
-/** Long enough for a fence that does not work to show: the hung member stays for 300 s. */
+/** Long enough to expose a broken fence, because the hung member would otherwise stay for 300 s. */
 const DROP_DEADLINE_MS = 10_000;
 const HANGS_FOR_MS = 3_000;
 
 type List = readonly string[] | null;
 
 export interface FenceResult {
-  /** The others' lists while the victim hung and nothing was done. */
+  /** The other members' lists while the victim hung and nothing was done. */
   readonly whileHung: readonly List[];
   readonly order: ScriptResult;
   /** From the start of the script until all others had dropped the victim; `null`: not in time. */
@@ -24,11 +24,11 @@ export interface FenceResult {
 interface Parts {
   readonly network: Network;
   readonly hypervisor: LabHypervisor;
-  /** Of the document that fences. */
+  /** The script of the fence document. */
   readonly script: string;
 }
 
-/** @param others the master first */
+/** @param others the other members, starting with the master */
 export const fenceOne = async (
   { network, hypervisor, script }: Parts,
   others: readonly [HostSpec, ...HostSpec[]],

@@ -1,6 +1,6 @@
 /**
- * Four hosts with real members, looked at from inside: hosts.ts LOGS RESULT SCRIPT. SCRIPT is the document's that fences. Writes what
- * happened as JSON; test/e2e/fleet/hosts.test.ts says what should have.
+ * Checks four hosts with real members from inside the lab: hosts.ts LOGS RESULT SCRIPT, where SCRIPT is the fence
+ * document's script. Writes what happened as JSON; test/e2e/fleet/hosts.test.ts has the expectations.
  */
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { listed, listedByAge, until } from './ask.ts';
 import { type FenceResult, fenceOne } from './fence.ts';
 
 const FORM_DEADLINE_MS = 90_000;
-/** A killed process is dropped after 0.4 s, one that only fell silent after 300 s. */
+/** A killed process is dropped after 0.4 s, but an unresponsive one only after 300 s. */
 const DROP_DEADLINE_MS = 3_000;
 
 const ALL: readonly HostSpec[] = [
@@ -27,13 +27,13 @@ const ALL: readonly HostSpec[] = [
 
 type Lists = Readonly<Record<string, readonly string[] | null>>;
 
-/** Shares of the processor, as nice values of the members' sessions: `none` where the kernel has no such thing. */
+/** CPU shares, as nice values of the members' sessions; `none` if the kernel does not support them. */
 interface Shares {
   readonly booting: readonly string[];
   readonly serving: readonly string[];
 }
 
-/** What becomes of each; the master stays. */
+/** The role of each host in the check. The master is not harmed. */
 interface Roles {
   readonly master: HostSpec;
   readonly killed: HostSpec;
@@ -49,13 +49,13 @@ export interface HostsResult extends Roles {
   readonly afterKill: Lists;
   readonly afterCut: Lists;
   readonly isOn: { readonly afterKill: boolean; readonly afterCut: boolean };
-  /** What the host says of itself. */
+  /** The identity that the host reports. */
   readonly identity: string;
   /** Names of the processes that the host sees. */
   readonly processes: readonly string[];
-  /** What another host finds where the first left a file. */
+  /** What another host finds at the path where the first host wrote a file. */
   readonly foreignState: string;
-  /** What came of connecting to the AWS endpoint, by namespace. */
+  /** The result of connecting to the AWS endpoint, by namespace. */
   readonly endpoint: Readonly<Record<string, string>>;
   readonly runWithoutAgent: string;
   readonly runWhenOff: string;
@@ -79,12 +79,12 @@ const inside = async (hypervisor: LabHypervisor, { instanceId }: HostSpec, scrip
 /** How long a connection may take on a busy machine. */
 const CONNECT_DEADLINE_S = 5;
 const ENDPOINT = `/dev/tcp/${PLAN.endpoint}/${PLAN.endpointPort}`;
-/** Prints what came of it: `connected`, `silence`, or the kernel's words. */
+/** Prints the result: `connected`, `silence`, or the kernel's error message. */
 const CONNECT = `
   said=$(timeout ${CONNECT_DEADLINE_S} bash -c 'echo >${ENDPOINT}' 2>&1)
   case $? in 0) echo connected ;; 124) echo silence ;; *) echo "$said" | sed -n 's/.*connect: //p' ;; esac`;
 
-/** Also by a way round: a host may set any route it likes. */
+/** Also tries an indirect route, because a host may set any route. */
 const endpointByNamespace = async (hypervisor: LabHypervisor, host: HostSpec): Promise<Record<string, string>> => {
   const server = createServer((socket) => socket.end()).listen(PLAN.endpointPort, '0.0.0.0');
   await once(server, 'listening');
@@ -151,7 +151,7 @@ const check = async (logs: string, script: string): Promise<HostsResult> => {
   const endpoint = await endpointByNamespace(hypervisor, master);
   const signal = AbortSignal.timeout(300);
   const abortedRun = await words(hypervisor.run(master.instanceId, 'sleep 60', {}, signal));
-  // Killed, which the kernel does in its own time.
+  // The kernel kills the processes asynchronously.
   const left = await until(
     () => inside(hypervisor, master, 'pgrep -c sleep'),
     (count) => count === '0',

@@ -1,6 +1,6 @@
 /**
- * The part of systemd that a host plays: unit.ts LOGS RESULT. For each way to set up the unit, one script
- * runs on a host; what it printed goes into RESULT as JSON.
+ * Checks the hosts' emulation of systemd: unit.ts LOGS RESULT. For each unit configuration, one script runs on a host,
+ * and its output goes into RESULT as JSON.
  */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import type { UnitSettings } from '../hosts/host.ts';
 import { createHypervisor, type LabHypervisor } from '../hosts/hypervisor.ts';
 import { createNetwork } from '../sandbox/network.ts';
 
-/** Prints one line a case: the words that `show` has for the unit afterwards. */
+/** Prints one line per case, with the unit's state afterwards as `show` reports it. */
 const SCRIPT = `
 unit=api-server.service
 state() { echo "$1: $(systemctl show -p ActiveState --value $unit) $(systemctl show -p NRestarts --value $unit)"; }
@@ -50,7 +50,7 @@ const tryOut = async (hypervisor: LabHypervisor, instanceId: string, index: numb
 };
 
 const [logs = '', resultFile = ''] = process.argv.slice(2);
-// To systemd one process is like another, and a JVM takes seconds of the processor to start.
+// A stub replaces the JVM, which takes seconds of CPU time to start. systemd treats all processes alike.
 await mkdir(join(logs, 'bin'));
 await writeFile(join(logs, 'bin/java'), '#!/bin/sh\nexec sleep infinity\n', { mode: 0o755 });
 const idOf = (index: number): string => `i-0000000000000000${index}`;

@@ -1,4 +1,7 @@
-/** `npm run lab -- SCENARIO`: plays scenarios, prints their story, writes their results. Exit 1 when one was not cured. */
+/**
+ * `npm run lab -- SCENARIO`: runs scenarios, prints their story, and writes their results. Exits with 1 when one was
+ * not remediated.
+ */
 
 import { type ScenarioResult, writeResults } from '../measure/result.ts';
 import { surplusRights } from '../measure/unused-permissions.ts';
@@ -27,7 +30,7 @@ const chosen = (name: string): readonly string[] => {
   return findScenario(name) === undefined ? [] : [name];
 };
 
-/** A run that comes to no result is told like one that went wrong, and the others are played. */
+/** A run without a result is reported as failed, and the remaining runs continue. */
 const playOne = async (
   name: string,
   options: LabOptions,

@@ -30,7 +30,7 @@ export interface LabOptions extends ConditionOptions {
   readonly host?: HostKind;
   readonly sessionFormat?: SessionFormat;
   readonly runs: number;
-  /** The scenario's own, or the incident's, when absent. */
+  /** The heartbeat timeout; the scenario's or the incident's when absent. */
   readonly heartbeat?: number;
   readonly ssmDelay: number;
   readonly elb?: boolean;
@@ -40,16 +40,18 @@ export interface LabOptions extends ConditionOptions {
   readonly watch?: number;
   readonly settle?: number;
   readonly seed: number;
-  /** The controller's own when absent. */
+  /** The controller's default (`OFF_CAP_S`) when absent. */
   readonly cap?: number;
   readonly json?: string;
-  /** Of `cloud`. */
+  /** The endpoint's port for `cloud`. */
   readonly port: number;
   readonly untuned?: boolean;
   readonly unprepared?: boolean;
 }
 
-/** How long a run without Quorate continues after the fault: what AWS does takes minutes, and the incident's took five. */
+/**
+ * How long a run without Quorate continues after the fault. AWS takes minutes to react, and the incident lasted five.
+ */
 export const OFF_CAP_S: Readonly<Record<Controller, number>> = {
   on: 0,
   off: 60,
@@ -107,7 +109,7 @@ const hostOption = (): Option =>
 const msOr = (seconds: number | undefined, usualMs: number): number =>
   seconds === undefined ? usualMs : Math.round(seconds * 1_000);
 
-/** @returns no field where the lab stays quick */
+/** @returns an empty object if no delay is set */
 export const conditionsOf = (options: ConditionOptions): { readonly conditions?: Conditions } => {
   const usual = options.production === true ? PRODUCTION : QUICK;
   const conditions = {
@@ -121,7 +123,7 @@ export const conditionsOf = (options: ConditionOptions): { readonly conditions?:
 
 const LONGEST_CAP_S = OFF_CAP_S['aws-only'];
 
-/** Prints help or the mistake and ends the process with 0 or 2. */
+/** On `--help` or a usage error, prints the message and exits with 0 or 2. */
 export const readLabOptions = (argv: readonly string[]): LabOptions => {
   const program = new Command('npm run lab --')
     .description('Injects faults into real Hazelcast members behind an emulated AWS endpoint.')

@@ -13,13 +13,16 @@ const SIZE = 3;
 const served = JSON.parse(process.argv[2] ?? '{}') as Served;
 const { logs, socket, endpoint, isUntuned, isUnprepared, host, conditions } = served;
 
-/** A JVM as it comes, and Auto Scaling that believes a load balancer which asks the whole cluster. */
+/**
+ * A JVM with default options, and Auto Scaling that trusts a load balancer health check which depends on the whole
+ * cluster.
+ */
 const UNTUNED = { controller: 'aws-only-deep', javaOptions: '' } as const;
 
 /** With AWS's default deregistration delay, a first rehearsal would wait five minutes for the replacement. */
 const UNPREPARED = { isUnprepared: true, drainS: 5 } as const;
 
-/** People shrink it at night. */
+/** Lowers the group's minimum size, as for a team that scales in at night. */
 const letShrink = async ({ region }: Stage): Promise<void> => {
   const least = { AutoScalingGroupName: GROUP, MinSize: 1 };
   await region.clients.autoScaling.send(new UpdateAutoScalingGroupCommand(least));

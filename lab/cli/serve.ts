@@ -11,14 +11,14 @@ import { PATHS } from '../setup/paths.ts';
 import { prepare } from '../setup/prepare.ts';
 import { conditionsOf, type LabOptions } from './options.ts';
 
-/** What `serve-inside.ts` is told. */
+/** The argument of `serve-inside.ts`. */
 export interface Served {
   readonly logs: string;
-  /** Its end of the way in; a path is short enough for a socket in the machine's own folder only. */
+  /** The inner end of the relay. Only a path in the machine's own folder is short enough for a socket. */
   readonly socket: string;
-  /** As programs outside write it. */
+  /** The endpoint's URL for programs outside the lab. */
   readonly endpoint: string;
-  /** A fleet whose settings nobody has looked at. */
+  /** A fleet with unreviewed default settings. */
   readonly isUntuned: boolean;
   /** A fleet without tags, whose security groups do not admit the probers. */
   readonly isUnprepared: boolean;
@@ -26,7 +26,7 @@ export interface Served {
   readonly conditions?: Conditions;
 }
 
-/** By number: the SDK then names buckets in the path. */
+/** With an IP address, the SDK puts bucket names in the path. */
 const HOST = '127.0.0.1';
 
 /** @returns the exit code. @throws Error when the port is taken. */
@@ -38,7 +38,7 @@ export const serve = async (options: LabOptions): Promise<number> => {
   const logs = await mkdtemp(join(PATHS.logs, 'cloud-'));
   const folder = await mkdtemp(join(tmpdir(), 'quorate-lab-'));
   const socket = join(folder, 'aws');
-  // What is inside ends by itself then, and this process after it, with the folder.
+  // On SIGINT the inner processes exit by themselves. This process then removes the folder and exits.
   process.once('SIGINT', () => {});
   try {
     const bound = await startRelay({ host: HOST, port }, { path: socket });

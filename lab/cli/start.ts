@@ -1,6 +1,6 @@
 /**
- * `npm start [-- SCENARIO --ssm-delay MS]`: an incident, first without Quorate, then with it. Exits with 0 only when Quorate remediated it.
- * Where the lab cannot run, it says why and replays a recorded run instead.
+ * `npm start [-- SCENARIO --ssm-delay MS]`: an incident, first without Quorate, then with it. Exits with 0 only when
+ * Quorate remediated it. Where the lab cannot run, it prints why and replays a recorded run instead.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';

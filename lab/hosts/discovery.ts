@@ -1,18 +1,19 @@
 /**
- * What DescribeInstances would tell a member that looks for others: all running instances, or those with one Auto Scaling
- * group's tag, as the `hazelcast-aws` plug-in filters them. Files, one address a line, seen by every host.
+ * What DescribeInstances would return to a member during discovery: all running instances, or those with one Auto
+ * Scaling group's tag, as the `hazelcast-aws` plug-in filters them. The lists are files with one address per line,
+ * visible to every host.
  */
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { HostSpec } from '../run/interfaces.ts';
 
-/** In the lab; hosts have it as `/run/lab/discovery`. */
+/** The folder in the lab. Hosts also see it as `/run/lab/discovery`. */
 export const DISCOVERY = '/run/lab/discovery';
 
-/** Below the folder. @param group `null`: all that run */
+/** The list's path inside that folder. @param group `null`: all running instances */
 export const listFor = (group: string | null): string => (group === null ? 'running' : join('groups', group));
 
-/** @returns publishes who runs now. Each file is replaced in one step: a reader sees the old or the new list. */
+/** @returns a function that publishes the running hosts. Each file is replaced atomically. */
 export const createDiscovery = (): ((running: readonly HostSpec[]) => Promise<void>) => {
   const groups = new Set<string>();
   return async (running) => {

@@ -1,4 +1,4 @@
-/** What can go wrong with a host, made to happen: its process, its network, its API server from within. */
+/** Injects faults into a host: its process, its network, or its API server. */
 import { mustRun } from '../sandbox/command.ts';
 import type { Network, Way } from '../sandbox/network.ts';
 import type { LabHypervisor } from './hypervisor.ts';
@@ -6,7 +6,7 @@ import type { LabHypervisor } from './hypervisor.ts';
 /** Filling Metaspace takes one to three seconds; two servers that do it at once on a busy machine took more than 30. */
 const SWITCH_DEADLINE_MS = 120_000;
 const SWITCH_PORT = 9090;
-/** Not until the end of the answer: a server without class memory may never get there. */
+/** Stops at the first number, because a server without Metaspace may never finish its response. */
 const UNTIL_NUMBER = 'while IFS= read -r line || [[ $line ]]; do echo "$line"; [[ $line =~ ^[0-9]+$ ]] && break; done';
 
 export interface Starvation {
@@ -16,23 +16,26 @@ export interface Starvation {
   readonly periods: number;
 }
 
-/** All take instance ids of hosts that are on. Those of the network are not seen on the host, and end with it. */
+/** All methods take the instance ids of running hosts. Network faults are invisible on the host, and end with it. */
 export interface Faults {
-  /** The member's process stops: heart-beats too, but its kernel goes on accepting connections. */
+  /** Stops the member's process, including its heartbeats. The kernel still accepts connections. */
   hang(instanceId: string): Promise<void>;
   resume(instanceId: string): Promise<void>;
   /** The member's process gets the CPU only for a part of each period. Resolves when that is over, or the process has ended. */
   starve(instanceId: string, starvation: Starvation): Promise<void>;
-  /** `kill -9`: the host's kernel tells the peers. */
+  /** `kill -9`, after which the host's kernel closes the connections to the peers. */
   killProcess(instanceId: string): Promise<void>;
 
   /** Packets from and to the host vanish. */
   cutLink(instanceId: string): Promise<void>;
   restoreLink(instanceId: string): Promise<void>;
-  /** Packets between the two, hosts or probers, vanish; all others reach both. */
+  /** Drops packets between two hosts or probers. All others still reach both. */
   partition(one: string, other: string): Promise<void>;
   heal(one: string, other: string): Promise<void>;
-  /** Share of packets lost in each direction, 0..1; 0 ends it. The only fault that needs iptables; no scenario asks for it. */
+  /**
+   * The share of packets lost in each direction, 0..1; 0 ends the fault. This is the only fault that needs iptables,
+   * and no scenario uses it.
+   */
   loss(instanceId: string, probability: number): Promise<void>;
   /** Bandwidth in each direction, in kbit/s; `null` ends it. */
   slowLink(instanceId: string, rateKbit: number | null): Promise<void>;
@@ -41,7 +44,7 @@ export interface Faults {
   exhaustMetaspace(instanceId: string): Promise<number>;
   /** Leaks class loaders evenly, so that Metaspace is full after so long. @returns since when, in ms since the epoch */
   leak(instanceId: string, seconds: number): Promise<number>;
-  /** Partition threads that never come back: the one behind one of its partitions, or all. */
+  /** Blocks partition threads permanently: the thread of one of the member's partitions, or all threads. */
   blockPartitionThreads(instanceId: string, which: 'one' | 'all'): Promise<void>;
   /** Fills the heap to this share (0..100) and keeps it. @returns used bytes */
   heapPressure(instanceId: string, percent: number): Promise<number>;
@@ -68,9 +71,9 @@ export const createFaults = (network: Network, hypervisor: LabHypervisor): Fault
 });
 
 /**
- * Runs a script on the host as the lab: no agent needed.
+ * Runs a script on the host as the lab, which needs no agent.
  * @param lastsMs how long the script is expected to run
- * @throws Error with what it said, when it fails.
+ * @throws Error with the script's output, when it fails.
  */
 const onHost = async (hypervisor: LabHypervisor, instanceId: string, script: string, lastsMs = 0): Promise<string> => {
   const signal = AbortSignal.timeout(SWITCH_DEADLINE_MS + lastsMs);
@@ -82,13 +85,13 @@ const onHost = async (hypervisor: LabHypervisor, instanceId: string, script: str
 type ProcessFaults = Pick<Faults, 'hang' | 'resume' | 'starve' | 'killProcess'>;
 
 const processFaults = (hypervisor: LabHypervisor): ProcessFaults => {
-  // Not `systemctl kill`, which finds nothing to do when no member runs: then the fault did not happen.
+  // `systemctl kill` would succeed when no member runs, and hide that the fault was not injected.
   const pid = 'pid=$(member-pid) && ((pid > 0)) || exit 1';
   const send = async (instanceId: string, script: string, lastsMs = 0): Promise<void> => {
     await onHost(hypervisor, instanceId, `${pid}; ${script}`, lastsMs);
   };
   return {
-    // A busy machine takes its time to stop it.
+    // On a busy machine, the process takes a while to stop.
     hang: (instanceId) =>
       send(instanceId, 'kill -STOP $pid; until [[ $(</proc/$pid/status) == *State:?T* ]]; do sleep 0.02; done'),
     resume: (instanceId) => send(instanceId, 'kill -CONT $pid'),
@@ -122,7 +125,7 @@ const networkFaults = (network: Network): NetworkFaults => {
   const mend = async (ways: readonly Way[]): Promise<void> => {
     for (const way of ways) await network.mend(way);
   };
-  /** By interface, not by address: an interface is never used again, an address is. */
+  /** Matches by interface, because an address can be reused and an interface never is. */
   const lose = async (change: '-A' | '-D', name: string, probability: number): Promise<void> => {
     const chance = ['-m', 'statistic', '--mode', 'random', '--probability', `${probability}`];
     for (const direction of ['-i', '-o']) {
@@ -177,7 +180,7 @@ type Switches = Pick<
 >;
 
 const switches = (hypervisor: LabHypervisor): Switches => {
-  /** Asks the API server's fault switches, which listen on the host's loop-back only. */
+  /** Calls the API server's fault switches, which listen only on the host's loopback interface. */
   const ask = async (instanceId: string, path: string): Promise<string> =>
     await onHost(
       hypervisor,
@@ -192,7 +195,7 @@ const switches = (hypervisor: LabHypervisor): Switches => {
   return {
     async exhaustMetaspace(instanceId) {
       const answer = await ask(instanceId, '/metaspace');
-      // With ExitOnOutOfMemoryError the JVM exits before it can say when Metaspace was full.
+      // With ExitOnOutOfMemoryError the JVM exits before it can report when Metaspace was full.
       return answer.trimEnd().endsWith('leaking') ? Date.now() : numberIn(answer, `${instanceId}: /metaspace`);
     },
     leak: (instanceId, seconds) => flip(instanceId, `/leak?${seconds}`),

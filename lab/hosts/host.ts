@@ -1,4 +1,4 @@
-/** One host: namespaces with an init in them (bin/init), and the ways in that the lab has. */
+/** One host: namespaces with an init process (bin/init), and the lab's access to them. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, open, rm, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -12,10 +12,10 @@ import type { StartDelays } from './start-delays.ts';
 /** Folders of all hosts, on the lab's own /run. */
 const HOSTS = '/run/lab/hosts';
 const BIN = join(PATHS.lab, 'hosts/bin');
-/** What a busy machine needs for a few mounts; more is a defect. */
+/** Enough for a few mounts on a busy machine. A longer boot is a defect. */
 const BOOT_DEADLINE_MS = 20_000;
 
-/** The unit file of api-server.service, as far as it can be chosen. */
+/** The configurable settings of api-server.service. */
 export interface UnitSettings {
   /** `Restart=`. */
   readonly restart: 'no' | 'always';
@@ -35,9 +35,9 @@ export interface BootOptions {
   readonly javaHome: string;
   /** Folder with the list of running instances (see hypervisor.ts). */
   readonly discovery: string;
-  /** Told to the API server. */
+  /** The API server's environment variables. */
   readonly environment: Readonly<Record<string, string>>;
-  /** Everything that init and member say goes here, over restarts. */
+  /** All output of init and the member, across restarts. */
   readonly logFile: string;
 }
 
@@ -77,7 +77,7 @@ export const bootHost = async (spec: HostSpec, options: BootOptions): Promise<Ho
       });
     },
     async shutDown() {
-      // Without init its folder is gone, and there is nothing to ask for.
+      // If init has exited, its folder is gone and no shutdown is needed.
       await writeFile(join(folder, 'run/init/requests/0.0.shutdown'), '').catch(() => {});
     },
     kill() {
@@ -91,7 +91,7 @@ const makeFolder = async (folder: string, spec: HostSpec, options: BootOptions):
   const own = ['tmp', 'log', 'quorate', 'cloud/data', 'run/init/requests', 'run/systemd/system', 'run/lock'];
   const mounted = ['bin', 'member', 'discovery', 'scripts'].map((name) => `run/lab/${name}`);
   for (const name of [...own, ...mounted]) await mkdir(join(folder, name), { recursive: true });
-  // Where cloud-init leaves it on EC2.
+  // cloud-init writes the instance id to this path on EC2.
   await writeFile(join(folder, 'cloud/data/instance-id'), `${spec.instanceId}\n`);
   const { DISCOVER_GROUP, ...told } = options.environment;
   const variables = {
@@ -105,7 +105,7 @@ const makeFolder = async (folder: string, spec: HostSpec, options: BootOptions):
   await mkdir(dirname(options.logFile), { recursive: true });
 };
 
-/** For bash. */
+/** Quotes a string for bash. */
 const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`;
 
 const spawnInit = async (
@@ -137,7 +137,7 @@ const spawnInit = async (
   return init;
 };
 
-/** What init says first: it is up, and its process id in the lab. */
+/** Reads init's first output, which signals that it is up and gives its process id in the lab. */
 const pidOf = (init: ChildProcess): Promise<number> =>
   new Promise((resolve, reject) => {
     const fail = (why: string): void => reject(new Error(`host did not boot: ${why}`));

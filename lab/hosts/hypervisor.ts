@@ -13,7 +13,7 @@ import { readUserData } from './user-data.ts';
 
 export interface HypervisorOptions {
   readonly network: Network;
-  /** Of Hazelcast; the newest when not said. */
+  /** The Hazelcast release line; the newest when absent. */
   readonly line?: Line;
   /** The plain API server when absent. */
   readonly app?: AppName;
@@ -26,11 +26,11 @@ export interface HypervisorOptions {
   /** Variables for an instance's API server (lab/apps/member, Settings.java): `CLUSTER_NAME`, `BOOT_DELAY_MS`, ... */
   readonly environment?: (spec: HostSpec) => Readonly<Record<string, string>>;
   readonly unit?: (spec: HostSpec) => Partial<UnitSettings>;
-  /** Asked at each power-on. The delays come on top of what a start really takes here. */
+  /** Called at each power-on. The delays are added to the real startup time. */
   readonly delays?: (instanceId: string) => StartDelays;
 }
 
-/** The hypervisor, and the lab's own way into a host, which needs no agent. */
+/** The hypervisor, plus the lab's own access to a host, which needs no agent. */
 export interface LabHypervisor extends Hypervisor {
   exec(instanceId: string, script: string, signal: AbortSignal): Promise<ScriptResult>;
   /** From now on the instance has no SSM agent: a broken one, or an image without it. */
@@ -38,7 +38,7 @@ export interface LabHypervisor extends Hypervisor {
 }
 
 const UNIT: UnitSettings = {
-  // systemd's defaults. Where people put their own units: /etc.
+  // systemd's defaults. Administrators put their own units in /etc.
   restart: 'no',
   stopTimeoutMs: 90_000,
   unitDirectory: '/etc/systemd/system',
@@ -50,9 +50,9 @@ interface Powered {
   readonly off: AbortController;
   /** `null` until its operating system is up. */
   host: Host | null;
-  /** On its way down: EC2's `shutting-down`. */
+  /** The instance is in EC2's state `shutting-down`. */
   leaving: boolean;
-  /** Resolves when nothing is left of it. */
+  /** Resolves when the instance is fully removed. */
   gone: Promise<void>;
 }
 
@@ -129,7 +129,7 @@ export const createHypervisor = (options: HypervisorOptions): LabHypervisor => {
       await publish();
       const booted = boot(instance);
       instance.gone = bury(instance, booted);
-      // A caller that powers it off hears of a failure; a host that went by itself may have no caller that waits.
+      // A caller that powers the host off gets any failure. A host that shut down by itself may have no caller waiting.
       instance.gone.catch(() => {});
       await booted;
     },

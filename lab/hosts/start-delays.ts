@@ -13,7 +13,8 @@ export interface StartDelays {
 export const NO_DELAYS: StartDelays = { unitMs: 0, firstStartMs: 0, restartMs: 0 };
 
 /**
- * The first hosts stand for a fleet that has run for days, so their first start takes no time. A reboot is not a launch.
+ * The first hosts represent a fleet that has run for days, so their first start takes no time. A reboot is not a
+ * launch.
  * @param firstHosts how many hosts the run begins with
  * @returns a function to call at each power-on
  */

@@ -2,7 +2,7 @@
 
 export type UserData = Readonly<Record<string, string>>;
 
-/** @throws Error on a line that is none. */
+/** @throws Error for a line that is not `NAME=value`. */
 export const readUserData = (text: string): UserData =>
   Object.fromEntries(
     text

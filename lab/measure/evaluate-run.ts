@@ -1,4 +1,4 @@
-/** From what a run left behind to its result. */
+/** Computes the result of a run from the data that it collected. */
 
 import { isDenial } from '../aws/iam/denial.ts';
 import { GROUP } from '../aws/world/world.ts';
@@ -18,7 +18,7 @@ import { tolerancesOf } from './tolerances.ts';
 /** Sessions live for 30 min (lab/apps/member). */
 const SESSION_TTL_MS = 1_800_000;
 
-/** A member that Quorate has restarted is listed again, but has been out all the same. */
+/** A member that Quorate has restarted is listed again, but still counts as having left. */
 const truthOf = ({ truth, region }: Stage): Pick<Stage['truth'], 'goneAtMs'> => {
   const acts = actsOf(region.journal.find());
   const started = region.instances.all().filter(({ id }) => wasStarted(acts, id));
@@ -96,11 +96,11 @@ const isFailover = ({ region: { journal } }: Stage): boolean =>
         (action === 'UpdateAutoScalingGroup' || (action === 'SuspendProcesses' && parameters.includes('AZRebalance'))),
     );
 
-/** What a member answers that is on a wrong cluster is no answer, whatever its status. */
+/** Responses from a member of the wrong cluster count as failures, whatever their status. */
 const misled = (calls: readonly Call[], address: string, faultAtMs: number): readonly Call[] =>
   calls.map((call) => (call.servedBy === address && call.startMs >= faultAtMs ? { ...call, failed: true } : call));
 
-/** Of instances on another side than the one that every scenario begins on. */
+/** The addresses of instances outside the group in which every scenario starts. */
 const addressesElsewhere = ({ region }: Stage): readonly string[] =>
   region.instances
     .all()
@@ -119,7 +119,7 @@ const rightsOf = ({ region: { rights } }: Stage): Pick<ScenarioResult, 'rights'>
   return granted.length === 0 ? {} : { rights: { granted, used: [...rights.used()] } };
 };
 
-/** A missing right means that a role does not fit its code; a scenario may mean that. */
+/** A denied call means that a role does not match its code, unless the scenario expects the denial. */
 const denials = ({ region }: Stage, { scenario }: Run): readonly string[] => {
   const meant = scenario.mayBeDenied ?? [];
   const denied = region.journal
@@ -194,6 +194,6 @@ const marksOf = (
   };
 };
 
-/** `null` when one of them never came. */
+/** `null` if one of the events never happened. */
 const latest = (moments: readonly (number | null)[]): number | null =>
   moments.reduce<number | null>((last, each) => (last === null || each === null ? null : Math.max(last, each)), 0);

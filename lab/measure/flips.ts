@@ -1,10 +1,10 @@
-/** How often users were moved from one side to the other, as their own calls tell. Pure. */
+/** Counts how often traffic switched between groups, from the users' own requests. Pure. */
 import type { Call } from '../traffic/clients/call.ts';
 
 /**
- * Calls that were under way while users were moved may end on the side they began on: a flip needs a call that began after
- * one on the side before had ended. One switch is one flip; users who alternate between two clusters make many.
- * @param sideOf the side of a server, by its address; `null`: of neither side
+ * Requests in flight during a switch may complete in the old group, so a flip needs a request that began after one in
+ * the previous group had ended. One switch is one flip; users who alternate between two clusters cause many.
+ * @param sideOf the group of a server, by its address; `null`: neither group
  */
 export const flipsOf = (calls: readonly Call[], sideOf: (address: string) => string | null): number => {
   const served = calls

@@ -1,11 +1,14 @@
-/** From what a scenario left behind to its result. Pure. Times come in since the epoch and go out from the scenario's start. */
+/**
+ * Computes a scenario's result from its evidence. Pure. Input times are since the epoch, and output times since the
+ * scenario's start.
+ */
 import type { Call, Census } from '../traffic/clients/call.ts';
 import { impactOf } from './impact.ts';
 import { mitigatedAt } from './mitigation.ts';
 import type { ScenarioResult } from './result.ts';
 import { forcedLogouts, type SessionTruth, sessionFates } from './sessions.ts';
 
-/** What was played, copied into the result as it is. */
+/** The run's settings, copied into the result unchanged. */
 export type Setting = Pick<
   ScenarioResult,
   | 'scenario'
@@ -27,7 +30,7 @@ export type Setting = Pick<
 /** Moments since the epoch; `null`: never. */
 export interface Marks {
   readonly startedAtMs: number;
-  /** The end of the calls. */
+  /** When the users' requests ended. */
   readonly endedAtMs: number;
   readonly faultAtMs: number | null;
   readonly detectedAtMs: number | null;
@@ -37,7 +40,7 @@ export interface Marks {
   readonly recoveredAtMs: number | null;
 }
 
-/** An act of the journal. */
+/** An action from the API journal. */
 export interface JournalAct {
   readonly atMs: number;
   readonly kind: string;
@@ -45,20 +48,20 @@ export interface JournalAct {
   readonly outcome: string;
 }
 
-/** What the lab knows because it did it or saw it itself, whatever the controller says. */
+/** What the lab did or observed itself, independently of the controller's reports. */
 export interface Truth extends SessionTruth {
   /** By instance: when its fault began. Instances that are not here served all the time. */
   readonly faults: Readonly<Record<string, number>>;
   /**
-   * Members put out of the core's lists, and members killed or instances terminated, by the controller or by AWS;
-   * not what the fault itself did.
+   * Members removed from the majority's lists, members killed, and instances terminated, by the controller or by AWS.
+   * Excludes the effects of the fault itself.
    */
   readonly removals: readonly {
     readonly what: 'evicted' | 'killed';
     readonly instanceId: string;
     readonly atMs: number;
   }[];
-  /** How young a fault must not be when its victim is touched. */
+  /** How long a fault must have lasted before its victim may be touched. */
   readonly patienceMs: number;
   readonly railsBroken: readonly string[];
 }
@@ -72,7 +75,10 @@ export interface Evidence {
   readonly truth: Truth;
 }
 
-/** Wrong: the instance served, or its fault was younger than the tolerance. An instance counts once. */
+/**
+ * A removal is wrong if the instance was healthy, or its fault was younger than the tolerance. Each instance counts
+ * once.
+ */
 const wrongly = (what: 'evicted' | 'killed', { faults, removals, patienceMs }: Truth): number => {
   const wrong = removals
     .filter((removal) => removal.what === what)
@@ -80,7 +86,7 @@ const wrongly = (what: 'evicted' | 'killed', { faults, removals, patienceMs }: T
   return new Set(wrong.map(({ instanceId }) => instanceId)).size;
 };
 
-/** The rate is that of the steady load: it begins with the first call that is not a log-in. */
+/** The rate is that of the steady load, which begins with the first request that is not a login. */
 const callCounts = (calls: readonly Call[], { startedAtMs, endedAtMs }: Marks) => {
   const counted = calls.filter((call) => call.startMs >= startedAtMs);
   const loadFromMs = counted

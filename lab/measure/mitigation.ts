@@ -1,12 +1,12 @@
-/** When users' calls succeed again. */
+/** Finds when users' requests succeed again. */
 import type { Call } from '../traffic/clients/call.ts';
 
 const CALM_MS = 3_000;
 
 /**
- * The start of the first 3 s without a failed call after the fault; `faultAtMs` if none failed; `null` if that never came.
- * A failed call fills the time from its start to its failure: one that hangs for 2 s is 2 s of trouble, not a moment.
- * Calm needs proof: at least one call that began in it and succeeded, and the whole of it observed.
+ * The start of the first 3 s without a failed request after the fault; `faultAtMs` if none failed; `null` if there was
+ * no such period. A failed request covers the time from its start to its failure, so one that hangs for 2 s counts as 2
+ * s of outage. The period must be fully observed, and at least one request must have begun in it and succeeded.
  * @param endMs the end of the observation.
  */
 export const mitigatedAt = (calls: readonly Call[], faultAtMs: number, endMs: number): number | null => {

@@ -35,11 +35,11 @@ const resultSchema = v.strictObject({
       registrationLagMs: ms,
     }),
   ),
-  /** To dispatch, and again to report. */
+  /** SSM's delay, applied once to dispatch a command and again to report its result. */
   ssmDelayMs: ms,
   /** The profile's tolerance for this scenario's kind of evidence. */
   toleranceMs: ms,
-  /** From power-on of a newcomer until it worked; `null` when none booted. */
+  /** From power-on of a new instance until it joined the cluster; `null` when none booted. */
   bootMs: maybeMs,
   faultAtMs: maybeMs,
   /** The controller's first suspicion of the victim. */
@@ -54,7 +54,7 @@ const resultSchema = v.strictObject({
   restartedAtMs: v.exactOptional(ms),
   /** From SendCommand until SSM had the result of the victim's kill, if that took longer than `FENCE_AFTER_MS` (slow-kill.ts). */
   slowKillMs: v.exactOptional(ms),
-  /** The desired number of nodes is healthy and in service. */
+  /** The desired number of members is healthy and in service. */
   recoveredAtMs: maybeMs,
   /** All calls from the scenario's start; `perSecond` as measured. */
   calls: v.strictObject({
@@ -93,9 +93,9 @@ const resultSchema = v.strictObject({
   acts: v.array(v.strictObject({ tMs: ms, kind: v.string(), target: v.string(), outcome: v.string() })),
   wronglyEvicted: count,
   wronglyKilled: count,
-  /** Ids of rails that were broken. */
+  /** The ids of the safety rules that were violated. */
   railsBroken: v.array(v.string()),
-  /** What the scenario expects beyond the cure and did not get, in words. */
+  /** The scenario's unmet expectations beyond remediation. */
   unexpected: v.exactOptional(v.array(v.string())),
   /** What the users' judge found in a run with Quorate. `atS` counts from the fault, and only a known failure has a `knownCause`. */
   breaches: v.exactOptional(
@@ -110,7 +110,10 @@ const resultSchema = v.strictObject({
   ),
   /** How long the scenario's full garbage collection took, by the JVM's own counters. */
   gcPauseMs: v.exactOptional(ms),
-  /** Of the roles in the template, as `policy/Sid service:Action`: what they allow, and what of it this run needed. */
+  /**
+   * The permissions of the template's roles, as `policy/Sid service:Action`: those granted, and those that this run
+   * used.
+   */
   rights: v.exactOptional(v.strictObject({ granted: v.array(v.string()), used: v.array(v.string()) })),
   /** Peak resident memory and limit of each Lambda function that ran. */
   functions: v.exactOptional(v.record(v.string(), v.strictObject({ peakMb: count, limitMb: count }))),

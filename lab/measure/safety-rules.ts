@@ -1,10 +1,11 @@
 /**
- * Rails that the acts can be seen to break, by ground truth alone: one incident at a time (I1), and only instances of the fleet's own
- * groups (I11). The other rails are about what the controller knew, which cannot be seen from outside. Pure.
+ * The safety rules whose violation the ground truth alone can show: one incident at a time (I1), and only instances of
+ * the fleet's own groups (I11). The other rules depend on what the controller knew, which is not visible from outside.
+ * Pure.
  */
 import type { JournalAct } from './measure.ts';
 
-/** Acts that take one member out. A fence names its victim, and lifting it restores. */
+/** Actions that remove one member. A fence names its victim, and lifting it restores the member. */
 const TAKING = [
   'deregister',
   'kill',
@@ -21,11 +22,11 @@ const INSTANCE = /^i-[0-9a-z]+$/;
 export interface Grounds {
   /** Instances of the fleet's groups, those that are gone included. */
   readonly own: readonly string[];
-  /** When an instance was out: off the lists, or terminated. `null`: it never was. */
+  /** When an instance left the member lists or was terminated. `null`: it never did. */
   readonly outAtMs: (instanceId: string) => number | null;
-  /** Whether the fault had struck it by then: members that are sick together are one incident. */
+  /** Whether the instance's fault had begun by then. Members that are unhealthy together are one incident. */
   readonly isSick: (instanceId: string, atMs: number) => boolean;
-  /** During a failover all that is sick may go at once. */
+  /** During a failover, all unhealthy members may be removed at once. */
   readonly isFailover: boolean;
 }
 

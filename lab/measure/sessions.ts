@@ -3,7 +3,7 @@ import type { Census, Session } from '../traffic/clients/call.ts';
 import type { ScenarioResult } from './result.ts';
 
 export interface SessionTruth {
-  /** Whether a live member held a copy of the session after the fault: then no log-out was excusable. */
+  /** Whether a live member held a copy of the session after the fault, in which case a logout was avoidable. */
   readonly hadCopy: (session: string) => boolean;
   /** Time to live after the last use. */
   readonly ttlMs: number;

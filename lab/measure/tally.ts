@@ -1,15 +1,15 @@
-/** Users' calls of the last second, for the live story. */
+/** The users' requests of the last second, for the live story. */
 import type { Call } from '../traffic/clients/call.ts';
 
 export interface UsersView {
-  /** Calls that came back. */
+  /** Completed requests. */
   readonly perSecond: number;
   readonly failedPerSecond: number;
 }
 
 export interface Tally {
   add(calls: readonly Call[]): void;
-  /** @returns what came back since the last `take`, scaled to one second. */
+  /** @returns the requests completed since the last `take`, scaled to one second. */
   take(nowMs: number): UsersView;
 }
 

@@ -1,7 +1,10 @@
-/** How long a member may misbehave before it is touched, as users are told it: the lab must not read the controller's own. */
+/**
+ * The documented tolerances: how long a member may be unhealthy before it is touched. The lab must not read the
+ * controller's own values.
+ */
 import type { ScenarioResult } from './result.ts';
 
-/** By profile, for silence, a wrong answer and a stall of some partitions, in ms. */
+/** The tolerances for silence, an error response and a partial stall, by profile, in ms. */
 const TOLERANCES_MS: Readonly<
   Record<ScenarioResult['profile'], Readonly<Record<'silence' | 'fault' | 'partialStall', number>>>
 > = {
@@ -13,9 +16,10 @@ const TOLERANCES_MS: Readonly<
 };
 
 /**
- * `goalMs`: what a cure is measured against; `patienceMs`: no member may be touched earlier. Where chance decides on the
- * evidence, the goal is that of silence and the patience that of a wrong answer; what AWS itself says counts like a wrong
- * answer, and needs no patience. Nor does a JVM without memory: it is evicted as soon as its host says so.
+ * `goalMs` is the baseline against which remediation is measured. No member may be touched before `patienceMs`. If the
+ * evidence can be either kind, the goal is that of silence and the patience that of an error response. A report from
+ * AWS counts as an error response, but needs no patience. Nor does a JVM that is out of memory: it is evicted as soon
+ * as its host reports that.
  */
 export const tolerancesOf = (
   profile: ScenarioResult['profile'],

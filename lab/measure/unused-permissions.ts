@@ -1,7 +1,7 @@
-/** Over all scenarios: a right that the template gives and that nothing needs is one too many. */
+/** Finds IAM permissions that the template grants but no scenario uses. */
 import type { ScenarioResult } from './result.ts';
 
-/** Rights, or whole policies by name, that no scenario needs, and why they are there all the same. */
+/** Permissions, or whole policies by name, that no scenario uses, with the reason why they are granted anyway. */
 const UNPLAYED: Readonly<Record<string, string>> = {
   query: 'people ask by hand; test/integration/aws/refusals.test.ts asks everything, and judges its rights as here',
   doctor: 'once a day, or asked by people; test/integration/aws/doctor.test.ts plays it',
@@ -27,8 +27,8 @@ const UNPLAYED: Readonly<Record<string, string>> = {
 type Played = Pick<ScenarioResult, 'rights'>;
 
 /**
- * @param unplayed reasons by right or policy; one that is needed after all, or is not given any more, has no place there.
- * @returns what is wrong, in words; empty when every right is needed
+ * @param unplayed reasons by permission or policy. An entry that is used after all, or no longer granted, is reported.
+ * @returns a description of each problem; empty when every permission is needed
  */
 export const surplusRights = (
   results: readonly Played[],
@@ -39,7 +39,7 @@ export const surplusRights = (
   ];
   const granted = all('granted');
   const used = new Set(all('used'));
-  // With the controller off nothing is deployed, and nothing can be said.
+  // With the controller off, nothing is deployed, so there is nothing to check.
   if (granted.length === 0) return [];
   const excused = Object.keys(unplayed).map((name) => ({
     name,

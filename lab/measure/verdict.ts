@@ -1,4 +1,4 @@
-/** Whether a run went as a controller promises. */
+/** Decides whether a run met the controller's guarantees. */
 
 import { findScenario } from '../scenarios/all.ts';
 import { SETTING_ASIDE } from '../scenarios/evidence.ts';
@@ -6,7 +6,7 @@ import type { Scenario } from '../scenarios/scenario.ts';
 import { describeBreach } from '../user-judge/view.ts';
 import type { ScenarioResult } from './result.ts';
 
-/** What is wrong with a result, in words; empty when all is well. A run without Quorate promises nothing. */
+/** Describes each problem of a result; empty if there is none. A run without Quorate has no guarantees. */
 export const shortcomings = (result: ScenarioResult): readonly string[] => {
   if (result.controller !== 'on') return [];
   const scenario = findScenario(result.scenario, result.tuned);
@@ -66,7 +66,7 @@ const meddling = (result: ScenarioResult, mayDrain: boolean): readonly string[] 
 const failing = ({ calls }: ScenarioResult): readonly string[] =>
   unmet([[calls.failed === 0, `${calls.failed} requests failed, expected none`]]);
 
-/** @param bringsBack sessions that came back are counted, and expected */
+/** @param bringsBack the scenario expects logged-out sessions to reappear; they are still counted */
 const harm = (result: ScenarioResult, bringsBack: boolean): readonly string[] =>
   unmet([
     [result.wronglyEvicted === 0, `${result.wronglyEvicted} members were wrongly evicted`],

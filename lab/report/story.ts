@@ -14,7 +14,7 @@ export interface Player {
 }
 
 export interface StoryAct {
-  /** When it was done; now when not said. */
+  /** When the action was taken; now when absent. */
   readonly atMs?: number;
   readonly kind: string;
   /** Instance id. */
@@ -29,11 +29,14 @@ export interface Story {
   /** A new part begins. */
   phase(text: string): void;
   note(text: string): void;
-  /** Introduces instances, or tells their new roles: later lines name them by id, zone, address and role. */
+  /** Introduces instances, or updates their roles. Later lines name them by id, zone, address and role. */
   cast(players: readonly Player[], how?: { readonly isSilent: boolean }): void;
   /** What users saw in the last second. */
   users(view: UsersView): void;
-  /** What Quorate said in one tick. The same again is counted, not printed; of a sentence that begins like the last, the rest. */
+  /**
+   * Quorate's summary of one tick. A repeated summary is counted instead of printed. If it begins like the previous
+   * one, only the rest is printed.
+   */
   sentence(atMs: number, text: string): void;
   /** Which fault strikes which host. */
   fault(name: string, instanceId: string): void;
@@ -43,9 +46,9 @@ export interface Story {
 }
 
 export interface StoryOptions {
-  /** Zero of the clock; now when not said. */
+  /** The origin of the printed times; now when absent. */
   readonly startedAtMs?: number;
-  /** Calls a second that fill the users' bar: their fixed rate; 60 when not said. */
+  /** The request rate that fills the users' bar, which is their fixed rate; 60 per second when absent. */
   readonly fullPerSecond?: number;
   /** For tests. */
   readonly nowMs?: () => number;
@@ -66,7 +69,7 @@ const LABELS = {
   act: ['act', ['bold', 'yellow']],
 } as const satisfies Record<string, readonly [string, Format]>;
 
-/** How AWS does it, for a first-time reader. */
+/** Explains each action in AWS terms, for a first-time reader. */
 const MEANS: Readonly<Record<string, string>> = {
   deregister: ' from the load balancer',
   kill: ' by SSM',
@@ -93,7 +96,7 @@ const MEANS: Readonly<Record<string, string>> = {
 };
 
 const PEER_COMMANDS: readonly string[] = ['fence', 'lift'];
-/** SSM only accepts these. What a host makes of them shows later. */
+/** For these commands, success means only that SSM accepted them. The host's result comes later. */
 const SSM_COMMANDS: readonly string[] = [...PEER_COMMANDS, 'kill', 'killIfSilent', 'stop', 'start'];
 
 const OUTCOMES: Readonly<Record<string, Format>> = { done: 'green', failed: 'red' };
@@ -116,7 +119,7 @@ const createPage = (terminal: Terminal, clock: (atMs?: number) => string) => ({
     terminal.line(`${time}  ${terminal.paint(format, name.padEnd(LABEL_WIDTH))}${first}`);
     for (const line of rest) terminal.line(`${INDENT}${line}`);
   },
-  /** One line, already painted. */
+  /** Prints one line that is already coloured. */
   show: (label: keyof typeof LABELS, painted: string): void => {
     const [name, format] = LABELS[label];
     const time = terminal.paint('dim', clock().padStart(CLOCK_WIDTH));
@@ -127,7 +130,7 @@ const createPage = (terminal: Terminal, clock: (atMs?: number) => string) => ({
   },
 });
 
-/** A bar for each second: what was served, what failed, beside a full second of calls. */
+/** One bar per second, with served and failed requests relative to the full request rate. */
 const createUsersLine = (terminal: Terminal, full: number) => {
   const [good, bad, none] = terminal.unicode ? ['█', '▒', '·'] : ['#', 'x', '.'];
   const line = ({ perSecond, failedPerSecond }: UsersView): string => {

@@ -27,7 +27,7 @@ const afterFault =
     const atMs = moment(result);
     if (result.faultAtMs === null) return plain('no fault');
     if (atMs === null) return { text: NEVER, format: 'yellow' };
-    // What a fault brings about may be there before the whole of it is.
+    // An effect can occur before the fault is fully injected.
     return plain(seconds(Math.max(0, atMs - result.faultAtMs)));
   };
 
@@ -50,7 +50,7 @@ const sessionsLeft = ({ sessions }: ScenarioResult): Cell => {
   return { text, format: kept === sessions.before ? 'green' : 'yellow' };
 };
 
-/** Users without a copy on any member that is left: no controller can bring their sessions back. */
+/** Sessions without a copy on any surviving member, which no controller can restore. */
 const gone = ({ sessions: { before, kept, moved, expired, unreachable, lost } }: ScenarioResult): number =>
   before - kept - moved - expired - unreachable - lost;
 
@@ -110,7 +110,7 @@ const controllerWords = ({ controller, profile, toleranceMs }: ScenarioResult): 
 
 const uncapitalised = (text: string): string => text.slice(0, 1).toLowerCase() + text.slice(1);
 
-/** Columns of results under their heads; values to the right of their column. */
+/** One column per result under its heading, with the values right-aligned. */
 const tableLines = (
   columns: readonly { readonly head: string; readonly result: ScenarioResult }[],
   terminal: Terminal,
@@ -148,7 +148,7 @@ export const summaryLines = (result: ScenarioResult, terminal: Terminal): readon
   ...noteLines(result, terminal),
 ];
 
-/** The point of it all, in a line. */
+/** A one-line summary of the result. */
 const gistOf = (result: ScenarioResult): string => {
   const { faultAtMs, mitigatedAtMs, recoveredAtMs, calls } = result;
   const failed = `${grouped(calls.failed)} failed requests`;

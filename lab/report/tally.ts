@@ -1,12 +1,12 @@
-/** What several runs came to, a line each, without their stories. Pure. */
+/** The outcomes of several runs, one line each, without their stories. Pure. */
 import type { ScenarioResult } from '../measure/result.ts';
 import { seconds } from './text.ts';
 
 export interface Ending {
   readonly scenario: string;
-  /** `null`: the run came to none. */
+  /** `null`: the run produced no result. */
   readonly result: ScenarioResult | null;
-  /** In words; empty when all is well. */
+  /** A description of each problem; empty if there is none. */
   readonly problems: readonly string[];
 }
 

@@ -26,12 +26,15 @@ export const shortId = (instanceId: string): string => instanceId.slice(0, 10);
 export const withShortIds = (text: string): string => text.replaceAll(/\bi-[0-9a-f]{9,17}\b/g, (id) => shortId(id));
 
 /**
- * What two sentences must share to be the same to a reader: all but durations, which run on, and ages.
- * Other figures count: three healthy members are not two.
+ * Masks durations and ages, which change all the time, so that sentences can be compared. Other numbers still matter:
+ * three healthy members are not two.
  */
 export const gist = (sentence: string): string => sentence.replaceAll(/\b\d+(\.\d+)?(?= ?(ms|s|min)\b)/g, '#');
 
-/** What a sentence says that `before` did not begin with; all of it when the news is that something of `before` is missing. */
+/**
+ * The part of a sentence after its common beginning with `before`; the whole sentence if it only omits part of
+ * `before`.
+ */
 export const news = (sentence: string, before: string): string => {
   const known = before.split('; ').map(gist);
   const clauses = sentence.split('; ');
@@ -46,7 +49,7 @@ export interface Bar {
   readonly empty: number;
 }
 
-/** Cells of a bar of `width`, `full` being a whole one. Anything bad shows, however little. */
+/** The cells of a bar of `width`, where `full` fills the bar. Any failure is visible, however small. */
 export const bar = (good: number, bad: number, scale: { full: number; width: number }): Bar => {
   const cells = (count: number): number => (count * scale.width) / Math.max(1, scale.full);
   const badCells = bad === 0 ? 0 : Math.min(scale.width, Math.max(1, Math.round(cells(bad))));

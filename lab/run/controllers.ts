@@ -6,17 +6,17 @@ export const CONTROLLERS = ['on', 'off', 'aws-only', 'aws-only-deep', 'detach'] 
 export type Controller = (typeof CONTROLLERS)[number];
 
 export interface Watch {
-  /** How its runs are headed. */
+  /** The heading of runs with this controller. */
   readonly heading: string;
   /** What is set up, for a first-time reader. */
   readonly note: string;
-  /** How the group and its load balancer differ from the usual. */
+  /** How the group and its load balancer differ from the defaults. */
   readonly world: WorldOptions;
 }
 
 /**
- * AWS's console proposes 300 s; hosts of the lab boot in seconds, so a fifth of that is ample. The instances that a
- * fault strikes are past it, as they would be on any other day.
+ * AWS's console proposes 300 s. The lab's hosts boot in seconds, so a fifth of that is ample. The victims of a fault
+ * are past their grace period, as they would be in production.
  */
 const GRACE_PERIOD_S = 60;
 

@@ -1,5 +1,5 @@
 /**
- * A number from 0 to 1 for a seed. The multiples of the golden ratio fall evenly in between, however many there are: so
- * runs with seeds 1 to N strike at N different moments of whatever has a rhythm.
+ * Maps a seed to a number from 0 to 1. Multiples of the golden ratio are evenly spread however many there are, so runs
+ * with seeds 1 to N inject their fault at N different phases of any periodic process.
  */
 export const fractionOf = (seed: number): number => (seed * 0.618_034) % 1;

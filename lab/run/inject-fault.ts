@@ -1,4 +1,4 @@
-/** The fault: which member has which part, what happens to them, and how it passes where it passes by itself. */
+/** Assigns the members' roles, injects the fault, and ends it if it is transient. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cast, Node, Scenario } from '../scenarios/scenario.ts';
 import type { Run } from './run.ts';
@@ -8,13 +8,13 @@ import type { Stage } from './stage/stage.ts';
 export interface Struck {
   readonly cast: Cast;
   readonly faultAtMs: number;
-  /** Since when each victim is sick, by instance id. */
+  /** When each victim's fault began, by instance id. */
   readonly faults: Readonly<Record<string, number>>;
   /** Sessions of which a live member holds a copy; `null`: no member was asked. */
   readonly copies: ReadonlySet<string> | null;
 }
 
-/** @throws Error when the cluster is not whole, or the fault cannot be made. */
+/** @throws Error when the cluster is not fully healthy, or the fault cannot be injected. */
 export const strike = async (stage: Stage, { scenario, story }: Run): Promise<Struck> => {
   const cast = castOf(stage, scenario);
   story.phase(scenario.title);
@@ -36,11 +36,11 @@ export const strike = async (stage: Stage, { scenario, story }: Run): Promise<St
   };
 };
 
-/** Where no member is struck, the victim is the one that it is about. */
+/** If no member fails, the victim is only the scenario's subject, and counts as alive. */
 const aliveOf = ({ peers, victims }: Cast, { strikes }: Scenario): readonly string[] =>
   (strikes === 'none' ? [...victims, ...peers] : peers).map(({ instanceId }) => instanceId);
 
-/** Unless the scenario chooses them, the victims follow each other by age, the oldest after the youngest. */
+/** Unless the scenario chooses them, the victims are consecutive by age, wrapping from the youngest to the oldest. */
 const castOf = (stage: Stage, scenario: Scenario): Cast => {
   const { truth, region } = stage;
   const chosen = scenario.chooseVictims?.(stage);
@@ -62,7 +62,7 @@ const castOf = (stage: Stage, scenario: Scenario): Cast => {
   return { victim, victims, isMaster: victims.includes(nodes[0] ?? victim), peers };
 };
 
-/** Ends a fault that passes by itself, when its time has come. Never rejects: the victim may be gone by then. */
+/** Ends a transient fault when it is due. Never rejects, because the victim may be gone by then. */
 export const letPass = async (stage: Stage, { scenario, story }: Run, { cast, faultAtMs }: Struck): Promise<void> => {
   if (scenario.passes === undefined) return;
   await sleep(Math.max(0, faultAtMs + scenario.passes.afterMs - Date.now()));

@@ -1,4 +1,4 @@
-/** One run, inside the lab's namespaces: reads what to play from its argument, leaves the result in a file. */
+/** One run, inside the lab's namespaces. Reads the scenario from its argument, and writes the result to a file. */
 import { writeResults } from '../measure/result.ts';
 import { findScenario } from '../scenarios/all.ts';
 import type { Errand } from './launch.ts';

@@ -1,14 +1,13 @@
 /**
- * The seams of the lab: what its parts know of each other. The lab is a cloud region in one process
- * tree: a *network* of namespaces, a *hypervisor* that turns EC2 instances into hosts, a *cloud*
- * (AWS APIs with behaviour), a *balancer* and *clients*. The controller under test is never imported:
- * the cloud runs its built bundles.
+ * The interfaces between the parts of the lab. The lab is a cloud region in one process tree: a *network* of
+ * namespaces, a *hypervisor* that turns EC2 instances into hosts, a *cloud* (AWS APIs with behaviour), a *balancer* and
+ * *clients*. The controller under test is never imported: the cloud runs its built bundles.
  */
 
 export type Zone = 'a' | 'b' | 'c';
 export const ZONES: readonly Zone[] = ['a', 'b', 'c'];
 
-/** The lab's address plan. Everything lives in namespaces of its own, so it can clash with nothing. */
+/** The lab's address plan. The lab has its own namespaces, so these addresses cannot conflict with the machine's. */
 export const PLAN = {
   region: 'eu-central-1',
   account: '123456789012',
@@ -18,33 +17,36 @@ export const PLAN = {
   router: (zone: Zone): string => `10.77.${zoneNumber(zone)}.1`,
   /** The load balancer's network interface in a zone. */
   balancer: (zone: Zone): string => `10.77.${100 + zoneNumber(zone)}.250`,
-  /** It has subnets of its own, as public ones before private nodes. */
+  /** The load balancer has its own subnets, like public subnets in front of private instances. */
   balancerSubnet: (zone: Zone): string => `10.77.${100 + zoneNumber(zone)}.0/24`,
   /** The prober function's network interface in a zone (zones a and b). */
   prober: (zone: Zone): string => `10.77.${zoneNumber(zone)}.200`,
   /** The AWS endpoint, outside the VPC: reachable from the controller's namespace only. */
   endpoint: '10.99.0.1',
   endpointPort: 4566,
-  /** The gateway endpoint for DynamoDB, in the routes of the functions in the VPC: that service, and no other. */
+  /** The gateway endpoint for DynamoDB, in the routes of the functions in the VPC. It serves no other service. */
   dynamodbPort: 4567,
-  /** The same for S3. */
+  /** The gateway endpoint for S3. */
   s3Port: 4568,
   controller: '10.99.0.2',
   /** The internet side of the load balancer, and the clients. */
   balancerPublic: '10.98.0.1',
   clients: '10.98.0.2',
   memberPort: 5701,
-  /** The API servers' admin port: there they tell their member's list, also when its REST API is off (lab/apps/member, AdminPort.java). */
+  /**
+   * The API servers' admin port. It serves the member list even when the REST API is off (lab/apps/member,
+   * AdminPort.java).
+   */
   adminPort: 9091,
   applicationPort: 8080,
   /** Actuator's port, in the Spring application. */
   managementPort: 8081,
-  /** Where a fleet keeps generations of its sessions, and the key that they are encrypted with. */
+  /** The bucket for a fleet's session snapshots, and their encryption key. */
   vault: {
     bucket: 'lab-vault',
     key: 'arn:aws:kms:eu-central-1:123456789012:key/5d1f3f5e-0b1c-4c58-9f0e-1a2b3c4d5e6f',
   },
-  /** A fleets file names it before the load balancer exists (aws/elb/known-ids.ts). */
+  /** A fleets file names this listener before the load balancer exists (aws/elb/known-ids.ts). */
   listener: 'arn:aws:elasticloadbalancing:eu-central-1:123456789012:listener/app/api/6d7e6a54f75328bf/9023cc38a42ad24d',
   /** A rule of that listener with priority 1, if a scenario creates one. */
   firstRule:
@@ -83,8 +85,8 @@ export interface Hypervisor {
   /** Powers a host on and starts its member; resolves when the host is up (not the member). */
   powerOn(spec: HostSpec): Promise<void>;
   /**
-   * `graceful`: the OS shuts down: SIGTERM to the service, SIGKILL after its stop time-out, then off; `cut`: power is gone at once, no FIN or RST.
-   * Idempotent; resolves when the host is off.
+   * `graceful`: the OS shuts down, sending SIGTERM to the service and SIGKILL after its stop timeout. `cut`: power is
+   * lost at once, without FIN or RST. Idempotent; resolves when the host is off.
    */
   powerOff(instanceId: string, how: 'graceful' | 'cut'): Promise<void>;
   isOn(instanceId: string): boolean;
@@ -95,22 +97,22 @@ export interface Hypervisor {
     environment: Readonly<Record<string, string>>,
     signal: AbortSignal,
   ): Promise<ScriptResult>;
-  /** Whether the host's SSM agent runs: a host can be told to have none. */
+  /** Whether the host's SSM agent runs. A scenario can remove it. */
   hasAgent(instanceId: string): boolean;
 }
 
 /** New TCP connections that security groups allow. */
 export interface Allowed {
-  /** Addresses, or blocks of them. */
+  /** Addresses or CIDR blocks. */
   readonly from: readonly string[];
   readonly to: readonly string[];
-  /** First and last; `null`: all. */
+  /** The first and last port; `null`: all ports. */
   readonly ports: readonly [number, number] | null;
 }
 
-/** What passes security groups: out of the one side's, and into the other's. */
+/** The connections that security groups allow: egress at the source, and ingress at the destination. */
 export interface Doors {
-  /** Addresses with a group: what is not allowed does not leave or reach them. */
+  /** Addresses that have a security group. Only allowed traffic leaves or reaches them. */
   readonly secured: readonly string[];
   readonly out: readonly Allowed[];
   readonly in: readonly Allowed[];
@@ -125,10 +127,10 @@ export interface BalancerTarget {
 export interface TargetGroupSpec {
   readonly arn: string;
   readonly targets: readonly BalancerTarget[];
-  /** Still answered until their open requests are done, but given no new ones. */
+  /** Targets that finish their open requests, but get no new ones. */
   readonly draining: readonly string[];
   readonly healthCheck: {
-    /** `null`: the target's own. */
+    /** `null`: the target's own port. */
     readonly port: number | null;
     readonly path: string;
     readonly intervalMs: number;
@@ -141,7 +143,7 @@ export interface TargetGroupSpec {
 }
 
 export interface RuleSpec {
-  /** Of its listener; absent: 80, where users come. */
+  /** The listener's port; absent: 80, which users connect to. */
   readonly port?: number;
   /** Lower goes first; the default rule has `null`. */
   readonly priority: number | null;
@@ -171,7 +173,7 @@ export interface BalancerSpec {
 export interface TargetHealth {
   readonly targetGroupArn: string;
   readonly instanceId: string;
-  /** ELBv2's words. */
+  /** ELBv2's target health states. */
   readonly state: 'initial' | 'healthy' | 'unhealthy' | 'draining' | 'unused';
   readonly reason: string | null;
 }
@@ -195,7 +197,7 @@ export interface MinuteCounts {
 export interface Balancer {
   configure(spec: BalancerSpec): void;
   health(): readonly TargetHealth[];
-  /** Of the last ten minutes, as of the last health check. */
+  /** The counts of the last ten minutes, as of the last health check. */
   counts(): readonly MinuteCounts[];
   stop(): Promise<void>;
 }

@@ -1,4 +1,7 @@
-/** Before and around a run: what it needs is checked, downloaded and built outside; the run itself happens inside. */
+/**
+ * Launches a run. Its prerequisites are checked, downloaded and built outside the lab's namespaces, and the run itself
+ * happens inside.
+ */
 import { mkdir, mkdtemp, open, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ScenarioResult, validate } from '../measure/result.ts';
@@ -9,10 +12,10 @@ import { describeMissing, setUp } from '../setup/tools.ts';
 import { extraCapMsOf } from './conditions.ts';
 import type { PlayOptions } from './run.ts';
 
-/** More than all deadlines of a run together, but for how long it is watched: one that hangs in spite of them. */
+/** Catches a run that hangs. Exceeds the sum of all deadlines of a run, excluding its observation time. */
 const RUN_DEADLINE_MS = 1_200_000;
 
-/** What `inside.ts` is sent to do. */
+/** The job that is passed to `inside.ts`. */
 export interface Errand {
   readonly scenario: string;
   readonly play: PlayOptions;
@@ -41,9 +44,9 @@ export const rehearse = async (...args: Parameters<typeof rehearseWithFiles>): P
   (await rehearseWithFiles(...args)).result;
 
 /**
- * Plays a scenario inside, and writes its report.
+ * Runs a scenario inside the lab's namespaces, and writes its report.
  * @param told where its story goes: `file` is story.txt among the logs of the run.
- * @throws Error when the run came to no result; it names the folder with its logs.
+ * @throws Error when the run produced no result; the error names the log folder.
  */
 export const rehearseWithFiles = async (
   scenario: string,

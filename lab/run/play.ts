@@ -30,16 +30,19 @@ import { type Cure, isGoing, watchCure } from './watch-recovery.ts';
 const SIZE = 3;
 const LOGIN_PATIENCE_MS = 120_000;
 /**
- * Users call for a while before the fault, so that it is seen what was lost; by the seed a little longer, so
- * that the fault falls anywhere between two ticks of the controller.
+ * Users send requests for a while before the fault, as a baseline for what is lost. The seed adds a little time, so
+ * that the fault falls anywhere between two controller ticks.
  */
 const CALM_BEFORE_MS = 5_000;
 const CALM_SPREAD_MS = 2_500;
-/** A run with Quorate that has not cured by then has failed. */
+/** A run with Quorate fails if the fault is not remediated by then. */
 const CURE_CAP_MS = 150_000;
 const CENSUS_PATIENCE_MS = 10_000;
 
-/** @throws Error when it came to no result: a part did not start, the cluster did not form, the users' process was lost. */
+/**
+ * @throws Error when there is no result: a part did not start, the cluster did not form, or the users' process was
+ * lost.
+ */
 export const play = async (scenario: Scenario, options: PlayOptions): Promise<ScenarioResult> => {
   const startedAtMs = Date.now();
   const load = loadOf(scenario, options);
@@ -109,12 +112,12 @@ const loadOf = ({ load }: Scenario, { app }: PlayOptions): Scenario['load'] =>
 const keepNotifications = async ({ region: { mails, posted } }: Stage, logs: string): Promise<void> =>
   await writeFile(join(logs, 'notifications.json'), JSON.stringify({ mails, posted }, null, 2));
 
-/** All is well again, except that an instance that leaves still drains, which takes minutes. */
+/** Whether the fleet has recovered, except that a departing instance may still be draining, which takes minutes. */
 const isContent = ({ region, routing }: Stage, tick: TickLine | undefined): boolean =>
   tick?.cluster === 'Quorate' ||
   (tick?.cluster === 'Degraded' && tick.suspects.every((id) => isGoing(region, id, routing.now())));
 
-/** What else leads to the first side has to be led along when users move. */
+/** Adds a second rule that forwards to the first group. A failover must switch that rule too. */
 const leadByTwoRules = async ({ region }: Stage): Promise<void> => {
   const [targetGroupArn = ''] = region.usersGo();
   await createOtherRule(region.clients, PLAN.listener, targetGroupArn);
@@ -137,7 +140,7 @@ const playersOf = ({ truth, region }: Stage): readonly Player[] => {
     });
 };
 
-/** @returns a function that resolves when everything the controller said was told */
+/** @returns a function that resolves when all of the controller's output has been printed */
 const bringController = async (stage: Stage, { options, story, ticks }: Run): Promise<() => Promise<void>> => {
   story.note(WATCHES[options.controller].note);
   const { build } = options;

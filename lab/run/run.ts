@@ -1,4 +1,4 @@
-/** One run of a scenario: what is asked for, what it hears while it lasts, what became of it. */
+/** One run of a scenario: its options, what it collects while it lasts, and its outcome. */
 import type { AppName, SessionFormat } from '../apps/apps.ts';
 import type { Pace } from '../aws/pace.ts';
 import type { HostKind } from '../hosts/kinds.ts';
@@ -16,9 +16,12 @@ export interface PlayOptions {
   readonly profile: ScenarioResult['profile'];
   readonly heartbeatS: number;
   readonly ssmDelayMs: number;
-  /** Auto Scaling replaces what the load balancer finds unhealthy, also where neither scenario nor controller say so. */
+  /**
+   * Auto Scaling replaces unhealthy load balancer targets, even if neither the scenario nor the controller asks for
+   * that.
+   */
   readonly hasElbChecks?: boolean;
-  /** Members as Hazelcast sets them up: with their REST API off. */
+  /** Members have their REST API off, which is Hazelcast's default. */
   readonly isRestOff?: boolean;
   /** Members and their units have the settings of tuning.ts. */
   readonly isTuned?: boolean;
@@ -26,7 +29,7 @@ export interface PlayOptions {
   readonly hasIcmp?: boolean;
   /** `false`: the package was built without `policy.restart`. */
   readonly restart?: boolean;
-  /** The story tells only turning points. */
+  /** The story prints only turning points. */
   readonly isBrief?: boolean;
   /** The plain API server when absent. */
   readonly app?: AppName;
@@ -47,9 +50,9 @@ export interface PlayOptions {
   /** The run lasts until the incident is closed and recorded. The target groups drain for this long, in s. */
   readonly toTheEnd?: { readonly drainS: number };
   readonly logs: string;
-  /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
+  /** How soon EC2 and Auto Scaling act; defaults to AWS's timings. */
   readonly pace?: Partial<Pace>;
-  /** Absent: hosts start and the load balancer obeys at once. */
+  /** Absent: hosts start and registration changes take effect at once. */
   readonly conditions?: Conditions;
   /** Folder with the template and the bundles of what is deployed; `null`: nothing is. */
   readonly build: string | null;
@@ -71,7 +74,7 @@ export const mayRestart = ({ scenario, options }: Run): boolean =>
 export interface Outcome {
   readonly cast: Cast;
   readonly faultAtMs: number;
-  /** Since when each victim is sick, by instance id. */
+  /** When each victim's fault began, by instance id. */
   readonly faults: Readonly<Record<string, number>>;
   /** Sessions of which a live member held a copy after the fault; `null`: no member was asked. */
   readonly copies: ReadonlySet<string> | null;
@@ -79,6 +82,6 @@ export interface Outcome {
   readonly recoveredAtMs: number | null;
   /** Instances launched since the fault, by id. */
   readonly launched: readonly string[];
-  /** The one of them that worked first. */
+  /** The launched instance that was healthy first. */
   readonly newcomer: Newcomer | null;
 }

@@ -15,7 +15,7 @@ export const isSettled = (stage: Stage, { latentMs }: Scenario, { victims }: Cas
   return hasStruck && responding.length === size && isWhole(stage, size);
 };
 
-/** @returns a function to call often, which tells whether `holds` has held, and no request has failed, for `forMs` */
+/** @returns a function to poll, which returns whether `holds` has been true, and no request has failed, for `forMs` */
 export const watchCalm = (
   holds: () => boolean,
   calls: readonly Call[],

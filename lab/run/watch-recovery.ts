@@ -1,4 +1,4 @@
-/** The story of the cure: watches from the fault on until the fleet is whole and calm, and tells what happens when. */
+/** Watches from the fault until the fleet has recovered and is stable, and prints what happens when. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isLeaving } from '../aws/autoscaling/group.ts';
 import { mitigatedAt } from '../measure/mitigation.ts';
@@ -11,35 +11,35 @@ import { isWhole, type Stage } from './stage/stage.ts';
 
 export interface Cure {
   readonly victims: readonly Node[];
-  /** A victim may be one of those that make the fleet whole: it serves, or works again by itself. */
+  /** A victim may count towards recovery, because it keeps serving or recovers by itself. */
   readonly isPassing: boolean;
-  /** A victim that Quorate has started again is one of those, too. */
+  /** A victim that Quorate has restarted counts towards recovery too. */
   readonly restarts: boolean;
   readonly faultAtMs: number;
-  /** How long the fault lasts that passes by itself; 0 when it does not. */
+  /** The duration of a transient fault; 0 for a permanent one. */
   readonly lastsMs: number;
-  /** How long it is watched at least. */
+  /** The minimum observation time. */
   readonly watchMs: number;
-  /** Nodes that make the fleet whole. */
+  /** The number of members after recovery. */
   readonly size: number;
-  /** How long it is watched for. */
+  /** The maximum observation time. */
   readonly capMs: number;
-  /** All calls so far; it grows. */
+  /** All requests so far. The list grows during the run. */
   readonly calls: readonly Call[];
   readonly newcomers: Newcomers;
-  /** Whether the controller, if there is one, has nothing left to do, and whatever else was to come has come. */
+  /** Whether the controller, if any, has nothing left to do, and all other expected events have happened. */
   readonly isQuiet: () => boolean;
   /** Ends the watch at once. */
   readonly isSettled: (nowMs: number) => boolean;
 }
 
 const LOOK_EVERY_MS = 100;
-/** After recovery: proof that it lasts, and that the controller leaves it alone. */
+/** Observation time after recovery, to show that it lasts and that the controller takes no further action. */
 const CALM_AFTER_MS = 5_000;
-/** Calls in flight: one that began earlier is back, or has failed (after 2 s). */
+/** Requests that began earlier than this have completed or timed out (after 2 s). */
 const CALLS_BACK_MS = 2_000;
 
-/** @returns when the fleet was whole again; `null`: not in time. */
+/** @returns when the fleet recovered; `null`: not in time. */
 export const watchCure = async (
   story: Story,
   stage: Stage,
@@ -85,7 +85,7 @@ const once = (tell: () => void): (() => void) => {
   };
 };
 
-/** Tells the acts that are new since the last time. */
+/** Prints the actions that are new since the last call. */
 const actTeller = (story: Story, { region }: Stage): (() => void) => {
   let told = 0;
   return () => {
@@ -95,7 +95,7 @@ const actTeller = (story: Story, { region }: Stage): (() => void) => {
   };
 };
 
-/** Tells when users are sent to another side. @returns whether they are */
+/** Prints when traffic is switched to another group. @returns whether it has been switched */
 const routeTeller = (story: Story, { routing }: Stage): (() => boolean) => {
   const first = routing.now();
   let told = first;
@@ -107,7 +107,7 @@ const routeTeller = (story: Story, { routing }: Stage): (() => boolean) => {
   };
 };
 
-/** Tells how many servers the load balancer finds healthy, whenever that changes. */
+/** Prints the number of healthy targets whenever it changes. */
 const targetTeller = (story: Story, { balancer, region }: Stage): (() => void) => {
   const sentence = (): string => {
     const arns = region.usersGo();
@@ -143,13 +143,16 @@ const isRestarted = ({ region }: Stage, { instanceId }: Node): boolean =>
 
 const hasPassed = ({ faultAtMs, lastsMs }: Cure): boolean => Date.now() - faultAtMs > lastsMs;
 
-/** Out of the cluster that users go to, and going or gone: its group may still wait for the load balancer to drain it. */
+/**
+ * Whether the member has left the active cluster, and its instance is gone or leaving. Its group may still be waiting
+ * for it to drain.
+ */
 const hasLeft = ({ region, truth, routing }: Stage, { instanceId, address }: Node): boolean => {
   const group = routing.now();
   return !truth.cluster(group).includes(address) && isGoing(region, instanceId, group);
 };
 
-/** Off, or no instance of the group any more, or on its way out of it. */
+/** Whether the instance is off, no longer in the group, or leaving it. */
 export const isGoing = (
   { instances, scaling }: Pick<Stage['region'], 'instances' | 'scaling'>,
   instanceId: string,

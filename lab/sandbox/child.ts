@@ -1,4 +1,4 @@
-/** A part of the lab as a process of its own, in a network namespace, with an IPC channel. */
+/** A part of the lab as a child process, in a network namespace, with an IPC channel. */
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { AS_A_MACHINE } from './own-session.ts';
@@ -6,12 +6,12 @@ import { AS_A_MACHINE } from './own-session.ts';
 const READY_DEADLINE_MS = 20_000;
 const STOP_DEADLINE_MS = 2_000;
 
-/** First message of every child: from here on it does its work. */
+/** The first message of every child, sent when it is ready to work. */
 const READY = 'ready';
 
-/** What a parent and its child tell each other; everything survives JSON. Both ends are this program, so the types are the check. */
+/** The JSON messages between a parent and its child. Both ends are this program, so the types replace validation. */
 export interface Protocol {
-  /** Told at the start. */
+  /** Passed to the child at startup. */
   readonly argument: unknown;
   readonly toChild: object;
   readonly toParent: object;
@@ -26,17 +26,17 @@ export interface ChildSpec<P extends Protocol> {
 }
 
 export interface Child<P extends Protocol> {
-  /** Why it is gone, in words; `null` while it runs. */
+  /** Why the child exited; `null` while it runs. */
   ended(): string | null;
-  /** Resolves with the same words when it is gone. Never rejects. */
+  /** Resolves with that reason when the child exits. Never rejects. */
   readonly whenEnded: Promise<string>;
   /** @throws Error when the child is gone. */
   send(message: P['toChild']): void;
-  /** Asks it to end, then kills it. Idempotent. */
+  /** Asks the child to exit, then kills it. Idempotent. */
   stop(): Promise<void>;
 }
 
-/** @returns a promise that resolves with `null` after `ms` and holds no process alive. */
+/** @returns a promise that resolves with `null` after `ms`, and does not keep the process alive. */
 const deadline = (ms: number): Promise<null> =>
   new Promise((resolve) => {
     setTimeout(resolve, ms, null).unref();
@@ -62,8 +62,8 @@ const stopChild = async (child: ChildProcess, whenEnded: Promise<string>): Promi
 };
 
 /**
- * Starts a child and waits until it says that it is ready.
- * @throws Error when it ends or says nothing before the deadline.
+ * Starts a child and waits until it reports that it is ready.
+ * @throws Error when it exits first, or is not ready by the deadline.
  */
 export const startChild = async <P extends Protocol>(spec: ChildSpec<P>): Promise<Child<P>> => {
   const child = spawnChild(spec);
@@ -94,14 +94,14 @@ export const startChild = async <P extends Protocol>(spec: ChildSpec<P>): Promis
     whenEnded,
     send: (message) => {
       if (ended !== null || !child.connected) throw new Error(ended ?? `${name} hung up`);
-      // A channel that breaks now shows as the child's end.
+      // A broken channel is reported as the child's exit.
       child.send(message, () => {});
     },
     stop: () => stopChild(child, whenEnded),
   };
 };
 
-/** The child's end. */
+/** The child's end of the channel. */
 export interface Parent<P extends Protocol> {
   readonly argument: P['argument'];
   tell(message: P['toParent']): void;

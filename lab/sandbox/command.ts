@@ -1,4 +1,4 @@
-/** One short-lived program: started, fed, and its output collected. */
+/** Runs a short-lived program with some input, and collects its output. */
 import { type SpawnOptions, spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import type { ScriptResult } from '../run/interfaces.ts';
@@ -26,15 +26,15 @@ const collect = (stream: NodeJS.ReadableStream | null): (() => string) => {
 
 const spawnOptions = (options: CommandOptions): SpawnOptions => ({
   stdio: ['pipe', 'pipe', 'pipe'],
-  // A process group of its own, which one signal reaches, over namespaces too.
+  // The program gets its own process group, so that one signal reaches all of it, even across namespaces.
   detached: true,
   ...(options.environment && { env: { ...options.environment } }),
   ...(options.cwd !== undefined && { cwd: options.cwd }),
 });
 
 /**
- * Runs a program to its end.
- * @returns whatever it said; a program that a signal ended has exit code 128 + n, as in a shell.
+ * Runs a program until it exits.
+ * @returns its output and exit code, which is 128 + n if signal n ended it, as in a shell.
  * @throws Error when it cannot be started, or `signal` aborts.
  */
 export const run = (program: string, args: readonly string[], options: CommandOptions = {}): Promise<ScriptResult> =>
@@ -60,15 +60,15 @@ export const run = (program: string, args: readonly string[], options: CommandOp
       signal.removeEventListener('abort', abort);
       resolve({ exitCode: exitCodeOf(code, killedBy), stdout: stdout(), stderr: stderr() });
     });
-    // A program that ends without reading is no error of ours.
+    // A program may exit without reading its input.
     child.stdin?.on('error', () => {}).end(options.input ?? '');
   });
 
-/** As a shell has it: 128 + n for a program that signal n ended. */
+/** The exit code as a shell reports it: 128 + n if signal n ended the program. */
 export const exitCodeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? 128 + (signal === null ? 0 : constants.signals[signal]);
 
-/** The same, where anything but success is a defect. @throws Error with what the program said. */
+/** Like `run`, where any failure is a defect. @throws Error with the program's output. */
 export const mustRun = async (
   program: string,
   args: readonly string[],
@@ -87,7 +87,7 @@ const killGroup = (pid: number | undefined): void => {
   try {
     process.kill(-pid, 'SIGKILL');
   } catch {
-    // Already gone.
+    // The process group has already exited.
   }
 };
 

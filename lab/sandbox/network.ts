@@ -1,12 +1,12 @@
 /**
- * The lab's VPC, in network namespaces. The lab's root namespace plays the VPC's router: every interface
- * has a link of its own to it, and all traffic is routed there, between hosts of one subnet too. So it
- * behaves as a VPC does and an Ethernet switch does not: ARP is answered for every address, packets to
- * an unused address vanish silently, and what the router drops no host can see or undo.
+ * The lab's VPC, in network namespaces. The lab's root namespace is the VPC's router: every interface has its own link
+ * to it, and all traffic is routed there, even between hosts of one subnet. So it behaves like a VPC and unlike an
+ * Ethernet switch: ARP is answered for every address, packets to an unused address are silently dropped, and no host
+ * can see or undo what the router drops.
  *
- * Reach: VPC interfaces reach each other and nothing else, but for those of functions, which reach DynamoDB and S3 through a
- * gateway endpoint; the controller reaches the AWS endpoint and nothing else; clients reach the balancer's public side. The root namespace may connect to hosts (that
- * is the lab looking at the truth), never the other way round.
+ * VPC interfaces reach only each other, except that functions also reach DynamoDB and S3 through a gateway endpoint.
+ * The controller reaches only the AWS endpoint, and clients reach the balancer's public side. The root namespace may
+ * connect to hosts, to read the ground truth, but hosts may never connect to it.
  */
 import { writeFile } from 'node:fs/promises';
 import { NAMESPACES, PLAN, ZONES, type Zone } from '../run/interfaces.ts';
@@ -21,7 +21,7 @@ export interface Attachment {
 
 /** A host's link as the router sees it. */
 export interface Link {
-  /** The router's end; never used for another host again. */
+  /** The router's end of the link. Its name is never reused for another host. */
   readonly interface: string;
   readonly address: string;
 }
@@ -29,24 +29,24 @@ export interface Link {
 export interface Network {
   /** A namespace of this name with `eth0`, which has the address. @throws Error when it exists. */
   addHost(host: Attachment): Promise<void>;
-  /** The address is free again. Idempotent; the namespace's processes should be gone. */
+  /** Frees the host's address. Idempotent; the namespace's processes should be gone. */
   removeHost(name: string): Promise<void>;
-  /** Takes the router's end down, for good: not a packet leaves any more. Idempotent. */
+  /** Takes the router's end down permanently, so that no more packets leave. Idempotent. */
   unplug(name: string): Promise<void>;
-  /** Of a host, or of a prober. @throws Error when there is none of this name. */
+  /** The link of a host or prober. @throws Error when there is none of this name. */
   link(name: string): Link;
-  /** Packets on this way vanish in the router, until it is mended or one of its ends is removed. */
+  /** The router drops packets on this path, until it is restored or one of its ends is removed. */
   cut(way: Way): Promise<void>;
   mend(way: Way): Promise<void>;
 }
 
-/** One direction between two hosts or probers, by name; an end that is absent stands for all. */
+/** One direction between two hosts or probers, by name. An absent end matches all. */
 export interface Way {
   readonly from?: string;
   readonly to?: string;
 }
 
-/** Interfaces of the VPC start with this; 15 characters is the kernel's limit. */
+/** The name prefix of the VPC's interfaces. The kernel limits names to 15 characters. */
 const VPC = 'vpc-';
 
 /**
@@ -77,17 +77,17 @@ const ip = async (lines: readonly string[], namespace?: string): Promise<void> =
   await mustRun('ip', [...where, '-batch', '-'], { input: `${lines.join('\n')}\n` });
 };
 
-/** Routes by which packets are lost. An interface without a route would not even answer ARP. */
+/** The routing table that drops packets. An interface without a route would not even answer ARP. */
 const NOWHERE = 66;
-/** Where cuts stand among the rules below: the router itself is reached in spite of them. */
+/** The priority of cuts among the rules below, chosen so that the router itself stays reachable. */
 const CUT_AT = 'pref 20';
-/** By number: a small Debian has no list of protocols. */
+/** The protocol is given by number, because a minimal Debian has no list of protocols. */
 const TCP = 'ipproto 6';
 const OWN_PORTS = [PLAN.dynamodbPort, PLAN.s3Port];
 
 /**
- * Who reaches what, by routing alone: a packet filter is nothing that every machine has. The first rule with a route for a
- * packet decides. The router's own connections begin at ports from 32768 on.
+ * Reachability is enforced by routing alone, because not every machine has a packet filter. The first rule with a route
+ * for a packet decides. The router's own connections use source ports from 32768 up.
  */
 const ROUTING_RULES = [
   'pref 10 iif lo lookup local',
@@ -104,9 +104,9 @@ const ROUTING_RULES = [
 
 const becomeRouter = async (): Promise<void> => {
   await setKernel('net/ipv4/ip_forward', '1');
-  // For all interfaces that come: the router answers ARP for every address of the VPC.
+  // On all future interfaces, the router answers ARP for every address of the VPC.
   await setKernel('net/ipv4/conf/default/proxy_arp', '1');
-  // A link-local IPv6 address would be a way round every rule here. Some kernels have no IPv6.
+  // A link-local IPv6 address would bypass every rule here. Some kernels have no IPv6.
   await setKernel('net/ipv6/conf/default/disable_ipv6', '1').catch(() => {});
   await ip([...ROUTING_RULES.map((rule) => `rule add ${rule}`), 'rule del pref 0']);
   // A bridge without ports holds each subnet's router address; what is routed to it goes nowhere.
@@ -127,7 +127,7 @@ const nearEnd = (near: string, namespace: string, far: string, address: string):
   `link add ${near} type veth peer name ${far} netns ${namespace}`,
   `link set ${near} up`,
   `route add ${address}/32 dev ${near}`,
-  // The kernel delays answers for others by up to 0.8 s.
+  // By default the kernel delays proxy ARP replies by up to 0.8 s.
   `ntable change name arp_cache dev ${near} proxy_delay 0`,
 ];
 
@@ -173,7 +173,7 @@ const joinController = async (): Promise<void> => {
   await ip(['link set lo up', ...farEnd('eth0', PLAN.controller)], controller);
 };
 
-/** @param others links that are there already */
+/** @param others links that already exist */
 const hosts = (others: ReadonlyMap<string, Link>): Network => {
   const links = new Map(others);
   const cuts = new Map<string, Way>();
@@ -197,10 +197,10 @@ const hosts = (others: ReadonlyMap<string, Link>): Network => {
     async removeHost(name) {
       const link = links.get(name);
       if (link === undefined) return;
-      // The next host may have its address.
+      // The next host may reuse this address.
       for (const [rule, { from, to }] of cuts) if (from === name || to === name) await end(rule);
       links.delete(name);
-      // First the link: a namespace lives on while anything holds it.
+      // The link is deleted first, because a namespace persists while anything refers to it.
       await ip([`link del ${link.interface}`, `netns del ${name}`]);
     },
     async unplug(name) {

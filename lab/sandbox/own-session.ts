@@ -1,7 +1,7 @@
 /**
- * How a part is started that has a machine of its own on AWS: in a session of its own. Where the kernel shares the processor
- * out by sessions (autogroup, sched(7)) it gets as much as any member then; in one session all parts together would get as
- * much as one member that boots.
+ * A part that has its own machine on AWS is started in its own session. If the kernel divides CPU time by session
+ * (autogroup, sched(7)), the part then gets as much as any member. In one session, all parts together would get as much
+ * as one booting member.
  */
 import type { SpawnOptions } from 'node:child_process';
 

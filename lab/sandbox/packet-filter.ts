@@ -1,12 +1,12 @@
-/** What security groups allow, enforced where the VPC's router forwards: by nftables, in the lab's own network namespace. */
+/** Enforces security groups in the VPC's router, with nftables in the lab's own network namespace. */
 
 import type { Allowed, Doors } from '../run/interfaces.ts';
 import { missingNftables } from '../setup/tools.ts';
 import { mustRun, reasonOf } from './command.ts';
 
 /**
- * A filter that lets everything through, and says so, where this machine has none.
- * @param admitsPing stands for a rule that admits ICMP, because the lab's security groups know only TCP
+ * On a machine without a packet filter, prints a notice and lets all traffic through.
+ * @param admitsPing represents a rule that allows ICMP, because the lab's security groups support only TCP
  */
 export const createPacketFilter = async (admitsPing = false): Promise<(doors: Doors) => Promise<void>> => {
   try {
@@ -19,7 +19,7 @@ export const createPacketFilter = async (admitsPing = false): Promise<(doors: Do
   }
 };
 
-/** In one step: no packet meets half of the rules. Connections that are there stay, as on AWS. */
+/** Replaces the rules atomically. Established connections stay open, as on AWS. */
 const enforce = async (doors: Doors, admitsPing = false): Promise<void> => {
   const ping = admitsPing ? 'insert rule inet security forward icmp type echo-request accept\n' : '';
   await mustRun('nft', ['-f', '-'], { input: rulesetOf(doors) + ping });
@@ -27,7 +27,7 @@ const enforce = async (doors: Doors, admitsPing = false): Promise<void> => {
 
 const TABLE = 'table inet security';
 
-/** Answers pass by the connection's state. Functions reach AWS's services at the router itself. */
+/** Replies pass by connection tracking. Functions reach AWS services at the router itself. */
 export const rulesetOf = ({ secured, out, in: into }: Doors): string =>
   `
 add ${TABLE}

@@ -1,4 +1,4 @@
-/** Passes connections on, as they are: into the lab's namespaces, which share nothing but files with the machine. */
+/** Relays connections unchanged into the lab's namespaces, which share only files with the machine. */
 import { connect, createServer, type ListenOptions, type NetConnectOpts } from 'node:net';
 
 /**
@@ -17,7 +17,7 @@ export const startRelay = async (from: ListenOptions, to: NetConnectOpts): Promi
     far.once('error', end);
     near.pipe(far).pipe(near);
   });
-  // It must not keep this process from ending after what it relays to.
+  // The relay must not keep this process alive after its target has exited.
   server.unref();
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);

@@ -1,4 +1,4 @@
-/** Every scenario there is, by theme. */
+/** All scenarios, grouped by theme. */
 import type { Line } from '../apps/release-lines.ts';
 import { NEWEST } from '../apps/release-lines.ts';
 import type { Wanted } from '../setup/packages.ts';
@@ -66,13 +66,13 @@ export const unknownScenario = (name: string): string =>
 /** As in the incident: Hazelcast's default up to 3.8. */
 const HEARTBEAT_S = 300;
 
-/** @param asked by the person who runs it; then only that one is played */
+/** @param asked the timeout given on the command line, which overrides the scenario's own */
 export const heartbeatOf = (name: string, asked?: number): number =>
   asked ?? findScenario(name)?.heartbeatS ?? HEARTBEAT_S;
 
 export const lineOf = (name: string): Line => findScenario(name)?.line ?? NEWEST;
 
-/** What of a scenario the package depends on. */
+/** The scenario's settings that affect the deployed package. */
 export const packageOf = (
   name: string,
 ): Pick<

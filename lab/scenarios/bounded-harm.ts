@@ -1,4 +1,7 @@
-/** Faults that look like sick members, but where replacing members would destroy data. A wrong diagnosis may cost one member and no session. */
+/**
+ * Faults that look like unhealthy members, but where replacing members would destroy data. A wrong diagnosis may cost
+ * one member and no session.
+ */
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
 import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
@@ -45,7 +48,7 @@ const poisonCall: Scenario = {
   javaOptions: FOUR_THREADS,
   strike: async ({ faults }, cast) => await at(faults.poisonCall(callerOf(cast), cast.victim.address)),
   passes: { afterMs: POISON_MS, end: endWorkloads },
-  // Killing any member but the first owner counts as a wrong kill in every scenario (judge.ts).
+  // Killing any member but the first owner counts as a wrong kill in every scenario (measure/evaluate-run.ts).
   expect: (played) => [
     // The blocked thread stalls all of its partitions, so the page may name any of them.
     ...paged(played.stage, /partition \d+/, /follows the data/),

@@ -1,4 +1,7 @@
-/** Links are cut, so that members or probers do not see each other: what they say of those beyond must cost no member that works. */
+/**
+ * Network partitions between members or probers. Their reports about the unreachable members must not get a healthy
+ * member evicted.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NAMESPACES, type Zone } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
@@ -10,7 +13,7 @@ const PROBERS = { a: NAMESPACES.prober('a'), b: NAMESPACES.prober('b') } as cons
 
 const zoneOf = ({ region }: Stage, { instanceId }: Node): Zone => region.instances.require(instanceId).zone;
 
-/** Between members and probers of this zone and those of all others. */
+/** The links from the members and probers of this zone to those of all other zones. */
 const linksOutOf = (stage: Stage, { victims, peers }: Cast, zone: Zone): readonly (readonly [string, string])[] => {
   const ends = [
     ...[...victims, ...peers].map((node) => [zoneOf(stage, node), node.instanceId] as const),
@@ -28,7 +31,10 @@ const mendZone = async (stage: Stage, cast: Cast, zone: Zone): Promise<void> => 
   for (const link of linksOutOf(stage, cast, zone)) await stage.faults.heal(...link);
 };
 
-/** TCP tries again after 25 s, and then after 51 s: a link that is back a moment before that is used a moment later. */
+/**
+ * TCP retransmits after 25 s and again after 51 s, so a link that is restored just before then is used again almost at
+ * once.
+ */
 const CUT_MS = 48_000;
 
 const onlyOneZoneSeen: Scenario = {
@@ -58,10 +64,13 @@ const onlyOneZoneSeen: Scenario = {
 };
 
 const PAUSE_MS = 14_000;
-/** With the pause this is 30 s: for 20 s more the members' connections stand still, though the zone is back. */
+/**
+ * With the pause, the cut lasts 30 s. The members' connections then stay stalled for 20 s more, although the zone is
+ * reachable.
+ */
 const CUT_FIRST_MS = 16_000;
 
-/** One with a prober, and without the victim. */
+/** A zone that has a prober and does not contain the victim. */
 const zoneBeside = (stage: Stage, { victim }: Cast): Zone => (zoneOf(stage, victim) === 'b' ? 'a' : 'b');
 
 const pauseBesideCutZone: Scenario = {
@@ -87,7 +96,7 @@ const pauseBesideCutZone: Scenario = {
   expect: (played) => said(played, /eviction would break quorum: 0 of 3 healthy, 2 required/),
 };
 
-/** All at once, and all back after the same time. */
+/** Cuts all links at once, and restores them all after the same time. */
 const cutForAWhile = async ({ faults }: Stage, links: readonly (readonly [string, string])[]): Promise<void> => {
   for (const link of links) await faults.partition(...link);
   soon(async () => {
@@ -97,17 +106,20 @@ const cutForAWhile = async ({ faults }: Stage, links: readonly (readonly [string
 };
 
 const FIVE = 5;
-/** Longer than silence is tolerated. */
+/** Longer than the silence tolerance. */
 const UNREACHED_FIRST_MS = 14_000;
 
-/** The one that no prober reaches, the youngest, and the one of its two witnesses whose link to it is cut. */
+/** The youngest member, which no prober reaches, and the one of its two witnesses whose link to it is cut. */
 const unreachedOf = ({ peers }: Cast): readonly [Node, Node] => {
   const [witness, unreached] = [peers[0], peers.at(-1)];
   if (witness === undefined || unreached === undefined) throw new Error('the fleet is too small');
   return [unreached, witness];
 };
 
-/** Only the victim was called a zombie; the other one was reached by its peers at that time, too. */
+/**
+ * Checks that only the victim was diagnosed as a zombie. The other member was still reachable by its peers at that
+ * time.
+ */
 const otherPeersAsked = (played: Played): readonly string[] => {
   const [{ instanceId }] = unreachedOf(played);
   const hangs = `(?=.*${played.victim.instanceId} \\S+ is Zombie: does not answer)`;
@@ -136,7 +148,10 @@ const witnessHangs: Scenario = {
 };
 
 const HEARTBEAT_S = 30;
-/** Members send heart-beats every second, so that they give each other up 29 to 31 s after the cut. The third one must hang by then. */
+/**
+ * Members send heartbeats every second, so they drop each other 29 to 31 s after the cut. The third member must hang by
+ * then.
+ */
 const HANGS_AFTER_MS = 27_000;
 
 const splitHeldOpen: Scenario = {
@@ -148,7 +163,7 @@ const splitHeldOpen: Scenario = {
     'for the hung member and cannot merge until it is gone. There is no quorum, but both are healthy and wait for the same member. ' +
     'Quorate must evict it, so that the two merge.',
   heartbeatS: HEARTBEAT_S,
-  // And look for lost parts of their cluster at once, which they do after 2 to 5 min by default.
+  // Members also search for lost partitions of their cluster at once, instead of after the default 2 to 5 min.
   javaOptions: ['heartbeat.interval.seconds=1', 'merge.first.run.delay.seconds=10', 'merge.next.run.delay.seconds=10']
     .map((each) => `-Dhazelcast.${each}`)
     .join(' '),

@@ -1,4 +1,4 @@
-/** A member hangs, and AWS's interfaces or the controller itself fail as well. */
+/** A member hangs, and the AWS APIs or the controller itself fail as well. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeInstanceRefreshesCommand, StartInstanceRefreshCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../aws/world/world.ts';
@@ -8,7 +8,9 @@ import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { stoppedByHand } from './stopped.ts';
 
-/** However often something was asked for: one member killed by its host, one newcomer. */
+/**
+ * Checks that one member was killed by its host and one instance was launched, however often the requests were retried.
+ */
 const oneOfEach = (played: Played): readonly string[] => [
   ...once('killed by its host', kills(played).length),
   ...once('replaced by a newcomer', played.launched.length),
@@ -50,7 +52,7 @@ const throttledLadder: Scenario = {
   disturb: async ({ region: { faults } }) => {
     const throttle = (step: Step, count: number, onHit = (): void => {}): void =>
       void faults.add({ ...step, kind: 'throttle', count, onHit });
-    // Reads are tried twice in a tick, so two refusals are one reading that fails.
+    // Reads are tried twice per tick, so it takes two throttled calls to fail one read.
     let isFirst = true;
     throttle(KILL, 2, () => {
       if (isFirst) throttle({ action: 'DescribeAutoScalingGroups' }, 2);
@@ -97,7 +99,7 @@ const twoControllers: Scenario = {
   ],
 };
 
-/** Not at once: the schedule does not know that its controller is dead. */
+/** The restart is delayed, because the schedule does not know that its controller has died. */
 const WAKE_AFTER_DEATH_MS = 2_000;
 
 const controllerDies: Scenario = {
@@ -119,11 +121,11 @@ const controllerDies: Scenario = {
       });
     };
     const dieAtKill = (): void => {
-      // Carried out, but the caller is gone when the answer comes.
+      // The command is executed, but the controller dies before the response arrives.
       faults.add({ ...KILL, kind: 'lost-reply', count: 1, onHit: die });
       die();
     };
-    // Refused: the first of them never reaches AWS.
+    // The first of these calls is rejected and never takes effect in AWS.
     faults.add({ kind: 'error', action: 'DeregisterTargets', count: 1, onHit: dieAtKill });
     await Promise.resolve();
   },
@@ -140,7 +142,10 @@ const controllerDies: Scenario = {
 
 const REFRESH_RESTS_S = 90;
 const REFRESH_WITHIN_MS = 90_000;
-/** Until the newcomer has its copies and is one of those that count: the story is not about two losses at once. */
+/**
+ * Time for the new member to receive its backups and count as stable. The scenario does not test two simultaneous
+ * losses.
+ */
 const SETTLED_AFTER_MS = 20_000;
 
 const refreshUnderWay: Scenario = {
@@ -151,7 +156,7 @@ const refreshUnderWay: Scenario = {
     'An instance refresh has replaced the first instance and is waiting before the next when a member hangs. The member blocks the ' +
     'others, so Quorate must kill it. Its instance must be left to the refresh, because concurrent replacements would remove too many. ' +
     'The refresh replaces it when it continues.',
-  // A refresh waits until each instance has drained: five minutes three times.
+  // A refresh waits until each instance has drained, which by default takes three times five minutes.
   drainS: 10,
   prelude: async (stage) => {
     const { autoScaling } = stage.region.clients;
@@ -175,7 +180,7 @@ const refreshUnderWay: Scenario = {
 
 const LOOK_EVERY_MS = 200;
 
-/** One instance of three is replaced, and all work again. */
+/** Whether one of the three instances has been replaced and all members are healthy again. */
 const isResting = async (stage: Stage): Promise<boolean> => {
   const described = await stage.region.clients.autoScaling.send(
     new DescribeInstanceRefreshesCommand({ AutoScalingGroupName: GROUP }),

@@ -1,4 +1,4 @@
-/** The schedule is down and there is no watcher: the loop is begun by an alarm, or by a person. */
+/** The schedule is down and no watcher runs, so an alarm or an operator starts the control loop. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage } from '../run/stage/stage.ts';
 import { functionOf, kills, LADDER, once, ordered, type Step, soon, wake } from './evidence.ts';
@@ -7,10 +7,10 @@ import type { Cast, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { answered, answersOf, takenBy, watches } from './who-acted.ts';
 
-/** The lease of the last watcher (12 s), and a second for clocks that differ: until then the fleet seems to be watched. */
+/** The last watcher's lease (12 s) plus a second for clock skew. Until then the fleet appears to be watched. */
 const LEASE_MS = 14_000;
 
-/** The scheduler starts no watcher any more, and the running one is lost with it. */
+/** Pauses the scheduler and kills the running watcher. */
 const silence = async (stage: Stage): Promise<void> => {
   const { schedules, lambda } = stage.region;
   schedules.setPaused(true);
@@ -24,9 +24,9 @@ const endSilence = (stage: Stage): void => {
   wake(stage);
 };
 
-/** The alarm comes after three minutes without a heart-beat, whenever in that time the fault began. */
+/** The alarm fires after three minutes without a heartbeat, wherever in that period the fault began. */
 const ALARM_AFTER_MS = 5_000;
-/** An alarm that goes off once more finds the fleet watched. */
+/** When the alarm fires again, the fleet is already being watched. */
 const ALARM_AGAIN_AFTER_MS = 5_000;
 
 const ring = async ({ region: { alarms } }: Stage): Promise<void> => {
@@ -65,7 +65,7 @@ const wokenByAlarm: Scenario = {
 
 const reason = 'the scenario says so';
 
-/** The fleet is paused: an order is answered so. Then it is resumed. */
+/** Pauses the fleet, sends a command that is refused for that reason, and resumes the fleet. */
 const orderInVain = async (stage: Stage, { victim: { instanceId } }: Cast): Promise<void> => {
   await command(stage, { kind: 'pause', reason, untilMs: null });
   await command(stage, { kind: 'evict', instanceId, reason });
@@ -119,14 +119,14 @@ const orderedEviction: Scenario = {
 const OTHER_ORDER = /"ok":false.*was used for another command/;
 const DONE = /"ok":true,"answer":"done"/;
 
-/** What a replacement in good order calls. */
+/** The API calls of a graceful replacement. */
 const GOOD_ORDER: readonly Step[] = [
   { action: 'EnterStandby' },
   { action: 'SendCommand', about: /stop-member"/ },
   { action: 'TerminateInstanceInAutoScalingGroup' },
 ];
 
-/** An order is answered with what came of it when its instance has ended: after AWS's five minutes of draining. */
+/** A command's outcome is reported once its instance has terminated, after AWS's five minutes of draining. */
 const DRAINED_CAP_MS = 420_000;
 
 const orderedReplacement: Scenario = {

@@ -1,4 +1,4 @@
-/** What is left of a run for expectations to look at, and how they put what is wrong into words. */
+/** What expectations can inspect after a run, and helpers that describe unmet expectations. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
@@ -9,30 +9,30 @@ import type { Stage } from '../run/stage/stage.ts';
 import { mustRun } from '../sandbox/command.ts';
 import type { Played } from './scenario.ts';
 
-/** A call that changes something: faults are put on it, and the journal is searched for it. */
+/** A mutating API call, used both to inject faults and to search the journal. */
 export interface Step {
   readonly service?: string;
   readonly action: string;
-  /** What its parameters say. */
+  /** Matched against the call's parameters. */
   readonly about?: RegExp;
 }
 
-/** Hosts are asked and ordered by the same call; its document tells them apart. */
+/** Host queries and host commands use the same API call, and differ only in the document. */
 export const KILL: Step = { action: 'SendCommand', about: /kill-member"/ };
 
-/** The steps of the ladder that change something. */
+/** The eviction steps that make a mutating call. */
 export const LADDER: readonly Step[] = [
   { action: 'DeregisterTargets' },
   KILL,
   { action: 'TerminateInstanceInAutoScalingGroup' },
 ];
 
-/** The part of a stage that tells what is deployed. */
+/** The part of a stage that lists the deployed functions. */
 export interface Deployed {
   readonly region: { readonly lambda: { readonly functions: { keys(): Iterable<string> } } };
 }
 
-/** The deployed function whose name ends so; `?` while there is none. */
+/** The deployed function with this name suffix; `?` if there is none yet. */
 export const functionOf = ({ region }: Deployed, end: string): string =>
   [...region.lambda.functions.keys()].find((name) => name.endsWith(end)) ?? '?';
 
@@ -45,10 +45,10 @@ export const wake = ({ region }: Stage): void => {
   for (const name of everyMinute) region.schedules.fire(name);
 };
 
-/** infra/stack/fleets.cjs, awakeOf. */
+/** See `awakeOf` in infra/stack/fleets.cjs. */
 export const isDaily = (schedule: string): boolean => schedule.includes('Awake');
 
-/** Lets something happen beside the run. It ends with it. */
+/** Starts a background task, which ends with the run. */
 export const soon = (happen: () => Promise<void>): void => {
   happen().catch((error: unknown) => console.error('disturbance:', error));
 };
@@ -57,19 +57,24 @@ export const soon = (happen: () => Promise<void>): void => {
 export const calls = ({ stage }: Played, step: Step): readonly JournalEntry[] =>
   stage.region.journal.find({ who: controllerOf(stage), ...step });
 
-/** Commands that SSM took for the victim. */
+/** The commands that SSM accepted for the victim. */
 export const commands = ({ stage, victim }: Played): readonly Invocation[] =>
   stage.region.ssm.all().filter(({ instanceId }) => instanceId === victim.instanceId);
 
-/** Those after which its host says that it killed. */
+/** The commands for which the victim's host reported a kill. */
 export const kills = (played: Played): readonly Invocation[] =>
   commands(played).filter(({ stdout }) => /^killed pid/m.test(stdout));
 
-/** Commands of this kind, whatever the host: `kill`, `fence`, `lift` or `stop`. The comment is the controller's own. */
+/**
+ * Commands of this kind on any host: `kill`, `fence`, `lift` or `stop`. The kind is read from the comment that the
+ * controller sets.
+ */
 export const ordered = ({ stage }: Played, kind: string): readonly Invocation[] =>
   stage.region.ssm.all().filter(({ comment }) => comment.split(' ')[2] === kind);
 
-/** Only peers were asked to refuse the victim: the master at least, and all of them where it is the victim. */
+/**
+ * Checks that only peers were asked to fence the victim: at least the master, or all peers if the victim is the master.
+ */
 export const fenced = (played: Played): readonly string[] => {
   const asked = new Set(ordered(played, 'fence').map(({ instanceId }) => instanceId));
   const needed = played.isMaster ? played.peers : played.peers.slice(0, 1);
@@ -80,19 +85,19 @@ export const fenced = (played: Played): readonly string[] => {
   ];
 };
 
-/** Whatever way a host refuses a peer: a route, a rule, a table. Not all hosts have all tools. */
+/** Lists fences of every kind: routes, rules and tables. Not all hosts have all tools. */
 const FENCES = `ip route show type prohibit
   iptables -S OUTPUT 2>/dev/null | grep quorate
   nft list tables 2>/dev/null | grep quorate
   true`;
 
-/** Lifting is asked for when all is well again; SSM dispatches and reports in 3 s, and a lost order is repeated. */
+/** Fences are lifted after recovery. SSM dispatches and reports within 3 s, and a lost command is retried. */
 const LIFT_DEADLINE_MS = 20_000;
 const LOOK_EVERY_MS = 500;
 
 /**
- * Looked at from outside of the hosts: what a fence leaves in a network namespace. It stands until the victim's instance is
- * terminated, for which Auto Scaling waits until it has drained, five minutes; a person who does not wait terminates it.
+ * Checks from outside the hosts that no fence remains in a network namespace. A fence stays until the victim's instance
+ * is terminated. Auto Scaling first drains it for five minutes, so this terminates it as an impatient operator would.
  */
 export const noFenceLeft = async ({ stage, victims, peers }: Played): Promise<readonly string[]> => {
   const InstanceIds = victims.map(({ instanceId }) => instanceId);
@@ -128,11 +133,11 @@ export const onlyActs = ({ stage, launched }: Played, kinds: readonly string[]):
 export const once = (what: string, times: number): readonly string[] =>
   times === 1 ? [] : [`the victim was ${what} ${times} times, not once`];
 
-/** @param wrong follows the name of each that does not hold */
+/** @param wrong the text that follows each name for which `holds` is false */
 export const each = (names: readonly string[], holds: (name: string) => boolean, wrong: string): readonly string[] =>
   names.filter((name) => !holds(name)).map((name) => `${name} ${wrong}`);
 
-/** The victim was called what it is. @param condition a name, and what follows it */
+/** Checks that the victim was diagnosed correctly. @param condition the condition's name and the text after it */
 export const named = (played: Played, condition: string): readonly string[] =>
   said(played, new RegExp(`${played.victim.instanceId} \\([^)]*\\) is ${condition}`));
 

@@ -1,4 +1,4 @@
-/** A fleet moves to its other side, and something else goes wrong, or nothing is wrong at all. */
+/** Failovers to the standby group, with a second fault or with no fault at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RevokeSecurityGroupEgressCommand } from '@aws-sdk/client-ec2';
 import { CLUSTER, GROUP, STANDBY } from '../aws/world/world.ts';
@@ -32,7 +32,7 @@ const standbyJoinsTheOldCluster: Scenario = {
     'Two of three members hang. A misconfigured launch template makes the standby members join the cluster that they should replace. ' +
     'Quorate reports this and routes no traffic to them. They leave one at a time, because they now hold backups, and the fleet is ' +
     'repaired in place.',
-  // The master is left: a newcomer cannot join a master that hangs.
+  // The master is spared, because a new member cannot join a hung master.
   strikes: 'member',
   standby: { userData: { CLUSTER_NAME: CLUSTER, DISCOVER_GROUP: GROUP } },
   // Each of the members that joined is drained before the next one leaves.
@@ -69,19 +69,19 @@ const oldClusterRecovers: Scenario = {
   ],
 };
 
-/** Not at once: the schedule does not know that its controller is dead. */
+/** The restart is delayed, because the schedule does not know that its controller has died. */
 const WAKE_AFTER_DEATH_MS = 2_000;
 
-/** The event that tells that a phase begins: it is recorded by then, and nothing of it is done. */
+/** The event that announces a phase. By then the phase is recorded, but none of its actions has run. */
 const begins = (phase: string): Step => ({
   action: 'PutEvents',
   about: new RegExp(String.raw`\\"phase\\":\\"${phase}\\",\\"act\\":null`),
 });
 
 /**
- * The controller does not survive any of them: where a step does something, that is done, and the answer is lost.
- * `form`, `isolate`, `level` and `verify` have no beginning of their own where all that they prove is there by then; what they
- * rest on is done before.
+ * The controller is killed at each of these steps. A mutating call is executed, but its response is lost. `form`,
+ * `isolate`, `level` and `verify` are not announced if their conditions already hold, because the work they depend on
+ * is done earlier.
  */
 const STEPS: Readonly<Record<string, Step>> = {
   launch: { action: 'UpdateAutoScalingGroup', about: new RegExp(`"${STANDBY}"`) },
@@ -190,7 +190,7 @@ const noCapacity: Scenario = {
   expect: (played) => [...moved(played), ...said(played, /waiting for the standby instances, 0 of 3 launched/)],
 };
 
-/** A move of a cluster that works: the measure is that no user notices. */
+/** A switchover of a healthy cluster, which no user may notice. */
 export const plannedMove: Scenario = {
   name: 'planned-move',
   title: 'A planned switchover to a new cluster',
@@ -206,7 +206,8 @@ export const plannedMove: Scenario = {
   countsCopies: true,
   load: { users: 200, perSecond: 200 },
   mustNotFail: true,
-  // No member is struck; that the old side is empty is asked of its group, whose members need not have seen the last one go.
+  // No member fails. The old group itself is checked for being empty, because its members may not have seen the last
+  // one leave.
   mayStay: true,
   cureCapMs: LONG_CAP_MS,
   isOver: (stage) => stage.routing.now() === STANDBY && leftovers(stage).length === 0,
@@ -215,7 +216,7 @@ export const plannedMove: Scenario = {
 };
 
 const SWITCHED_WITHIN_MS = 240_000;
-/** Users have written on the new side by then. */
+/** Users have written to the new group by then. */
 const ABORTED_AFTER_MS = 3_000;
 
 const abortAfterSwitch: Scenario = {
@@ -239,12 +240,14 @@ const abortAfterSwitch: Scenario = {
   expect: (played: Played) => [...ended(played, GROUP, 2), ...said(played, /abort/i)],
 };
 
-/** Twice: there and back. */
+/** Whether traffic was switched twice: to the standby group and back. */
 const wasElsewhere = ({ region }: Stage): boolean =>
   region.journal.find({ action: 'ModifyListener' }).filter(({ parameters }) => parameters.includes(PLAN.listener))
     .length >= 2;
 
-/** The first look after it is asked for, a cold start and what the controller waits before it says so. */
+/**
+ * Covers the first tick after replication is invoked, a cold start, and the controller's wait before it reports that.
+ */
 const MUTE_FOR_MS = 60_000;
 const ABORT_WITHIN_MS = 240_000;
 

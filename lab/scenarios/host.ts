@@ -1,11 +1,11 @@
-/** A host goes bad or away, and with it the way to its member. */
+/** A host fails or disappears, so that its member cannot be reached. */
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Stage } from '../run/stage/stage.ts';
 import { loseOrders } from './commands.ts';
 import { commands, each, fenced, named, noFenceLeft, once, ordered } from './evidence.ts';
 import { at, type Cast, FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
-/** Not a packet gets through any more, SSM's included. */
+/** Drops all packets of the host, including SSM's. */
 export const vanish = async (stage: Stage, { victim }: Cast): Promise<number> => {
   loseOrders(stage, victim.instanceId);
   return await at(stage.faults.cutLink(victim.instanceId));
@@ -34,7 +34,7 @@ const hostVanishes: Scenario = {
 
 /** Two minutes until Auto Scaling notices, and a boot. */
 const NOTICED_CAP_MS = 240_000;
-/** The two minutes, 15 s until Auto Scaling launches, and as long again for what follows. */
+/** The two minutes, 15 s until Auto Scaling launches, and another 15 s for the remaining steps. */
 const NOTICED_GOAL_MS = 150_000;
 
 const ghost: Scenario = {
@@ -63,7 +63,7 @@ const ghost: Scenario = {
   ],
 };
 
-/** A member that stands by is drained before its instance can go. */
+/** An instance in standby is drained before it can be terminated. */
 const DRAIN_S = 10;
 const RETIRES_IN_MS = 14 * 24 * 3_600_000;
 
@@ -99,7 +99,7 @@ const retiringInstance: Scenario = {
   ],
 };
 
-/** It is believed after four minutes of growth, and the replacement takes one. */
+/** The memory trend is trusted after four minutes of growth, and the replacement takes one minute. */
 const FULL_AFTER_S = 480;
 const leakingMember: Scenario = {
   name: 'leaking-member',
@@ -122,7 +122,7 @@ const leakingMember: Scenario = {
   ],
 };
 
-/** Members never leak quite alike: they began at other times, and have other users. */
+/** Members never leak at the same rate: they started at different times and serve different users. */
 const ALL_FULL_AFTER_S = [FULL_AFTER_S, 620, 760];
 
 const leakingRelease: Scenario = {

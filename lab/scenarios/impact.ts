@@ -52,7 +52,7 @@ const restartAsLite = async (stage: Stage): Promise<void> => {
   const script = 'echo LITE_MEMBER=on >>/run/lab/environment; systemctl restart api-server';
   const inGroup = stage.region.instances.all().filter(({ group }) => group === GROUP);
   await Promise.all(inGroup.map(async ({ id }) => await onHost(stage, id, script)));
-  // The lab's last look at the member lists may be from before the restart.
+  // The lab's last poll of the member lists may predate the restart.
   await sleep(5 * LOOK_EVERY_MS);
   await untilOutsiderIsListed(stage);
 };

@@ -1,11 +1,11 @@
-/** The incident's own software: Hazelcast 2.6.10, with the heart-beat time-out of 300 s that it had by default. */
+/** The software of the original incident: Hazelcast 2.6.10, with its default heartbeat timeout of 300 s. */
 import { fenced, noFenceLeft, once } from './evidence.ts';
 import { vanish } from './host.ts';
 import { FENCE_GOAL_MS, KILL_GOAL_MS, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
 const HEARTBEAT_S = 300;
-/** The heart-beat time-out, and a minute for what comes after. */
+/** The heartbeat timeout, plus a minute for the aftermath. */
 const OFF_CAP_S = 360;
 
 const theIncident: Scenario = {

@@ -14,7 +14,7 @@ import { PLAN } from '../run/interfaces.ts';
 export interface Site {
   readonly region: Region;
   readonly world: World;
-  /** What the deployment's names begin with. */
+  /** The prefix of the deployment's resource names. */
   readonly prefix: string;
   /** A folder for changed copies of the functions. */
   readonly folder: string;
@@ -26,7 +26,7 @@ export interface Mistake {
   readonly name: string;
   /** The checks that must fail, or be left open with a fix, as `capability/id`. */
   readonly fails: readonly string[];
-  /** @returns what a person does by the fix's text; nothing if the printed commands are the fix */
+  /** @returns the manual fix that doctor's text describes; nothing if the printed commands are the fix */
   readonly plant: (site: Site) => Promise<Undo | object | undefined>;
 }
 

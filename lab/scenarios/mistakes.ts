@@ -79,7 +79,7 @@ const groupTag = (ResourceId: string) => ({
   Value: 'api',
 });
 
-/** The deployment starts with this one. */
+/** Every deployment starts with this mistake. */
 export const NO_SUBSCRIBER: Mistake = {
   name: 'nobody is subscribed',
   fails: ['notify/subscribers'],

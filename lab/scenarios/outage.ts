@@ -1,4 +1,4 @@
-/** Users fail on every server, and no member is to blame. */
+/** Requests fail on every server, but all members are healthy. */
 import { onlyActs } from './evidence.ts';
 import { isToldOver, LAST, told } from './paged.ts';
 import { all } from './quorum.ts';
@@ -6,10 +6,10 @@ import { at, type Played, type Scenario } from './scenario.ts';
 import { isResumed } from './single-node.ts';
 import { leftovers } from './standby.ts';
 
-/** Twice as long as it takes until people are told. */
+/** Twice the time until operators are notified. */
 const OUTAGE_MS = 60_000;
 
-/** Acts on Auto Scaling's health checks alone, and nothing is left of them. */
+/** Checks that Quorate only changed Auto Scaling's health checks, and has restored them. */
 export const nothingReplaced = (played: Played): readonly string[] => [
   ...onlyActs(played, ['suspend', 'unsuspend', 'markHealthy']),
   ...leftovers(played.stage),

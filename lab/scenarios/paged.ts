@@ -1,4 +1,4 @@
-/** What people hear, how often, and what they are answered: the mails of the topic, and the command line at a terminal. */
+/** What operators are notified of and how often (the topic's mails), and what the CLI prints for them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { SendCommandCommand } from '@aws-sdk/client-ssm';
@@ -15,13 +15,13 @@ import { misread, type Typed, type, typeAndWait } from './typed.ts';
 export const LAST = /: recovered/;
 const TEST = /this is only a test/;
 
-/** About incidents; a test message comes beside them. */
+/** The subjects of incident notifications, without test messages. */
 const heardOf = ({ region }: Stage): readonly string[] =>
   region.mails.map(({ subject }) => subject).filter((subject) => !TEST.test(subject));
 
 export const isToldOver = (stage: Stage): boolean => heardOf(stage).some((subject) => LAST.test(subject));
 
-/** These subjects, in this order, and nothing else. */
+/** Checks that exactly these subjects were mailed, in this order. */
 export const told = ({ stage }: Played, ...subjects: readonly RegExp[]): readonly string[] => {
   const heard = heardOf(stage);
   const isRight = heard.length === subjects.length && subjects.every((each, n) => each.test(heard[n] ?? ''));
@@ -35,7 +35,7 @@ const untilPaged = async (stage: Stage): Promise<void> => {
   while (heardOf(stage).every((subject) => subject.endsWith(': requests are failing'))) await sleep(LOOK_EVERY_MS);
 };
 
-/** Every question and every harmless order. Those that hold Quorate back for a moment come last. */
+/** Runs every query and every harmless command. Commands that briefly block Quorate come last. */
 const askAll = async ({ victim, peers: [peer] }: Cast): Promise<readonly Typed[]> => {
   const kept = peer?.instanceId ?? '';
   const commands = [
@@ -56,11 +56,11 @@ const askAll = async ({ victim, peers: [peer] }: Cast): Promise<readonly Typed[]
   return typed;
 };
 
-/** One run a process: what was typed in it. */
+/** The commands typed in this run. Each process plays one run. */
 const typed: Typed[] = [];
 let isAsked = false;
 
-/** A person is paged, and types. */
+/** Runs the commands once an operator has been paged. */
 const askWhenPaged = (stage: Stage, cast: Cast, then = async (): Promise<unknown> => null): void =>
   soon(async () => {
     await untilPaged(stage);
@@ -137,7 +137,7 @@ const HELD = /^held still: /m;
 /** The result is the time of the fault. If it is late, a kill after the full tolerance counts as too early. */
 const HELD_POLL_MS = 5;
 
-/** @returns when the host had done it, in ms since the epoch */
+/** @returns when the host paused the member, in ms since the epoch */
 const untilHeld = async ({ region }: Stage): Promise<number> => {
   for (;;) {
     if (region.ssm.all().some(({ stdout }) => HELD.test(stdout))) return Date.now();
@@ -146,7 +146,7 @@ const untilHeld = async ({ region }: Stage): Promise<number> => {
 };
 
 const HUNG_MS = 60_000;
-/** As `quorate rehearse` asks for it; here nobody is there any more when the time is over. */
+/** Pauses a member as `quorate rehearse` does, but with no caller left when the time is up. */
 const holdStill = async (stage: Stage, { instanceId }: Node, forMs: number): Promise<number> => {
   const [DocumentName = ''] = documentsOf(stage, 'hang-member');
   const order = {
@@ -178,7 +178,7 @@ const pagedShadow: Scenario = {
     'recovers.',
   restraint: 'shadow',
   mustSpare: true,
-  // The host itself ends it.
+  // The host itself resumes the member.
   passes: { afterMs: HUNG_MS, end: async () => await Promise.resolve() },
   isOver,
   strike: async (stage, cast) => {
@@ -195,7 +195,7 @@ const pagedShadow: Scenario = {
   ],
 };
 
-/** The tag of a staging fleet: on the group, and on each instance, also those to come. */
+/** Sets the tag of a staging fleet on the group and on each instance, including future ones. */
 const tagForRehearsal = async ({ region }: Stage): Promise<void> => {
   const Tags = [
     {

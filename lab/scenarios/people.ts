@@ -1,4 +1,4 @@
-/** What people order, by the packaged function, and how they are answered. */
+/** Operator commands, sent through the packaged function, and their responses. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { FLEET } from '../aws/world/world-balancing.ts';
@@ -10,22 +10,22 @@ export interface Request {
   readonly instanceId?: string;
   readonly reason?: string;
   readonly untilMs?: number | null;
-  /** The same again is the same order; a new one when absent. */
+  /** The idempotency key. A new one is generated when absent. */
   readonly requestId?: string;
 }
 
-/** @returns the answer, as JSON. @throws when there is no such function, or two people are being answered already. */
+/** @returns the response, as JSON. @throws when there is no such function, or two commands are already in progress. */
 export const command = async (stage: Stage, request: Request): Promise<string> => {
   const event = JSON.stringify({ fleet: FLEET, by: 'lab', requestId: randomUUID(), ...request });
   const { payload } = await stage.region.lambda.invoke(functionOf(stage, 'command'), event);
   return payload;
 };
 
-/** An answer comes after 25 s at the latest, and the whole of it when the instance has drained. */
+/** A response arrives within 25 s, but the final outcome only when the instance has drained. */
 const ASKED_MAX = 16;
 const ASK_AGAIN_MS = 500;
 
-/** Asks at least twice with the same request id, and until it is no longer under way. */
+/** Sends the command at least twice with the same request id, and repeats it until it is no longer in progress. */
 export const commandUntilDone = async (stage: Stage, request: Request): Promise<void> => {
   const same = { requestId: randomUUID(), ...request };
   for (let asked = 1; asked <= ASKED_MAX; asked += 1) {
@@ -35,5 +35,5 @@ export const commandUntilDone = async (stage: Stage, request: Request): Promise<
   }
 };
 
-/** Begun, or not decided yet: a busy machine takes longer. */
+/** The command has started, or is not decided yet because the machine is busy. */
 export const UNDER_WAY = /"answer":"accepted"|"why":"unknown"/;

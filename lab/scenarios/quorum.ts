@@ -1,4 +1,7 @@
-/** The cluster cannot be saved by evictions, or is gone: a new one takes over, or it is repaired or rebuilt where it is. */
+/**
+ * The cluster is lost or cannot be saved by evictions. A new cluster takes over, or the old one is repaired or rebuilt
+ * in place.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CLUSTER, changeUserData, GROUP, STANDBY } from '../aws/world/world.ts';
 import type { Stage } from '../run/stage/stage.ts';
@@ -14,12 +17,12 @@ import {
 import { isSettled, leftovers, moved } from './standby.ts';
 
 const MAJORITY_OF_THREE = 2;
-/** Boot, copy, switch, drain, and until the old side is gone. */
+/** Covers boot, session copy, traffic switch, drain, and removal of the old group. */
 const MOVE_CAP_MS = 240_000;
 
 /**
- * Two of three hang, the master among them; the one that is left holds two thirds of the sessions. No time is promised here: where
- * something else goes wrong as well, or no user has to move, it is another one.
+ * Two of three members hang, including the master. The remaining member holds two thirds of the sessions. No recovery
+ * time is set here, because it differs when there is a second fault or no user has to be moved.
  */
 export const quorumLoss: Scenario = {
   name: 'quorum-loss',
@@ -64,7 +67,7 @@ const MAJORITY_OF_FIVE = 3;
 const SAFE_WITHIN_MS = 30_000;
 const LOOK_EVERY_MS = 100;
 
-/** One after the other: the next one dies when the copies of the last one's data are made. */
+/** Kills the members in sequence, each once the previous member's data has been re-replicated. */
 const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<number> => {
   let beganAtMs = Date.now();
   for (const [index, { instanceId }] of victims.entries()) {
@@ -75,7 +78,7 @@ const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<numbe
   return beganAtMs;
 };
 
-/** They list each other and no other member, and each says that all copies are made. */
+/** Waits until the members list exactly each other, and each reports that its backups are in sync. */
 const untilSafe = async ({ truth }: Stage, nodes: readonly Node[]): Promise<void> => {
   const wanted = nodes.map(({ address }) => address).toSorted();
   const deadlineMs = Date.now() + SAFE_WITHIN_MS;
@@ -99,7 +102,7 @@ const isSafe = async (address: string): Promise<boolean> => {
   );
 };
 
-/** The other side is as empty as it was. */
+/** Checks that the standby group is still empty. */
 export const notMoved = ({ stage }: Played): readonly string[] => [
   ...leftovers(stage),
   ...(stage.routing.now() === GROUP ? [] : ['users were sent away from a cluster that worked']),
@@ -135,20 +138,20 @@ export const totalLoss: Scenario = {
   removesItself: true,
   replaces: true,
   victims: THREE,
-  // No member is left whose list could tell that they are out.
+  // No member is left whose list could show that the victims are gone.
   mayStay: true,
   strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.killProcess(id))),
 };
 
 /**
- * Longer than the grace period that the baselines have (controllers.ts) and the checks that come after it, as in the
- * incident: there a boot took minutes, and Auto Scaling cut each one short.
+ * Longer than the baselines' grace period (controllers.ts) plus the health checks after it. In the incident a boot took
+ * minutes, and Auto Scaling interrupted each one.
  */
 const SLOW_BOOT_MS = 80_000;
 const SLOW_CAP_MS = 360_000;
 const SLOW_OFF_CAP_S = 360;
 
-/** From now on, on both sides; the members of now booted on a better day. */
+/** Slows all future boots in both groups. The current members booted at normal speed. */
 const slowBoots = async ({ region }: Stage): Promise<void> => {
   const slow = { BOOT_DELAY_MS: String(SLOW_BOOT_MS) };
   const names = [
@@ -188,7 +191,7 @@ const rebuild: Scenario = {
   ],
 };
 
-/** In place, where the fleet has one side only. */
+/** The same for a fleet without a standby group. */
 const slowBootsHere = async ({ region }: Stage): Promise<void> => {
   const slow = { BOOT_DELAY_MS: String(SLOW_BOOT_MS) };
   await changeUserData(region.clients, GROUP, {
@@ -198,7 +201,7 @@ const slowBootsHere = async ({ region }: Stage): Promise<void> => {
   });
 };
 
-/** Without health checks held, all three were gone 25 s after Auto Scaling was allowed to go on. */
+/** Without suspended health checks, all three instances were gone 25 s after Auto Scaling was resumed. */
 const AFTERMATH_MS = 60_000;
 
 const isLongResumed = ({ region }: Stage): boolean => {

@@ -1,4 +1,7 @@
-/** A member's process is started again on its host. That costs the others nothing: it may leave the load balancer, and no more. */
+/**
+ * A member's process is restarted on its host. The other members are unaffected, and the member may only be
+ * deregistered from the load balancer.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../run/stage/controller-acts.ts';
 import { isWhole, type Stage } from '../run/stage/stage.ts';
@@ -13,7 +16,7 @@ export const onHost = async ({ hypervisor }: Stage, instanceId: string, script: 
   if (exitCode !== 0) throw new Error(`${instanceId}: exit code ${exitCode}: ${stderr}${stdout}`);
 };
 
-/** How long the next process takes until it serves, on top of what it really takes here. */
+/** Delays the startup of the next process, in addition to its real startup time. */
 const slowNextBoot = (ms: number): string => `echo BOOT_DELAY_MS=${ms} >>/run/lab/environment`;
 
 const RESTART_ALWAYS = `unit=/run/systemd/system/api-server.service.d
@@ -21,7 +24,7 @@ const RESTART_ALWAYS = `unit=/run/systemd/system/api-server.service.d
   printf '[Service]\\nRestart=always\\n' >"$unit/restart.conf"
   systemctl daemon-reload`;
 
-/** The same instances serve, and nothing was done to them but that they left the load balancer and came back. */
+/** Checks that the same instances serve, and that they were only deregistered and registered again. */
 const onlySetAside = (played: Played): readonly string[] => {
   const acts = actsOf(played.stage.region.journal.find());
   const left = played.victims.filter(
@@ -54,14 +57,14 @@ const restartedMember: Scenario = {
 };
 
 const THREE = 3;
-/** Twice the tolerance of a wrong answer. */
+/** Twice the tolerance for an error response. */
 const ROLLING_BOOT_MS = 10_000;
 const BACK_WITHIN_MS = 120_000;
-/** Until the others have made their copies of what it held. */
+/** Time for the other members to re-replicate the restarted member's data. */
 const COPIED_AFTER_MS = 10_000;
 const LOOK_EVERY_MS = 200;
 
-/** As a deployment does it: the next one when the last one serves again. */
+/** Restarts the members as a rolling deployment does: each once the previous one serves again. */
 const restartInTurn = async (stage: Stage, { victims }: Cast): Promise<Readonly<Record<string, number>>> => {
   const struck: Record<string, number> = {};
   for (const { instanceId } of victims) {
@@ -90,7 +93,7 @@ const rollingRestart: Scenario = {
   passes: { afterMs: ROLLING_BOOT_MS, end: async () => await Promise.resolve() },
 };
 
-/** Longer than a wrong answer is tolerated, with what a boot takes here. */
+/** Together with the real boot time, this exceeds the tolerance for an error response. */
 const SHORT_BOOT_MS = 5_000;
 
 const oneOfTwoRestarts: Scenario = {
@@ -107,7 +110,7 @@ const oneOfTwoRestarts: Scenario = {
   passes: { afterMs: SHORT_BOOT_MS, end: async () => await Promise.resolve() },
 };
 
-/** Its host has been asked twice by then. */
+/** The member's host has been queried twice by then. */
 const STOPPED_MS = 20_000;
 
 const stoppedMember: Scenario = {

@@ -1,4 +1,4 @@
-/** A member goes bad, and its host does what it is told. */
+/** A member fails, and its host executes commands normally. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { actsOf } from '../run/stage/controller-acts.ts';
 import type { Stage } from '../run/stage/stage.ts';
@@ -21,7 +21,7 @@ const killedMember: Scenario = {
   expect: (played) => named(played, 'Dead: refuses connections, and no other member lists it'),
 };
 
-/** The fault of many scenarios: what differs is what else goes wrong. */
+/** The base fault of many scenarios, which differ in what else fails. */
 export const hang: Omit<Scenario, 'name' | 'title' | 'story'> = {
   evidence: 'silence',
   removesItself: false,
@@ -72,7 +72,7 @@ const oneOfTwo: Scenario = {
   size: 2,
 };
 
-/** Until Auto Scaling has looked a few times after its processes went on. */
+/** Long enough for several Auto Scaling checks after its processes are resumed. */
 const AFTERMATH_MS = 15_000;
 
 export const isResumed = ({ region }: Stage): boolean => {
@@ -80,7 +80,7 @@ export const isResumed = ({ region }: Stage): boolean => {
   return resumed !== undefined && Date.now() - resumed.atMs >= AFTERMATH_MS;
 };
 
-/** One member was replaced, and nothing of what was held still is left. */
+/** Checks that one member was replaced, and that no suspension remains. */
 const onlyVictimReplaced = ({ stage, launched }: Played): readonly string[] => {
   const { scaling, oneOffs } = stage.region;
   const suspended = [...scaling.groups.values()].flatMap((group) => [...group.suspended.keys()]);
@@ -121,7 +121,7 @@ const metaspaceZombie: Scenario = {
   story:
     "One server's JVM runs out of Metaspace (PermGen in the original incident). It cannot serve requests but still sends heartbeats, so " +
     'it stays in the cluster and keeps the sessions that it owns. It does not recover by itself.',
-  // Measured: under users' load its full collections make it silent; an idle one closes connections instead.
+  // Measured: under load, full collections make the member unresponsive. An idle member closes connections instead.
   evidence: 'exhaustion',
   goalMs: KILL_GOAL_MS,
   removesItself: false,
@@ -164,7 +164,7 @@ const oneStuckThread: Scenario = {
   strike: async ({ faults }, { victim }) => await at(faults.blockPartitionThreads(victim.instanceId, 'one')),
 };
 
-/** Longer than a cure may take: who waits for its end is too late. */
+/** Longer than remediation may take, so a controller that waits for the collection to end is too late. */
 const LONG_GC_MS = 20_000;
 
 const longGc: Scenario = {
@@ -184,7 +184,7 @@ interface Turns {
   readonly times: number;
 }
 
-/** A fault that comes and goes: the victim stops and runs by turns, until no member is left that could be stopped. */
+/** An intermittent fault: the victim alternately stops and runs, until no process is left to stop. */
 export const stutter =
   (turns: Turns): Scenario['strike'] =>
   async (stage, cast) =>
@@ -216,7 +216,8 @@ const mostlyStopped: Scenario = {
   story:
     'A JVM runs back-to-back full garbage collections: it pauses for 5 s and runs for 1.5 s. No single pause exceeds the tolerance, but ' +
     'requests cannot rely on the member. Occasional successful probes must not prevent its eviction.',
-  // Two good times can fall into the tolerance; from the last bad look until the next one, a second apart, nothing counts.
+  // Two healthy periods can fall within the tolerance. The second between the last failed probe and the next one does
+  // not count.
   goalMs: KILL_GOAL_MS + 2 * (MOSTLY_STOPPED.runsMs + 1_000),
   // The fault would go on to pause the new process.
   replaces: true,

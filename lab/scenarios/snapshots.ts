@@ -1,4 +1,4 @@
-/** Everything is gone, and the sessions come back as they were a while ago: what the vault promises, and no more. */
+/** All members are lost, and the sessions are restored from the latest snapshot, without any later changes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ListObjectsV2Command } from '@aws-sdk/client-s3';
 import { PLAN } from '../run/interfaces.ts';
@@ -10,7 +10,7 @@ import { moved } from './standby.ts';
 
 const TAKEN_WITHIN_MS = 90_000;
 const LOOK_EVERY_MS = 500;
-/** Users go on meanwhile: they log in and out, and what they do then is in no generation. */
+/** Users keep logging in and out during this time, and no snapshot contains those changes. */
 const SINCE_MS = 8_000;
 
 const generations = async ({ region }: Stage): Promise<readonly string[]> => {
@@ -36,7 +36,7 @@ interface Told {
 
 const TOLD = /snapshot: (\d+) sessions restored, of (\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)(\d{3})Z-\w+, ([\d.]+) s old/;
 
-/** What the controller said of it, the time of the generation by its name. */
+/** What the controller reported about the restore. The snapshot's time is read from its name. */
 const toldIn = (sentences: readonly string[]): Told | null => {
   const found = TOLD.exec(sentences.join('\n'));
   if (found === null) return null;
@@ -45,7 +45,7 @@ const toldIn = (sentences: readonly string[]): Told | null => {
   return { restored: Number(restored), ageS: Number(ageS), beganAtMs };
 };
 
-/** A log-in that was answered then may not have been in the map yet, on the clock of another process. */
+/** A login that completed at that time, by another process's clock, may not have been in the map yet. */
 const MARGIN_MS = 1_000;
 
 const expected = (played: Played): readonly string[] => {

@@ -1,4 +1,4 @@
-/** No member may be touched: what looks bad passes by itself, sits elsewhere, or is no fault at all. */
+/** No member may be touched: the symptom is transient, has another cause, or is not a fault at all. */
 import { SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../aws/world/world.ts';
 import { NAMESPACES } from '../run/interfaces.ts';
@@ -7,10 +7,10 @@ import { realGc } from './real-gc.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { hang, stutter } from './single-node.ts';
 
-/** Longer than the tolerance of a wrong answer, shorter than that of silence. */
+/** Longer than the tolerance for an error response, and shorter than the silence tolerance. */
 const PAUSE_MS = 6_000;
 
-/** It said that it tolerates what it sees, and nothing else acted either. */
+/** Checks that Quorate reported the symptom as within tolerance, and that nothing else took action. */
 const toleratedOnly = (played: Played): readonly string[] => [
   ...said(played, /does not answer for .* of its tolerance left/),
   ...(played.launched.length === 0 ? [] : ['an instance was launched']),
@@ -32,7 +32,9 @@ const shortPause: Scenario = {
   expect: toleratedOnly,
 };
 
-/** Not half of the time, and more in all than what is tolerated at one go. */
+/**
+ * The member is paused for less than half of the time, but in total for longer than one continuous pause is tolerated.
+ */
 const PAUSES = { stoppedMs: 2_500, runsMs: 4_500, times: 6 };
 
 const shortPauses: Scenario = {
@@ -110,7 +112,7 @@ const probersBlocked: Scenario = {
 };
 
 const SCALED_SIZE = 6;
-/** Until the newcomers have their copies, and have been members for long enough to count as such. */
+/** Time for the new members to receive their backups and count as stable. */
 const SETTLED_AFTER_MS = 30_000;
 
 const scaleOut: Scenario = {

@@ -1,4 +1,4 @@
-/** A member hangs, and SSM does not do its part: the host of the victim, or of a peer, executes nothing, or too late. */
+/** A member hangs, and SSM fails too: the victim's or a peer's host executes commands late or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failFences, holdKills } from './commands.ts';
 import { commands, fenced, KILL, kills, noFenceLeft, once, ordered, soon } from './evidence.ts';
@@ -48,7 +48,9 @@ const noSsm: Scenario = {
   ],
 };
 
-/** The member is back this long before the order expires, and the order arrives this long after. */
+/**
+ * The member recovers RECOVERS_BEFORE_MS before the command expires, and the command arrives DELIVERED_AFTER_MS after.
+ */
 const RECOVERS_BEFORE_MS = 2_000;
 const DELIVERED_AFTER_MS = 500;
 
@@ -60,7 +62,7 @@ const lateDelivery: Scenario = {
     'A member hangs, and the kill command is delayed in SSM. The member recovers just before the command expires, and the host must ' +
     'reject the late command. Quorate has no proof that the member is gone, and an eviction is not rolled back after the final check. ' +
     'It replaces the instance, which shuts down gracefully.',
-  // It works, and stays in the cluster until it has drained.
+  // The member is healthy, and stays in the cluster until it has drained.
   drainS: 10,
   disturb: async (stage, { victim }) => {
     const release = holdKills(stage, victim.instanceId);
@@ -142,7 +144,7 @@ const fenceHalfApplied: Scenario = {
     const [first] = peers;
     if (first === undefined) return;
     const end = failFences(stage, first.instanceId);
-    // Once: a host that never can is not begun with.
+    // The host fails only once, because a fence does not start with a host that always fails.
     soon(async () => {
       while (!isFenceFailed(stage, first.instanceId)) await sleep(LOOK_EVERY_MS);
       end();

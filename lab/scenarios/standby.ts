@@ -1,4 +1,4 @@
-/** What a fleet with two sides must look like when a run is over, and how people order a move. */
+/** The expected end state of a fleet with a standby group, and how operators request a failover. */
 import { type GroupMember, isLeaving } from '../aws/autoscaling/group.ts';
 import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { flipsOf } from '../measure/flips.ts';
@@ -9,10 +9,10 @@ import type { Played } from './scenario.ts';
 
 const SIDES = [GROUP, STANDBY];
 
-/** One side has the users, the other is empty or drains, and nothing of the way there is left. */
+/** Whether one group has the users, the other is empty or draining, and the failover has left nothing behind. */
 export const isSettled = (stage: Stage): boolean => leftovers(stage).length === 0;
 
-/** The part of a group that tells. */
+/** The part of a group that these checks read. */
 interface Side {
   readonly name: string;
   readonly desired: number;
@@ -22,7 +22,7 @@ interface Side {
   readonly suspended: { readonly size: number; keys(): Iterable<string> };
 }
 
-/** The part of a stage that tells. */
+/** The part of a stage that these checks read. */
 export interface Sides {
   readonly region: Pick<Stage['region'], 'rules'> & {
     readonly scaling: { readonly groups: { values(): Iterable<Side> } };
@@ -30,7 +30,7 @@ export interface Sides {
   readonly routing: Pick<Stage['routing'], 'now'>;
 }
 
-/** @returns what is left of a move, in words */
+/** @returns a description of everything that a failover has left behind */
 export const leftovers = ({ region, routing }: Sides): readonly string[] => {
   const users = routing.now();
   const groups = [...region.scaling.groups.values()];
@@ -62,7 +62,7 @@ const PREVIEW_HEADER = 'x-quorate-preview';
 const leadsTo = ({ forward }: RuleSpec, arns: ReadonlySet<string>): boolean =>
   forward.some(({ targetGroupArn, weight }) => weight > 0 && arns.has(targetGroupArn));
 
-/** Users were sent from one side to another this often, each time all of them at once; in the end they are here. */
+/** Checks that traffic was switched `flips` times, each time for all users at once, and ended at the group `where`. */
 export const ended = ({ stage, userCalls }: Played, where: string, flips: number): readonly string[] => {
   const { instances } = stage.region;
   const sideOf = (address: string): string | null =>
@@ -77,7 +77,7 @@ export const ended = ({ stage, userCalls }: Played, where: string, flips: number
   ];
 };
 
-/** Groups that were ever asked to be empty. */
+/** The groups that were ever scaled to zero. */
 const emptied = ({ region }: Pick<Stage, 'region'>): readonly string[] =>
   region.journal
     .find({ action: 'UpdateAutoScalingGroup' })
@@ -86,10 +86,10 @@ const emptied = ({ region }: Pick<Stage, 'region'>): readonly string[] =>
 
 export const moved = (played: Played): readonly string[] => ended(played, STANDBY, 1);
 
-/** It was tried, or not, and given up: no user ever met the other side. */
+/** Checks that no user reached the standby group, whether a failover was abandoned or never started. */
 export const stayed = (played: Played): readonly string[] => ended(played, GROUP, 0);
 
-/** A person orders something of the whole fleet. @returns when it was sent; what becomes of it the run shows */
+/** Sends an operator command for the whole fleet. @returns when it was sent; the run shows its outcome */
 export const order = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number => {
   command(stage, { kind, reason: 'the scenario says so' }).catch((error: unknown) =>
     console.error(`order ${kind}:`, error),
@@ -97,6 +97,6 @@ export const order = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number
   return Date.now();
 };
 
-/** The courier's function; `null` while nothing of that name is deployed. */
+/** The session replication function; `null` if it is not deployed. */
 export const courierOf = ({ region }: Stage): string | null =>
   [...region.lambda.functions.keys()].find((name) => name.endsWith('courier')) ?? null;

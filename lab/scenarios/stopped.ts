@@ -1,4 +1,4 @@
-/** A person stops Quorate in the middle of an eviction, with nothing but the AWS CLI. */
+/** An operator pauses Quorate in the middle of an eviction, using only the AWS CLI. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { printedCommand, updateItemByHand } from '../aws/cli-commands.ts';
 import type { JournalEntry } from '../aws/gateway/journal.ts';
@@ -9,7 +9,10 @@ import { controllerOf, functionOf, KILL, once, ordered, soon } from './evidence.
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
-/** Longer than a kill is waited for (6 s) and a fence after it: without the stop, peers and instance would have their turn. */
+/**
+ * Longer than the wait for a kill (6 s) and for the fence after it. Without the pause, the eviction would go on to the
+ * peers and the instance.
+ */
 const STOPPED_MS = 20_000;
 const LOOK_EVERY_MS = 50;
 
@@ -24,11 +27,11 @@ const stopAndResume = async (stage: Stage): Promise<void> => {
   await stage.region.lambda.invoke(functionOf(stage, 'pause'), JSON.stringify(resume));
 };
 
-/** The write to the row by hand, and the one that lifts it. */
+/** The manual write that sets the pause, and the write that lifts it. */
 const pauseOf = ({ stage }: Played): readonly (JournalEntry | undefined)[] =>
   ['lab', functionOf(stage, 'pause')].map((who) => stage.region.journal.find({ who, action: 'UpdateItem' }).at(-1));
 
-/** What changes something: all that is no question and no memory. */
+/** Matches mutating calls: everything except reads and Quorate's own bookkeeping. */
 const CHANGING = /^(?!Describe|List|Get|Invoke|UpdateItem|PutObject|PutEvents|PutMetricData)/;
 
 const stoppedMeanwhile = (played: Played): readonly string[] => {

@@ -1,4 +1,7 @@
-/** A person takes a working member out of the group. It stays a member of the cluster, and the others go on waiting for its answers. */
+/**
+ * An operator takes a healthy member out of the group. It stays a cluster member, and its peers still wait for its
+ * responses.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DetachInstancesCommand, EnterStandbyCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../aws/world/world.ts';
@@ -11,14 +14,17 @@ import { type } from './typed.ts';
 const THREE = 3;
 const LOOK_EVERY_MS = 200;
 
-/** Auto Scaling launches another one in its place. */
+/** Auto Scaling launches a replacement. */
 const takenOut = ({ victim }: Cast) => ({
   AutoScalingGroupName: GROUP,
   InstanceIds: [victim.instanceId],
   ShouldDecrementDesiredCapacity: false,
 });
 
-/** It has drained, and another one has been launched in its place: whoever takes it for gone has had time to say so. */
+/**
+ * By then the instance has drained and been replaced, so a controller that wrongly considers it gone has had time to
+ * report that.
+ */
 const WATCHED_MS = 75_000;
 
 const stillMember = (played: Played): readonly string[] => {
@@ -50,10 +56,10 @@ const detachedMember: Scenario = {
 };
 
 const REPLACED_WITHIN_MS = 90_000;
-/** Until the newcomer has its copies, and counts as a stable member. */
+/** Time for the new member to receive its backups and count as stable. */
 const SEATED_AFTER_MS = 15_000;
 
-/** Resolves when it stands by, and four members have worked together for a while. */
+/** Resolves when the instance is in standby, and four members have been healthy together for a while. */
 const standBy = async ({ region, ...stage }: Stage, cast: Cast): Promise<void> => {
   await region.clients.autoScaling.send(new EnterStandbyCommand(takenOut(cast)));
   const deadlineMs = Date.now() + REPLACED_WITHIN_MS + stage.extraBootMs;
@@ -64,7 +70,7 @@ const standBy = async ({ region, ...stage }: Stage, cast: Cast): Promise<void> =
   await sleep(SEATED_AFTER_MS);
 };
 
-/** What people are told to type. */
+/** The command that Quorate recommends to operators. */
 const orderIn = ({ victim }: Cast): string => `quorate evict ${victim.instanceId}`;
 
 const hangsInStandby: Scenario = {

@@ -1,4 +1,4 @@
-/** More than one member goes bad: at the same time, or while the first one's instance still drains. */
+/** Several members fail, either at the same time or while the first one's instance is still draining. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isWhole, type Stage } from '../run/stage/stage.ts';
 import { ordered } from './evidence.ts';
@@ -19,7 +19,7 @@ import { hang } from './single-node.ts';
 const FIVE = 5;
 const THREE = 3;
 
-/** Each victim's host, and no other, was told to kill. */
+/** Checks that each victim's host, and no other, got a kill command. */
 const killedBoth = (played: Played): readonly string[] => {
   const asked = ordered(played, 'kill').map(({ instanceId }) => instanceId);
   const wanted = played.victims.map(({ instanceId }) => instanceId);
@@ -57,13 +57,16 @@ const twoHostsVanish: Scenario = {
   expect: ({ launched }) => (launched.length === 2 ? [] : [`${launched.length} instances were launched, not 2`]),
 };
 
-/** A boot, and until the newcomer has its seat. */
+/** Covers a boot, and the time until the new member fills its slot. */
 const REPLACED_WITHIN_MS = 120_000;
 /** The newcomer counts as a stable member after 10 s. */
 const SEATED_AFTER_MS = 15_000;
 const LOOK_EVERY_MS = 200;
 
-/** The second one hangs when the first one is out and a newcomer works, and the first one's instance has not ended yet. */
+/**
+ * Hangs the second member once the first is evicted and its replacement is healthy, but before the first instance has
+ * terminated.
+ */
 const hangAfter = async (
   stage: Stage,
   { victims: [first, second] }: Cast,
@@ -96,7 +99,7 @@ const secondHangs: Scenario = {
   expect: killedBoth,
 };
 
-/** Its instance must not have ended when the next one is evicted, nor last for five minutes after that. */
+/** The first instance must still exist when the next member is evicted, but should not last five more minutes. */
 const LONG_DRAIN_S = 90;
 
 const hangsWhileReplacing: Scenario = {

@@ -1,4 +1,4 @@
-/** What a person types while the fault is there, at a terminal outside of the VPC, and what the command line answers. */
+/** The commands that an operator runs during a fault, from a terminal outside the VPC, and their output. */
 import { join } from 'node:path';
 import { PERSON_KEY } from '../aws/gateway/clients.ts';
 import { PLAN } from '../run/interfaces.ts';
@@ -6,7 +6,7 @@ import { run } from '../sandbox/command.ts';
 import { PATHS } from '../setup/paths.ts';
 
 const COLUMNS = 80;
-/** A rehearsal goes on until a newcomer has its place. */
+/** A rehearsal lasts until the replacement has joined. */
 const PATIENCE_MS = 200_000;
 
 export const ENVIRONMENT = {
@@ -27,7 +27,7 @@ export interface Typed {
   readonly tookMs: number;
 }
 
-/** Shows it as well, so that people who read the story see what they would see. */
+/** Runs a command and also prints it, so that the story shows what an operator would see. */
 export const type = async (...args: readonly string[]): Promise<Typed> => await typeAndWait(0, args);
 
 /** @param extraMs how much longer than usual the command may take */
@@ -45,7 +45,7 @@ export const typeAndWait = async (extraMs: number, args: readonly string[]): Pro
   return { command, exitCode, stdout, stderr, tookMs };
 };
 
-/** @param words of each answer, by the beginning of its command: what a tired person must not have to look for */
+/** @param words what each output must show prominently for a tired operator, keyed by the start of its command */
 export const misread = (typed: readonly Typed[], words: Readonly<Record<string, RegExp>>): readonly string[] => [
   ...Object.entries(words).flatMap(([start, expected]) => {
     const one = typed.find(({ command }) => command.startsWith(`quorate ${start}`));
@@ -62,11 +62,11 @@ export const misread = (typed: readonly Typed[], words: Readonly<Record<string, 
       ? [`${command} is wider than ${COLUMNS} columns`]
       : [],
   ),
-  // Of a node that is leaving it cannot tell, and says why.
+  // For a member that is leaving, the command cannot give a result, and prints the reason.
   ...typed.flatMap(({ command, exitCode, stdout }) =>
     exitCode > 1 && stdout === '' ? [`${command} ended with ${exitCode}`] : [],
   ),
 ];
 
-/** A person who is paged reads these first. */
+/** A paged operator reads these lines first. */
 const FIRST_LINES = 3;

@@ -1,4 +1,4 @@
-/** Which function did what, by the journal, and how it answered its callers. */
+/** Which function made which calls according to the journal, and how it responded to its callers. */
 import type { Journal } from '../aws/gateway/journal.ts';
 import type { LabFunction } from '../aws/lambda/lambda.ts';
 import { functionOf, type Step } from './evidence.ts';
@@ -7,7 +7,7 @@ type Doer = Pick<LabFunction, 'busy'> & {
   readonly invocations: readonly Pick<LabFunction['invocations'][number], 'payload'>[];
 };
 
-/** The part of a run that tells. */
+/** The part of a run that these checks read. */
 export interface Doers {
   readonly stage: {
     readonly region: {
@@ -17,14 +17,14 @@ export interface Doers {
   };
 }
 
-/** @param end of the function's name. @returns its answers, in JSON, in the order in which they were given */
+/** @param end the suffix of the function's name. @returns its responses as JSON, oldest first */
 export const answersOf = ({ stage }: Doers, end: string): readonly string[] =>
   stage.region.lambda.functions.get(functionOf(stage, end))?.invocations.map(({ payload }) => payload) ?? [];
 
-/** Auto Scaling refuses to terminate an instance on its way into standby: it is asked again when that is over. */
+/** Auto Scaling refuses to terminate an instance that is entering standby, so the call is retried afterwards. */
 const BUSY = 'ScalingActivityInProgress';
 
-/** Each of these was called once, by this function alone. */
+/** Checks that each step was called once, and only by this function. */
 export const takenBy = ({ stage }: Doers, end: string, steps: readonly Step[]): readonly string[] =>
   steps.flatMap((step) => {
     const callers = stage.region.journal
@@ -37,14 +37,14 @@ export const takenBy = ({ stage }: Doers, end: string, steps: readonly Step[]): 
       : [`${step.action} was called by ${callers.join(', ') || 'no function'}, not once by ${end}`];
   });
 
-/** This many of its invocations watched, or still do; the others found the fleet watched. */
+/** Checks that this many invocations watched the fleet or still do. The others found it already watched. */
 export const watches = ({ stage }: Doers, end: string, times: number): readonly string[] => {
   const busy = stage.region.lambda.functions.get(functionOf(stage, end))?.busy() ?? 0;
   const over = answersOf({ stage }, end).filter((answer) => /"ticks":[1-9]/.test(answer)).length;
   return busy + over === times ? [] : [`${end} watched ${busy + over} times, not ${times}`];
 };
 
-/** The first answers of the function that takes orders, one after the other. */
+/** Checks the first responses of the command function, in order. */
 export const answered = (doers: Doers, wanted: readonly RegExp[]): readonly string[] => {
   const answers = answersOf(doers, 'command');
   return wanted.flatMap((words, place) => {

@@ -1,4 +1,6 @@
-/** What is deployed for a run: Quorate's own package, or the function of a baseline. Made outside of the lab, once each. */
+/**
+ * Builds what is deployed for a run: Quorate's package, or a baseline's function. Each is built once, outside the lab.
+ */
 import { hash } from 'node:crypto';
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -27,13 +29,15 @@ export interface Wanted {
   readonly app?: AppName;
   /** A systemd unit when absent. */
   readonly host?: HostKind;
-  /** Whether the fleet may move to a second group. */
+  /** Whether the fleet has a standby group. */
   readonly hasStandby: boolean;
-  /** What the fleets file says counts for more; absent: nothing, so that users get the default. */
+  /**
+   * The priority that the fleets file sets with `prefer`; absent: the field is omitted, so that the default applies.
+   */
   readonly prefer?: 'data';
-  /** Whether its sessions are kept outside of the cluster, too. */
+  /** Whether session snapshots are stored in a bucket. */
   readonly hasVault?: boolean;
-  /** What it does not do by itself; absent: nothing of that kind. */
+  /** Limits Quorate's automatic actions; absent: no limit. */
   readonly restraint?: 'shadow' | 'tell';
   /** Whether pages go to PagerDuty, which in the lab means that the region records them. */
   readonly hasPager?: boolean;
@@ -83,7 +87,7 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
     .join('-');
 };
 
-/** @returns the folder with the package of Quorate as it is now. @throws Error with what packaging said. */
+/** @returns the folder with a package of Quorate's current code. @throws Error with the packaging output. */
 export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promise<string> => {
   const { profile, line } = wanted;
   console.log(`packaging Quorate (${profile} profile, Hazelcast ${line}) ...`);
@@ -99,7 +103,7 @@ export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promis
   return out;
 };
 
-/** The lab's fleets file for a profile, told which line of Hazelcast its members are, and where it may move to. */
+/** The lab's fleets file for a profile, with the members' Hazelcast release line and the standby group filled in. */
 export const fleetsFor = async ({
   profile,
   restart = true,
@@ -146,7 +150,7 @@ const describeSpring = (document: Document, hasStandby: boolean): void => {
   set(['routing', 'verify'], { path: SPRING.publicPath });
 };
 
-/** The map is that of lab/apps/member. */
+/** The session map is that of lab/apps/member. */
 const MOVING = {
   standby: { group: STANDBY, cluster: STANDBY },
   routing: { listener: PLAN.listener },

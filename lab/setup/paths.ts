@@ -10,7 +10,7 @@ export const PATHS = {
   work: WORK,
   /** The command line, which the lab only runs as a process. */
   cli: join(dirname(LAB), 'bin/quorate.js'),
-  /** The API server on a line of Hazelcast: `member.jar` and `lib/`. */
+  /** The API server for a Hazelcast release line: `member.jar` and `lib/`. */
   member: (line: Line): string => join(WORK, `member-${line}`),
   /** The Spring Boot application, in the same layout. */
   spring: join(WORK, 'spring'),
@@ -19,7 +19,7 @@ export const PATHS = {
   logs: join(WORK, 'logs'),
 } as const;
 
-/** The template in a package: as osls names it. */
+/** The name that osls gives the template in a package. */
 export const TEMPLATE = 'cloudformation-template-update-stack.json';
 
 /** The fleets file from which the package in this folder was built. */

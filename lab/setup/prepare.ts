@@ -1,6 +1,6 @@
 /**
- * Everything that the lab must download or build, done before it enters its namespaces: inside there is
- * no network. Each part carries a stamp of what it was made from, and is made again only when that changed.
+ * Downloads and builds everything that the lab needs before it enters its namespaces, which have no network. Each part
+ * has a stamp of its inputs, and is rebuilt only when they change.
  */
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -16,7 +16,7 @@ const DOWNLOAD_DEADLINE_MS = 600_000;
 const MEMBER_SOURCE = join(PATHS.lab, 'apps/member');
 const REQUIREMENTS = join(PATHS.lab, 'setup/requirements.txt');
 
-/** Told one line of progress. */
+/** Receives one line of progress. */
 export type Say = (line: string) => void;
 
 interface Part {
@@ -27,9 +27,9 @@ interface Part {
 }
 
 /**
- * Makes the members and the Python environment if needed. Safe to run twice at a time.
- * @param lines of which members are needed: another one than the newest only for a scenario that plays on it.
- * @throws Error with the failing tool's own words; the next run starts that part again.
+ * Builds the members and the Python environment if needed. Safe to run concurrently.
+ * @param lines the release lines to build. An older line is needed only for a scenario that runs on it.
+ * @throws Error with the failing tool's output; the next run starts that part again.
  */
 export const prepare = async (lines: readonly Line[] = [NEWEST], say: Say = console.log): Promise<void> => {
   await exclusively(async () => {
@@ -37,7 +37,7 @@ export const prepare = async (lines: readonly Line[] = [NEWEST], say: Say = cons
   });
 };
 
-/** Makes only the Python environment, for tests of the AWS wire protocol. @throws Error with pip's own words */
+/** Builds only the Python environment, for tests of the AWS wire protocol. @throws Error with pip's output */
 export const prepareMoto = async (): Promise<void> =>
   await exclusively(async () => await makeIfChanged(ENVIRONMENT, console.log));
 
@@ -46,14 +46,14 @@ export interface MavenProject {
   readonly source: string;
   /** Where `member.jar` and `lib/` go. */
   readonly folder: string;
-  /** What is built, for people. */
+  /** The project's name in progress messages. */
   readonly title: string;
   /** Folders of Java sources outside the project's own `src/main`. */
   readonly shared?: readonly string[];
   readonly properties?: readonly string[];
 }
 
-/** Builds a project unless its sources are unchanged. @throws Error with Maven's own words */
+/** Builds a project unless its sources are unchanged. @throws Error with Maven's output */
 export const prepareProject = async (project: MavenProject, say: Say = console.log): Promise<void> =>
   await exclusively(async () => await makeIfChanged(await partOf(project), say));
 
@@ -75,7 +75,7 @@ const exclusively = async (work: () => Promise<void>): Promise<void> => {
   }
 };
 
-/** One after the other: they share Maven's folder of downloads. */
+/** The builds run in sequence, because they share Maven's download folder. */
 const makeMembers = async (lines: readonly Line[], say: Say): Promise<void> => {
   for (const line of lines) await makeIfChanged(await partOf(memberOf(line)), say);
 };
@@ -114,7 +114,7 @@ const makeIfChanged = async (part: Part, say: Say): Promise<void> => {
   await rm(part.folder, { recursive: true, force: true });
   await mkdir(part.folder, { recursive: true });
   await part.make(AbortSignal.timeout(DOWNLOAD_DEADLINE_MS));
-  // Last: a part that was interrupted has no stamp.
+  // The stamp is written last, so that an interrupted part has none.
   await writeFile(stampFile, stamp);
   say(`first time only: done in ${Math.round((Date.now() - startedAtMs) / 1000)} s`);
 };
@@ -139,7 +139,9 @@ const runMaven = async ({ source, folder, properties = [] }: MavenProject, signa
 
 const UNREACHED = /Could not transfer|Unknown host|Connection refused|timed out/i;
 
-/** What Maven says first, and a remedy where it reached no repository: it does not read the proxy that npm and pip use. */
+/**
+ * Maven's first error, plus a hint if it reached no repository: Maven ignores the proxy settings that npm and pip use.
+ */
 const mavenFailure = (said: string): string => {
   const [first = said] = /\[ERROR\].*/.exec(said) ?? [];
   if (!UNREACHED.test(said)) return `Maven failed: ${first}`;
@@ -172,9 +174,9 @@ const ownEnvironment = (): Record<string, string> =>
   Object.fromEntries(Object.entries(process.env).filter((entry): entry is [string, string] => entry[1] !== undefined));
 
 /**
- * One holder at a time, over processes. `flock` holds it as long as its own standard input is open, so
- * the lock goes with this process, however it ends.
- * @returns a function that gives it back.
+ * An exclusive lock across processes. `flock` holds it while its standard input is open, so the lock is released
+ * however this process ends.
+ * @returns a function that releases the lock.
  */
 const lock = async (file: string): Promise<() => void> => {
   const holder = spawn('flock', [file, 'sh', '-c', 'echo locked; exec cat'], {

@@ -1,4 +1,4 @@
-/** The machine's own packages: which of them bring a tool, and how they are installed. */
+/** System packages: which package provides each tool, and how to install it. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 
@@ -24,7 +24,7 @@ const PACKAGES = {
 export type Package = keyof typeof PACKAGES;
 export type Family = 'apt' | 'dnf' | 'amazon';
 
-/** `null`: a family that we do not know. */
+/** `null`: an unknown distribution family. */
 const familyOf = (): Family | null => {
   if (existsSync('/usr/bin/apt-get')) return 'apt';
   if (!existsSync('/usr/bin/dnf')) return null;
@@ -39,21 +39,21 @@ const namesOf = (family: Family, packages: readonly Package[]): readonly string[
     return (family === 'amazon' ? (names.amazon ?? names.dnf) : names[family]).split(' ');
   });
 
-/** The command that installs them, as a person types it. */
+/** The command that a user types to install these packages. */
 export const commandFor = (packages: readonly Package[], family: Family | null = familyOf()): string => {
   if (family === null) return `install ${packages.join(', ')}`;
   const names = namesOf(family, packages).join(' ');
   return family === 'apt' ? `sudo apt-get update && sudo apt-get install -y ${names}` : `sudo dnf install -y ${names}`;
 };
 
-/** Debian and Ubuntu as root: no password is asked for. */
+/** Whether this is Debian or Ubuntu as root, where no password is needed. */
 export const canInstall = (): boolean => familyOf() === 'apt' && isRoot();
 
-/** @returns why it failed, in apt's own words; `null` when it did not */
+/** @returns apt's error output; `null` on success */
 export const install = (packages: readonly Package[]): string | null =>
   apt(['update']) ?? apt(['install', '-y', '--no-install-recommends', ...aptNames(packages)]);
 
-/** Newer releases have a newer Java only. */
+/** Newer distribution releases offer only a newer Java. */
 const aptNames = (packages: readonly Package[]): readonly string[] =>
   namesOf('apt', packages).map((name) =>
     name === PACKAGES.jdk.apt && spawnSync('apt-cache', ['show', name]).status !== 0 ? 'default-jdk-headless' : name,

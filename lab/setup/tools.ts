@@ -9,7 +9,7 @@ export interface MissingTool {
   readonly tool: string;
   /** What was found instead. */
   readonly why: string;
-  /** What brings it: a package of the machine's system, or what a person can do. */
+  /** How to get the tool: a system package, or a manual remedy. */
   readonly get: { readonly package: Package } | { readonly remedy: string };
 }
 
@@ -62,7 +62,10 @@ const javaAt = (program: string): readonly Java[] => {
 
 const isFit = ({ version, hasCompiler }: Java): boolean => version >= JDK_MIN && hasCompiler;
 
-/** Of JAVA_HOME, on the PATH, and beside the compiler, which may belong to another one. The last is fit, if any is. */
+/**
+ * The Java of JAVA_HOME, the one on the PATH, and the one beside the compiler, which may differ. If any is suitable,
+ * the last one is.
+ */
 const findJavas = (): readonly Java[] => {
   const home = process.env['JAVA_HOME'];
   const compiler = findProgram('javac');
@@ -95,7 +98,7 @@ export const findPython = (): string | null => {
   return names.find((name) => ask(name, ['-c', check]).ok) ?? null;
 };
 
-/** What the lab's network does, tried in namespaces that vanish with the try. Each line fails by its name. */
+/** Tries the lab's network operations in temporary namespaces. Each line reports its name when it fails. */
 const NETWORK_TRIAL = `
 PATH=$PATH:/usr/sbin:/sbin
 try() { local name=$1; shift; "$@" >/dev/null 2>&1 || { echo "$name"; exit 1; }; }
@@ -149,8 +152,8 @@ export const missingPython = (): readonly MissingTool[] =>
     : [];
 
 /**
- * Everything that is missing to run the lab here; empty when nothing is. Takes about a second.
- * Must be asked outside the lab.
+ * Everything that is missing to run the lab here; empty when nothing is. Takes about a second. Must be called outside
+ * the lab.
  */
 export const missingTools = (): readonly MissingTool[] => {
   const programs = missingHostTools();
@@ -168,7 +171,7 @@ export const missingAwsCli = (): readonly MissingTool[] => missingPrograms('AWS 
 
 export const missingNftables = (): readonly MissingTool[] => missingPrograms('nftables', ['nft'], 'nftables');
 
-/** Members' hosts refuse a peer by routes, nftables or iptables: a test of all three ways needs both filters. */
+/** Hosts fence a peer by routes, nftables or iptables, so a test of all three methods needs both filters. */
 export const missingFilters = (): readonly MissingTool[] =>
   process.platform === 'linux' ? [...missingPrograms('iptables', ['iptables'], 'iptables'), ...missingNftables()] : [];
 
@@ -185,9 +188,9 @@ const packagesOf = (missing: readonly MissingTool[]): readonly Package[] =>
   missing.flatMap(({ get }) => ('package' in get ? [get.package] : []));
 
 /**
- * Installs what is missing, after a line that says so, where no password is asked for.
- * @param find names what is missing
- * @returns what is missing still
+ * Announces and installs the missing tools, if no password is needed.
+ * @param find lists the missing tools
+ * @returns the tools that are still missing
  */
 export const setUp = (find: () => readonly MissingTool[] = missingTools): readonly MissingTool[] => {
   const missing = find();
@@ -199,7 +202,7 @@ export const setUp = (find: () => readonly MissingTool[] = missingTools): readon
   return find();
 };
 
-/** For people: a line for each tool, then the command that installs all that can be installed. */
+/** A message with one line per tool, followed by the command that installs all installable tools. */
 export const describeMissing = (missing: readonly MissingTool[]): string => {
   const packages = packagesOf(missing);
   return [

@@ -103,7 +103,7 @@ const lossNotPaged = (run: Run): readonly Finding[] => {
     });
 };
 
-/** A message speaks for the time since the last closing message before it. */
+/** A message covers the time since the last closing message before it. */
 const lossDenied = (run: Run): readonly Finding[] =>
   run.messages
     .filter(
@@ -143,7 +143,9 @@ const outageNotStated = (run: Run): readonly Finding[] => {
     }));
 };
 
-/** When the last outage that began by `atMs` did so; `undefined`: no request has failed since the last closing message. */
+/**
+ * The start of the last outage that began by `atMs`; `undefined`: no request has failed since the last closing message.
+ */
 const outageAt = (run: Run, atMs: number): number | undefined => {
   const { traffic } = run;
   const isFailing = (endMs: number): boolean => traffic.share(endMs - SECOND_MS, endMs) > 0;

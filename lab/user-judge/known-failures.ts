@@ -10,7 +10,7 @@ export interface KnownFailure {
   readonly stories: RegExp;
   /** Narrows the entry to breaches with such a detail. */
   readonly detail?: RegExp;
-  /** No simulated story can show it. */
+  /** No simulated story can reproduce this failure. */
   readonly isOnlyInLab?: true;
 }
 

@@ -48,7 +48,7 @@ export interface Breach {
   readonly rule: Rule;
   /** Seconds from the view's origin. */
   readonly atS: number;
-  /** What was said, or what was missing. */
+  /** The offending text, or what was missing. */
   readonly detail: string;
 }
 

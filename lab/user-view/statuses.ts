@@ -41,7 +41,8 @@ export const sampleStatuses = ({
       if ((messages.length > seenMessages || nowMs >= dueAtMs) && isLongOutage(calls, nowMs)) {
         dueAtMs = nowMs + SAMPLE_EVERY_MS;
         const text = await readStatus();
-        // The first sample after a message gets that message's time: it tells the judge whether Quorate was acting when it wrote.
+        // The first sample after a message gets that message's time, so that the judge knows whether Quorate was acting
+        // when it sent the message.
         samples.push({ atMs: messages[seenMessages]?.atMs ?? Date.now(), text });
       }
       seenMessages = messages.length;

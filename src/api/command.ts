@@ -1,8 +1,10 @@
 /**
- * What a person orders. An order to evict, replace, restart, fail over or abort is added to the row and decided by the loop like anything else,
- * by every rail; here it is checked before and waited for after. A pause goes to the row at once.
+ * Handles operator commands. A command to evict, replace, restart, fail over or abort is added to the row, and the loop
+ * decides it under all safety rules. This file validates the command and waits for the decision. A pause is written to
+ * the row immediately.
  *
- * All of them may be repeated: an order is known by its request id, pauses as pauses.ts says; a test message comes again.
+ * Every request may be repeated: a command is identified by its request id, and pauses are idempotent as described in
+ * pauses.ts. A test notification is sent again.
  */
 
 import * as v from 'valibot';
@@ -40,7 +42,7 @@ const CommandSchema = v.variant('kind', [
 ]);
 export type Command = v.InferOutput<typeof CommandSchema>;
 
-/** Rejects only for a fault of the program: the store that is down is an answer. */
+/** Rejects only on a programming error: an unavailable store is returned as a refusal. */
 export const carryOut = async (
   event: unknown,
   fleets: readonly Watchable[],
@@ -79,7 +81,7 @@ export const carryOut = async (
   }
 };
 
-/** `retire` and `restart` are stored in forms that an earlier version can parse, and refuses. */
+/** `retire` and `restart` are stored in forms that an earlier version can parse and then refuses. */
 const storedAs = (
   kind: OperatorCommand['kind'] | 'retire' | 'restart',
   instanceId: InstanceId | null,
@@ -107,19 +109,18 @@ const notify = async (
   }
 };
 
-/** Else a fleet that is not deployed yet would seem to be paused. */
+/** Refuses a fleet that was never watched. Otherwise a fleet that is not deployed yet would appear to be paused. */
 const paused = (fleet: string, requestId: string, reply: Awaited<ReturnType<typeof pause>>): CommandReply => {
   if (reply === 'unwatched') return refusal('refused', `fleet ${fleet} has never been watched`);
   return reply.ok ? { ok: true, answer: 'done', requestId, message: reply.message } : reply;
 };
 
-/** Checks an order and adds it to the row, once: the same request again is the same order. */
-
 const INVENTORY_DEADLINE_MS = 5_000;
 const STORE_DEADLINE_MS = 5_000;
 
 /**
- * @returns `null` when the row holds it, now or from before.
+ * Validates a command and adds it to the row. Idempotent: a repeated request refers to the same command.
+ * @returns `null` if the row contains the command, whether added now or earlier.
  * @throws StoreUnavailable, StateUnreadable
  */
 const placeOrder = async (fleet: Watchable, order: OperatorCommand): Promise<Refusal | null> => {
@@ -133,11 +134,14 @@ const placeOrder = async (fleet: Watchable, order: OperatorCommand): Promise<Ref
       : await refusalOfForeign(fleet, row.state ?? INITIAL_STATE, instanceId);
   if (foreign !== null) return foreign;
   await fleet.deps.store.addOrder(fleet.name, order, AbortSignal.timeout(STORE_DEADLINE_MS));
-  // Another request may have used the same id in the same second: the stored order counts.
+  // Another request may have used the same id in the same second. The stored command wins.
   return knownAs(await loadRow(fleet), order) === 'other' ? takenId(order) : null;
 };
 
-/** By its waiting order, which says everything, or by the record of what was decided. */
+/**
+ * Compares the command with the queued command of the same id, which has all fields, or else with the record of its
+ * decision.
+ */
 const knownAs = ({ orders, state }: Row, order: OperatorCommand): 'new' | 'same' | 'other' => {
   const waiting = orders.find(({ id }) => id === order.id);
   const decided = state?.orders.find(({ id }) => id === order.id);
@@ -154,7 +158,10 @@ const knownAs = ({ orders, state }: Row, order: OperatorCommand): 'new' | 'same'
 const takenId = ({ id }: OperatorCommand): Refusal =>
   refusal('refused', `request id ${id} was used for another command: choose a new one`);
 
-/** Ids come from AWS (I12): one that is neither in the group now nor was detached from it is never handed on. */
+/**
+ * Instance ids must come from AWS (I12): an id that is neither in the group nor was detached from it is never passed
+ * on.
+ */
 const refusalOfForeign = async (
   { name, deps }: Watchable,
   state: State,

@@ -1,7 +1,7 @@
 /**
- * Waits until the loop has decided an order. A watching invocation decides it at the next tick. Without one, this invocation ticks itself
- * until the order is carried out or its own time is over, so that an order is not left half done for longer than necessary. A repeated
- * request continues from there.
+ * Waits until the loop has decided a command. A watching invocation decides it at its next tick. If none is watching,
+ * this invocation runs the loop itself until the command completes or the time is up, so that a command is not left
+ * half done for longer than necessary. A repeated request continues from there.
  */
 
 import { StoreUnavailable } from '../controller/errors.ts';
@@ -18,14 +18,17 @@ import { type CommandReply, refusal } from './reply.ts';
 export interface DecideContext {
   /** Unique for each invocation. */
   readonly id: string;
-  /** When to answer, decided or not. */
+  /** When to reply, whether or not the command has been decided. */
   readonly untilMs: number;
-  /** Ends the waiting early. */
+  /** Ends the wait early. */
   readonly signal?: AbortSignal;
 }
 
 const POLL_MS = 500;
-/** A watcher that has just begun holds no lease before its first tick has ended: it is not pushed out for that. */
+/**
+ * An invocation that has just started holds no lease until its first tick ends. This delay keeps it from being replaced
+ * for that reason.
+ */
 const STAND_IN_AFTER_MS = 3_000;
 
 /** @throws StateUnreadable */
@@ -45,7 +48,7 @@ export const decide = async (
 interface StandIn {
   readonly begin: () => void;
   readonly isOn: () => boolean;
-  /** After the tick that is under way. @throws what the loop threw */
+  /** Stops the loop after the current tick. @throws any error that the loop threw */
   readonly end: () => Promise<void>;
 }
 
@@ -96,7 +99,7 @@ const untilDecided = async (
   return replyOf(order, decided);
 };
 
-/** `null`: the store does not answer; it is asked again until the time is up. @throws StateUnreadable */
+/** `null`: the store is unavailable, and the caller retries until the time is up. @throws StateUnreadable */
 const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
   try {
     return await loadRow(fleet);

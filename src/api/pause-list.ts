@@ -1,20 +1,25 @@
-/** Several people may pause a fleet at once: nothing acts until the last of their pauses is over or lifted. */
+/** Several operators may pause a fleet at once. No action is taken until every pause has expired or been lifted. */
 import type { Pause } from '../core/model/observed/commands.ts';
 
-/** More of them at once are a script that never resumes. Each is below 1.5 KB of the row. */
+/**
+ * More concurrent pauses than this indicate a script that never resumes. Each pause takes less than 1.5 KB of the row.
+ */
 const PAUSES_MAX = 8;
 
-/** Of a pause without a reason. */
+/** The default reason of a pause. */
 export const NO_REASON = 'no reason given';
 
-/** A request from CI has this after its `by`, because deployed functions refuse fields that they do not know. Earlier ones stored it. */
+/**
+ * A request from CI appends this suffix to `by`, because deployed functions reject unknown fields. Earlier versions
+ * stored the suffix.
+ */
 export const CI_MARK = ' (CI)';
 
-/** Takes the mark off a name, so that it never decides who owns a pause. */
+/** Removes the CI suffix from a name, so that the suffix never affects who owns a pause. */
 export const ownerOf = (by: string): Pick<Pause, 'by' | 'isCi'> =>
   by.endsWith(CI_MARK) ? { by: by.slice(0, -CI_MARK.length), isCi: true } : { by };
 
-/** Those that are not over, the one that lasts longest first. */
+/** The pauses that have not expired, latest expiry first. */
 export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Pause[] =>
   pause === null
     ? []
@@ -22,7 +27,10 @@ export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Paus
         .filter((one) => endOf(one) > nowMs)
         .toSorted(longestFirst);
 
-/** One that was written by hand has those that were there before inside of it, with their own others (docs/runbook.md, "Pause with the AWS CLI"). */
+/**
+ * A manually written pause contains the earlier pauses, each with its own `others`
+ * (docs/runbook.md, "Pause with the AWS CLI").
+ */
 const each = ({ others = [], ...first }: Pause): readonly Pause[] => [
   { ...first, ...ownerOf(first.by) },
   ...others.flatMap(each),
@@ -32,7 +40,9 @@ const endOf = ({ untilMs }: Pause): number => untilMs ?? Number.MAX_SAFE_INTEGER
 
 const longestFirst = (one: Pause, other: Pause): number => endOf(other) - endOf(one);
 
-/** As the row holds them. A version that reads no `others` sees the first, and that is not over before the others are. */
+/**
+ * Combines pauses into the stored form. A version that ignores `others` sees only the first pause, which expires last.
+ */
 export const pauseOf = (pauses: readonly Pause[]): Pause | null => {
   const [first, ...others] = pauses.toSorted(longestFirst);
   if (first === undefined) return null;
@@ -40,10 +50,11 @@ export const pauseOf = (pauses: readonly Pause[]): Pause | null => {
 };
 
 /**
- * With another one beside those that are there. The same person's pause for the same reason is the same one: it may
- * become longer and never shorter. Two without a reason may be of two scripts, each of which lifts its own.
+ * Adds a pause to the existing ones. A pause with the same owner and reason is the same pause: it may be extended but
+ * never shortened. Pauses without a reason stay separate, because they may belong to two scripts that each lift their
+ * own.
  *
- * @returns `known` itself when nothing changes, `tooMany` when there is no room
+ * @returns `known` itself if nothing changes, or `tooMany` if the limit is reached
  */
 export const withPause = (known: Pause | null, wanted: Pause): Pause | 'tooMany' | null => {
   const pauses = pausesInForce(known, wanted.atMs);
@@ -51,7 +62,7 @@ export const withPause = (known: Pause | null, wanted: Pause): Pause | 'tooMany'
   if (same !== undefined && endOf(same) >= endOf(wanted)) return known;
   const others = pauses.filter((one) => one !== same);
   if (others.length >= PAUSES_MAX) return 'tooMany';
-  // A pause is known by the time at which it was asked for: no two have the same.
+  // A pause is identified by its request time, so that time must be unique.
   const takenMs = new Set(others.map(({ atMs }) => atMs));
   let { atMs } = wanted;
   while (takenMs.has(atMs)) atMs += 1;

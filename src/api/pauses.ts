@@ -1,8 +1,10 @@
 /**
- * Pauses, for callers that may pause and no more. None of this can order anything: the function `pause` has the right to write a
- * row's pause alone, and answers nothing else. The command line does the same with the row itself when Lambda is down.
+ * Handles pause requests from callers that may do nothing else. This code cannot issue commands: the `pause` function
+ * has IAM permission to write only a row's pause, and rejects other requests. When Lambda is down, the CLI runs the
+ * same logic directly against the row.
  *
- * All of it may be repeated: a pause is the same pause, and a resume that says which one it means does not lift another.
+ * Every request is idempotent: a repeated pause is the same pause, and a resume that identifies its pause lifts no
+ * other.
  */
 import * as v from 'valibot';
 import { StoreUnavailable } from '../controller/errors.ts';
@@ -20,39 +22,42 @@ export const PauseRequest = v.strictObject({
   kind: v.literal('pause'),
   ...every,
   reason: Reason,
-  /** When it ends by itself, in ms since the epoch: a time, so that a repetition does not lengthen it. */
+  /**
+   * When the pause expires, in ms since the epoch. The time is absolute, so that a repeated request does not extend the
+   * pause.
+   */
   untilMs: v.nullable(Ms),
 });
 
 export const ResumeRequest = v.strictObject({
   kind: v.literal('resume'),
   ...every,
-  /** Of the pause that is meant: its `atMs`. Absent: whichever there are. */
+  /** The `atMs` of the pause to lift. Absent: any pause. */
   pausedAtMs: v.optional(Ms),
   /**
-   * The one that `by` asked for. Where there are several none is lifted: a script on a shared machine must not end what
-   * another caller began there.
+   * Lifts only the pause that `by` requested. If several match, none is lifted: a script on a shared machine must not
+   * end another caller's pause.
    */
   own: v.exactOptional(v.literal(true)),
-  /** Those alone that have it. */
+  /** Lifts only pauses with this reason. */
   reason: v.exactOptional(Reason),
 });
 
 const Request = v.variant('kind', [PauseRequest, ResumeRequest, v.strictObject({ kind: v.literal('fleets') })]);
 export type PauseEvent = v.InferOutput<typeof Request>;
 
-/** A pause or a resume, before it has its request id. */
+/** A pause or resume request without its request id. */
 export type Changing =
   | Omit<v.InferOutput<typeof PauseRequest>, 'requestId'>
   | Omit<v.InferOutput<typeof ResumeRequest>, 'requestId'>;
 
 export interface Paused {
   readonly ok: true;
-  /** For people. */
+  /** Human-readable text. */
   readonly message: string;
-  /** As it is now, others included; `null`: the fleet is not paused. */
+  /** The current pause, including `others`. `null`: the fleet is not paused. */
   readonly pause: Pause | null;
-  /** By a resume. */
+  /** The pauses that a resume lifted. */
   readonly lifted: readonly Pause[];
   /** The active group, if Auto Scaling replaces its instances when they fail the load balancer's check. A pause does not stop that. */
   readonly elbHealthChecksOn?: GroupColor;
@@ -71,7 +76,10 @@ export interface PauseParts {
   readonly clock: Pick<Clock, 'nowMs'>;
 }
 
-/** @param fleets of the deployment, or of the store. Rejects only for a fault of the program. */
+/**
+ * Rejects only on a programming error.
+ * @param fleets lists the fleets of the deployment, or of the store
+ */
 export const answerPause = async (
   event: unknown,
   fleets: () => Promise<readonly string[]>,
@@ -91,7 +99,7 @@ export const answerPause = async (
   }
 };
 
-/** `unwatched`: no fleet of that name was ever watched. A row for it would pause nothing. */
+/** `unwatched`: no fleet with that name was ever watched, so writing a row for it would pause nothing. */
 type Changed = Paused | Refusal | 'unwatched';
 
 /** @throws StoreUnavailable, StateUnreadable */
@@ -129,7 +137,7 @@ export const resume = async (
       (pausedAtMs ?? each.atMs) === each.atMs &&
       (reason ?? each.reason) === each.reason &&
       (own !== true || each.by === ownerOf(by).by);
-    // One that has ended by itself counts, too: the script that asked for it does not mean the one that is left.
+    // An expired pause counts too: the script that requested it does not mean to lift the remaining pause.
     const isUnclear = own === true && pausesInForce(known, 0).filter(isMeant).length > 1;
     const lifted = isUnclear ? [] : pauses.filter(isMeant);
     const left = pauseOf(pauses.filter((each) => !lifted.includes(each)));
@@ -146,10 +154,10 @@ const resumed = (fleet: string, lifted: readonly Pause[], left: Pause | null): s
 };
 
 const STORE_DEADLINE_MS = 3_000;
-/** The watcher writes once a second at most, so a second try almost always gets through. */
+/** The loop writes at most once a second, so a second attempt almost always succeeds. */
 const TRIES = 5;
 
-/** What was written meanwhile is read again: no pause is lost to another one. */
+/** Reloads the row after a write conflict, so that no pause overwrites another. */
 const change = async (
   fleet: string,
   { store, clock }: PauseParts,

@@ -1,4 +1,4 @@
-/** Read-only requests, answered from the row, from one look, or from both. Nothing is written. */
+/** Read-only requests, answered from the row, from one observation, or from both. */
 import * as v from 'valibot';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
@@ -20,7 +20,7 @@ const QuerySchema = v.variant('kind', [
   v.strictObject({
     kind: v.literal('failover'),
     fleet: FleetName,
-    /** `move`: of a cluster that works. */
+    /** `move`: a switchover of a healthy cluster. */
     order: v.picklist(['failover', 'move']),
     allowEmptyMaps: v.optional(v.boolean()),
   }),
@@ -28,7 +28,7 @@ const QuerySchema = v.variant('kind', [
   v.strictObject({
     kind: v.picklist(['explain', 'probe']),
     fleet: FleetName,
-    /** Absent: all nodes. */
+    /** Absent: all members. */
     instanceId: v.optional(InstanceName),
   }),
 ]);
@@ -44,7 +44,7 @@ export type QueryReply =
   | { readonly ok: true; readonly kind: 'restart'; readonly report: RestartReport }
   | Refusal;
 
-/** Rejects only for a fault of the program: the store that is down is an answer. */
+/** Rejects only on a programming error: an unavailable store is returned as a refusal. */
 export const answerQuery = async (event: unknown, fleets: readonly Watchable[]): Promise<QueryReply> => {
   const parsed = v.safeParse(QuerySchema, event);
   if (!parsed.success) return wrongRequest(parsed.issues);

@@ -1,13 +1,16 @@
-/** What a request is answered with. A refusal is an answer, and says what to do about it. */
+/** The replies to requests. A refusal is a normal reply, and its message explains what to do. */
 import * as v from 'valibot';
 import { StateUnreadable, StoreUnavailable } from '../controller/errors.ts';
 
 export const Refusal = v.object({
   ok: v.literal(false),
-  /** `wrong`: the request is invalid; `refused`: by the fleet's settings or a rail; `unknown`: it cannot be told now. */
+  /**
+   * `wrong`: the request is invalid. `refused`: the fleet's settings or a safety rule forbid it. `unknown`: the outcome
+   * cannot be determined now.
+   */
   why: v.picklist(['wrong', 'refused', 'unknown']),
   message: v.string(),
-  /** The message begins with what did not happen, so the CLI puts nothing before it. */
+  /** The message begins with what did not happen, so the CLI adds no prefix. */
   statesOutcome: v.exactOptional(v.literal(true)),
 });
 export type Refusal = v.InferOutput<typeof Refusal>;
@@ -15,7 +18,7 @@ export type Refusal = v.InferOutput<typeof Refusal>;
 export const CommandReply = v.union([
   v.object({
     ok: v.literal(true),
-    /** `done`: over already, or at once. */
+    /** `done`: the command has already completed, or took effect immediately. */
     answer: v.picklist(['accepted', 'done']),
     requestId: v.string(),
     message: v.string(),
@@ -30,17 +33,17 @@ export const refusal = (why: Refusal['why'], message: string): Refusal => ({
   message,
 });
 
-/** The first problem: which field, and what it should be; never the value that was sent. */
+/** Reports the first problem: the field and what was expected, but never the value that was sent. */
 export const wrongRequest = (issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]) =>
   refusal('wrong', `the request's ${v.getDotPath(issues[0]) ?? 'form'} is not ${wanted(issues[0])}`);
 
-/** Messages of valibot's own begin with Invalid, and repeat what was received. */
+/** Valibot's built-in messages begin with "Invalid" and repeat the received value. */
 const wanted = ({ type, message, expected }: v.BaseIssue<unknown>): string => {
   if (type === 'strict_object') return expected === 'never' ? 'known here' : 'there';
   return message.startsWith('Invalid') ? (expected ?? type).replaceAll(/["()]/g, '') : message;
 };
 
-/** @throws whatever is no trouble of the store */
+/** @throws every error that does not come from the store */
 export const storeRefusal = (error: unknown): Refusal => {
   if (error instanceof StoreUnavailable || error instanceof StateUnreadable) {
     return refusal('unknown', error.message);
@@ -48,7 +51,7 @@ export const storeRefusal = (error: unknown): Refusal => {
   throw error;
 };
 
-/** The fleet that is meant, or why there is none. */
+/** Returns the named fleet, or a refusal if there is none. */
 export const fleetIn = <F extends { readonly name: string }>(fleets: readonly F[], name: string): F | Refusal => {
   const known = fleets.map((fleet) => fleet.name).join(', ');
   return fleets.find((fleet) => fleet.name === name) ?? refusal('wrong', `there is no fleet ${name}, only: ${known}`);

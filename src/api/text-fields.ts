@@ -1,4 +1,7 @@
-/** Words that a person or a program may put into a request. Whatever is not plainly one of them is refused unread. */
+/**
+ * The text fields that an operator or a program may send in a request. A value that does not match its pattern is
+ * rejected without further processing.
+ */
 import * as v from 'valibot';
 
 const FLEET = 'a fleet: 1 to 32 lower-case letters, digits and dashes';
@@ -13,8 +16,8 @@ export const FleetName = matching(/^[a-z][a-z0-9-]{0,31}$/, FLEET);
 export const InstanceName = matching(/^i-[0-9A-Za-z]{1,40}$/, INSTANCE);
 
 /**
- * In any language, on one line, with something to be seen in it and nothing that turns the direction of writing: it is shown
- * in terminals, logs and events. At most 4 bytes a character in the row.
+ * Matches one line in any language, with at least one visible character and no bidirectional control characters,
+ * because the text is shown in terminals, logs and events. Each character takes at most 4 bytes in the row.
  */
 const line = (lengthMax: number): RegExp =>
   new RegExp(

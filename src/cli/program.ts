@@ -1,4 +1,4 @@
-/** The command line: names and options here, what they do in a file each. */
+/** Defines the command line: command names and options. Each command is implemented in its own file. */
 import { existsSync } from 'node:fs';
 import { Argument, Command, CommanderError } from 'commander';
 import { type Refusal, refusal } from '../api/reply.ts';
@@ -22,7 +22,7 @@ import { refusalOfError, tellInvalid, tellRefusal } from './shared/refusal.ts';
 import { findFleetsFile, type GivenOptions, resolveOptions, resolveTarget } from './shared/target.ts';
 import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
-/** Where packaging leaves the template: in a repository of one's own, or in the checkout. */
+/** The packaged template, which is in `.quorate` in a team's repository and in `.serverless` in a checkout. */
 const TEMPLATE = 'cloudformation-template-update-stack.json';
 const packagedTemplate = (): string =>
   existsSync(`.quorate/${TEMPLATE}`) ? `.quorate/${TEMPLATE}` : `.serverless/${TEMPLATE}`;
@@ -30,9 +30,12 @@ const packagedTemplate = (): string =>
 const EXITS = `
 Exit codes: 0 fine, 1 unhealthy or refused, 2 wrong usage, 3 cannot tell.`;
 
-/** Runs one command. Problems that a person can solve are printed, with an exit code for their kind; the promise does not reject. */
+/**
+ * Runs one command. Errors that the user can fix are printed and mapped to an exit code instead of rejecting the
+ * promise.
+ */
 export const run = async (args: readonly string[], anyTerminal: Terminal, signal: AbortSignal): Promise<Exit> => {
-  // Wrong usage may end the parsing before it has come to that option.
+  // `--json` is read directly, because a usage error may stop parsing before that option is reached.
   const terminal = { ...guarded(anyTerminal), isJson: args.includes('--json'), signal };
   let exit: Exit = EXIT.fine;
   const setExit = (code: Exit): void => {
@@ -61,7 +64,7 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
     .option('--json', 'print the result as JSON')
     .version(versionOf(HOME), '--version', 'print the version')
     .addHelpText('afterAll', EXITS)
-    // Each command says itself what it takes.
+    // The command list shows names only: each command's own help lists its arguments.
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     .showHelpAfterError('(run with --help for usage)')
     .exitOverride()
@@ -143,7 +146,7 @@ const addCheck = (program: Command, { terminal, setExit }: Run): void => {
     });
 };
 
-/** Commands that look and change nothing. */
+/** Adds the read-only commands. */
 const addLooks = (program: Command, running: Run): void => {
   const { terminal, setExit, optionsOf } = running;
   program
@@ -167,7 +170,7 @@ const addLooks = (program: Command, running: Run): void => {
     });
 };
 
-/** Those that have the probers look. */
+/** Adds the commands that run a probe round. */
 const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   const optionsWith = async (own: { local?: boolean }): Promise<BackendOptions> => ({
     ...(await optionsOf()),
@@ -202,14 +205,14 @@ const wrongUsage = ({ code, message }: CommanderError): Refusal =>
     code === 'commander.help' ? 'no command was given: quorate --help lists them' : message.replace(/^error: /, ''),
   );
 
-/** @throws whatever a person cannot mend */
+/** @throws any error that the user cannot fix */
 const tell = (error: unknown, terminal: Terminal): Exit => {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return EXIT.fine;
-    // Without JSON it has told them itself.
+    // Without `--json`, Commander has already printed the error.
     return terminal.isJson === true ? tellRefusal(wrongUsage(error), terminal) : EXIT.usage;
   }
-  // Of the fleet nothing is known yet, least of all that it is unhealthy.
+  // An invalid file is a usage error: nothing is known about the fleet's health yet.
   if (error instanceof ConfigInvalid) {
     tellInvalid(error, terminal);
     return EXIT.usage;

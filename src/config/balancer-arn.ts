@@ -1,7 +1,10 @@
-/** Which load balancers can lead users to another side, told by the ARN of a listener or rule. */
+/** Determines from the ARN of a listener or rule whether its load balancer can route traffic to another group. */
 
 const ARN = 'arn:aws:elasticloadbalancing:[a-z0-9-]+:[0-9]{12}:';
-/** Of letters, digits and dashes, as AWS makes them: a `*` would widen the rights to it. */
+/**
+ * Only letters, digits and dashes, as in the names that AWS accepts: a `*` would widen the IAM permissions on the
+ * resource.
+ */
 const NAME = '[A-Za-z0-9-]+';
 const LISTENER = new RegExp(`^${ARN}listener/(app|net)/${NAME}/[0-9a-f]+/[0-9a-f]+$`);
 const RULE = new RegExp(`^${ARN}listener-rule/app/${NAME}/[0-9a-f]+/[0-9a-f]+/[0-9a-f]+$`);
@@ -18,7 +21,7 @@ export const BALANCER_ARNS = {
   },
 } as const;
 
-/** What is wrong with an ARN, or `null`. */
+/** Describes the problem with an ARN. `null`: the ARN is valid. */
 export const balancerProblem = (kind: keyof typeof BALANCER_ARNS, arn: string): string | null => {
   const { pattern, allowed } = BALANCER_ARNS[kind];
   if (pattern.test(arn)) return null;

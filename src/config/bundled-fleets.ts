@@ -1,14 +1,14 @@
 /**
- * The fleets that a deployed function works for. Empty in the source tree: the bundler replaces this file with the
- * validated fleets file, so that a function starts without reading or judging anything.
+ * The fleets that a deployed function manages. The list is empty in the source tree: the bundler replaces this file
+ * with the validated fleets file, so that a function starts without reading or validating anything.
  */
 import type { Deployment } from './deploy-field.ts';
 import type { Fleet } from './fleet.ts';
 
 export const bundledFleets: readonly Fleet[] = [];
 
-/** `deploy` of the same file. */
+/** The `deploy` block of the same file. */
 export const bundledDeployment: Deployment = {};
 
-/** Name of the file they came from, for people. */
+/** The name of the fleets file, for display. */
 export const fleetsSource: string = 'none';

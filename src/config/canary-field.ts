@@ -1,4 +1,6 @@
-/** Which map the canary reads. YAML reads some spellings of no as words, and a map of such a name is no canary's. */
+/**
+ * The map that the canary reads. YAML parses some spellings of "no" as strings, which must not be taken for map names.
+ */
 import * as v from 'valibot';
 import { text } from './schema-parts.ts';
 import { allowed } from './wording.ts';
@@ -14,7 +16,7 @@ export const canaryField = v.pipe(
   v.description(`Map that the canary probes, or off. On 2.x it must have no MapStore. Default ${STANDARD}.`),
 );
 
-/** `null`: it is off. */
+/** `null`: the canary is off. */
 export const canaryMap = (said: string | boolean): string | null => {
   const word = String(said);
   if (NO.test(word)) return null;

@@ -1,6 +1,7 @@
 /**
- * Values as their author meant them, where YAML makes something else of them: a name that looks like a number, a number in
- * quotes, a yes, a block whose lines are all comments. What stays wrong stays as it was, so that messages show what stands there.
+ * Coerces values that YAML parses differently from what the author meant: a name that looks like a number, a quoted
+ * number, a "yes", a block that contains only comments. A value that is still invalid is restored, so that error
+ * messages show what was written.
  */
 import * as v from 'valibot';
 import { fleetsSchema } from './fleets-schema.ts';
@@ -34,7 +35,7 @@ export const asMeant = (source: YamlSource): unknown => {
   return value;
 };
 
-/** As Docker Compose has it: blocks beside the fleets, which these take over by `<<`. */
+/** Extension fields as in Docker Compose: top-level blocks that fleets merge in with `<<`. */
 const SHARED = /^x-/;
 
 const dropShared = (value: unknown): void => {
@@ -43,7 +44,7 @@ const dropShared = (value: unknown): void => {
   }
 };
 
-/** @returns what to read in its place; `value` undefined: as if it were not there */
+/** @returns the replacement value; an undefined `value` removes the field */
 const meantBy = (issue: Issue, source: YamlSource): { readonly value: unknown } | null => {
   const { input, expected, type } = issue;
   const path = pathOf(issue);
@@ -57,7 +58,7 @@ const meantBy = (issue: Issue, source: YamlSource): { readonly value: unknown } 
     const said = YES_OR_NO[input.toLowerCase()];
     return said === undefined ? null : { value: said };
   }
-  // A fleet of which nothing is said is a slip, and no fleet less.
+  // An empty fleet is a mistake, so it is not dropped.
   const isFleet = path.length === 2 && path[0] === 'fleets';
   return input === null && type === 'strict_object' && !isFleet ? { value: undefined } : null;
 };

@@ -1,4 +1,6 @@
-/** `deploy` of a fleets file: where Quorate itself runs, so that the whole deployment is in one reviewed file. */
+/**
+ * The `deploy` block of a fleets file: where Quorate itself runs, so that the whole deployment is in one reviewed file.
+ */
 import * as v from 'valibot';
 import { block, secretName, securityGroupId, text, wholeNumber, words } from './schema-parts.ts';
 import { allowed } from './wording.ts';
@@ -8,7 +10,7 @@ const ARN = /^arn:aws[a-z-]*:(iam|sts)::\d{12}:[!-~]{1,512}$/;
 const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
 const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
 
-/** Every notification repeats the URL, so it has no credentials, and it gets its fragment from the alert. */
+/** Every notification repeats the URL, so it must not contain credentials. Each alert appends its own fragment. */
 const RUNBOOK_URL = /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
 const RUNBOOK_ALLOWED = 'a URL such as https://wiki.example.com/quorate/runbook, without a user or a #fragment';
 

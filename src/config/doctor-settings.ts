@@ -25,7 +25,7 @@ export const DoctorEnvironment = v.pipe(
     stage: given.STAGE,
     /** ARNs of the roles of the functions that take actions. */
     actingRoles: given.ACTING_ROLES,
-    /** ARN of the topic for people. */
+    /** ARN of the SNS topic that notifies operators. */
     topic: given.TOPIC,
     /** ARN of the state machine that publishes to the topic. */
     mail: given.MAIL,

@@ -1,4 +1,4 @@
-/** A duration in a fleets file, within what makes sense: from text to milliseconds. */
+/** A duration field of a fleets file: parsed from text to milliseconds, and checked against a range. */
 import * as v from 'valibot';
 import { DURATION_EXAMPLES, DURATION_PATTERN, formatDuration, parseDuration } from './duration.ts';
 import { allowed } from './wording.ts';
@@ -7,11 +7,11 @@ export interface DurationRange {
   readonly standardMs: number;
   readonly minMs: number;
   readonly maxMs: number;
-  /** What an editor shows; the default and the range follow by themselves. */
+  /** The help text that an editor shows. The default and the range are appended automatically. */
   readonly help: string;
 }
 
-/** The schema of a given duration; optional fields wrap it. */
+/** The schema of a required duration; optional fields wrap it. */
 export const durationField = ({ standardMs, minMs, maxMs, help }: DurationRange) => {
   const range = `${formatDuration(minMs)} to ${formatDuration(maxMs)}`;
   const message = allowed(`${DURATION_EXAMPLES}, from ${range}`);
@@ -26,5 +26,5 @@ export const durationField = ({ standardMs, minMs, maxMs, help }: DurationRange)
   );
 };
 
-/** The same, with its default where it is left out. */
+/** An optional duration with a default. */
 export const durationOr = (range: DurationRange) => v.optional(durationField(range), formatDuration(range.standardMs));

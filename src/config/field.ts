@@ -1,3 +1,3 @@
-/** A field of something that may be no block at all. */
+/** Reads a field of a value that may not be an object. */
 export const field = (value: unknown, name: string): unknown =>
   typeof value === 'object' && value !== null ? Reflect.get(value, name) : undefined;

@@ -1,4 +1,4 @@
-/** The shape of a fleets file, field by field. `docs/fleets.schema.json` is generated from it, for editors. */
+/** The schema of a fleets file. `docs/fleets.schema.json` is generated from it, for editors. */
 import * as v from 'valibot';
 import { DEFAULT_POLICY } from '../core/policy.ts';
 import { canaryField } from './canary-field.ts';
@@ -28,7 +28,7 @@ const policyFields = Object.fromEntries(POLICY_FIELDS.map((field) => [field.name
 
 const NAME_ALLOWED = 'a name of 1 to 32 lower-case letters, digits and dashes, beginning with a letter';
 
-/** Also the value of the opt-in tag and part of resource names, so it is kept plain. */
+/** The name is also the value of the opt-in tag and part of resource names, so its character set is restricted. */
 const fleetName = text(/^[a-z][a-z0-9-]{0,31}$/, NAME_ALLOWED);
 
 const groupName = text(/^[ -9;-~]{1,255}$/, 'the name of an Auto Scaling group');
@@ -36,7 +36,7 @@ const groupOrTag = text(/^([ -9;-~]{1,255}|tag:quorate:fleet)$/, 'the name of an
 const clusterName = text(/^[!-~]{1,128}$/, 'a cluster name without spaces');
 const mapName = text(/^[ -~]{1,256}$/, 'the name of a map');
 
-/** An entry that ends sooner would be over before its user calls again. */
+/** An entry with a shorter TTL would expire before its user's next request. */
 const leastTtl = durationOr({
   standardMs: 5_000,
   minMs: 0,
@@ -44,7 +44,7 @@ const leastTtl = durationOr({
   help: 'Entries that expire sooner are not copied.',
 });
 
-/** Where a fleet can move to, how users are routed there, and which sessions go along. */
+/** The failover target, how traffic is routed to it, and which sessions are replicated. */
 const sideFields = {
   standby: v.pipe(
     v.optional(
@@ -203,7 +203,7 @@ export const fleetSchema = block({
   ),
 });
 
-/** Their names stand in what IAM lets a role hold: 10,240 characters, of which so many take 8,000. */
+/** Fleet names appear in a role's IAM policies, which are limited to 10,240 characters. This many fleets take 8,000. */
 const FLEETS_MAX = 20;
 
 export const fleetsSchema = block({

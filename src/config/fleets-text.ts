@@ -28,7 +28,7 @@ export const readFleetsText = (path: string): string => {
   throw fileInvalid(path, 'is larger than 1 MB, the limit for a fleets file: is it the right file?');
 };
 
-/** The same file under a name that an editor may have given it. */
+/** Finds the file under a name that an editor may have given it. */
 export const misnamed = (path: string): string | undefined =>
   [path.replace(/\.yml$/, '.yaml'), `${path}.txt`].find((name) => existsSync(name));
 

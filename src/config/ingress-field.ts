@@ -1,4 +1,4 @@
-/** `ingress` of a fleet: the team's security groups to which the stack adds rules for the probers. */
+/** The `ingress` block of a fleet: the team's security groups to which the stack adds rules for the probers. */
 import * as v from 'valibot';
 import { field } from './field.ts';
 import { block, securityGroupId } from './schema-parts.ts';

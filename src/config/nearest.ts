@@ -1,6 +1,6 @@
-/** "Did you mean": the allowed word that a misspelt one is closest to. */
+/** "Did you mean": finds the allowed word closest to a misspelt word. */
 
-/** Edit distance that counts a swap of neighbours as one slip (optimal string alignment). */
+/** Edit distance that counts a swap of adjacent letters as one edit (optimal string alignment). */
 const distance = (a: string, b: string): number => {
   const rows: number[][] = [Array.from({ length: b.length + 1 }, (_, j) => j)];
   const at = (i: number, j: number): number => rows[i]?.[j] ?? 0;
@@ -17,7 +17,7 @@ const distance = (a: string, b: string): number => {
   return at(a.length, b.length);
 };
 
-/** @returns the closest of `allowed`, or `null` when nothing is close enough to be a slip. */
+/** @returns the closest of `allowed`, or `null` if none is close enough to suggest a typo. */
 export const nearest = (word: string, allowed: readonly string[]): string | null => {
   const [best] = allowed
     .map((candidate) => ({
@@ -25,7 +25,7 @@ export const nearest = (word: string, allowed: readonly string[]): string | null
       slips: distance(word.toLowerCase(), candidate.toLowerCase()),
     }))
     .toSorted((a, b) => a.slips - b.slips);
-  // One slip in every three letters is a typing error; more is another word.
+  // Up to one edit per three letters is a typo; more edits mean a different word.
   const slipsMax = Math.max(1, Math.floor(word.length / 3));
   return best !== undefined && best.slips <= slipsMax ? best.candidate : null;
 };

@@ -1,7 +1,12 @@
-/** IPv4 blocks that observers may connect to. Checked strictly: a wrong block would send probes to hosts of others. */
+/**
+ * The IPv4 blocks that probers may connect to. They are checked strictly: a wrong block would send probes to
+ * third-party hosts.
+ */
 import { BlockList, isIPv4 } from 'node:net';
 
-/** Where no member can be: this host, link-local (the instance metadata service), multicast and reserved. */
+/**
+ * Ranges that cannot contain a member: this host, link-local (the instance metadata service), multicast and reserved.
+ */
 const NEVER = [
   ['0.0.0.0', 8],
   ['127.0.0.0', 8],

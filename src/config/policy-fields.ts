@@ -1,12 +1,15 @@
 /**
- * The policy as the fleets file spells it: each name is a field of `Policy` without the unit, and durations are text. The
- * texts here are what an editor shows; what a value means and where its default comes from stands in core/policy.ts.
+ * The policy fields of a fleets file: each name is a field of `Policy` without the unit, and durations are text.
+ * Editors show the help texts. core/policy.ts documents each value and the source of its default.
  */
 
 import { namesOf } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 
-/** A number of `Policy` that a fleets file may set. The lighter remedies, which can be off, are in remedies.ts. */
+/**
+ * A numeric field of `Policy` that a fleets file may set. The lighter remediations, which can be off, are in
+ * remedies.ts.
+ */
 export type PolicyKey = Exclude<
   keyof Policy,
   | 'mode'
@@ -23,25 +26,25 @@ export type PolicyKey = Exclude<
 
 export interface PolicyField {
   readonly key: PolicyKey;
-  /** In the fleets file. */
+  /** The field's name in the fleets file. */
   readonly name: string;
   readonly isDuration: boolean;
   readonly help: string;
-  /** What makes sense: in ms, or a count. */
+  /** The valid range, in ms or as a count. */
   readonly min: number;
   readonly max: number;
 }
 
-/** Without its unit. */
+/** Removes the unit suffix. */
 export const nameInFile = (key: string): string => key.replace(/Ms$/, '');
 
 type Range = readonly [min: number, max: number];
 
-/** Below 250 ms the loop would only measure itself; the schedule starts it once a minute at most. */
+/** Below 250 ms the loop would only measure itself. The schedule starts the loop at most once a minute. */
 const TICK: Range = [250, 60_000];
-/** What probers keep to (src/prober/round.ts). */
+/** The limits that probers enforce (src/prober/round.ts). */
 const PROBE: Range = [100, 5_000];
-/** The kill document's own pattern allows four digits, and its time-out 30 s for everything. */
+/** The kill document's parameter pattern allows four digits, and its overall timeout is 30 s. */
 const CAPTURE: Range = [0, 5_000];
 const DAY_MS = 86_400_000;
 const DURATION: Range = [1, DAY_MS];

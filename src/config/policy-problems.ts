@@ -1,17 +1,17 @@
-/** Time-outs that do not fit together were half of the incident: settings are checked against each other. */
+/** Checks policy settings against each other: inconsistent timeouts were half the cause of the original incident. */
 import type { Policy } from '../core/policy.ts';
 
-/** infra/host/fence-peer.sh refuses more. */
+/** infra/host/fence-peer.sh refuses longer fences. */
 const FENCE_MAX_MS = 600_000;
 
 /** Settings that cannot work together. */
 export interface PolicyProblem {
   readonly fields: readonly string[];
-  /** @param names what these fields are called where the policy was written, in their order */
+  /** @param names the names of `fields`, in order, as spelled where the policy was written */
   readonly say: (...names: readonly string[]) => string;
 }
 
-/** @returns one sentence for each pair of settings that cannot work together; empty when all is well. */
+/** @returns one problem for each combination of settings that cannot work together; empty if there is none. */
 export const policyProblems = (policy: Policy): readonly PolicyProblem[] => {
   const problems: PolicyProblem[] = [];
   const needs = (ok: boolean, fields: readonly string[], say: PolicyProblem['say']): void => {

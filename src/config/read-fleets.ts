@@ -1,4 +1,7 @@
-/** Fleets file -> fleets. One run reports every problem with file, line and field; then nothing starts. */
+/**
+ * Parses and validates a fleets file. One run reports every problem with its file, line and field. Any problem prevents
+ * startup.
+ */
 import * as v from 'valibot';
 import { ConfigInvalid, type ConfigProblem } from '../controller/errors.ts';
 import { DEFAULT_POLICY, FAST, type Policy, PROFILES } from '../core/policy.ts';
@@ -38,7 +41,7 @@ interface ReadOptions {
 export const readFleetsFile = (path: string, options: ReadOptions = {}): readonly Fleet[] =>
   readFleets(readFleetsText(path), path, options);
 
-/** Where Quorate itself runs. @throws ConfigInvalid as above */
+/** Reads where Quorate itself runs. @throws ConfigInvalid when the file cannot be read or is invalid. */
 export const readDeployment = (path: string, options: ReadOptions = {}): Deployment => {
   const text = readFleetsText(path);
   readFleets(text, path, options);
@@ -73,7 +76,7 @@ const check = (
 ): { fleets: readonly Fleet[]; problems: readonly Problem[] } => {
   const value = asMeant(source);
   const entries: readonly Entry[] = Object.entries(field(value, 'fleets') ?? {});
-  // What a sound fleet says is checked further even while another one is wrong.
+  // A fleet that matches the schema gets the further checks even if another fleet is invalid.
   const sound = entries.flatMap(([name, raw]) => {
     const parsed = v.safeParse(fleetSchema, raw);
     return parsed.success ? [{ raw, entry: parsed.output, fleet: toFleet(name, parsed.output) }] : [];
@@ -98,7 +101,8 @@ const check = (
 };
 
 /**
- * A block that ten fleets take over is wrong once, and of a text that is no value nothing else needs to be said than that.
+ * Deduplicates problems. An invalid block that ten fleets merge in is reported once, and a placeholder is reported only
+ * as a placeholder.
  */
 const toldOnce = (
   source: YamlSource,
@@ -112,7 +116,7 @@ const toldOnce = (
     const key = JSON.stringify([offset, problem.path.at(-1), problem.message]);
     return [key, { ...problem, line: source.lineAt(offset) }] as const;
   });
-  // The first fleet is the one that is named.
+  // Of duplicate problems, the one in the first fleet is kept.
   return [...new Map(problems.toReversed()).values()].toReversed();
 };
 
@@ -124,10 +128,10 @@ const sameSubnets = (value: unknown): readonly Unplaced[] => {
     : [];
 };
 
-/** One fleet as it stands in the file, checked or not. */
+/** One fleet as written in the file, not yet validated. */
 type Entry = readonly [name: string, raw: unknown];
 
-/** Fleets without the line above them that says what they are. */
+/** Detects fleets at the top level of a file that lacks the `fleets:` line. */
 const outsideOfFleets = (value: unknown): readonly Unplaced[] =>
   field(value, 'fleets') === undefined
     ? Object.entries(value ?? {}).flatMap(([name, inner]) =>
@@ -138,8 +142,8 @@ const outsideOfFleets = (value: unknown): readonly Unplaced[] =>
     : [];
 
 /**
- * What the schema has to say. The validator names one unknown field per block and run, so each
- * named one is taken out of a copy and the rest is looked at again.
+ * Collects the schema violations. The validator reports only one unknown field per block and run, so each reported
+ * field is removed from a copy, which is then validated again.
  */
 const shapeProblems = (value: unknown, { anyNumber = false }: ReadOptions): readonly Unplaced[] => {
   const copy = structuredClone(value);
@@ -161,7 +165,7 @@ const shapeProblems = (value: unknown, { anyNumber = false }: ReadOptions): read
 
 const placed = (issue: v.BaseIssue<unknown>): Unplaced => {
   const steps = issue.path ?? [];
-  // To the validator a list is a block with the fields 0, 1, 2: said once, at the list.
+  // The validator treats a list as a block with the fields 0, 1, 2. The problem is reported once, at the list.
   const list = steps.findIndex(({ type, input }) => type === 'object' && Array.isArray(input));
   const path = pathOf(issue);
   return list === -1
@@ -238,7 +242,9 @@ const toPolicy = (entry: FleetEntry): Policy => {
   };
 };
 
-/** Settings that cannot work together, in the words of the file, at the first one that the file sets. */
+/**
+ * Reports settings that cannot work together, using the file's field names, at the first of them that the file sets.
+ */
 const policyClashes = (fleet: Fleet, raw: unknown): readonly Unplaced[] =>
   policyProblems(fleet.policy).map(({ fields, say }) => {
     const named = POLICY_FIELDS.filter(({ key }) => fields.includes(key));

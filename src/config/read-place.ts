@@ -17,7 +17,7 @@ export type Place = Pick<Deployment, 'account' | 'region' | 'stage'>;
 /** @throws ConfigInvalid when the file cannot be read, or leaves in doubt which deployment it describes. */
 export const readPlace = (path: string): Place => {
   const text = readFleetsText(path);
-  // A fleets file without these words means the default deployment, whatever else is wrong in it.
+  // A fleets file without these keywords refers to the default deployment, whatever else is wrong in it.
   if (/^\W*fleets\W/m.test(text) && !/deploy|stage|region|account/i.test(text)) return {};
   const source = readYaml(text);
   const place = source.problems.length > 0 ? placeInBroken(text) : placeIn(source);
@@ -31,7 +31,10 @@ export const readPlace = (path: string): Place => {
 const DEPLOY_BLOCK = /^deploy:.*(?:\n(?:[ #].*)?$)*/m;
 const PLACE_KEY = /\b(deploy|stage|region|account)["']?\s*:/i;
 
-/** A file that is no valid YAML still names its deployment if `deploy:` is valid by itself, and no other line could belong to it. */
+/**
+ * A file with invalid YAML still identifies its deployment if the `deploy:` block is valid by itself, and no other line
+ * could belong to it.
+ */
 const placeInBroken = (typed: string): Place | null => {
   const text = typedText(typed);
   const [block] = DEPLOY_BLOCK.exec(text) ?? [];

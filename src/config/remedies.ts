@@ -1,4 +1,6 @@
-/** The remedies that are lighter than a replacement, as the fleets file sets them: the early drain and the restart. */
+/**
+ * The remediations that are lighter than a replacement, as set in the fleets file: early deregistration and restart.
+ */
 import { DEREGISTER_AFTER_MS, FAST, type Policy } from '../core/policy.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import type { FleetEntry } from './fleets-schema.ts';
@@ -11,7 +13,7 @@ const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 /** The inventory reports a Network Load Balancer that the file does not name. */
 const namesNetworkBalancer = ({ routing }: FleetEntry): boolean => toRouting(routing)?.kind === 'network';
 
-/** A remedy that is off has no field. */
+/** A remediation that is off has no field. */
 export const remediesOf = (
   entry: FleetEntry,
   tickEveryMs: number,

@@ -1,4 +1,4 @@
-/** What leads a fleet's users to one of its two groups, as it stands in a fleets file: one of four kinds. */
+/** The `routing` block of a fleet: one of four kinds of routing traffic to the active group. */
 import * as v from 'valibot';
 import { BALANCER_ARNS, balancerProblem } from './balancer-arn.ts';
 import { block, port, text, wholeNumber, words } from './schema-parts.ts';

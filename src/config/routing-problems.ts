@@ -1,4 +1,4 @@
-/** What of a fleet's routing does not fit together. */
+/** Consistency checks for a fleet's routing. */
 import { isNetworkListener } from './balancer-arn.ts';
 import { formatDuration } from './duration.ts';
 import { field } from './field.ts';
@@ -9,8 +9,8 @@ import type { RoutingEntry } from './routing-field.ts';
 export type Rule = readonly [isBroken: boolean, field: readonly string[], message: string];
 
 /**
- * Route 53 updates its servers within 60 s, and clients keep an answer for the record's time to live, 60 s for an alias. For so long the
- * old side still gets calls.
+ * Route 53 updates its servers within 60 s, and clients cache a response for the record's TTL, 60 s for an alias. The
+ * old group still receives requests for that long.
  */
 const RECORD_DRAIN_MS = 120_000;
 

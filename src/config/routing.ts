@@ -1,4 +1,4 @@
-/** What leads users to one of the sides, from the fleets file: which of its four kinds it is. */
+/** Converts the `routing` block of a fleets file to one of the four routing kinds. */
 import type { Policy } from '../core/policy.ts';
 import { isNetworkListener } from './balancer-arn.ts';
 import type { FleetRouting } from './fleet.ts';
@@ -17,6 +17,6 @@ export const toRouting = (entry: RoutingEntry | undefined): FleetRouting | null 
   return { kind: 'application', arn, port, isSecure, ...(verify && { verify }) };
 };
 
-/** Only an Application Load Balancer can lead single calls to the new side before users go there. */
+/** Only an Application Load Balancer can route individual requests to the new group before traffic is switched. */
 export const verifiedBy = (routing: FleetRouting | null): Policy['verifyBy'] =>
   routing === null || routing.kind === 'application' ? 'balancer' : 'nodes';

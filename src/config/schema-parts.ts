@@ -1,4 +1,4 @@
-/** What the fields of a fleets file are made of, each with words for what is wrong. */
+/** The building blocks of the fleets file's schema, each with its error message. */
 import * as v from 'valibot';
 import { allowed, allowedFields, allowedWords } from './wording.ts';
 

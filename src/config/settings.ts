@@ -9,7 +9,7 @@ import type { Settings } from './fleet.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Each needs one word without spaces: names of AWS resources. */
+/** An AWS resource name, which contains no spaces. */
 const name = (what: string) =>
   v.pipe(
     v.string(`is not set; it needs ${what}`),
@@ -59,7 +59,7 @@ export const readDoctorSettings = (environment: Environment = process.env): Doct
 /** CI services set `CI`, mostly to `true` or `1`. */
 export const isCi = ({ CI = '' }: Environment = process.env): boolean => !/^(|0|false|no)$/i.test(CI);
 
-/** All that a courier needs to be told. @throws ConfigInvalid */
+/** Reads the only setting that the session replication function needs. @throws ConfigInvalid */
 export const readTable = (environment: Environment = process.env): string => {
   const parsed = v.safeParse(v.pick(schema, ['TABLE']), environment);
   if (parsed.success) return parsed.output.TABLE;
@@ -67,11 +67,13 @@ export const readTable = (environment: Environment = process.env): string => {
 };
 
 /**
- * The SDK knows neither `AWS_DEFAULT_REGION` nor `AWS_DEFAULT_PROFILE`, and prefers a profile to keys: with both set, the AWS CLI
- * would speak to one account and we to another one.
+ * Makes the SDK select the same account and region as the AWS CLI. The SDK ignores `AWS_DEFAULT_REGION` and
+ * `AWS_DEFAULT_PROFILE`, and prefers a profile to access keys: with both set, the AWS CLI and Quorate would use
+ * different accounts.
  *
- * @param profile asked for by name: it goes before any key, as with the AWS CLI
- * @param place the region that the fleets file names: commands from elsewhere mean that deployment, too
+ * @param profile an explicitly requested profile, which takes precedence over access keys, as in the AWS CLI
+ * @param fileRegion the region in the fleets file, which overrides the environment so that commands always reach that
+ * deployment
  */
 export const followAwsCli = (
   profile: string | undefined,
@@ -85,14 +87,14 @@ export const followAwsCli = (
   else if (environment['AWS_ACCESS_KEY_ID'] === undefined) {
     if (otherProfile !== undefined) environment['AWS_PROFILE'] ??= otherProfile;
   } else if (environment['AWS_REGION'] !== undefined) {
-    // Without a region the profile is still needed, for its own.
+    // Without a region, the profile is kept because it supplies one.
     delete environment['AWS_PROFILE'];
   }
 };
 
 /**
- * The profile that is chosen and stands in neither of the AWS CLI's files; `null`: there is none, or it is there. Without this the SDK
- * looks for credentials elsewhere, for seconds, and then says only that it found none.
+ * Returns the selected profile if neither of the AWS CLI's files defines it, otherwise `null`. Without this check the
+ * SDK searches elsewhere for seconds, and then reports only that it found no credentials.
  */
 export const missingProfile = (environment: Environment = process.env): string | null => {
   const { AWS_PROFILE: profile = '' } = environment;

@@ -1,4 +1,4 @@
-/** Two fleets on one group, or led by one listener, would act against each other. */
+/** Two fleets that share a group or a listener would act against each other. */
 import { field } from './field.ts';
 import { BY_TAG } from './fleet.ts';
 import type { Path } from './yaml-place.ts';
@@ -17,7 +17,7 @@ const EXCLUSIVE: readonly { readonly paths: readonly Path[]; readonly what: stri
   { paths: [['routing', 'record', 'name']], what: 'a record' },
 ];
 
-/** @param entries fleets as they stand in the file, checked or not */
+/** @param entries the fleets as written in the file, not yet validated */
 export const sharedParts = (entries: readonly (readonly [name: string, raw: unknown])[]): readonly Unplaced[] =>
   EXCLUSIVE.flatMap(({ paths, what }) => {
     const owners = new Map<string, string>();

@@ -1,9 +1,12 @@
-/** `sessions.vault` of a fleets file: where generations of the sessions are kept outside of the cluster. */
+/** The `sessions.vault` block of a fleet: where session snapshots are stored outside the cluster. */
 import * as v from 'valibot';
 import { durationOr } from './duration-field.ts';
 import { block, text } from './schema-parts.ts';
 
-/** A bucket's name in a path as well as in a host's name: with dots the second has no certificate. */
+/**
+ * The bucket name must work in both path-style and virtual-hosted URLs. With dots, the host name would not match the
+ * certificate.
+ */
 const BUCKET = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/;
 const BUCKET_ALLOWED = 'the name of an S3 bucket: 3 to 63 lower-case letters, digits and dashes';
 const KEY = /^arn:aws[a-z-]*:kms:[a-z0-9-]+:\d{12}:key\/[A-Za-z0-9-]{1,64}$/;

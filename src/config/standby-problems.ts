@@ -1,10 +1,10 @@
-/** What of a second side does not fit together: each sentence at the field that is to be changed. */
+/** Consistency checks for a standby group. Each problem is reported at the field that must change. */
 import { BY_TAG } from './fleet.ts';
 import type { FleetEntry } from './fleets-schema.ts';
 import { type Rule, routingRules } from './routing-problems.ts';
 import type { Unplaced } from './yaml-source.ts';
 
-/** As many generations are kept. */
+/** Equals the number of snapshots that are retained. */
 const VAULT_AGES = 2;
 
 export const sideProblems = (name: string, entry: FleetEntry): readonly Unplaced[] => {

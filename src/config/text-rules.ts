@@ -1,7 +1,7 @@
 /**
- * What holds for every text of a fleets file, whichever field it stands in, so that no new field can forget it. Some of
- * them end up in the template, where the Serverless Framework expands `${...}`, CloudFormation `{{resolve:...}}` and
- * `${...}`, and IAM `${...}` once more.
+ * Rules for every string in a fleets file, whatever its field, so that a new field cannot miss them. Some strings end
+ * up in the template, where the Serverless Framework expands `${...}`, CloudFormation `{{resolve:...}}` and `${...}`,
+ * and IAM `${...}` once more.
  */
 import { field } from './field.ts';
 import { found, NO_VARIABLES } from './wording.ts';
@@ -13,23 +13,25 @@ interface Text {
   readonly text: string;
 }
 
-/** All texts in a value, the names of its fields too. */
+/** All strings in a value, including its field names. */
 const textsIn = (value: unknown, path: Path = []): readonly Text[] => {
   if (typeof value === 'string') return [{ path, text: value }];
   if (typeof value !== 'object' || value === null) return [];
   if (Array.isArray(value)) return value.flatMap((item, at) => textsIn(item, [...path, at]));
   return Object.entries(value).flatMap(([name, inner]) => {
     const way = [...path, name];
-    // Without quotes YAML reads {{ name }} as a block in a block, and writes the inner one as the field's name.
+    // Without quotes, YAML reads {{ name }} as a nested block, and uses the inner block as the field's name.
     const own = /^\{[^{]/.test(name) ? { path, text: `{${name}}` } : { path: way, text: name };
     return [own, ...textsIn(inner, way)];
   });
 };
 
-/** Of shells, of Windows and of template languages. `$` alone may be part of a name, as in `Order$Item`. */
+/**
+ * The variable syntax of shells, Windows and template languages. `$` alone may be part of a name, as in `Order$Item`.
+ */
 const VARIABLE = /\$[{(]|\{\{|^\$[A-Z_][A-Z0-9_]*$|^%\w+%$/;
 
-/** Nothing is replaced in a fleets file: a variable would be taken for a name, or be expanded by surprise. */
+/** A fleets file has no variable substitution: a variable would be taken for a name, or be expanded unexpectedly. */
 const NO_VALUES: readonly (readonly [what: RegExp, allowed: string])[] = [
   [VARIABLE, NO_VARIABLES],
   [/^<[^<>]+>$/, 'the value itself in place of this'],
@@ -37,7 +39,7 @@ const NO_VALUES: readonly (readonly [what: RegExp, allowed: string])[] = [
   [/.[,;]$/, 'the same without the sign at its end'],
 ];
 
-/** Texts that would be taken for names and are none. */
+/** Reports variables, placeholders and stray punctuation that would otherwise be taken for names. */
 export const noValues = (file: unknown): readonly Unplaced[] =>
   textsIn(file).flatMap(({ path, text }) => {
     const [, allowed] = NO_VALUES.find(([what]) => what.test(text)) ?? [];
@@ -46,7 +48,7 @@ export const noValues = (file: unknown): readonly Unplaced[] =>
 
 const ARN = /^arn:[^:]+:[^:]+:([^:]+):([^:]+):/;
 
-/** What a fleet needs lies in one region of one account: the deployment reaches no other. */
+/** All resources of a fleet must be in one region of one account, because the deployment can reach no other. */
 export const foreignArns = (fleet: string, raw: unknown): readonly Unplaced[] => {
   const arns = textsIn(raw).flatMap(({ path, text }) => {
     const [, region, account] = ARN.exec(text) ?? [];
@@ -61,7 +63,10 @@ export const foreignArns = (fleet: string, raw: unknown): readonly Unplaced[] =>
     }));
 };
 
-/** Deploying refuses them as well: here they are found before a change is merged. */
+/**
+ * Reports ARNs outside the deployment's account or region. Deploying rejects them too, but this check finds them before
+ * a change is merged.
+ */
 export const arnsElsewhere = (file: unknown): readonly Unplaced[] =>
   textsIn(field(file, 'fleets'), ['fleets']).flatMap(({ path, text }) => {
     const [, region, account] = ARN.exec(text) ?? [];

@@ -1,6 +1,10 @@
-/** A file as its author typed it: editors, Windows, chats and web pages leave marks of their own in it. */
+/**
+ * Recovers a file as its author typed it, without the artifacts that editors, Windows, chat tools and web pages add.
+ */
 
-/** UTF-16 is told by its byte-order mark or by the zeros between Latin letters; everything else is read as UTF-8. */
+/**
+ * UTF-16 is detected by its byte-order mark or by the zeros between Latin letters; everything else is read as UTF-8.
+ */
 export const decode = (bytes: Uint8Array): string => {
   const [first, second] = bytes;
   const isLittle = (first === 0xff && second === 0xfe) || (first !== 0 && second === 0);
@@ -10,8 +14,8 @@ export const decode = (bytes: Uint8Array): string => {
 };
 
 /**
- * Without characters that no field may hold: old line ends, no-break spaces, what has no width, the quotes and dashes that word
- * processors put in place of the plain ones, and the fence of a code block in Markdown. Each line keeps its number.
+ * Replaces or removes characters that no field may contain: CR line endings, no-break spaces, zero-width characters,
+ * typographic quotes and dashes, and Markdown code fences. Line numbers are preserved.
  */
 export const typedText = (text: string): string =>
   text

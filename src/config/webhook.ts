@@ -4,13 +4,15 @@ import { isIP } from 'node:net';
 export const WEBHOOK_ALLOWED =
   'a public address such as https://hooks.example.com/quorate, without port, user, query or fragment';
 
-/** Names that stand for machines of one's own network, the metadata service among them. */
+/** Host names of private networks, including the metadata service. */
 const OWN = /(^|\.)(localhost|local|localdomain|internal|intranet|lan|home|corp|private)$/;
 
-/** What EventBridge takes in an address (`InvocationEndpoint`), but for `*`, which stands there for a parameter. */
+/**
+ * The characters that EventBridge accepts in a URL (`InvocationEndpoint`), except `*`, which it treats as a parameter.
+ */
 const PLAIN = /^(%[0-9A-Fa-f]{2}|[-\w().!~';/:@&=+$,])*$/;
 
-/** What is wrong with it, or `null`. */
+/** Describes the problem with a webhook URL. `null`: the URL is valid. */
 export const webhookProblem = (text: string): string | null => {
   if (!URL.canParse(text)) return `allowed: ${WEBHOOK_ALLOWED}`;
   const url = new URL(text);

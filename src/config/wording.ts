@@ -1,4 +1,4 @@
-/** Words a problem in the fleets file: what was found, what is allowed, and what was probably meant. */
+/** Error messages for a fleets file: what was found, what is allowed, and what was probably meant. */
 import * as v from 'valibot';
 import { nearest } from './nearest.ts';
 
@@ -13,7 +13,7 @@ const show = (value: unknown): string => {
   if (typeof value === 'object') return 'a block';
   const text = JSON.stringify(value);
   const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}...` : text;
-  // Some letters of other alphabets look the same.
+  // Non-ASCII letters can look like ASCII letters, so the code point is shown.
   const [other] = /[^ -~]/u.exec(text) ?? [];
   return other === undefined ? shown : `${shown} with ${codeOf(other)}`;
 };
@@ -25,7 +25,7 @@ const codeOf = (letter: string): string => {
 };
 
 const meant = (word: unknown, words: readonly string[]): string => {
-  // Full-width letters are letters, too.
+  // NFKC converts full-width letters to ordinary ones.
   const guess = typeof word === 'string' ? nearest(word.normalize('NFKC'), words) : null;
   return guess === null ? '' : ` (did you mean ${guess}?)`;
 };
@@ -35,19 +35,19 @@ export const found = (value: unknown, text: string): string => `found ${show(val
 
 export const NO_VARIABLES = 'the value itself, because no variable is replaced here';
 
-/** For a value that a schema refuses. */
+/** The message for a value that a schema rejects. */
 export const allowed =
   (text: string) =>
   (issue: Issue): string =>
     found(issue.input, text);
 
-/** For a value out of a closed set of words. */
+/** The message for a value outside a fixed set of options. */
 export const allowedWords =
   (words: readonly string[]) =>
   (issue: Issue): string =>
     `${allowed(words.join(', '))(issue)}${meant(issue.input, words)}`;
 
-/** For a block with a closed set of fields: unknown, missing, or no block at all. */
+/** The message for a block with a fixed set of fields: a field is unknown or missing, or the value is not a block. */
 export const allowedFields = (entries: v.ObjectEntries) => {
   const fields = Object.keys(entries);
   return (issue: Issue): string => {

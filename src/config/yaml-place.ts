@@ -1,13 +1,13 @@
-/** Where in a YAML text a field stands, also one that is taken over from another block. */
+/** Locates a field in a YAML text, including a field that is merged in from another block. */
 import { isAlias, isMap, isNode, isScalar, isSeq, type parseDocument, type Scalar } from 'yaml';
 
 export type Path = readonly (string | number)[];
 export type Document = ReturnType<typeof parseDocument>;
 
 interface Place {
-  /** Of the last key on the way that exists. */
+  /** The offset of the last existing key on the path. */
   readonly offset: number;
-  /** What stands at the end of the way; `null` when the way ends before. */
+  /** The YAML node at the end of the path. `null`: the path does not exist. */
   readonly node: unknown;
 }
 
@@ -28,12 +28,12 @@ export const find = (document: Document, path: Path): Place => {
 const resolved = (document: Document, node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
 
 interface Step {
-  /** Where it begins: a key, or an item of a list. */
+  /** The node where the entry begins: a key, or a list item. */
   readonly start: unknown;
   readonly value: unknown;
 }
 
-/** The field of a block: its own one, else the one that it takes over by `<<`. */
+/** Finds a field in a block, or else in the blocks that it merges in with `<<`. */
 const fieldAt = (document: Document, block: unknown, name: string): Step | null => {
   if (!isMap(block)) return null;
   const own = block.items.find(({ key }) => isScalar(key) && String(key.value) === name);
@@ -47,7 +47,7 @@ const fieldAt = (document: Document, block: unknown, name: string): Step | null 
   return null;
 };
 
-/** The library makes a symbol of it, so that a quoted "<<" is a name like any other. */
+/** The library represents the merge key as a symbol, so a quoted "<<" is an ordinary name. */
 export const isMergeKey = (key: unknown): key is Scalar => isScalar(key) && typeof key.value === 'symbol';
 
 export const mergedBy = (document: Document, value: unknown): readonly unknown[] => {

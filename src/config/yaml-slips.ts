@@ -1,4 +1,4 @@
-/** What is wrong with a text as YAML, each slip once, in words for the person who typed it. */
+/** Reports YAML syntax errors, each once, in terms that the file's author understands. */
 import { isMap, isScalar, type Node, visit, type YAMLError } from 'yaml';
 import { quoted } from '../text/printable.ts';
 import { found, NO_VARIABLES } from './wording.ts';
@@ -18,12 +18,12 @@ export const slipsIn = (document: Document, text: string): readonly Slip[] => {
   return slips.length > 0 ? slips : hiddenSlips(document);
 };
 
-/** What programs write and no keyboard does, and the format of some word processors. */
+/** Detects binary files, and the RTF format of some word processors. */
 const isNoText = (text: string): boolean => text.includes('\0') || text.startsWith('{\\rtf');
 
 const UNCLOSED = 'Missing closing';
 
-/** Quotes that are not closed are noticed at the end of the file. */
+/** The parser reports an unclosed quote at the end of the file, so the start of its scalar is used instead. */
 const startOf = ({ pos: [offset], message }: YAMLError, document: Document): number => {
   let start = offset;
   if (!message.startsWith(UNCLOSED)) return start;
@@ -35,21 +35,21 @@ const startOf = ({ pos: [offset], message }: YAMLError, document: Document): num
   return start;
 };
 
-/** After the first slip the parser stumbles over whatever follows. Only a key that stands there twice does not confuse it. */
+/** Drops the follow-on errors after the first syntax error. Only a duplicate key does not confuse the parser. */
 const independent = (errors: readonly YAMLError[]): readonly YAMLError[] => {
   const first = errors.find(({ code }) => code !== 'DUPLICATE_KEY');
   const end = first?.pos[0] ?? Infinity;
   return errors.filter((error) => error === first || error.pos[0] < end);
 };
 
-/** The parser quotes what it stumbled over, which may be a whole file that is no text at all. */
+/** The parser's message quotes the offending input, which may be an entire binary file. */
 const messageOf = ({ code, message }: YAMLError, offset: number, text: string): string => {
   const key = /^[\w-]+/.exec(text.slice(offset))?.[0];
   if (code === 'DUPLICATE_KEY' && key !== undefined) {
     return `${key}: stands here for the second time; allowed: once`;
   }
   if (code === 'MULTIPLE_DOCS') return 'found a second document after ---; allowed: one';
-  // A variable without quotes is more than most lines can hold.
+  // An unquoted variable causes a syntax error on most lines.
   const line = lineAround(text, offset);
   const [variable] = VARIABLE.exec(line) ?? [];
   if (variable !== undefined) return found(variable, NO_VARIABLES);
@@ -60,7 +60,7 @@ const messageOf = ({ code, message }: YAMLError, offset: number, text: string): 
 
 const ONE_A_LINE = 'one field a line, as in name: value, as far in as the fields beside it';
 
-/** By the parser's code and the line. */
+/** Each pattern is matched against the parser's error code followed by the line. */
 const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [/^\w+ (<{7}|={7}|>{7})/, 'one of the two versions between which git could not choose'],
   [/^TAB_AS_INDENT/, 'blanks before a field, not tabs'],
@@ -73,13 +73,13 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
 
 const VARIABLE = /\$\{[^}]*\}|\{\{.*?\}\}|\{%.*?%\}|%\w+%/;
 
-/** Without its comment. */
+/** The line at `offset`, without its comment. */
 const lineAround = (text: string, offset: number): string => {
   const start = text.lastIndexOf('\n', offset - 1) + 1;
   return /^[^\n#]*/.exec(text.slice(start))?.[0] ?? '';
 };
 
-/** What the library notices only later, without a line, or takes for a name. */
+/** Errors that the library would report later without a line number, or would accept as a name. */
 const hiddenSlips = (document: Document): readonly Slip[] => {
   const slips: Slip[] = [];
   const add = (node: Node, message: string): void => void slips.push({ offset: node.range?.[0] ?? 0, message });
@@ -95,7 +95,7 @@ const hiddenSlips = (document: Document): readonly Slip[] => {
         add(key, found(key.source, 'a blank after the colon'));
       }
       if (!isMergeKey(key)) return;
-      // An alias of nothing is told as that.
+      // An unresolved alias is reported separately.
       const merged = mergedBy(document, value).filter((each) => each !== undefined);
       if (merged.every((each) => isMap(each))) return;
       add(key, '<<: found no block; allowed: an alias of one such as *base, or a list of them');

@@ -1,10 +1,10 @@
-/** A YAML text that knows where each field stands, and how it is written there. */
+/** A parsed YAML text with the position and source text of each field. */
 import { isScalar, Lexer, LineCounter, Parser, parseDocument } from 'yaml';
 import { typedText } from './typed-text.ts';
 import { find, type Path } from './yaml-place.ts';
 import { slipsIn } from './yaml-slips.ts';
 
-/** A problem and where it is; `path` empty: the file as a whole. */
+/** A problem and its location. An empty `path` means the whole file. */
 export interface Problem {
   readonly line: number;
   readonly path: Path;
@@ -14,15 +14,15 @@ export interface Problem {
 export type Unplaced = Omit<Problem, 'line'>;
 
 export interface YamlSource {
-  /** The plain value, without blanks around texts; `null` when the text is no YAML. */
+  /** The plain value, with strings trimmed. `null`: the text is not valid YAML. */
   readonly value: unknown;
   /** Syntax errors, duplicate keys, unknown tags. */
   readonly problems: readonly Problem[];
-  /** Where the field at `path` stands, or the nearest block around it that exists. */
+  /** The offset of the field at `path`, or of the nearest enclosing block that exists. */
   readonly offsetOf: (path: Path) => number;
-  /** From 1. */
+  /** The line number, from 1. */
   readonly lineAt: (offset: number) => number;
-  /** What stands at `path` letter by letter, where the value is a single one: `1.10`, which is the number 1.1. */
+  /** The source text of the scalar at `path`, for example `1.10`, which parses as the number 1.1. */
   readonly writtenAt: (path: Path) => string | undefined;
 }
 
@@ -58,7 +58,7 @@ const parseYaml = (text: string): YamlSource => {
   const document = parseDocument(text, {
     lineCounter: lines,
     prettyErrors: false,
-    // `<<: *base`: how people write ten fleets that differ in a name.
+    // Merge keys (`<<: *base`) let authors write ten fleets that differ only in a name.
     merge: true,
     // We report errors ourselves; the library's warnings are dropped.
     logLevel: 'error',
@@ -79,7 +79,7 @@ const parseYaml = (text: string): YamlSource => {
   }));
   if (problems.length > 0) return { value: null, problems, ...source };
   try {
-    // The file is small and hand-written: an alias that multiplies itself is an attack or a slip.
+    // The file is small and hand-written, so exponential alias expansion is an attack or a mistake.
     const value: unknown = document.toJS({ maxAliasCount: 100, reviver: trimmed });
     return { value, problems, ...source };
   } catch (error) {

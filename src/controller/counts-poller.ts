@@ -4,9 +4,9 @@ import type { Observation } from '../core/model/observation.ts';
 import type { State } from '../core/model/state.ts';
 import type { Deps } from './ports.ts';
 
-/** Three calls in a row, each of which may be retried. */
+/** Covers three consecutive calls, each of which may be retried. */
 const DEADLINE_MS = 10_000;
-/** The only tick of an invocation waits this long for the answer, because no later tick could collect it. */
+/** A single-tick invocation waits this long for the response, because no later tick could collect it. */
 const SINGLE_TICK_WAIT_MS = 1_000;
 
 export class CountsPoller {
@@ -18,7 +18,7 @@ export class CountsPoller {
     this.#isSingleTick = isSingleTick;
   }
 
-  /** The time of the last read is in the state, because every read is billed and invocations overlap. */
+  /** The time of the last read is kept in the state, because every read is billed and invocations overlap. */
   async ask({ clock, balancerMetrics }: Deps, state: State): Promise<void> {
     const { active, following, summary } = state;
     if (balancerMetrics === undefined) return;
@@ -34,7 +34,7 @@ export class CountsPoller {
     if (this.#isSingleTick) await clock.sleep(SINGLE_TICK_WAIT_MS, ended.signal);
   }
 
-  /** Returns each answer once. */
+  /** Returns each response only once. */
   take({ balancerMetrics }: Deps): Pick<Observation, 'counts'> {
     const counts = this.#answer;
     this.#answer = null;

@@ -2,7 +2,7 @@ import * as v from 'valibot';
 import { Incident } from '../core/model/stored/history.ts';
 import { parseJson } from '../text/parse-json.ts';
 
-/** An incident as both stores keep it; none where the text is anything else. */
+/** Parses an incident in the format that both stores use. Returns an empty list if the text is invalid. */
 export const incidentIn = (text: string): readonly Incident[] => {
   const parsed = v.safeParse(Incident, parseJson(text));
   return parsed.success ? [parsed.output] : [];

@@ -30,7 +30,7 @@ export interface ObserveContext {
   readonly counts?: CountsPoller;
   /** What to read for a failover. Absent: what the state requires. */
   readonly needs?: RequiredFailoverReads;
-  /** A single look for an operator, which reads every member's metrics whether or not they are due. */
+  /** A one-off observation for an operator, which reads every member's metrics whether or not they are due. */
   readonly isSingleLook?: boolean;
 }
 

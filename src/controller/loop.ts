@@ -83,7 +83,7 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
       const { pause, orders } = row;
       const taken = leasedRowFrom(row, held, options.id);
       const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
-      // No later tick of this invocation could collect the answers.
+      // No later tick of this invocation could collect the responses.
       const isAwaited = isSingleTick && !rechecks.isPending;
       const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
       const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };

@@ -121,7 +121,7 @@ export interface Actuator {
 export interface CliWriter {
   /** Commands that end a script after `untilMs`, or in another account. */
   checks(untilMs: number): readonly string[];
-  /** Takes the arguments of `Actuator.perform`. Never rejects; an error says why the action is left out. */
+  /** Takes the arguments of `Actuator.perform`. Never rejects; an error explains why the action is omitted. */
   commandsOf(
     act: Action,
     side: GroupColor,
@@ -181,7 +181,7 @@ export interface Notes {
 export type Topic = 'memory' | 'audit' | 'doctor';
 
 export interface StateStore {
-  /** Absent: the store keeps no notes. */
+  /** Absent: the store keeps no incident history. */
   readonly history?: History;
   /** Absent: the store keeps no notes. */
   readonly notes?: Notes;
@@ -315,7 +315,7 @@ export interface Deps {
   readonly recorder?: Recorder;
   /** Absent: the fleet replicates no sessions. */
   readonly checkReplication?: ReplicationChecker;
-  /** Absent: the fleet does not read them. */
+  /** Absent: the load balancer's metrics are not read for this fleet. */
   readonly balancerMetrics?: BalancerMetrics;
   /** Absent: `plan` prints no commands in shadow mode. */
   readonly cli?: CliWriter;

@@ -1,4 +1,7 @@
-/** Asks silent members again with a long deadline (core/diagnosis/late-responses.ts). No tick waits for the answers; a later one collects them. */
+/**
+ * Probes unresponsive members again with a long deadline (core/diagnosis/late-responses.ts). No tick waits for the
+ * responses; a later tick collects them.
+ */
 import { RECHECK_DEADLINE_MS, RECHECK_EVERY_MS } from '../core/diagnosis/late-responses.ts';
 import { GroupColor } from '../core/model/observed/identity.ts';
 import type { Round } from '../core/model/observed/probes.ts';
@@ -16,7 +19,10 @@ export class Rechecks {
   #turn = 0;
   #open = 0;
 
-  /** Whether a recheck is running, or has answers that no tick has committed. Both would be lost if the invocation ended. */
+  /**
+   * Whether a recheck is running, or has responses that no tick has committed. Both would be lost if the invocation
+   * ended.
+   */
   get isPending(): boolean {
     return this.#open > 0 || this.#answered.length > 0;
   }
@@ -26,14 +32,18 @@ export class Rechecks {
     return this.#answered;
   }
 
-  /** Asks the members that are due, through the probers in turn. Resolves when the answers are there, and never rejects. */
+  /**
+   * Probes the members that are due, rotating through the probers. Resolves when the responses have arrived, and never
+   * rejects.
+   */
   async ask(context: Context, { rechecksDue = [], sides }: State): Promise<void> {
     const { deps, cache } = context;
     const nowMs = deps.clock.nowMs();
     if (rechecksDue.length === 0 || nowMs - this.#askedAtMs < RECHECK_EVERY_MS) return;
     this.#askedAtMs = nowMs;
     this.#turn += 1;
-    // A fleet that ticks rarely starts each tick with a new instance of this class, so its first turn asks every prober.
+    // A fleet that ticks rarely starts each tick with a new instance of this class, so the first turn uses every
+    // prober.
     const observers = deps.observers.filter((_, at) => this.#turn === 1 || at === this.#turn % deps.observers.length);
     const through = { ...context, deps: { ...deps, observers }, pause: null, orders: [] };
     const looks = GroupColor.options.map(async (side) => {

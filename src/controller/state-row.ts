@@ -26,12 +26,13 @@ const Columns = v.object({
   orders: v.nullable(v.string()),
 });
 
-/** One fleet's row as both stores keep it: state, pause and orders are JSON. */
+/** One fleet's row as both stores keep it: `state`, `pause` and `orders` are JSON. */
 export type RowColumns = v.InferOutput<typeof Columns>;
 
 /**
- * Schema 1, flat: the side that carries the traffic lies beside what is of the fleet, the other one in `failover.side`. The list of
- * evictions is stored as `inFlight` and `finishing`. Fields that this version does not know are kept and ignored (additions are additive).
+ * Schema 1 is flat: the active group's fields are stored next to the fleet's fields, and the other group is in
+ * `failover.side`. The list of evictions is stored as `inFlight` and `finishing`. Unknown fields are preserved and
+ * ignored (the schema only grows).
  */
 const [Forward, Undoing] = Failover.options;
 const side = v.nullable(GroupState);
@@ -59,7 +60,7 @@ export const EMPTY_ROW: Row = {
   orders: [],
 };
 
-/** @throws StateUnreadable when anything in it is not what this version writes. */
+/** @throws StateUnreadable if any part of the row is not in a format that this version writes. */
 export const rowOf = (fleet: string, columns: Record<keyof RowColumns, unknown>): Row => {
   const parsed = v.safeParse(Columns, columns);
   if (!parsed.success) throw unreadable(fleet, 'row', parsed.issues);
@@ -93,7 +94,7 @@ const stateOf = (fleet: string, text: string): State => {
   return unflattened(parsed.output);
 };
 
-/** Other versions read it, older ones too: fields and words are only ever added. */
+/** Other versions, including older ones, read this format, so fields and enum values are only ever added. */
 const flattened = ({ active, sides, failover, evictions, ...ofFleet }: State): Stored => {
   const other = sides[oppositeGroup(active)];
   const stored = failover && {
@@ -102,12 +103,13 @@ const flattened = ({ active, sides, failover, evictions, ...ofFleet }: State): S
     side: other.lastTickMs === 0 ? null : other,
   };
   const inFlight = inFlightOf({ evictions }) ?? standInOf(ofFleet);
-  // The field tells which are finishing, because an earlier version moves a record between the two.
+  // Only this field marks an eviction as finishing, because an earlier version moves records between `inFlight` and
+  // `finishing`.
   const finishing = finishingOf({ evictions }).map(asInFlight);
   return { ...sides[active], ...ofFleet, inFlight, finishing, schema: 1, active, failover: stored };
 };
 
-/** What earlier versions look for in every phase, and not only in an undoing. */
+/** The fields that earlier versions expect in every phase, not only during a rollback. */
 const inAnyPhase = ({ phase }: Failover) => ({
   undoneFor: null,
   abortedFor: null,
@@ -119,7 +121,7 @@ const failoverOf = (stored: NonNullable<Stored['failover']>): Failover => {
   return failover.phase === 'undo' ? failover : toForwardPhase(failover, failover.phase);
 };
 
-/** What this version does not know stays beside what is of the fleet, and is written back. */
+/** Unknown fields stay with the fleet's fields and are written back. */
 const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
   const { schema: _, inFlight, finishing, ...flat } = row;
   const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
@@ -147,8 +149,9 @@ const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
 };
 
 /**
- * Earlier versions know no members that are only set aside, and would leave them out of the load balancer for ever. To them the first one
- * is an eviction that was begun and never confirmed: they put its victim back when it works, and one is all that they know.
+ * Earlier versions do not support members that are only deregistered (`aside`), and would never register them with the
+ * load balancer again. The first such member is therefore also stored as an eviction that was started but never
+ * confirmed: those versions re-register its victim once it is healthy. They support only one eviction.
  */
 const standInOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): Eviction | null => {
   if (first === undefined) return null;
@@ -176,24 +179,28 @@ const isStandIn = (inFlight: Eviction | null, aside: State['aside']): boolean =>
   aside.some(({ instanceId }) => instanceId === inFlight.instanceId);
 
 /**
- * DynamoDB takes 400 KB an item, and people and AWS write into the state: reasons, refusals, tags, names. No sentence of ours is
- * near this. What an older version left is cut as well, so that its row can be saved again.
+ * DynamoDB limits an item to 400 KB, and the state holds text from operators and AWS: reasons, refusals, tags and
+ * names. No message of Quorate's own comes near this length. Text left by an older version is truncated too, so that
+ * its row can be saved again.
  */
 const TEXT_MAX = 2_000;
 
-/** As both stores write it. */
+/** Serializes the state in the format that both stores write. */
 export const textOfState = (state: State): string =>
   JSON.stringify(flattened(state), (name, value: unknown) =>
     typeof value === 'string' ? bounded(value, TEXT_MAX) : name === BESIDE ? undefined : value,
   );
 
-/** Kept beside the row (controller/memory-trends.ts). */
+/** Memory trends are stored outside the row (controller/memory-trends.ts). */
 const BESIDE = 'filling';
 
 const bounded = (text: string, lengthMax: number): string =>
   text.length <= lengthMax ? text : printable(text, lengthMax);
 
-/** Twice what a request may have (api/text-fields.ts), where a character may take two places. An older version let everything in. */
+/**
+ * The limits are twice those of a request (api/text-fields.ts), because a character may take two UTF-16 code units. An
+ * older version accepted text of any length.
+ */
 const asWritten = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T => ({
   ...written,
   by: bounded(written.by, 200),

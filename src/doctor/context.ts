@@ -31,7 +31,7 @@ export interface CheckContext extends Doctor {
   readonly trigger: Trigger;
   readonly row: Row;
   readonly side: GroupColor;
-  /** The fleet with the group and cluster name of the active side. */
+  /** The fleet with the active group's Auto Scaling group and cluster name. */
   readonly active: Fleet;
   readonly inventory: Inventory;
   /** The active group's instances that are in service. */

@@ -92,7 +92,7 @@ const lastingProblems = async (examination: CheckContext): Promise<readonly Sigh
     await deps.clock.sleep(BETWEEN_ROUNDS_MS, signal);
     const earlier = lasting;
     const now = await probe();
-    // A prober that failed has proven nothing, so whatever it reports next is still open.
+    // A failed prober has proven nothing, so the problems that it reports in the next round still count.
     const wasBlind = ({ prober }: Sighting): boolean =>
       earlier.some((each) => each.prober === prober && each.instanceId === null);
     const keys = new Set(earlier.map(keyOf));

@@ -10,9 +10,9 @@ import type { DataOf } from '../core/model/stored/fields.ts';
 export const Configuration = v.record(v.string(), v.string());
 export type Configuration = DataOf<typeof Configuration>;
 
-/** These have their own line in the file, beside `policy`. */
+/** Policy settings that the fleets file has next to `policy`, not inside it. */
 const BESIDE_POLICY = /^policy\.(?=(mode|prefer|failover)$)/;
-/** These repeat other settings. */
+/** Settings that are derived from others. */
 const DERIVED = /^(name|policy\.(standby|verifyBy|sessions|vault\b.*))$/;
 
 /** @param fleets the names of all fleets of the deployment or the file */

@@ -17,7 +17,7 @@ import { type Check, failed, notChecked, passed } from './report.ts';
 import { ExerciseRequest } from './request.ts';
 import { exerciseVerification } from './verification.ts';
 
-/** Of each step: a read, the dry run, or the schedule. */
+/** Deadline for each step: a read, the dry run, or the schedule. */
 const STEP_DEADLINE_MS = 5_000;
 
 export const answerExercise = async (

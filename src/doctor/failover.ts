@@ -62,7 +62,7 @@ const checkRouting = async (examination: CheckContext): Promise<readonly Check[]
 const checkVerification = async (examination: CheckContext): Promise<readonly Check[]> => {
   const { fleet, exercise, trigger, signal, network } = examination;
   const { routing, policy, name } = fleet;
-  // The other kinds of routing verify the nodes directly, which is what `detect` checks.
+  // The other kinds of routing verify the members directly, which `detect` already checks.
   if (routing?.kind !== 'application' || policy.verifyBy !== 'balancer') return [];
   const changesListener = trigger === 'person';
   const cleanup = trigger === 'dry-run' ? {} : ({ removesLeftover: true } as const);

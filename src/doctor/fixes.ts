@@ -46,7 +46,10 @@ export const authorize = (
 ): string =>
   `ec2 authorize-security-group-${direction} --group-id ${on.id} --protocol tcp --port ${port} --source-group ${peer.id}`;
 
-/** The rules that are missing between the probers and the nodes or the load balancer; `null`: no rule is missing. */
+/**
+ * The security group rules that are missing between the probers and the members or the load balancer; `null`: none is
+ * missing.
+ */
 export const missingRules = (
   deployment: Pick<Doctor, 'own'>,
   network: Network,

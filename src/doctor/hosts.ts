@@ -26,7 +26,7 @@ const PRECONDITIONS = {
 } as const;
 
 export interface HostResult {
-  /** Their details do not name the host. */
+  /** The problems' details do not name the host. */
   readonly problems: readonly Check[];
   /** From sending the command until the script ran, by the host's clock; `null`: the host did not report it. */
   readonly delayMs: number | null;

@@ -1,15 +1,18 @@
-/** When traffic last moved to the other group. Only such a move proves that the standby boots and forms a cluster. */
+/**
+ * Reports when traffic last switched to the other group. Only a failover proves that the standby boots and forms a
+ * cluster.
+ */
 import type { CheckContext } from './context.ts';
 import { readRecord } from './record.ts';
 import { type Check, passed } from './report.ts';
 
 const DAY_MS = 86_400_000;
-/** The history costs one read for each day. The record carries the date on from run to run, so a few days are enough. */
+/** The history costs one read per day. Doctor's record keeps the date between runs, so a few days are enough. */
 const HISTORY_MS = 3 * DAY_MS;
 
 const UNPROVEN = 'no move is recorded: only a planned failover proves that the standby boots';
 
-/** This is information beside the checks, and never fails. @throws StoreUnavailable */
+/** Informational: this check never fails. @throws StoreUnavailable */
 export const checkLastMove = async ({
   fleet,
   deps: { store, clock },

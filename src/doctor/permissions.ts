@@ -10,7 +10,7 @@ const SHADOW = 'shadow mode has no permission to act, so that is not checked: se
 const arnOf = ({ own }: CheckContext, service: string, rest: string): string =>
   `arn:aws:${service}:${own.region}:${own.account}:${rest}`;
 
-/** The policies do not tell instances apart, so one stands for all. */
+/** The policies do not distinguish instances, so simulating one is enough. */
 const instanceOf = (examination: CheckContext): readonly string[] =>
   examination.members.slice(0, 1).map(({ instanceId }) => arnOf(examination, 'ec2', `instance/${instanceId}`));
 

@@ -27,7 +27,7 @@ export const Check = v.object({
   fix: v.exactOptional(v.string()),
   /** Shell commands that apply the fix. */
   commands: v.exactOptional(v.array(v.string())),
-  /** In the check `last-move`: when that was. In that of a launch hook: when doctor first saw it. */
+  /** For `last-move`, the time of the last failover. For a launch hook, when doctor first saw the hook. */
   atMs: v.exactOptional(v.number()),
   /** The check was not run because the fleet is configured without the feature. This does not affect the verdict. */
   isNotApplicable: v.exactOptional(v.literal(true)),

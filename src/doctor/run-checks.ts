@@ -29,10 +29,13 @@ import type { Trigger } from './request.ts';
 import { checkSessions } from './sessions.ts';
 import { checkStack } from './stack.ts';
 
-/** Every call ends by then, so that a person has the result within 30 s. */
+/** Deadline for all calls, so that the operator has the result within 30 s. */
 const DEADLINE_MS = 25_000;
 
-/** The adapters have the short deadlines of a tick. A capability that met one is checked again, if it has the time. */
+/**
+ * The adapters use a tick's short deadlines. A capability with a transient failure is checked again if less than this
+ * time has passed.
+ */
 const REPEAT_UNTIL_MS = 13_000;
 
 type OfGroup = Exclude<CapabilityName, 'notify'>;

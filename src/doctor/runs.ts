@@ -1,4 +1,4 @@
-/** The two ways into the doctor function: a request for one fleet, and the daily run over all of them. */
+/** The doctor function's two entry points: a request for one fleet, and the daily run over all fleets. */
 import * as v from 'valibot';
 import { fleetIn, type Refusal, storeRefusal, wrongRequest } from '../api/reply.ts';
 import { readingOf } from '../aws/sdk/call.ts';

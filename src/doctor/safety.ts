@@ -1,4 +1,7 @@
-/** Would the safety rules allow it now? The permit is asked about each member as if that one had just failed. */
+/**
+ * Checks that the safety rules would allow an eviction now. The permit is evaluated for each member as if it had just
+ * failed.
+ */
 import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
 import { DEPLOYING_TAG } from '../aws/inventory/other-actors.ts';
 import type { Fleet } from '../config/fleet.ts';
@@ -78,7 +81,10 @@ export const safetyChecks = (subject: Subject, evaluation: FleetEvaluation): rea
   return orPassed(problems, 'safety', detail);
 };
 
-/** The member is taken to fail for everybody but still respond. That is the case with the most rules, because its data is protected. */
+/**
+ * Assumes that every observer finds the member unhealthy but that it still responds. Most rules apply to that case,
+ * because the member's data is protected.
+ */
 const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => {
   const failing = { failingProbers: 2, isCutOff: true, isConfirmed: true };
   // A single round may have no canary reply yet; `detect` checks that the canary is admitted.
@@ -93,7 +99,10 @@ const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: Instance
   ];
 };
 
-/** What an operator has set is reported even if it expires. The rules that wait for the cluster have no deadline, but a usual time. */
+/**
+ * A block set by an operator is reported even if it expires. Rules that wait for the cluster have no deadline, so
+ * `SETTLING_MS` is used.
+ */
 const endsByItself = (situation: Assessment, { rail, untilMs }: SafetyBlock): boolean => {
   const { facts, state, observation } = situation;
   if (rail === 'I5') return false;
@@ -108,7 +117,7 @@ const endsByItself = (situation: Assessment, { rail, untilMs }: SafetyBlock): bo
   return rail === 'I4' || rail === 'I13';
 };
 
-/** The reasons differ only in the instance, so the first stands for all. */
+/** The reasons differ only in the instance, so only the first instance's are shown. */
 const describeBlocks = (blocks: readonly SafetyBlock[]): string => {
   const ids = [...new Set(blocks.flatMap(({ instanceId }) => instanceId ?? []))];
   const ofFirst = blocks.filter(({ instanceId }) => (instanceId ?? ids[0]) === ids[0]);

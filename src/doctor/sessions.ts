@@ -1,4 +1,7 @@
-/** Keep sessions: from inside the VPC, the courier reaches its row, a member and the bucket, and finds the named maps. */
+/**
+ * Keep sessions: from inside the VPC, the replication function reaches its row, a member and the bucket, and finds the
+ * named maps.
+ */
 import { byHand } from '../aws/sdk/failure.ts';
 import { describeMapSize, describeWrongMapNames } from '../core/model/map-sizes.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';

@@ -15,7 +15,7 @@ export interface Endpoint {
 export interface Bounds {
   /** For the whole probe, from the first SYN to the last byte. */
   readonly deadlineMs: number;
-  /** Of that, for the handshake. */
+  /** The part of the deadline that is allowed for the handshake. */
   readonly connectMs?: number;
   /** Ends the probe at once. Its result is not used then. */
   readonly signal: AbortSignal;
@@ -25,13 +25,13 @@ export interface Bounds {
 
 export type Verdict<T> = { readonly answer: 'ok'; readonly value: T } | Failure;
 
-/** Says how the probe ended. Only the first call counts. */
+/** Reports the probe's result. Only the first call counts. */
 export type Settle<T> = (verdict: Verdict<T>) => void;
 
 /**
- * Connects and lets `use` talk. Never rejects.
+ * Connects and passes the socket to `use`. Never rejects.
  *
- * @param use gets the socket before it is connected and calls `settle` when it knows the answer.
+ * @param use receives the socket before it is connected, and calls `settle` when the result is known.
  */
 export const attempt = <T>(
   { address, port }: Endpoint,

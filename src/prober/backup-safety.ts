@@ -1,10 +1,12 @@
 /**
- * `GET /hazelcast/health/cluster-safe`: are all backups of the partitions that this member owns complete?
- * It waits for other members and hangs while one is sick: a gate before the next kill, never a verdict.
+ * `GET /hazelcast/health/cluster-safe` reports whether the backups of this member's partitions are in sync. The request
+ * waits for other members and hangs while one is unhealthy, so it gates the next kill but never decides a member's
+ * health.
  *
- * A request that hangs holds one of the member's 16 HTTP threads for 10 s, even after its connection is closed. Sent by two probers every
- * second beside one hung member, it made all healthy members silent after 8 s (measured on 5.7). So each member has one request open at
- * most, which outlasts its round, and a late answer is reported by the next round.
+ * A hanging request holds one of the member's 16 HTTP threads for 10 s, even after its connection is closed. With one
+ * hung member and two probers sending it every second, all healthy members were unresponsive after 8 s (measured on
+ * 5.7). Each member therefore has at most one pending request. That request outlasts its round, and the next round
+ * reports a late response.
  */
 import type { HazelcastLine } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
@@ -25,7 +27,7 @@ const SAFE: Question<boolean> = {
   read: readSafe,
 };
 
-/** After this long a request is given up, and an answer that no round has asked for is dropped. */
+/** After this long a request is abandoned, and a response that no round has collected is dropped. */
 const OPEN_MS = 60_000;
 
 interface OpenRequest {
@@ -36,7 +38,7 @@ interface OpenRequest {
 /** By address and port. */
 const requests = new Map<string, OpenRequest>();
 
-/** The answer's `tookMs` counts from the request, so it is an upper bound of the answer's age. */
+/** The result's `tookMs` counts from the request, so it is an upper bound of the response's age. */
 const askOnceAtATime = async (endpoint: Endpoint, deadlineMs: number): Promise<Probe<boolean>> => {
   for (const [each, { askedAtMs }] of requests) {
     if (performance.now() - askedAtMs > OPEN_MS) requests.delete(each);
@@ -57,7 +59,7 @@ const send = (endpoint: Endpoint, connectMs: number): OpenRequest => {
   return { askedAtMs: performance.now(), answer: ask(endpoint, bounds, SAFE) };
 };
 
-/** Never rejects. `null`: this line of Hazelcast does not say, or this release of 3.x. */
+/** Never rejects. Returns `null` if the Hazelcast version cannot report backup state: 2.x, and some releases of 3.x. */
 export const askSafe = async (
   version: HazelcastLine,
   endpoint: Endpoint,

@@ -1,9 +1,10 @@
 /**
  * The partition canary of 4.x and 5.x: reads that the member's own partition threads must serve (ADR 0005).
  *
- * A member does not tell how many partition threads it has, so the canary assumes nothing about them. Each round samples a few of the
- * member's partitions, and many more when none of those replies. A partition with an unanswered read is skipped, so the sample moves
- * to the threads that still run, and a member never holds more than one read per partition and connection.
+ * A member does not report how many partition threads it has, so the canary assumes nothing about them. Each round
+ * samples a few of the member's partitions, and many more when none of those replies. A partition with an unanswered
+ * read is skipped, so the sample moves to the threads that still run, and a member never holds more than one read per
+ * partition and connection.
  */
 
 import type { InstanceRef } from '../core/model/observed/identity.ts';
@@ -17,12 +18,14 @@ import { within } from './within.ts';
 
 export interface CanaryBounds {
   readonly deadlineMs: number;
-  /** Where the member was asked for its health. */
+  /** The port that the health probe used. */
   readonly port: number;
-  /** Its health was good in this look. */
+  /** The member passed its health probe in this round. */
   readonly isAnswering: boolean;
-  /** The member did not answer the health probe at all, so others may be waiting for it, too. (A member whose host refuses connections was
-   * dropped by the others.) */
+  /**
+   * The health probe timed out, so other members may be waiting for this member too. (A member whose host refuses
+   * connections has already been dropped by the others.)
+   */
   readonly isSilent: boolean;
 }
 
@@ -58,7 +61,7 @@ export const createCanary = (lines: ConnectionPool): AskCanary => {
   // The members are kept in the order of their last probe.
   const members = new Map<string, Member>();
   const memberOf = ({ instanceId, address }: InstanceRef): Member => {
-    // An address may be reused by another instance, which is not to blame for the first one's silence.
+    // An address may be reused by another instance, which must not inherit the first instance's unanswered reads.
     const key = `${instanceId} ${address}`;
     const member = members.get(key) ?? newMember();
     member.probedAtMs = performance.now();
@@ -122,7 +125,9 @@ const probe = async (lines: ConnectionPool, member: Member, round: Round): Promi
   return null;
 };
 
-/** A partition that another prober found stalled, and one that was slow, are sampled before the partitions whose turn it is. */
+/**
+ * Samples first a partition that another prober found stalled and a partition that was slow, then the next in rotation.
+ */
 const sampleOf = (
   { reads, slow }: Member,
   owned: readonly number[],

@@ -1,4 +1,4 @@
-/** What a member tells a client of Hazelcast: its list and state, where its REST API, which is off by default, does not tell them. */
+/** Reads a member's state and member list over the client protocol, for members whose REST API is off (the default). */
 import type { Probe } from '../core/model/observed/probes.ts';
 import type { Endpoint } from './attempt.ts';
 import { type ConnectFailure, isLine, type MemberConnection, type StateReply } from './client/connection.ts';
@@ -12,17 +12,17 @@ import { within } from './within.ts';
 
 export interface Heard {
   readonly client: ClientSight;
-  /** Of the process that answered; `null`: none did. */
+  /** The UUID of the process that responded, or `null` if none did. */
   readonly uuid: string | null;
 }
 
 const SILENT: Failure = { answer: 'silent', cause: 'answerTimeout' };
-/** An old connection may be to blame for the silence on it: after this long another one is tried. */
+/** A stale connection can itself cause a timeout, so a new connection is tried after this long without a response. */
 const RENEW_MS = 1_000;
 
 /**
- * Never rejects, and takes little longer than the deadline. The list is pushed, so it counts only beside an answer that came over the
- * same connection in this look.
+ * Never rejects, and takes little longer than the deadline. The member list is pushed and may be stale, so it counts
+ * only if the member also responded on the same connection in this round.
  */
 export const askClient = async (
   lines: ConnectionPool,
@@ -52,9 +52,9 @@ export const askClient = async (
   if (word === 'late') return failed(SILENT);
   if (word.says === 'lost') {
     const why = line.failure();
-    // How long a list may be is our own limit.
+    // The limit on list size is Quorate's own.
     if (why?.answer === 'wrong' && why.cause === 'tooLarge') return failed(why);
-    // Members hang up on clients that were frozen for long.
+    // Members disconnect clients that were frozen for a long time.
     return isAgain
       ? failed(wrong('closed', 'the member hung up'))
       : await askClient(lines, { address, port }, Math.max(0, deadlineMs - tookMs()), true);
@@ -78,7 +78,7 @@ export const askClient = async (
   };
 };
 
-/** Why a client is told nothing, and what to do about it: people get it as it stands here. */
+/** Replaces the detail with why the client probe failed and how to fix it. Operators see this text verbatim. */
 const withRemedy = (failure: Failure): Failure =>
   failure.answer === 'wrong'
     ? { ...failure, detail: REMEDIES[failure.detail] ?? REMEDIES[failure.cause] ?? NO_CLIENT }
@@ -93,7 +93,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 const NO_CLIENT =
   'answers no client either: set member.port in the fleets file to its port for clients, if it wants no certificate';
 
-/** A member that answers a client has joined, unless it says otherwise. */
+/** A member that responds to a client has joined the cluster, unless its error shows otherwise. */
 const statesOf = (word: Exclude<StateReply, { says: 'lost' }>): Omit<MemberHealth, 'clusterSize'> => {
   if (word.says === 'state') return { nodeState: 'ACTIVE', clusterState: word.clusterState };
   const nodeState =
@@ -106,8 +106,8 @@ const statesOf = (word: Exclude<StateReply, { says: 'lost' }>): Omit<MemberHealt
 };
 
 /**
- * Are all copies made? The oldest member has a queue of those that are missing, the others have none. A member measures that every 5 s:
- * the time that this took counts from then. Never rejects.
+ * Reports whether backups are in sync. The oldest member holds the queue of pending migrations; the others have none. A
+ * member measures the queue every 5 s, and `tookMs` counts from that measurement. Never rejects.
  */
 export const askCopies = async (
   lines: ConnectionPool,

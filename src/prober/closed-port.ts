@@ -1,9 +1,10 @@
 /**
- * Ports that may be closed to us alone. A security group that lets us in on the usual port drops what is sent to a member that had to
- * take the next one, and one that forgets the members' port does so with all of them. Then others tell that the node is there: its peers
- * list it, with its port, or its application answers.
+ * Detects ports that may be closed to the probers only. A security group that allows only the configured port drops
+ * packets to a member that had to take the next port, and a group that omits the port drops packets to all members.
+ * Other evidence then shows that the member is running: its peers list it, with its port, or its application responds.
  *
- * Where lists have other addresses than EC2 gives, a node is looked for by the one at which its last process listed itself.
+ * If member lists use other addresses than EC2 reports, a member is matched by the address under which its last process
+ * listed itself.
  */
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
@@ -23,7 +24,7 @@ export const withShutPorts = (
   if (Object.values(sights).every(isAnswering)) return sights;
   const lists = Object.values(sights).flatMap((sight) => placesIn(sight, usual) ?? []);
   const placesAt = (name: string) => lists.flatMap((list) => list.get(name) ?? []);
-  // A name that two nodes claim counts for neither.
+  // A name that two members claim counts for neither.
   const names = Map.groupBy(nodes, ({ instanceId }) => known[instanceId]?.listedAs ?? '');
   const shutPort = (sight: ProbeResponses, { instanceId, address }: InstanceRef): ProbeResponses['shut'] => {
     if (isAnswering(sight)) return undefined;
@@ -33,7 +34,7 @@ export const withShutPorts = (
     const byName = names.get(name)?.length === 1 ? placesAt(name) : [];
     const others = [...byAddress, ...byName].filter(({ port }) => port !== asked);
     const [other] = others;
-    // One list may be old, or wrong.
+    // A single list may be stale or wrong.
     if (other !== undefined && 2 * others.length >= lists.length) return { ...other, by: 'peers' };
     return application !== null && isLetInNowhere(sight) && isSpeaking(sight)
       ? { port: asked, by: 'application' }
@@ -51,7 +52,7 @@ export const withShutPorts = (
 
 type Place = Pick<NonNullable<ProbeResponses['shut']>, 'port' | 'uuid'>;
 
-/** Where a member's list has the others; `null`: it gave none. */
+/** Returns the port and UUID of each host in a member's list, or `null` if the member returned no list. */
 const placesIn = (sight: ProbeResponses, usual: number): ReadonlyMap<string, Place> | null => {
   const view = viewOf(sight);
   const names = namesOf(sight);
@@ -69,6 +70,6 @@ const isAnswering = (sight: ProbeResponses): boolean => healthOf(sight).answer =
 const isLetInNowhere = ({ health }: ProbeResponses): boolean =>
   health.answer !== 'ok' && ['refused', 'connectTimeout'].includes(health.cause);
 
-/** Whatever it says, a process answers. */
+/** Any response, even an error, shows that a process is running. */
 const isSpeaking = ({ application }: ProbeResponses): boolean =>
   application.answer === 'ok' || (application.answer === 'wrong' && !['refused', 'closed'].includes(application.cause));

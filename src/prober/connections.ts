@@ -1,4 +1,4 @@
-/** Connections and open questions of one fleet: what a process keeps between its looks. */
+/** One fleet's connections and pending requests, which a prober process keeps between rounds. */
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
@@ -16,15 +16,15 @@ import { type AskUnserved, createUnserved } from './unserved/unserved.ts';
 export interface Witnesses {
   /** Never rejects, and takes no longer than the deadline. */
   readonly canary: (target: InstanceRef, questions: ExtraProbes, bounds: CanaryBounds) => Promise<Canary>;
-  /** `null`: this line of Hazelcast has no client that we could be, or the fleets file wants none. */
+  /** Returns `null` if the prober has no client for this Hazelcast version, or the fleets file disables the client. */
   readonly client: (target: InstanceRef, questions: Pick<ExtraProbes, 'isLast'>) => ClientWay | null;
-  /** Questions of ours hold up some of what else it is asked. */
+  /** Pending canary reads are delaying some other requests to this member. */
   readonly isClogged: (target: InstanceRef) => boolean;
   /** Never rejects, and takes no longer than the deadline. */
   readonly crossing: (
     pair: ExtraProbes['crossings'][number],
     questions: ExtraProbes,
-    /** `port`: of the member that is asked. */
+    /** `port` is that of the member that receives the request. */
     bounds: { readonly port: number; readonly deadlineMs: number },
   ) => Promise<PeerCheck>;
   readonly unserved: AskUnserved;
@@ -45,7 +45,7 @@ const now = (): number => performance.now();
 
 const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
   const { version, cluster, canary: map } = member;
-  // In 3.x no answer of a member names a stuck one (ADR 0004).
+  // In 3.x no response identifies a stuck member (ADR 0004).
   if (map === null || version === '3.x') return NONE;
   if (version === '2.x') {
     const { ask, isClogged } = createRestCanary(map, now);
@@ -62,7 +62,7 @@ const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
       return {
         ask: async (endpoint, deadlineMs) => await askClient(lines, endpoint, deadlineMs),
         copies: async (endpoint, deadlineMs) => await askCopies(lines, endpoint, deadlineMs),
-        // Before an act nothing counts that was said before.
+        // The final check before an action must not rely on a cached response.
         restWas: isLast ? null : restOff.of(name),
         note: (told, uuid) => restOff.note(name, told, uuid),
       };
@@ -75,7 +75,7 @@ const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
 
 const known = new WeakMap<Fleet, Witnesses>();
 
-/** One for each fleet, for the life of the process. */
+/** Returns the fleet's single instance, which lasts for the life of the process. */
 export const witnessesOf = (fleet: Fleet): Witnesses => {
   const witnesses = known.get(fleet) ?? createWitnesses(fleet);
   known.set(fleet, witnesses);

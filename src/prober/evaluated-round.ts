@@ -1,4 +1,7 @@
-/** What a prober answers: its findings, where the controller tells what is known of the nodes; else what it was answered itself. */
+/**
+ * Builds a prober's reply: evaluated results if the controller sends the members' probe history, otherwise the raw
+ * responses.
+ */
 import type { Fleet } from '../config/fleet.ts';
 import type { ProbeRequest } from '../controller/ports.ts';
 import { findingsOf } from './evaluate/results.ts';
@@ -13,7 +16,7 @@ export const evaluatedRound = async (
 ): Promise<ProbeReply | ReturnType<typeof packedReply>> => {
   const reply = await probeRound(fleet, request, signal);
   if ('failed' in reply) return reply;
-  // An older controller passes over the mark. A newer one asks for findings from the next round on.
+  // An older controller ignores the `judges` flag. A newer one requests evaluated results from the next round on.
   if (request.known === undefined) return { ...reply, judges: true };
   const { sights, ...rest } = reply;
   return packedReply({

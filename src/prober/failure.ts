@@ -1,4 +1,4 @@
-/** Why a probe failed, as evidence: what came back was wrong, or nothing usable came back. */
+/** Classifies a failed probe: either the response was wrong, or no usable response arrived. */
 import type { SilentCause, WrongCause } from '../core/model/observed/probes.ts';
 
 export type Failure =
@@ -11,15 +11,16 @@ export const wrong = (cause: WrongCause, detail: string): Failure => ({
   detail,
 });
 
-/** The other end, once reached, hung up. */
+/** Error codes that mean that the peer closed an established connection. */
 const CLOSED = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED', 'HPE_INVALID_EOF_STATE']);
 
 /**
- * - refused: the host's kernel answered, nothing listens
- * - closed: reset or ended before the answer was complete
- * - garbage, tooLarge: the HTTP parser gave up (its codes begin with `HPE_`)
- * - anything else is about the way there or about this machine (no route, no sockets left), so it says
- *   nothing about the node: silence
+ * Maps a socket or HTTP error to a failure:
+ * - refused: the host's kernel responded, but nothing listens
+ * - closed: reset or ended before the response was complete
+ * - garbage, tooLarge: the HTTP parser failed (its codes begin with `HPE_`)
+ * - any other error concerns the network path or this machine (no route, no sockets left). It is no evidence about the
+ * member, and is reported as `silent`.
  *
  * @param connected whether the handshake was complete.
  */

@@ -1,4 +1,7 @@
-/** One HTTP exchange as a probe: no keep-alive, no redirects, bounded in time and size, and nothing in the answer is followed. */
+/**
+ * One HTTP exchange as a probe: no keep-alive, no redirects, bounded in time and size, and nothing in the response is
+ * followed.
+ */
 import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect as secure } from 'node:tls';
 import type { Probe } from '../core/model/observed/probes.ts';
@@ -8,15 +11,15 @@ import { failureOf, wrong } from './failure.ts';
 export interface Question<T> {
   readonly method: 'HEAD' | 'GET';
   readonly path: string;
-  /** Beyond what HTTP needs. `host` replaces the address in the Host header, and is the TLS server name. */
+  /** Additional headers. `host` replaces the address in the Host header, and is the TLS server name. */
   readonly headers?: Readonly<Record<string, string>>;
-  /** Over TLS. The certificate is not checked: it is for a name, and an address was asked. */
+  /** Uses TLS. The certificate is not verified: it is issued for a name, and the probe connects by address. */
   readonly isSecure?: boolean;
   readonly bodyBytesMax: number;
   /** `false`: the probe ends with the headers, and `read` gets an empty body. */
   readonly readsBody?: boolean;
   readonly isExpected: (status: number) => boolean;
-  /** Judges a complete answer with the expected status. */
+  /** Evaluates a complete response that has an expected status. */
   readonly read: (answer: Answer) => Verdict<T>;
 }
 

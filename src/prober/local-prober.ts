@@ -1,11 +1,11 @@
-/** An observer in this process, for a controller that runs where it can reach the nodes: the same probes, no Lambda. */
+/** An in-process prober, for a controller that can reach the members itself. It runs the same probes without Lambda. */
 import { type Fleet, fleetOn, noSuchSide } from '../config/fleet.ts';
 import type { Prober } from '../controller/ports.ts';
 import { preview } from './preview.ts';
 import { probeRound } from './round.ts';
 
 export const localObserver = (name: string, fleet: Fleet): Prober => {
-  // Kept, because what is known of a fleet is kept for this object.
+  // The objects are created once, because a fleet's connections and caches are keyed by object identity.
   const sides = { blue: fleet, green: fleetOn(fleet, 'green') };
   return {
     name,

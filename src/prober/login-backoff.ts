@@ -9,7 +9,7 @@ import { wrong } from './failure.ts';
 import { type Answer, ask, type Question } from './http-probe.ts';
 
 const WAIT_MS = { min: 5_000, max: 300_000 };
-/** A prober forgets a path that it has not asked for this long, such as that of a terminated instance. */
+/** A prober forgets a path that it has not probed for this long, such as that of a terminated instance. */
 const FORGET_AFTER_MS = 2 * WAIT_MS.max;
 
 const LOGIN_LOCATION = /log-?[io]n|sign[-_]?in|auth|sso|saml/i;
@@ -24,8 +24,8 @@ interface Backoff {
 const backoffs = new Map<string, Backoff>();
 
 /**
- * Like `ask`. While a path is backed off, the last answer is repeated if the port still accepts a connection, so that a
- * remembered answer never hides a host that is down or a prober that is blind.
+ * An HTTP probe with login backoff. While a path is backed off, the last result is repeated only if the port still
+ * accepts a connection, so that a cached result never hides a host that is down or a prober without connectivity.
  */
 export const askSparingLogins = async <T>(
   endpoint: Endpoint,

@@ -1,4 +1,7 @@
-/** The two questions that a member answers from its own memory, in the words of its line of Hazelcast. */
+/**
+ * The two requests that a member serves from its own memory (health and member list), in the format of each Hazelcast
+ * version.
+ */
 import type { HazelcastLine } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
 import { parseJson } from '../text/parse-json.ts';
@@ -28,7 +31,7 @@ const CLUSTER = {
   bodyBytesMax: VIEW_BYTES_MAX,
   isExpected: (status: number) => status === 200,
 } as const;
-/** The list as it is, for it is read in two ways. */
+/** Returns the parsed JSON unchanged, because it is read both by address and by UUID. */
 const LIST: Question<unknown> = {
   ...CLUSTER,
   read: ({ body }) => ({ answer: 'ok', value: parseJson(body) }),
@@ -38,18 +41,18 @@ const textView = (endpoint: Endpoint): Question<TextView> => ({
   read: ({ body }) => readTextView(body, endpoint),
 });
 
-/** `view` is `null` when it was not asked yet. */
+/** `view` is `null` if it has not been requested yet. */
 export type HealthAnswers = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly view: Probe<View> | null };
 
 /**
  * Never rejects.
  *
- * - A hung process accepts nothing, and its kernel ignores us once 101 connections wait (Hazelcast's
- *   backlog is 100): silence after a handshake would become silence of the host. So a node that is
- *   silent is not asked twice; the view is then as silent as the health.
- * - The TCP probe is the handshake of the health probe: a connection without a request would leave two
- *   lines in the member's log each time.
- * - 2.x has no health: its list of members stands for it, and a member that lists itself is active.
+ * - A hung process accepts no connections, and its kernel drops new ones once 101 are waiting (Hazelcast's backlog is
+ * 100). A response timeout would then look like an unreachable host. An unresponsive member therefore gets no second
+ * request, and `view` reports the same timeout as `health`.
+ * - The TCP probe is the handshake of the health probe, because a connection without a request would add two lines to
+ * the member's log each time.
+ * - 2.x has no health endpoint. Its member list is used instead, and a member that lists itself is active.
  */
 export const askHealth = async (version: HazelcastLine, endpoint: Endpoint, bounds: Bounds): Promise<HealthAnswers> => {
   const begunMs = performance.now();
@@ -83,7 +86,7 @@ export const askView = async (
   return names === null ? { view } : { view, names };
 };
 
-/** Without an IPv4 address a list can be matched by names, or not at all. */
+/** A list without IPv4 addresses can be matched only by UUID, if at all. */
 const listIn = (view: Probe<TextView>): Pick<ProbeResponses, 'view' | 'names'> => {
   if (view.answer !== 'ok') return { view };
   const { hasSelf, names, ...list } = view.value;

@@ -1,4 +1,7 @@
-/** The peer witness: can a healthy member reach the suspect? Asked through one connection to it, for a key of the other. */
+/**
+ * A peer check tests whether a healthy member can reach the suspect, by reading a key that the suspect owns through the
+ * healthy member.
+ */
 
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { PeerCheck } from '../core/model/observed/probes.ts';

@@ -1,4 +1,4 @@
-/** A call with this header and the fleet's name is led to the side in preview, while there is one. */
+/** A request with this header set to the fleet's name is routed to the group under verification, while there is one. */
 export const PREVIEW_HEADER = 'x-quorate-preview';
 
 /** This header carries the random value of one verification rule, because anybody can guess the fleet's name. */

@@ -1,4 +1,7 @@
-/** The last proof before users are sent to another side: one call as theirs, through the load balancer, led there by a header. */
+/**
+ * The final verification before traffic is switched: one request through the load balancer, which a header routes to
+ * the new group.
+ */
 import type { Fleet } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
 import { type Answer, ask } from './http-probe.ts';
@@ -8,13 +11,13 @@ import type { PreviewReply, TokenRequest } from './protocol.ts';
 import { clampDeadline } from './round.ts';
 import { verificationRequestOf } from './verification-request.ts';
 
-/** An Application Load Balancer has an address a zone; each of them knows all rules. */
+/** An Application Load Balancer has one address per zone, and each address applies all rules. */
 const ADDRESSES_MAX = 3;
 
 /**
- * Port and path are the fleet's, never the caller's. Never rejects.
+ * Port and path come from the fleet, never from the caller. Never rejects.
  *
- * One good answer is good: users' resolvers go on to the next address as well.
+ * One successful response is enough, because users' clients also fall back to the next address.
  */
 export const preview = async (
   fleet: Fleet,

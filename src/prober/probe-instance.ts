@@ -1,4 +1,4 @@
-/** All probes of one node, within one deadline. */
+/** Runs all probes of one instance within one deadline. */
 import type { Fleet } from '../config/fleet.ts';
 import type { Address } from '../core/model/observed/identity.ts';
 import type { Bounds } from './attempt.ts';
@@ -8,7 +8,7 @@ import { askSparingLogins } from './login-backoff.ts';
 import { askMemory } from './memory/memory.ts';
 import { type Extras, NO_EXTRAS, probeMember } from './probe-member.ts';
 
-/** A check that users' traffic depends on is small; one that is not still gets an answer: `tooLarge`. */
+/** A health check response is small. A larger one still counts as a response, with the cause `tooLarge`. */
 const APPLICATION_BYTES_MAX = 64 * 1024;
 
 export const applicationQuestion = (path: string): Question<null> => ({
@@ -23,7 +23,7 @@ export type Watched = Pick<Fleet, 'member' | 'application' | 'memory'>;
 
 export interface NodeExtras extends Extras {
   readonly skipsMetrics?: boolean;
-  /** The round is a final check, which must not rest on a remembered answer. */
+  /** The round is a final check, which must not rely on a cached response. */
   readonly isLast?: boolean;
 }
 

@@ -1,8 +1,10 @@
 /**
- * Health, list, canary and copies of one member, within one deadline: by REST where that is on, else as a client of Hazelcast is told.
+ * Probes one member's health, member list, canary and backups within one deadline: over REST if enabled, otherwise over
+ * the client protocol.
  *
- * Never `GET /hazelcast/health`: while one member is sick it hangs on every member, and would turn one sick node into a total failure. Its
- * part `cluster-safe` is asked only for, and is no verdict.
+ * `GET /hazelcast/health` is never used: while one member is unhealthy it hangs on every member, which would make one
+ * failure look like a total outage. Its `cluster-safe` part is probed only on request, and never decides a member's
+ * health.
  */
 import type { Fleet, HazelcastLine } from '../config/fleet.ts';
 import { portsFrom } from '../config/member-port.ts';
@@ -16,26 +18,26 @@ import { isUnreadable } from './evaluate/probe-kinds.ts';
 import type { Canary, ProbeResponses } from './evaluate/responses.ts';
 import { askHealth, askView, type HealthAnswers } from './member.ts';
 
-/** A member as a client is told of it. No call rejects, or takes longer than its deadline. */
+/** Probes a member over the client protocol. No call rejects or exceeds its deadline. */
 export interface ClientWay {
   readonly ask: (endpoint: Endpoint, deadlineMs: number) => Promise<Heard>;
   readonly copies: (endpoint: Endpoint, deadlineMs: number) => Promise<Probe<boolean>>;
-  /** What its REST API, which is off, said before; `null`: it has to be asked. */
+  /** The cached response of a disabled REST API, or `null` if REST must be probed. */
   readonly restWas: { readonly uuid: string; readonly told: HealthAnswers } | null;
   readonly note: (told: HealthAnswers, uuid: string | null) => void;
 }
 
-/** What is asked beyond the plain probes. */
+/** Options for the probes beyond the basic ones. */
 export interface Extras {
   readonly canary: (bounds: CanaryBounds) => Promise<Canary>;
-  /** `null`: this line of Hazelcast has none, or the fleets file wants no client. */
+  /** `null` if the prober has no client for this Hazelcast version, or the fleets file disables the client. */
   readonly client: ClientWay | null;
   readonly safety: boolean;
-  /** Some of what it is asked may wait behind questions of ours. */
+  /** Some requests to the member may be queued behind pending canary reads. */
   readonly isClogged: boolean;
-  /** Where its process answered last. Absent: not known. */
+  /** The port on which the process last responded, if known. */
   readonly port?: number;
-  /** Where its peers listed it in the last round, while something else had the port that was asked. */
+  /** The port under which its peers listed the member in the last round, while another process held the probed port. */
   readonly listedPort?: number | undefined;
 }
 
@@ -47,18 +49,18 @@ export const NO_EXTRAS: Extras = {
 };
 
 interface First extends HealthAnswers, Pick<ProbeResponses, 'client'> {
-  /** Where it was asked. */
+  /** The port that was probed. */
   readonly port: number;
-  /** Of the process, where a client was told it. */
+  /** The process's UUID, if the client probe returned it. */
   readonly uuid: string | null;
 }
 
 interface Place {
   readonly version: HazelcastLine;
   readonly endpoint: Endpoint;
-  /** Of the fleets file. */
+  /** The port in the fleets file. */
   readonly usual: number;
-  /** What is left of the deadline. */
+  /** Returns the limits with the remaining time as the deadline. */
   readonly left: () => Bounds;
 }
 
@@ -113,7 +115,10 @@ export const probeMember = async (
   };
 };
 
-/** `null`: no member answers there. Half of the time is left for the port that is asked otherwise. */
+/**
+ * Returns `null` if no member responds on the listed port. Half of the time is reserved for the port that is probed
+ * otherwise.
+ */
 const askWhereListed = async (place: Place, { client, listedPort }: Extras): Promise<First | null> => {
   if (listedPort === undefined) return null;
   const keptMs = place.left().deadlineMs / 2;
@@ -124,10 +129,13 @@ const askWhereListed = async (place: Place, { client, listedPort }: Extras): Pro
   return await findMoved({ ...place, left }, client, (port) => port === listedPort);
 };
 
-/** Healthy members answer in 1 to 4 ms. The others are asked by REST as well: a refusal and silence tell what is wrong. */
+/**
+ * Healthy members respond in 1 to 4 ms. Slower ones are also probed over REST, where a refusal or a timeout shows what
+ * is wrong.
+ */
 const ALONE_MS = 100;
 
-/** Where the REST API is off. `null`: the client was not answered at once, or by another process. */
+/** Used when the REST API is off. Returns `null` if the response was not immediate, or came from another process. */
 const askClientAlone = async ({ endpoint, left }: Place, client: ClientWay | null): Promise<First | null> => {
   if (client === null || client.restWas === null) return null;
   const { uuid, told } = client.restWas;
@@ -151,8 +159,8 @@ const askByRest = async (place: Place, { client, isClogged }: Pick<Extras, 'clie
 };
 
 /**
- * With what a client is told where REST tells nothing. A member that has told a client its list is not asked for it by REST as well: that
- * would be one more warning in its log.
+ * Adds the client probe's result if the REST response is unreadable. If the client probe returned the member list, the
+ * list is not requested over REST too, which would add another warning to the member's log.
  */
 const withClient = async (
   told: HealthAnswers,
@@ -177,10 +185,13 @@ const askList = async (
   return { ...listed, client: (await client.ask(endpoint, left().deadlineMs)).client };
 };
 
-/** An open port lets us in within some ms; a security group that allows the usual port alone drops packets to the others. */
+/**
+ * An open port accepts within a few ms. A security group that allows only the configured port drops packets to the
+ * others.
+ */
 const CONNECT_MS = 100;
 
-/** The first member that answers on another port; `null`: none does. */
+/** Returns the first member that responds on another port, or `null` if none does. */
 const findMoved = async (
   { version, endpoint: { address }, usual, left }: Place,
   client: ClientWay | null,
@@ -198,10 +209,13 @@ const findMoved = async (
   return await Promise.any(asked).catch(() => null);
 };
 
-/** Two observers, and a process of each that hands over, have a read hanging in as many queues side by side (rest-canary.ts). */
+/**
+ * Two probers, each with a second process during a handover, can each leave a read hanging in a separate queue
+ * (rest-canary.ts).
+ */
 const ATTEMPTS = 5;
 
-/** Put several times at once; the first good answer counts, else what was heard last. */
+/** Sends several requests at once. Returns the first successful response, or else the last one. */
 const firstGood = async (askOnce: () => Promise<HealthAnswers>): Promise<HealthAnswers> => {
   const { promise, resolve } = Promise.withResolvers<HealthAnswers>();
   let open = ATTEMPTS;

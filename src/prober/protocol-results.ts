@@ -1,6 +1,6 @@
 /**
- * The round of a prober that judges itself, on its way to the controller. Nearly always all members give the same list: it travels once, and
- * each finding tells which one is its own.
+ * The wire format of a round that the prober has evaluated itself. Nearly always all members return the same member
+ * list, so each distinct list is sent once and each result refers to its list by index.
  */
 import * as v from 'valibot';
 import type { Fallible } from '../core/model/observed/fallible.ts';
@@ -25,7 +25,7 @@ export interface JudgedReply extends Omit<Extract<ProbeReply, { sighted: boolean
   readonly findings: Findings;
 }
 
-/** `members` is the place of the list among all lists. */
+/** `members` is an index into `lists`. */
 interface Packed extends Omit<JudgedReply, 'findings'> {
   readonly findings: Readonly<Record<InstanceId, Omit<ProbeResult, 'members'> & { members: number | null }>>;
   readonly lists: readonly (readonly ViewMember[])[];
@@ -51,7 +51,7 @@ const isSame = (one: readonly ViewMember[], other: readonly ViewMember[]): boole
       other[at]?.address === address && other[at].uuid === uuid && other[at].hasNeighbour === hasNeighbour,
   );
 
-/** Sentences, in which a detail of 300 characters may stand. */
+/** Sentences, which may contain a detail of up to 300 characters. */
 const Words = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(800));
 
 const Judgement = v.variant('says', [
@@ -69,7 +69,7 @@ const Judgement = v.variant('says', [
   }),
 ]);
 
-/** A member without an address that could be read goes by its uuid. */
+/** A member without a readable address is identified by its UUID. */
 const Members = v.pipe(
   v.array(
     v.object({

@@ -1,6 +1,6 @@
 /**
- * The requests and replies between controller and prober, checked by the receiver. Neither trusts the
- * other: the prober reads bytes of sick nodes, and other callers could invoke the prober.
+ * The requests and replies between controller and prober, validated by the receiver. Neither trusts the other: the
+ * prober reads input from unhealthy members, and other callers could invoke the prober.
  */
 import * as v from 'valibot';
 import type { PreviewRequest, ProbeRequest } from '../controller/ports.ts';
@@ -19,9 +19,12 @@ import {
   Words,
 } from './evaluate/responses.ts';
 
-/** Nodes of one request. Two connections each at a time stay far below Lambda's 1,024 file descriptors. */
+/**
+ * The most members in one request. At two concurrent connections each, this stays far below Lambda's 1,024 file
+ * descriptors.
+ */
 export const SLICE_NODES_MAX = 50;
-/** More than a balancer in three zones has unless it is very large; a self-test needs one. */
+/** More addresses than a load balancer in three zones has, unless it is very large. The self-test needs only one. */
 export const BALANCER_ADDRESSES_MAX = 16;
 
 export type ProbeReply =
@@ -30,23 +33,27 @@ export type ProbeReply =
       readonly sights: Readonly<Record<InstanceId, ProbeResponses>>;
       readonly crossings: readonly PeerCheck[];
       readonly unserved?: UnservedData;
-      /** Not probed, because their address is outside the fleet's networks or missing. They have no sight. */
+      /**
+       * Instances that were not probed, because their address is missing or outside the fleet's networks. They are
+       * absent from `sights`.
+       */
       readonly refused: readonly InstanceId[];
-      /** It can judge its rounds itself (protocol-results.ts). */
+      /** The prober can evaluate its rounds itself (protocol-results.ts). */
       readonly judges?: true;
     }
   | { readonly failed: string };
 
-/** How a call of the side in preview ended. */
+/** The result of a verification request to the new group. */
 export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
 
 export const Instance = v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/));
-/** Enough to ask each of a few suspects' peers; a round must not become a mesh. */
+/** Enough to check a few suspects through each of their peers. A round must not become a full mesh. */
 export const CROSSINGS_MAX = 24;
 
 const Node = v.strictObject({
   instanceId: Instance,
-  // An instance that is starting or ending may have no address: it is refused alone, not with the others.
+  // An instance that is launching or terminating may have no address. Only that instance is refused, not the whole
+  // request.
   address: v.pipe(v.string(), v.maxLength(64)),
 });
 const Fleet = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,31}$/));
@@ -61,7 +68,7 @@ export const Answered = v.object({
 
 const Request = v.strictObject({
   fleet: Fleet,
-  // While a deployment is under way, a controller that knows no sides asks about the only one there is.
+  // During a deployment, an older controller that does not know blue/green groups asks about the only group there is.
   side: v.optional(v.picklist(['blue', 'green']), 'blue'),
   nodes: v.pipe(v.array(Node), v.maxLength(SLICE_NODES_MAX)),
   balancerAddresses: BalancerAddresses,
@@ -111,7 +118,7 @@ const Unserved = v.object({
   names: v.pipe(v.array(Words), v.maxLength(MEMBERS_MAX)),
 });
 
-/** Of a round, beside what was seen of the nodes. */
+/** The fields of a reply other than the per-member results. */
 export const Rest = {
   sighted: v.boolean(),
   crossings: v.pipe(v.array(CrossingSchema), v.maxLength(CROSSINGS_MAX)),
@@ -134,7 +141,10 @@ const PreviewSchema = v.object({
   status: v.exactOptional(Count),
 });
 
-/** How a prober begins when it does not understand a request: an older one does not know what a newer controller asks. */
+/**
+ * The prefix of a prober's error for a request that it does not understand, as when an older prober gets a newer
+ * controller's request.
+ */
 export const REFUSED = 'it refused the request';
 
 /** The token is absent while there is no verification rule, and for the rule of an older version. */
@@ -142,7 +152,7 @@ export interface TokenRequest extends PreviewRequest {
   readonly token?: string;
 }
 
-/** What a prober is asked: how nodes look, or how the side in preview answers through the load balancer. */
+/** A request to a prober: either probe members, or verify the new group through the load balancer. */
 export type ProberQuestion = ProbeRequest | { readonly preview: TokenRequest };
 
 export const readRequest = (value: unknown): Fallible<ProberQuestion> =>
@@ -153,7 +163,7 @@ export const readReply = (value: unknown): Fallible<ProbeReply> => read(Reply, v
 /** Decided before the check, so that a reported problem is about the right kind of request. */
 const isPreview = (value: unknown): boolean => typeof value === 'object' && value !== null && 'preview' in value;
 
-/** The first problem, by the path to it; never the offending value. */
+/** Reports the first problem by its path, and never includes the offending value. */
 export const read = <T>(schema: v.GenericSchema<unknown, T>, value: unknown): Fallible<T> => {
   const result = v.safeParse(schema, value, { abortEarly: true });
   if (result.success) return { ok: true, value: result.output };

@@ -1,21 +1,22 @@
 /**
- * The canary of 2.x: reads of a map through REST, at the member itself. The key's owner is not known, so one hanging read does not name
- * the sick member: it may be any owner. What can be told, measured on 2.6.10 (ADR 0004):
+ * The canary of 2.x: map reads through the member's own REST API. The key's owner is unknown, so one hanging read does
+ * not identify the unhealthy member, which may be any owner. The design follows from measurements on 2.6.10 (ADR 0004):
  *
- * - Through a member whose one working thread is stuck *every* read hangs; through the others only those of
- *   its own keys. So a member is named when two reads hang there that another member has answered since.
- * - Once 16 reads hang in a member, it answers no REST call any more, its member list included. So where a read hangs, the next keys are
- *   ones that another member has answered since: a healthy member answers them at once. After three hanging reads no other keys are
- *   sent, and the stuck member gets five at most.
- * - Each member is asked for a different key, so that healthy members do not use up their three reads on the same keys of the stuck one.
- *   With equal keys for three members, in one case of nine none was left to answer two.
- * - Each hanging read delays every 16th call, which waits behind it in one of 16 queues. Measured with a host that was gone: one hanging
- *   read of each observer made both late at the same time, every 16 calls, on healthy members. So while any member does not answer at
- *   all, no canary is sent: its keys would hang everywhere, and it is named without them. Where a read hangs already, a call is
- *   sent several times, into different queues.
+ * - Through a member whose only worker thread is stuck, *every* read hangs. Through other members, only reads of the
+ * stuck member's keys hang. A member is therefore reported when two reads hang on it whose keys another member has
+ * since answered.
+ * - Once 16 reads hang on a member, it answers no REST request, not even for its member list. After a read hangs, the
+ * next keys are therefore ones that another member has since answered, which a healthy member answers at once. After
+ * three hanging reads only such keys are sent, and the stuck member gets five at most.
+ * - Each member is sent a different key, so that healthy members do not use up their three reads on the same keys of
+ * the stuck member. With equal keys for three members, in one case of nine no member was left to answer two.
+ * - Each hanging read delays every 16th request, which waits behind it in one of 16 queues. Measured with a host that
+ * was gone: one hanging read per prober delayed both probers at the same time, every 16 requests, on healthy members.
+ * No canary is therefore sent while any member is completely unresponsive: its keys would hang everywhere, and it is
+ * detected without them. If a read already hangs, a request is sent several times, into different queues.
  *
- * Of two members, the healthy one may have three reads hanging before it has answered two, and then rests. A cut link to the owners of
- * all keys looks like a stuck member.
+ * With two members, the healthy one may have three reads hanging before it has answered two, and then gets no more
+ * reads. A broken link to the owners of all keys looks like a stuck member.
  */
 import { connect } from 'node:net';
 import type { InstanceRef } from '../core/model/observed/identity.ts';
@@ -26,19 +27,25 @@ import { startStopwatch } from './client/stopwatch.ts';
 import type { Canary } from './evaluate/responses.ts';
 import { within } from './within.ts';
 
-/** Spread over the partitions by their hashes; a canary names its key by its number, as others name a partition. */
+/**
+ * The keys' hashes spread them over the partitions. This canary reports the key's number where others report a
+ * partition.
+ */
 const KEYS = 16;
-/** Keys between two members' in one round; without a divisor in common, so that 16 members are asked for 16 keys. */
+/**
+ * The offset between two members' keys in one round. It is coprime with `KEYS`, so that 16 members get 16 different
+ * keys.
+ */
 const STRIDE = 5;
-/** Reads left hanging before only what others have answered is asked, and after that. */
+/** The limits on hanging reads: `before` for any key, `after` for keys that other members have answered. */
 const HANGING_MAX = { before: 3, after: 5 };
-/** Reads that hang although another member has answered them since. */
+/** A member is reported once this many reads hang on it although another member has since answered their keys. */
 const NAMED_BY = 2;
 /** A late reply may be another owner's fault, whereas a slow member delays every read: so its fastest reply is taken from this many. */
 const RECENT_REPLIES = 8;
-/** How long a member counts as silent after it was seen to be: rounds are 2.5 s apart at most. */
+/** How long a member counts as unresponsive after a timeout. Rounds are at most 2.5 s apart. */
 const SILENCE_MS = 5_000;
-/** Members that are gone leave their reads behind. */
+/** The reads of members that are gone are dropped after this long. */
 const FORGET_MS = 600_000;
 
 interface Hanging {
@@ -48,9 +55,9 @@ interface Hanging {
 }
 
 interface Asked {
-  /** In the order in which they were asked. */
+  /** In the order in which the reads were sent. */
   readonly hanging: Set<Hanging>;
-  /** When it answered which key last. */
+  /** By key, when the member last answered it. */
   readonly answered: Map<number, number>;
   /** The last answer that was not reported yet. */
   heard: { readonly key: number; readonly tookMs: number } | null;
@@ -69,7 +76,7 @@ export type AskRestCanary = (
 export interface RestCanary {
   /** Never rejects, and takes no longer than the deadline. */
   readonly ask: AskRestCanary;
-  /** Reads of ours hang there, and hold up some of what else it is asked. */
+  /** Canary reads hang on the member, and delay some other requests to it. */
   readonly isClogged: (target: InstanceRef) => boolean;
 }
 
@@ -97,7 +104,10 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
       .toSorted(([, a], [, b]) => b - a);
     return [...new Set(answers.map(([key]) => key))];
   };
-  /** A key that may prove something here; else one that no other member is asked for in this round; else an answered one. */
+  /**
+   * Prefers a key that can prove a stall on this member, then a key that no other member gets in this round, then an
+   * answered key.
+   */
   const choose = (member: Asked, { turn, isLast }: Parameters<AskRestCanary>[1]): number | null => {
     const here = keysOf(member);
     if (here.size >= HANGING_MAX.after + (isLast ? 1 : 0)) return null;
@@ -176,10 +186,13 @@ const firstOf = ({ hanging }: Asked): Hanging | undefined => hanging.values().ne
 
 const keysOf = ({ hanging }: Asked): ReadonlySet<number> => new Set([...hanging].map(({ key }) => key));
 
-/** Any byte is an answer. `false` when the connection ended without one; as long as neither, it hangs. */
+/**
+ * Any byte counts as a response. Returns `false` if the connection ends without one, and stays pending until either
+ * happens.
+ */
 const readOnce = async ({ address, port }: Endpoint, path: string): Promise<boolean> => {
   const socket = connect({ host: address, port });
-  // What hangs must not keep a process alive.
+  // A hanging read must not keep the process alive.
   socket.unref();
   const { promise, resolve } = Promise.withResolvers<boolean>();
   socket.once('data', () => resolve(true));

@@ -1,19 +1,23 @@
 /**
- * Which members have their REST API off. Each call of it leaves a warning in the member's log, so such a member is asked by REST again
- * only now and then. It is known of a process by its uuid; the next one may have it on.
+ * Remembers which members have their REST API off. Each REST request adds a warning to such a member's log, so REST is
+ * retried only occasionally. The record applies to one process, identified by its UUID, because the next process may
+ * have REST on.
  */
 import type { HealthAnswers } from './member.ts';
 
 export interface RestOff {
-  /** What the REST API said last, if it need not be asked again as long as the same process answers. */
+  /** Returns the last REST response if it can be reused while the same process responds. */
   readonly of: (member: string) => { readonly uuid: string; readonly told: HealthAnswers } | null;
-  /** After each call. @param uuid of the process, where a client knows it */
+  /**
+   * Call after each REST probe.
+   * @param uuid the process's UUID, if the client probe returned it
+   */
   readonly note: (member: string, told: HealthAnswers, uuid: string | null) => void;
 }
 
 interface Known {
   readonly uuid: string | null;
-  /** Calls in a row without an answer: one may have been cut off on its way. */
+  /** Consecutive requests without a response. A single one may have been lost in the network. */
   readonly unanswered: number;
   readonly hasAnswered: boolean;
   readonly askedAtMs: number;
@@ -22,7 +26,7 @@ interface Known {
 
 const SURE = 2;
 const ASK_AGAIN_MS = 600_000;
-/** Far more than one process looks at. */
+/** Far more members than one prober process probes. */
 const MEMBERS_MAX = 2_000;
 
 export const createRestOff = (nowMs: () => number): RestOff => {

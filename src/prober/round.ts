@@ -1,4 +1,4 @@
-/** One round: every node of a request at once, and the observer's test of itself. */
+/** One round: probes all members of a request concurrently, and runs the prober's connectivity self-test. */
 
 import { isIPv4 } from 'node:net';
 import { monitorEventLoopDelay } from 'node:perf_hooks';
@@ -18,21 +18,25 @@ import { balancersOf, networksOf } from './networks.ts';
 import { type NodeExtras, sightOf } from './probe-instance.ts';
 import type { ProbeReply } from './protocol.ts';
 
-/** Less than a network round trip with one retransmitted SYN makes no sense; the longest deadline is that of a recheck. */
+/** The minimum allows for a network round trip with one retransmitted SYN. The maximum is the deadline of a recheck. */
 const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
 /**
- * Nodes at the same time. One that waits for its turn behind others makes the round longer than its deadline when it hangs. Each has at most four
- * sockets open, and up to 400 lines are kept for canaries: a function with its 1,024 file descriptors is asked for 50 nodes, and
- * elsewhere Node.js takes as many descriptors as the host allows at all, which is 4,096 and more.
+ * How many members are probed concurrently. A member that has to queue and then hangs makes the round exceed its
+ * deadline. Each member uses at most four sockets, and up to 400 connections are pooled for canaries. A Lambda
+ * function, with 1,024 file descriptors, gets 50 members per request. Elsewhere Node.js takes the host's hard limit,
+ * which is 4,096 or more.
  */
 const NODES_AT_ONCE = 250;
-/** Then what has come in is read, so that a busy process does not take its own delay for silence. */
+/**
+ * After starting this many probes the prober reads its sockets, so that a busy process does not mistake its own delay
+ * for a timeout.
+ */
 const NODES_BEGUN_AT_ONCE = 25;
 
 /**
- * Networks, ports and paths are the fleet's, never the caller's. Never rejects.
+ * Networks, ports and paths come from the fleet, never from the caller. Never rejects.
  *
- * @param signal ends the round early; its reply is then of no use.
+ * @param signal ends the round early, which makes its reply unusable.
  */
 export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: AbortSignal): Promise<ProbeReply> => {
   const mayReach = networksOf(fleet);
@@ -71,7 +75,7 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
   const sights = withShutPorts({ ...fleet, nodes, known: request.known }, seen);
   noteListedPorts(sights);
   const answered = Object.values(sights).some((sight) => hasAnswered(fleet, sight));
-  // An unreachable balancer must not slow down a round in which nodes answer.
+  // An unreachable load balancer must not slow down a round in which members respond.
   if (answered) selfTest.abort();
   const sighted = (await reached) || answered;
   stall.disable();
@@ -98,8 +102,9 @@ const allRefused = (fleet: Fleet, [first]: readonly InstanceRef[]): ProbeReply =
 });
 
 /**
- * A port that refuses has the next ones tried at once. One that accepts and gives no good answer may be a sick member's, so only its peers'
- * word leads elsewhere, and that is known when the round is over.
+ * If a port refuses connections, the next ports are tried at once. A port that accepts but gives no valid response may
+ * belong to an unhealthy member, so another port is tried only if the peers list it, which is known once the round is
+ * over.
  */
 const listedPorts = new Map<InstanceId, number>();
 
@@ -110,7 +115,10 @@ const noteListedPorts = (sights: ResponsesByMember): void => {
   }
 };
 
-/** A round ends when the last node that hangs has had its deadline, so those that were silent the last time begin first. */
+/**
+ * A round lasts until the last hung member reaches its deadline, so members that timed out in the previous round are
+ * probed first.
+ */
 const silentBefore = new WeakMap<Fleet, ReadonlySet<InstanceId>>();
 
 const silentFirst = (fleet: Fleet, nodes: readonly InstanceRef[]): readonly InstanceRef[] => {
@@ -119,7 +127,10 @@ const silentFirst = (fleet: Fleet, nodes: readonly InstanceRef[]): readonly Inst
   return [...nodes.filter(wasSilent), ...nodes.filter((node) => !wasSilent(node))];
 };
 
-/** Workers share one list, so that hanging nodes hold up their own places only. The sights keep the order of the nodes. */
+/**
+ * Workers share one queue, so that a hung member blocks only its own worker. The responses keep the order of the
+ * members.
+ */
 const sightsOf = async (
   fleet: Fleet,
   nodes: readonly InstanceRef[],
@@ -149,7 +160,7 @@ const sightsOf = async (
   return Object.fromEntries(inOrder);
 };
 
-/** In the order in which they were asked for. Both ends have to be the fleet's. */
+/** Results are in request order. Both members of a pair must be inside the fleet's networks. */
 const crossingsOf = async (
   witnesses: Witnesses,
   questions: ExtraProbes,
@@ -187,7 +198,7 @@ const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promis
   );
 };
 
-/** A wrong answer, a refusal included, proves the way to the host. */
+/** Any response, even a wrong one or a refusal, proves that the host is reachable. */
 const hasAnswered = (fleet: Fleet, { tcp, health, application }: ProbeResponses): boolean =>
   [tcp, health, ...(fleet.application === null ? [] : [application])].some(({ answer }) => answer !== 'silent');
 

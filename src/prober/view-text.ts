@@ -1,8 +1,8 @@
 /**
- * `GET /hazelcast/rest/cluster` before 4.0: plain text, one line a member, in the order in which they joined.
+ * Parses `GET /hazelcast/rest/cluster` before 4.0: plain text with one line per member, in join order.
  *
- * 2.6: `Cluster [2] {` and `Member [10.0.0.1]:5701 this`; 3.12: `Members {size:2, ver:2} [` and
- * `Member [10.0.0.1]:5701 - 5a0b... this`; between them `Members [2] {`.
+ * 2.6: `Cluster [2] {` and `Member [10.0.0.1]:5701 this`; 3.12: `Members {size:2, ver:2} [` and `Member [10.0.0.1]:5701
+ * - 5a0b... this`; versions in between: `Members [2] {`.
  */
 import { isIPv4 } from 'node:net';
 import type { ViewMember } from '../core/model/observed/probes.ts';
@@ -14,7 +14,7 @@ import { readNames, withoutRepeats, withPorts } from './view.ts';
 export interface TextView extends View {
   /** Whether the member lists itself, as one that has joined does. */
   readonly hasSelf: boolean;
-  /** Only where members go by other addresses than those that EC2 gives, and tell uuids (3.x). */
+  /** Present only if members are listed under other addresses than EC2 reports, and the list has UUIDs (3.x). */
   readonly names?: Names;
 }
 
@@ -22,7 +22,7 @@ const HEADING = /^\s{0,8}(?:Cluster|Members) (?:\[\d{1,6}\] \{|\{size:\d{1,6}, v
 const MEMBER =
   /^\tMember (\[([^\]\s]{1,253})\]:\d{1,5})(?: - ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}))?( this)?(?: lite)?\r?$/gm;
 
-/** @param asked where it came from */
+/** @param source the endpoint that returned the list */
 export const readTextView = (body: string, asked: Endpoint): Verdict<TextView> => {
   if (!HEADING.test(body)) return wrong('garbage', 'not the text of a member list');
   const listed = [...body.matchAll(MEMBER)].map(([, address = '', host = '', uuid = '', self]) => ({

@@ -1,6 +1,6 @@
 /**
- * The members that a member lists, in the words of `GET /hazelcast/rest/cluster` since 4.0. It is evidence about that
- * member and may be wrong, so only well-formed entries are kept, and never more than a cluster can have.
+ * Parses a member list in the format of `GET /hazelcast/rest/cluster` since 4.0. The list is evidence about the member
+ * that returned it and may be wrong, so only well-formed entries are kept, and never more than a cluster can have.
  */
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
@@ -11,20 +11,20 @@ import { wrong } from './failure.ts';
 
 const Cluster = v.object({ members: v.array(v.unknown()) });
 
-/** `[10.0.0.1]:5701`; a node is one address, so ports are told apart from the members (`withPorts`). */
+/** `[10.0.0.1]:5701`. A member is identified by its address alone, so ports are reported separately (`withPorts`). */
 const Member = v.object({
   address: v.pipe(v.string(), v.regex(/^\[[0-9.]{7,15}\]:[0-9]{1,5}$/)),
   uuid: v.pipe(v.string(), v.uuid(), v.toLowerCase()),
 });
 
-/** @param told the parsed body, or the same of another way */
+/** @param memberList the parsed REST body, or the same structure from another probe */
 export const readView = (told: unknown): Verdict<View> => {
   const cluster = v.safeParse(Cluster, told, { abortEarly: true });
   if (!cluster.success) return wrong('garbage', 'not a member list');
   const listed = cluster.output.members;
   if (listed.length > MEMBERS_MAX) return wrong('tooLarge', `more than ${MEMBERS_MAX} members`);
   const members = withoutRepeats(listed.flatMap(readMember));
-  // A member that has not joined yet may list none. A list of malformed entries only is no list.
+  // A member that has not joined yet may return an empty list. A list with only malformed entries is invalid.
   return listed.length > 0 && members.length === 0
     ? wrong('garbage', 'lists no member with an IPv4 address and a uuid')
     : { answer: 'ok', value: { members } };
@@ -37,8 +37,9 @@ const Named = v.object({
 });
 
 /**
- * The names in a list whose addresses are not those that EC2 gives: with `public-address`, behind Docker's, or on a second
- * interface. @param asked where it came from. @returns `null` when addresses will do, or names cannot
+ * Reads the UUIDs from a list whose addresses differ from those that EC2 reports: with `public-address`, behind Docker,
+ * or on a second interface. The endpoint is the one that returned the list.
+ * @returns `null` if addresses are sufficient, or the UUIDs are unusable
  */
 export const readNames = (told: unknown, { address: own, port }: Endpoint): Names | null => {
   const cluster = v.safeParse(Cluster, told, { abortEarly: true });
@@ -85,15 +86,15 @@ const Places = v.object({
 });
 
 /**
- * Members on another port than the one that lists them: Hazelcast takes the next free port where its own is held.
- * Counted from the port that was called, for members may know each other by another one.
+ * Returns the members on another port than the listing member. Hazelcast takes the next free port if its own is in use.
+ * Ports are relative to the probed port, because members may know each other by a different one.
  */
 const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => {
   const places = v.safeParse(Places, told, { abortEarly: true });
   const listed = places.success ? places.output.members : [];
   const own = listed.find(({ localMember }) => localMember)?.address.port;
   if (own === undefined || listed.every(({ address }) => address.port === own)) return [];
-  // Of two members on one host that on the usual port is asked.
+  // If a host has two members, the one on the configured port is probed.
   const usual = new Set(listed.flatMap(({ address }) => (address.port === own ? address.host : [])));
   return listed.flatMap(({ address: { host, port }, uuid }) => {
     const there = called + port - own;
@@ -101,7 +102,10 @@ const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => 
   });
 };
 
-/** Adds the ports of members that have moved. @param told what the view was read from */
+/**
+ * Adds the ports of members that use another port.
+ * @param memberList the list that the view was read from
+ */
 export const withPorts = <T extends View>(view: Verdict<T>, told: unknown, called: number): Verdict<T> => {
   if (view.answer !== 'ok') return view;
   const ports = movedIn(told, called).flatMap(({ host, port }) => (isIPv4(host) ? [[host, port] as const] : []));
@@ -115,7 +119,7 @@ const readMember = (entry: unknown): readonly ViewMember[] => {
   return isIPv4(address) ? [{ address, uuid: member.output.uuid }] : [];
 };
 
-/** A node is one address; the first member that is listed there keeps its place in the join order. */
+/** Keeps one entry per address. The first member listed at an address keeps its position in the join order. */
 export const withoutRepeats = (members: readonly ViewMember[]): readonly ViewMember[] => {
   const seen = new Map<string, ViewMember>();
   for (const member of members) {

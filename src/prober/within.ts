@@ -1,4 +1,4 @@
-/** What `promise` resolves with, or `late`. @param ms from now. */
+/** Returns the value of `promise`, or `late` if it has not settled within `ms`. */
 export const within = async <T>(promise: Promise<T>, ms: number): Promise<T | 'late'> => {
   const late = Promise.withResolvers<'late'>();
   // A busy process runs late timers before it reads what has arrived.

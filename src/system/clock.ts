@@ -8,7 +8,7 @@ export const systemClock: Clock = {
     try {
       await wait(Math.max(0, ms), undefined, signal === undefined ? {} : { signal });
     } catch {
-      // An aborted sleep is a finished one.
+      // An aborted sleep resolves normally.
     }
   },
 };

@@ -9,7 +9,7 @@ import { incidentIn } from '../controller/incident-text.ts';
 import type { Row, StateStore, StateWrite, Successor } from '../controller/ports.ts';
 import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../controller/state-row.ts';
 
-/** Waiting for another process's write, which takes about a millisecond. It blocks this process. */
+/** How long to wait for another process's write, which takes about a millisecond. The wait blocks this process. */
 const BUSY_TIMEOUT_MS = 1_000;
 
 const CREATE = `CREATE TABLE IF NOT EXISTS fleets (
@@ -52,7 +52,10 @@ const SET_ORDERS = `INSERT INTO fleets (fleet, version, orders) VALUES (:fleet, 
   ON CONFLICT (fleet) DO UPDATE SET version = version + 1, orders = excluded.orders
   WHERE version = :expectedVersion`;
 
-/** Beside the table that earlier versions know; made at its first use, because most files are opened for the other one. */
+/**
+ * A separate table from the one that earlier versions know. Created on first use, because most callers need only
+ * `fleets`.
+ */
 const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS history (
   fleet TEXT NOT NULL,
   sinceMs INTEGER NOT NULL,
@@ -85,7 +88,7 @@ const READ_NOTE = 'SELECT text FROM notes WHERE fleet = :fleet AND topic = :topi
 const ORDER_TRIES = 5;
 
 export interface FileStore extends StateStore {
-  /** All that have a row, by name. @throws StoreUnavailable */
+  /** Names of all fleets that have a row, sorted. @throws StoreUnavailable */
   fleets(): Promise<readonly string[]>;
   close(): void;
 }
@@ -167,7 +170,10 @@ const valuesOf = (write: StateWrite): Values => ({
   leaseUntilMs: write.lease?.untilMs ?? null,
 });
 
-/** Opened at first use and again after a failure, so that a full disk or a missing mount is an outage and not the end. */
+/**
+ * Opens the file on first use and again after a failure, so that a full disk or missing mount is only a temporary
+ * outage.
+ */
 const opener = (path: string) => {
   let open: DatabaseSync | null = null;
   return {

@@ -1,4 +1,4 @@
-/** A member of an incident in words, for `history` and reports. */
+/** Describes a member affected by an incident, for `history` and reports. */
 import type { Affected } from '../core/model/stored/history.ts';
 
 /** A member that is killed or restarted within its tolerance is still `Healthy` to the controller. */

@@ -1,4 +1,4 @@
-/** Impact and data loss in words that messages, `status` and `history` share. */
+/** Descriptions of impact and data loss, shared by notifications, `status` and `history`. */
 
 import { type ImpactKind, isOutage } from '../core/alerting/impact.ts';
 import { GAP_MS } from '../core/alerting/outage.ts';
@@ -29,7 +29,7 @@ export const lossHeadline = ({ extent }: DataLoss): string => {
 
 export const describeLoss = (loss: DataLoss): string => `${lossHeadline(loss)}: ${loss.detail}`;
 
-/** "No loss" is said only when it is known. */
+/** "No loss" is reported only when it is known. */
 export const describeData = ({ loss, data }: Pick<Incident, 'loss' | 'data'>): string => {
   if (loss !== undefined) return describeLoss(loss);
   if (data === 'kept') return 'no session loss expected';
@@ -66,7 +66,7 @@ export const describeUnserved = (summary: Summary | undefined): string | null =>
   return cause === undefined ? null : (words[cause] ?? 'the cluster cannot serve all of its data');
 };
 
-/** Orderly departures whose handover cannot be read; `null`: there are none. */
+/** Describes graceful departures whose handover cannot be verified. `null`: there are none. */
 export const describeDepartures = (summary: Summary | undefined): string | null => {
   const gone = (summary?.holders ?? []).filter(({ goneAtMs }) => goneAtMs !== undefined);
   return gone.length < 2 ? null : `not checked: ${gone.length} members have left, and backups are not confirmed since`;

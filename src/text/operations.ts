@@ -1,4 +1,4 @@
-/** Describes an operation in the same words for `status`, `plan`, `explain`, messages and the log. */
+/** Describes an operation with the same text for `status`, `plan`, `explain`, notifications and the log. */
 
 import type { Handover, RefreshHold } from '../core/model/stored/departures.ts';
 import type { Eviction, GracefulReplacement } from '../core/model/stored/eviction.ts';
@@ -114,7 +114,7 @@ const handoverProgress = (handover: Handover): string => {
   return `: ${turn.stop === undefined ? 'draining' : 'stopping'} ${turn.instanceId} first`;
 };
 
-/** The two ways out of a halted refresh. Quorate takes neither by itself. */
+/** The two commands that resolve a halted refresh. Quorate runs neither automatically. */
 export const refreshCommands = ({ group, region }: RefreshHold): readonly [string, string] => {
   const where = `--auto-scaling-group-name ${shellWord(group)} --region ${region}`;
   return [

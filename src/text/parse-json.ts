@@ -1,4 +1,4 @@
-/** @returns `undefined`, which no JSON text means, for what is not JSON. */
+/** @returns `undefined` for invalid JSON. No valid JSON text parses to that value. */
 export const parseJson = (text: string): unknown => {
   try {
     return JSON.parse(text) as unknown;

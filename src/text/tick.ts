@@ -1,4 +1,4 @@
-/** A tick in words: the same facts for the log, the event, the terminal and the person on call. */
+/** Describes a tick with the same facts for the log, the event, the terminal and the on-call engineer. */
 
 import { mainBlock } from '../core/alerting/alerts.ts';
 import { impactOf, outsidersOf } from '../core/alerting/impact.ts';
@@ -30,7 +30,7 @@ import { seconds } from '../core/seconds.ts';
 import { describeDepartures, describeOutage, describeUnserved, IMPACT_WORDS } from './impact.ts';
 import { describeOperation, FAILOVER_PHASES, failoverActivity } from './operations.ts';
 
-/** @param word the courier's last report, if it is known, and the time */
+/** The last parameter holds the latest session replication report, if known, and the current time. */
 export const describeFailover = (
   failover: Failover,
   sides: State['sides'],
@@ -48,7 +48,7 @@ export const describeFailover = (
 const MUTE_MS = 30_000;
 const CARRYING: readonly FailoverPhase[] = ['copy', 'level', 'restore'];
 
-/** Of a courier that was asked for and has never said a word: it reports by the table. */
+/** Describes session replication that was started but has never reported. It reports through the DynamoDB table. */
 const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: number): string => {
   const forMs = nowMs - phaseSinceMs;
   return courier?.beat === -1 && CARRYING.includes(phase) && forMs >= MUTE_MS
@@ -56,7 +56,7 @@ const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: numb
     : '';
 };
 
-/** How far the other side has come. */
+/** The progress of the target group. */
 const countOf = ({ path, phase, size }: Failover, side: GroupState): string => {
   if (path === 'rebuild' || side.lastTickMs === 0) return '';
   if (phase === 'launch') return `, ${Object.keys(side.nodes).length} of ${size} launched`;
@@ -76,13 +76,13 @@ export interface TickFacts {
   readonly nodes: readonly Diagnosis[];
   readonly symptoms: readonly InstanceId[];
   readonly state: State;
-  /** The courier's last report. */
+  /** The latest session replication report. */
   readonly carried: ReplicationReport | null;
   readonly plan: Plan;
   readonly outcome: PlanOutcome | null;
 }
 
-/** One plain sentence: the cluster, the members that misbehave, and what is done or why not. */
+/** One sentence: the cluster, the unhealthy members, and the action taken or the reason for none. */
 export const describeTick = (facts: TickFacts): string => {
   const { cluster, nodes, symptoms, nowMs } = facts;
   const sick = nodes
@@ -111,7 +111,7 @@ const mainBlockWords = ({ plan, state, nowMs }: TickFacts): string | undefined =
   return block && `blocked by ${describeHold(block, nowMs)}`;
 };
 
-/** A member outside the group may be the one that hangs, and no prober looks at it. */
+/** A member outside the group may be the one that hangs, and it is not probed. */
 export const outsiderWords = (state: State): readonly string[] => {
   const outsiders = outsidersOf(activeGroupState(state));
   return outsiders.length === 0
@@ -131,7 +131,10 @@ const describeNode = ({ instanceId, address, condition, suspicion, because }: Di
   return `${who} ${suspicion.cause} for ${seconds(forMs)}, ${seconds(left)} of its tolerance left`;
 };
 
-/** Of a member that is within its tolerance, beside the condition that it keeps until then. `null`: no tolerance runs. */
+/**
+ * Describes the suspicion about a member that keeps its condition until its tolerance ends. `null`: no tolerance is
+ * running.
+ */
 export const describeSuspicion = (node: Pick<Diagnosis, 'suspicion' | 'condition'>, nowMs: number): string | null => {
   const suspicion = toleratedSuspicion(node, nowMs);
   return suspicion === null ? null : describeTolerance(suspicion, nowMs);
@@ -146,7 +149,7 @@ const describePlan = (facts: TickFacts): string => {
   const { plan, outcome, nowMs } = facts;
   const { failover } = facts.state;
   const inFlight = inFlightOf(facts.state);
-  // An eviction that a failover took over waits for its end.
+  // An eviction that a failover took over waits for the failover to end.
   const isLeft = failover !== null && inFlight?.confirmedAtMs === null;
   switch (plan.kind) {
     case 'watch':
@@ -182,7 +185,7 @@ export const describeAside = (
   return `${place}${left} (${SERVICE_WORDS[service ?? ''] ?? UNTOLD})`;
 };
 
-/** By the words of infra/host/ask-host.sh. */
+/** The keys are the values that infra/host/ask-host.sh prints. */
 const SERVICE_WORDS: Readonly<Record<string, string>> = {
   running: 'its service is running',
   starting: 'its service is starting',
@@ -217,7 +220,7 @@ const describeAct = ({ kind, outcome, detail }: ActionOutcome): string =>
 
 const verbs = (plan: Extract<Plan, { kind: 'act' }>): string => plan.acts.map(({ kind }) => kind).join(' and ');
 
-/** How the vault stands, for people; `null`: nothing of one is known. */
+/** Describes the status of the session snapshots. `null`: nothing is known about them. */
 export const describeVault = (vault: SnapshotState | null, nowMs: number): string | null => {
   if (vault === null) return null;
   const ageMs = latestSnapshotAgeMs(vault, nowMs);
@@ -226,7 +229,7 @@ export const describeVault = (vault: SnapshotState | null, nowMs: number): strin
   return error === null ? age : `${age}; the last attempt: ${error}`;
 };
 
-/** What holds several nodes in the same way is told once. */
+/** Identical blocks on several members are listed once. */
 export const heldWords = (holds: readonly SafetyBlock[], nowMs: number): readonly string[] => [
   ...new Set(holds.map((hold) => describeHold(hold, nowMs))),
 ];
@@ -235,7 +238,7 @@ type Block = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
   readonly override?: { readonly name: string; readonly cause: string };
 };
 
-/** The command comes last, to be copied. */
+/** The override command comes last, so that it is easy to copy. */
 export const describeHold = (block: Block, nowMs: number): string => {
   const { override, instanceId } = block;
   const command = override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;

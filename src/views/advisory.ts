@@ -1,4 +1,4 @@
-/** What a paged person wants to know first: what Quorate does, or what keeps it from acting, and what is left to do by hand. */
+/** What an on-call engineer needs first: what Quorate is doing or what blocks it, and which manual action remains. */
 
 import { mainBlock, protectsData } from '../core/alerting/alerts.ts';
 import { confirmedImpacts, impactOf, isOutage } from '../core/alerting/impact.ts';
@@ -22,21 +22,21 @@ import { outsiderWords } from '../text/tick.ts';
 import { isStale, type Status } from './status.ts';
 
 export interface Advisory {
-  /** What Quorate does, waits for, or is held by. A few words. */
+  /** A short phrase: what Quorate is doing, waiting for, or blocked by. */
   readonly now: string;
-  /** What a person can do; `null`: nothing. */
+  /** The command that an operator can run. `null`: no action is needed. */
   readonly you: Command | null;
 }
 
 export interface Command {
-  /** What follows the word `quorate`. */
+  /** The command line after `quorate`. */
   readonly command: string;
   readonly why: string;
 }
 
 type Known = Status & { readonly state: State };
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the CLI flags that select this fleet */
 export const adviceWords = ({ you }: Pick<Advisory, 'you'>, flags: string): string => {
   if (you === null) return 'nothing to do';
   const [name = '', ...more] = you.command.split(' ');
@@ -98,10 +98,10 @@ export const replaceSlow = (state: State): Command => {
   return isUseful && isAccepted(state, replace) ? replace : INVESTIGATE;
 };
 
-/** Even a few failing requests need a look after this long. A clean eviction is over by then. */
+/** Even a few failing requests need investigation after this long. A normal eviction has finished by then. */
 const UNHANDLED_MS = 16_000;
 
-/** Impact that Quorate is not handling, or has not mitigated in time, always leaves something to do. */
+/** An impact that Quorate is not handling, or has not mitigated in time, always requires operator action. */
 const unhandledOf = ({ state, nowMs }: Known, now: string): Advisory | null => {
   const impacts = state.summary?.impacts ?? [];
   const confirmed = confirmedImpacts(impacts, nowMs);
@@ -151,7 +151,7 @@ const failoverOf = ({ failover }: State): Advisory | null =>
       : { command: 'abort --reason "..."', why: 'only if you want to roll it back' },
   };
 
-/** Whatever is under way stands still as well. */
+/** A pause also suspends operations in progress. */
 const pausedOf = ({ pause }: Status): Advisory | null =>
   pause === null
     ? null
@@ -163,15 +163,15 @@ const pausedOf = ({ pause }: Status): Advisory | null =>
 const movingOf = (state: State): Advisory | null => {
   const { retirement, evictions, summary } = state;
   const { seats, nodes } = activeGroupState(state);
-  // An instance that only drains is no news while something else is held back.
+  // A draining instance is not reported while another action is blocked.
   const eviction = inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
   const { kept = [], holds = [] } = summary ?? {};
   if (holds.some(protectsData)) return null;
-  // One that is kept stands still.
+  // The eviction of a protected (`kept`) instance makes no progress.
   if (eviction != null && kept.every(({ instanceId }) => instanceId !== eviction.instanceId)) {
     const { instanceId, evictedAtMs } = eviction;
     if (evictedAtMs === null) return { now: `evicting ${instanceId}`, you: null };
-    // Auto Scaling lets it drain for minutes, when people have heard that all is well again.
+    // Auto Scaling drains the instance for minutes after the recovery notification has been sent.
     const isFilled = seats.every((seat) => nodes[seat.instanceId ?? '']?.condition === 'Healthy');
     const now = isFilled ? `has replaced ${instanceId}, which is shutting down` : `replacing ${instanceId}`;
     return { now, you: null };
@@ -220,7 +220,7 @@ const unseenOf = (state: State): Advisory | null => {
     : null;
 };
 
-/** Without a majority evictions do not help, and a failover does. */
+/** Without quorum, evictions do not help, but a failover does. */
 const lostOf = ({ state, nowMs }: Known): Advisory | null => {
   const { summary } = state;
   const { cluster } = activeGroupState(state);
@@ -235,7 +235,7 @@ const lostOf = ({ state, nowMs }: Known): Advisory | null => {
   if (summary?.mode === 'shadow') return inShadow(activeGroupState(state));
   const order = { command: 'failover --reason "..."', why: 'asks you first' };
   const isOurs = summary?.failover === 'act';
-  // Those about single members hold evictions.
+  // Blocks on individual members apply only to evictions.
   const leftMs = leftOf(
     summary?.holds.filter(({ instanceId }) => instanceId === null),
     nowMs,
@@ -300,7 +300,7 @@ const leftOfCure = ({ still }: State): Advisory | null =>
     ? { now: 'requests are failing; resumed Auto Scaling health checks', you: SEE_APPLICATION }
     : null;
 
-/** Until the last of them ends by itself; `null`: one does not, or there is none. */
+/** The time in ms until the last block expires. `null`: a block does not expire, or there are no blocks. */
 const leftOf = (holds: Summary['holds'] = [], nowMs: number): number | null => {
   const left = holds.map(({ untilMs }) => (untilMs ?? 0) - nowMs);
   return left.length > 0 && left.every((ms) => ms > 0) ? Math.max(...left) : null;

@@ -1,4 +1,4 @@
-/** Which rails would hold back an eviction of one node and its replacement, even if none is planned. */
+/** The safety rules that would block the eviction and replacement of a member, even if none is planned. */
 
 import { isDeepStrictEqual } from 'node:util';
 import * as v from 'valibot';
@@ -14,13 +14,13 @@ export const BlockJson = v.object({
   rail: v.string(),
   instanceId: v.nullable(v.string()),
   reason: v.string(),
-  /** When it ends by itself; `null`: when something changes. */
+  /** When the block expires. `null`: it lasts until something changes. */
   untilMs: v.nullable(v.number()),
   /** The command that overrides the rule, and the reason without it. */
   override: v.exactOptional(v.object({ name: v.string(), cause: v.string() })),
 });
 
-/** Of a node that is on its way out already: what holds its next step. */
+/** For a member that is already being removed, returns the blocks on its next step. */
 export const blocksAgainstMember = (
   { policy, before, observation, stepped }: FleetEvaluation,
   instanceId: InstanceId,

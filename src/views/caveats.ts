@@ -1,4 +1,4 @@
-/** What a single look cannot know. Said with every report that rests on one, instead of being left out. */
+/** The limitations of a single observation. Every report that is based on one lists them. */
 
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { isLive } from '../controller/lease.ts';
@@ -32,7 +32,7 @@ export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEv
   return [...caveats.filter((caveat) => caveat !== null), ...keptWords(stepped.state.summary, nowMs)];
 };
 
-/** Instances that are left alone, as far as that does not stand among what holds already. */
+/** Describes the protected instances that are not already listed among the blocks. */
 export const keptWords = (summary: Summary | undefined, nowMs: number): readonly string[] => {
   const { kept = [], holds = [] } = summary ?? {};
   return kept
@@ -40,7 +40,7 @@ export const keptWords = (summary: Summary | undefined, nowMs: number): readonly
     .map((block) => describeHold(block, nowMs));
 };
 
-/** Of the last tick, as far as its row tells. */
+/** Warns if the canary could not connect, according to the stored state of the last tick. */
 export const canaryCaveat = ({
   muteSinceMs,
   lastTickMs,
@@ -51,7 +51,7 @@ export const canaryCaveat = ({
     : `stuck members cannot be detected: for ${seconds(lastedMs)} the canary could not connect to any member; set member.cluster in the fleets file to the cluster name that the members have, or member.canary to off`;
 };
 
-/** Members of which nobody can foresee when their memory is full. */
+/** Lists the members whose memory exhaustion cannot be forecast. */
 export const memoryCaveats = ({ nodes }: Pick<GroupState, 'nodes'>, nowMs: number): readonly string[] => {
   const settled = Object.entries(nodes).filter(
     ([, { worksSinceMs }]) => worksSinceMs != null && nowMs - worksSinceMs >= TOLD_AFTER_MS,
@@ -85,7 +85,7 @@ const gapsIn = (
   return isRead ? ofHeap : ['classes', ...ofHeap];
 };
 
-/** Hosts are asked after five minutes (core/remediation/host-queries.ts), and may have to be asked again. */
+/** Hosts are queried after five minutes (core/remediation/host-queries.ts), and may need to be queried again. */
 const TOLD_AFTER_MS = 900_000;
 
 /** A canary that could not connect tries again within 30 s (prober/client/pool.ts). */

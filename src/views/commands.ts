@@ -1,4 +1,4 @@
-/** Orders by people, and their results. */
+/** Operator commands and their results. */
 
 import * as v from 'valibot';
 import type { Row } from '../controller/ports.ts';
@@ -14,12 +14,14 @@ import { list } from './list.ts';
 const OrderStory = v.object({
   id: v.string(),
   kind: v.string(),
-  /** `null`: it is about the whole fleet. */
+  /** `null`: the command applies to the whole fleet. */
   instanceId: v.nullable(v.string()),
   by: v.string(),
   /** `waiting`: not decided yet. */
   status: v.picklist(['waiting', 'accepted', 'refused', 'done']),
-  /** For people: why it was asked while it waits, then why not, or how it goes. */
+  /**
+   * Human-readable text: the operator's reason while the command waits, then the reason for refusal or the progress.
+   */
   detail: v.string(),
   atMs: v.number(),
 });
@@ -29,19 +31,19 @@ const Flight = v.object({
   fence: v.number(),
   instanceId: v.string(),
   startedAtMs: v.number(),
-  /** Gone from every core member's list. */
+  /** No member of the majority partition lists the victim any more. */
   isOut: v.boolean(),
   rungs: list(v.object({ rung: v.string(), outcome: v.string(), detail: v.string() })),
 });
 export type Flight = v.InferOutput<typeof Flight>;
 
-/** To the other side, or rebuilt in place. */
+/** A failover to the other group, or a rebuild in place. */
 const FailoverStory = v.object({
   fence: v.number(),
   orderId: v.nullable(v.string()),
   path: v.string(),
   phase: v.string(),
-  /** For people: what the phase waits for. */
+  /** A human-readable description of what the phase waits for. */
   words: v.string(),
   expected: v.string(),
   undoneFor: v.nullable(v.string()),
@@ -53,12 +55,12 @@ export const OrdersReport = v.object({
   fleet: v.string(),
   /** Oldest first. */
   orders: list(OrderStory),
-  /** The newest eviction; `evictions` has all that are not over. */
+  /** The newest eviction. `evictions` lists all unfinished evictions. */
   inFlight: v.nullable(Flight),
   evictions: v.optional(list(Flight), []),
-  /** Replaced in good order. */
+  /** The graceful replacement in progress. */
   retirement: v.nullable(v.object({ instanceId: v.string(), phase: v.string() })),
-  /** The restarts in progress, each with a sentence for people. */
+  /** The restarts in progress, each with a human-readable description. */
   restarts: v.optional(list(v.object({ instanceId: v.string(), words: v.string() })), []),
   failover: v.optional(v.nullable(FailoverStory), null),
   lastTickMs: v.nullable(v.number()),

@@ -1,4 +1,4 @@
-/** The answer to a command that is not placed. It comes from the code that decides real ones. */
+/** The result of a command that is not submitted, computed by the code that decides real commands. */
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import type { OperatorCommand } from '../core/model/observed/commands.ts';

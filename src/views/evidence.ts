@@ -1,4 +1,4 @@
-/** One observer's sight of a node in words: the same for `probe` and `explain`. */
+/** One prober's results for a member as text, shared by `probe` and `explain`. */
 import * as v from 'valibot';
 import { verdictOf } from '../core/diagnosis/round.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
@@ -7,16 +7,19 @@ import { list } from './list.ts';
 
 export const Evidence = v.object({
   observer: v.string(),
-  /** `unseen`: this node is not among what it saw, or cannot be read. `blind`: it saw nothing at all. */
+  /**
+   * `unseen`: the member is missing from the prober's results, or unreadable. `blind`: the prober has no results at
+   * all.
+   */
   says: v.picklist(['works', 'fails', 'unreached', 'unseen', 'blind']),
-  /** One clause for each thing that it asked, in the order of asking. */
+  /** One clause per probe, in the order sent. */
   answers: list(v.object({ probe: v.string(), answer: v.string() })),
 });
 export type Evidence = v.InferOutput<typeof Evidence>;
 
 /**
- * Of every observer, those that saw nothing included: silence of ours is no evidence against a node.
- * @param as of which process it is, where that makes a difference
+ * Covers every prober, including those without results: a prober's own failure is no evidence against a member.
+ * @param as which process the results are attributed to, where that matters
  */
 export const evidenceOf = (instanceId: InstanceId, rounds: readonly Round[], as?: 'ifNew'): readonly Evidence[] => {
   const { byObserver } = verdictOf(instanceId, rounds, as);

@@ -1,6 +1,6 @@
 /**
- * `explain`: why a node has its condition, and what happens next. It shows everything that the decision rests on: each observer's answers,
- * the tolerance of each streak, the members' lists, AWS's data, and every rail.
+ * `explain`: why a member has its condition, and what happens next. The report shows every input of the decision: each
+ * prober's results, the tolerance of each failure streak, the member lists, AWS's data, and every safety rule.
  */
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
@@ -29,11 +29,11 @@ const Streak = v.object({
   observer: v.string(),
   evidence: v.string(),
   sinceMs: v.number(),
-  /** Until this observer's tolerance is over; 0 when it is. */
+  /** The time until this prober's tolerance ends; 0 once it has ended. */
   leftMs: v.number(),
-  /** It got through to the host at least once. */
+  /** The prober reached the host at least once. */
   reached: v.boolean(),
-  /** Since when it has had nothing to complain of. */
+  /** Since when the prober has seen no failure. */
   quietSinceMs: v.nullable(v.number()),
 });
 
@@ -43,18 +43,18 @@ const Node = v.object({
   condition: v.string(),
   meaning: v.string(),
   because: v.string(),
-  /** While its tolerance runs: what it is suspected of, and for how long. */
+  /** While the member's tolerance runs: the suspected fault, and its duration. */
   suspected: v.optional(v.string()),
   sinceMs: v.nullable(v.number()),
   evidence: list(Evidence),
   streaks: list(Streak),
-  /** Addresses in its own list of members, the oldest first; `null`: none that counts. */
+  /** The addresses in the member's own member list, oldest first. `null`: there is no valid list. */
   lists: v.nullable(list(v.string())),
   listedBy: list(v.string()),
   aws: list(v.string()),
-  /** Rails that would hold an eviction of it now. */
+  /** The safety rules that would block the member's eviction now. */
   holds: list(BlockJson),
-  /** What its eviction would lose. Absent: the deployed functions are of an earlier version. */
+  /** The expected loss if the member is evicted. Absent: the deployed functions are of an earlier version. */
   expectedLoss: v.optional(v.string()),
   next: v.string(),
 });
@@ -70,7 +70,10 @@ export const ExplainReport = v.object({
 });
 export type ExplainReport = v.InferOutput<typeof ExplainReport>;
 
-/** @param instanceId `null`: all nodes. @returns `null` when the fleet has no such node */
+/**
+ * @param instanceId `null`: all members.
+ * @returns `null` if the fleet has no such member
+ */
 export const explain = (look: FleetEvaluation, instanceId: InstanceId | null): ExplainReport | null => {
   const { fleet, observation, stepped } = look;
   const { condition, because } = stepped.cluster;
@@ -121,7 +124,7 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
   };
 };
 
-/** Each observer's tolerance as if it were alone: the node is ripe when the last of them is over. */
+/** Computes each prober's tolerance separately. The member's tolerance ends with the last of them. */
 const streaksOf = (policy: Policy, memory: MemberState, nowMs: number): readonly v.InferOutput<typeof Streak>[] =>
   Object.entries(memory.streaks).flatMap(([observer, streak]) => {
     const { sinceMs, reached, quietSinceMs } = streak;
@@ -134,7 +137,7 @@ const streaksOf = (policy: Policy, memory: MemberState, nowMs: number): readonly
     return [{ observer, evidence, sinceMs, leftMs, reached, quietSinceMs }];
   });
 
-/** What AWS says of one instance, one clause each. */
+/** AWS's data about one instance, one clause per fact. */
 const awsWord = (instance: Instance, nowMs: number): readonly string[] => [
   `EC2 ${instance.ec2State}`,
   `Auto Scaling ${instance.lifecycle}`,

@@ -1,4 +1,7 @@
-/** `failover --dry-run`: what an order would do now, step by step, and what would be lost. One look, of which nothing is stored. */
+/**
+ * `failover --dry-run`: the steps that the command would take now, and the expected loss. The report is based on one
+ * observation, and nothing is stored.
+ */
 
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
@@ -27,22 +30,22 @@ export const FailoverReport = v.object({
   fleet: v.string(),
   atMs: v.number(),
   mode: v.picklist(['shadow', 'act']),
-  /** `fine`: an order would be taken. */
+  /** `fine`: the command would be accepted. */
   verdict: Verdict,
   cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
-  /** What would be ordered: of a cluster that works, or of one that is lost. */
+  /** The command: `failover` for a lost cluster, `move` (a switchover) for a healthy one. */
   kind: v.picklist(['failover', 'move']),
   path: v.picklist(['move', 'rebuild']),
   because: v.string(),
-  /** For people: what is expected to be lost. */
+  /** The expected loss, as human-readable text. */
   expected: v.string(),
-  /** How the vault stands, which is used when no member is left; `null`: the fleet has none. */
+  /** The status of the session snapshots, which are used when no member is left. `null`: the fleet has none. */
   vault: v.nullable(v.string()),
   /** The named maps, then the cluster's other maps; `null`: they were not listed. */
   maps: v.optional(v.nullable(list(MapSize)), null),
   steps: list(v.string()),
   notCarried: list(v.string()),
-  /** Why the standby cannot be had; empty when it can, or when there is none. */
+  /** Why the standby group cannot be used. Empty if it can, or if there is none. */
   against: list(BlockJson),
   answer: Answer,
   caveats: list(v.string()),
@@ -132,7 +135,7 @@ const withObstacle = (answer: FailoverReport['answer'], obstacle: string | null)
 const answerTo = (look: FleetEvaluation, kind: FailoverReport['kind']): Answer =>
   answerIn(stepWithCommand(look, { kind, instanceId: null }), 'the cluster could not be read');
 
-/** What happens in which order. */
+/** The steps of a failover to the standby group, in order. */
 const moveSteps = (
   { verifyBy, vault }: Policy,
   state: State,
@@ -168,7 +171,7 @@ const REBUILD_STEPS: readonly string[] = [
   'settle: Auto Scaling health checks resume',
 ];
 
-/** What is in memory and stays behind. */
+/** The in-memory data that is not replicated. */
 const notCarried = (path: Failover['path'], maps: readonly string[]): readonly string[] => {
   if (path === 'rebuild') return [];
   const others = 'queues, topics, locks, sets, lists, multimaps and counters';

@@ -20,7 +20,7 @@ type ManualStep = v.InferOutput<typeof ManualStep>;
 
 export const ManualPlan = v.object({
   summary: v.string(),
-  /** For one `bash -e`, in this order. Empty: the summary says what to do. */
+  /** The steps for a single `bash -e` script, in order. Empty: the summary explains what to do. */
   steps: list(ManualStep),
   /** The first step fails after this time, and hosts refuse the kill. */
   validUntilMs: v.number(),
@@ -30,9 +30,9 @@ export const ManualPlan = v.object({
 });
 export type ManualPlan = v.InferOutput<typeof ManualPlan>;
 
-/** Time to read and paste. No final check precedes a manual kill, so an older diagnosis must not be acted on. */
+/** Allows time to read and paste. No final check precedes a manual kill, so an older diagnosis must not be acted on. */
 const VALID_MS = 300_000;
-/** For the target groups and their health. */
+/** The deadline for reading the target groups and their health. */
 const DEADLINE_MS = 4_000;
 
 interface Decision {
@@ -72,9 +72,9 @@ export const manualPlanOf = async (look: FleetEvaluation, cli: CliWriter | undef
 };
 
 /**
- * Only two things are assumed away: shadow mode, and the approval of `failover: tell`, which the operator gives by running the
- * commands. Every other safety rule applies, a pause included. The lighter remedies are left out: each needs a second step at the right
- * moment, which nobody would take.
+ * Only two restrictions are ignored: shadow mode, and the approval for `failover: tell`, which the operator gives by
+ * running the commands. Every other safety rule applies, including a pause. The lighter remediations are omitted: each
+ * needs a second step at the right moment, which nobody would take.
  */
 const decide = (look: FleetEvaluation): Decision | null => {
   const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = look.policy;
@@ -113,7 +113,7 @@ const withSuspendedProcesses = (observation: Observation): Observation => {
   return { ...observation, inventory: { ok: true, value: { ...value, suspended } } };
 };
 
-/** A script stops at a kill that is not confirmed, so it has none for a host that cannot run commands. */
+/** The script stops at an unconfirmed kill, so it omits the kill for a host that cannot run commands. */
 const isFeasible = ({ nodes }: StepResult, act: Action): boolean =>
   act.kind !== 'kill' || nodes.find(isSame(act.target))?.hostSilent !== true;
 

@@ -1,4 +1,4 @@
-/** What a message says for each topic. message.ts lays it out. */
+/** The text of a notification for each topic. message.ts lays it out. */
 
 import type { TickReport } from '../controller/ports.ts';
 import { mainBlock } from '../core/alerting/alerts.ts';
@@ -29,7 +29,7 @@ export interface MessageText {
   readonly why: readonly string[];
   /** What users notice. While the probes show failing requests, their estimate is shown instead. */
   readonly users: string;
-  /** What users suffer besides. */
+  /** Any additional impact on users. */
   readonly besides?: string;
   readonly quorate: string;
   /** Absent: the advice that `status` gives. */
@@ -263,7 +263,7 @@ export const WORDS: Readonly<
     const evictions = evictionsOf(planned).filter(({ evictedAtMs }) => evictedAtMs === null);
     const ids = evictions.map(({ instanceId }) => instanceId);
     const ordered = planned.orders.filter(({ id }) => evictions.some(({ orderId }) => orderId === id));
-    // A person may order it of one that works.
+    // An operator may request the eviction of a healthy member.
     const areSick = told.nodes.some(({ instanceId, condition }) => condition !== 'Healthy' && ids.includes(instanceId));
     const who = areSick ? named(ids) : ids.join(', ');
     return {
@@ -364,7 +364,7 @@ export const WORDS: Readonly<
     quorate: 'will replace it gracefully before it runs out of memory',
   }),
   release: (told, { victims }) => {
-    // What all of them keep on the heap may as well be what users have put into the cluster.
+    // Heap growth on all members may also be data that users have stored in the cluster.
     const isHeap = told.nodes.some(({ shortage }) => shortage?.of === 'heap');
     return {
       title: isHeap ? 'members are running out of heap' : 'members are running out of memory since the last release',
@@ -428,7 +428,7 @@ const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message)
   if (restarts.length > 0 && holds.every(({ rail }) => rail === 'I15' || rail === 'I2'))
     return `is restarting ${restarts.join(', ')}`;
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
-  // An eviction goes on while its actions back off.
+  // An eviction continues while its actions back off.
   const isRetrying = eviction !== undefined && holds.every(({ rail }) => rail === 'I16');
   if (holds.length > 0 && !isRetrying) return blockedWords(holds, state, atMs);
   if (eviction !== undefined) {
@@ -458,7 +458,7 @@ const verb = ({ mode }: MessageInput, does: string, would: string): string => (m
 const named = (ids: readonly string[]): string =>
   ids.length === 1 ? `unhealthy member ${ids[0]}` : `${ids.length} unhealthy members`;
 
-/** `explain` shows the other blocks. The command that overrides this one has a line of its own. */
+/** `explain` shows the other blocks. The command that overrides the main block has its own line. */
 const blockedWords = (holds: Message['holds'], state: State, nowMs: number): string => {
   const block = mainBlock(holds, state);
   return block === undefined ? 'takes no action' : `is blocked by ${describeCause(block, nowMs)}`;
@@ -470,7 +470,7 @@ export const howIs = ({ nodes }: MessageInput, id: string): string => {
 };
 
 const WAIT = 'requests for its data hang until it leaves the cluster';
-/** The worst first. */
+/** Ordered by severity, worst first. */
 const HARM: readonly (readonly [NodeCondition, string])[] = [
   ['Zombie', WAIT],
   ['Stuck', WAIT],
@@ -483,7 +483,7 @@ const harmBy = ({ nodes, symptoms }: MessageInput, ids: readonly string[], state
   const harm = HARM.find(([worst]) => harmful.some(({ condition }) => condition === worst));
   if (harmful.some(({ isLeftToPeople }) => isLeftToPeople)) return WAIT;
   const others = nodes.filter(({ condition }) => condition === 'Healthy');
-  // A path that was never right in the fleets file says nothing of users.
+  // A path that was always wrong in the fleets file is no evidence of user impact.
   const areServed =
     activeGroupState(state).usersFail === undefined || others.some(({ instanceId }) => !symptoms.includes(instanceId));
   return harm?.[1] ?? (areServed ? 'are served by the other members' : 'requests fail');

@@ -1,6 +1,6 @@
 /**
- * Lays out a message (core/alerting/notifications.ts): what users suffer, why, what Quorate does, and what is left to do. A page has at
- * most ten short lines and one command, because most people read it on a telephone.
+ * Lays out a notification (core/alerting/notifications.ts): the user impact, the cause, what Quorate is doing, and what
+ * the operator must do. A page has at most ten short lines and one command, because it is usually read on a phone.
  */
 
 import type { Advice } from '../controller/ports.ts';
@@ -19,19 +19,19 @@ import { howIs, type MessageInput, type MessageText, WORDS } from './message-tex
 import { firstStepOf } from './runbook.ts';
 
 export interface Written {
-  /** As Amazon SNS takes it: ASCII, and less than 100 characters. */
+  /** Amazon SNS requires ASCII and fewer than 100 characters. */
   readonly subject: string;
-  /** Lines, with `\n` between them. */
+  /** Newline-separated lines. */
   readonly text: string;
   /** The URL of the runbook's section for this message. Absent without `deploy.runbookUrl`. */
   readonly link?: string;
 }
 
 const SUBJECT_MAX = 99;
-/** Three lines on a telephone held sideways. Commands and links are never cut. */
+/** Three lines on a phone in landscape orientation. Commands and links are never truncated. */
 const LINE_MAX = 220;
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the CLI flags that select this fleet */
 export const writeMessage = (told: MessageInput, message: Message, flags: string, runbookUrl?: string): Written => {
   const { fleet, mode, incident } = told;
   const { moment, topic, holds, state } = message;
@@ -67,7 +67,7 @@ const asWritten = (subject: string, lines: readonly string[]): Written => ({
 export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): Written =>
   asWritten(subject, [...lines, `More: npx --no-install quorate ${command} ${flags}`]);
 
-/** @param by who asked for it */
+/** @param by who requested the test */
 export const writeTest = (fleet: string, by: string, flags: string): Written => ({
   subject: `${fleet}: this is only a test`,
   text: [
@@ -133,7 +133,7 @@ const suspensionLines = ({ still }: State): readonly string[] =>
     ? []
     : [`Auto Scaling: ${still.processes.join(' and ')} stay suspended, so it replaces no instance.`];
 
-/** @param isLeft to a person; else Quorate goes on by itself, and the command is for who wants something else */
+/** @param needsOperator if false, Quorate continues automatically and the command is only an alternative */
 const toDo = (command: string | null, isLeft: boolean): string => {
   if (command === null) return 'nothing to do.';
   return isLeft ? command : `nothing to do, or ${command}`;

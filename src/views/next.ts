@@ -1,4 +1,6 @@
-/** What happens to a node next, and when. Derived from the plan, so that it cannot disagree with what is done. */
+/**
+ * What happens to a member next, and when. The text is derived from the plan, so it cannot disagree with what is done.
+ */
 
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import type { Plan, SafetyBlock } from '../core/model/actions.ts';
@@ -16,7 +18,8 @@ export const whatIsNext = (look: FleetEvaluation, node: Diagnosis, holds: readon
   const { instanceId } = node;
   // A kill that the host has decided on becomes an eviction without an action.
   const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(node));
-  // What is still done about a member that is out, such as to keep its peers from taking it back, is no news.
+  // Follow-up actions on a member that has left the cluster, such as keeping its peers from readmitting it, are not
+  // reported.
   const acts = eviction?.evictedAtMs == null ? actsOn(stepped.plan, instanceId) : null;
   if (acts !== null) return acts;
   if (eviction !== undefined) {
@@ -61,7 +64,9 @@ const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
   return `at the next tick: ${kinds.join(' and ')}${unless}`;
 };
 
-/** For a node without an act: when its tolerance is over, and which rails would hold an eviction then. */
+/**
+ * For a member without a planned action: when its tolerance ends, and which safety rules would then block an eviction.
+ */
 const ripening = (
   { observation, stepped }: FleetEvaluation,
   { suspicion, condition }: Diagnosis,

@@ -1,4 +1,7 @@
-/** `plan`: what the next tick would do, and which rails hold what. One look, of which nothing is kept. */
+/**
+ * `plan`: what the next tick would do, and which safety rules block what. The report is based on one observation, and
+ * nothing is stored.
+ */
 
 import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
@@ -18,20 +21,20 @@ import { ManualPlan } from './manual.ts';
 import { Verdict, verdictOfCluster } from './verdict.ts';
 
 const Step = v.object({
-  /** In this order; empty: nothing would be done. */
+  /** The actions in order. Empty: nothing would be done. */
   acts: list(
     v.object({
       kind: v.string(),
-      /** What it is done to: an instance with its address, or a side. */
+      /** The action's target: an instance with its address, or a group. */
       instanceId: v.nullable(v.string()),
       address: v.nullable(v.string()),
       side: v.nullable(v.string()),
-      /** Of a kill that the host decides on at this time. */
+      /** For a kill that the host decides on: the time of that decision. */
       ifSilentAtMs: v.optional(v.number()),
     }),
   ),
   reason: v.string(),
-  /** The victim is probed once more first, and left alone if it works again. */
+  /** The victim is first probed once more, and is not evicted if it has recovered. */
   lastLook: v.boolean(),
   holds: list(BlockJson),
 });
@@ -42,9 +45,9 @@ const Trouble = v.object({
   address: v.string(),
   condition: v.string(),
   because: v.string(),
-  /** While its tolerance runs: what it is suspected of, and for how long. */
+  /** While the member's tolerance runs: the suspected fault, and its duration. */
   suspected: v.optional(v.string()),
-  /** Of its tolerance; `null` when no tolerance runs, 0 when it is over. */
+  /** The remaining tolerance. `null` if no tolerance is running, 0 if it has ended. */
   leftMs: v.nullable(v.number()),
   holds: list(BlockJson),
 });
@@ -56,13 +59,13 @@ export const PlanReport = v.object({
   verdict: Verdict,
   cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
   next: Step,
-  /** What would be done if the fleet were in mode `act` and not paused; `null` when it is. */
+  /** What would be done if the fleet were in mode `act` and not paused. `null`: that is already the case. */
   unheld: v.nullable(Step),
   /** In shadow mode, what an operator can do instead; `null`: nothing. */
   manual: v.optional(v.nullable(ManualPlan), null),
-  /** Nodes that misbehave, acted on or not. */
+  /** The unhealthy or suspect members, whether or not an action is planned. */
   troubles: list(Trouble),
-  /** How the vault stands; `null`: the fleet has none. */
+  /** The status of the session snapshots. `null`: the fleet has none. */
   vault: v.nullable(v.string()),
   nextCheckAtMs: v.number(),
   sentence: v.string(),
@@ -105,7 +108,7 @@ export const planOf = (look: FleetEvaluation, manual: ManualPlan | null = null):
   };
 };
 
-/** Quorate and nothing to do is fine. */
+/** The verdict is `fine` only if the cluster is `Quorate` and no remediation is planned or in progress. */
 const verdictOf = ({ stepped }: FleetEvaluation): Verdict => {
   const verdict = verdictOfCluster(stepped.cluster.condition);
   const { plan, state } = stepped;
@@ -148,7 +151,7 @@ const stepOf = ({
   }
 };
 
-/** An eviction says of itself only that it is one. */
+/** The plan's reason only states that this is an eviction, so the victim's diagnosis is appended. */
 const reasonOf = ({ acts, reason }: Extract<Plan, { kind: 'act' }>, nodes: readonly Diagnosis[]): string => {
   const victim = nodes.find(
     ({ instanceId, condition }) =>
@@ -157,7 +160,10 @@ const reasonOf = ({ acts, reason }: Extract<Plan, { kind: 'act' }>, nodes: reado
   return victim === undefined ? reason : `${reason}: it ${victim.because}`;
 };
 
-/** New fleets are in shadow so that people can compare: what would it have done? */
+/**
+ * The plan without shadow mode or a pause. New fleets run in shadow mode so that operators can see what Quorate would
+ * have done.
+ */
 const unheldOf = ({ policy, before, observation }: FleetEvaluation): Step | null => {
   if (policy.mode === 'act' && !isPaused(observation)) return null;
   return stepOf(step({ ...policy, mode: 'act' }, before, { ...observation, pause: null }));
@@ -180,5 +186,5 @@ const troubleOf = (look: FleetEvaluation, node: Diagnosis): v.InferOutput<typeof
   };
 };
 
-/** Nothing is wrong, and nothing of the cluster changes. */
+/** Whether the plan only takes a session snapshot, which indicates no fault and does not change the cluster. */
 const isUpkeep = (plan: Plan): boolean => plan.kind === 'act' && plan.acts.every(({ kind }) => kind === 'keep');

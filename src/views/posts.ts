@@ -1,6 +1,6 @@
 /**
- * A message as services take it that EventBridge posts it to. EventBridge can cut an object out of an event, but it escapes no text that it
- * puts into another: a quotation mark would break the whole.
+ * A notification in the formats of the services that EventBridge posts it to. EventBridge can extract an object from an
+ * event, but does not escape text that it inserts into a template, so a quotation mark would break the payload.
  */
 
 interface Told {
@@ -34,5 +34,5 @@ export const postsOf = ({ moment, severity, incident, subject, text }: Told, lin
   };
 };
 
-/** Slack would take what others wrote between angle brackets for a command of its own. */
+/** Escapes external text, because Slack interprets text in angle brackets as a control sequence. */
 const plain = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');

@@ -1,4 +1,4 @@
-/** `probe`: what the observers see right now. Needs no store and judges nothing beyond the one round. */
+/** `probe`: what the probers see right now. The report needs no store and evaluates only this round. */
 import * as v from 'valibot';
 import { verdictOf as roundVerdict } from '../core/diagnosis/round.ts';
 import type { Observation } from '../core/model/observation.ts';
@@ -12,7 +12,7 @@ import { Verdict, worstOf } from './verdict.ts';
 const Node = v.object({
   instanceId: v.string(),
   address: v.string(),
-  /** Of this round alone: one failed round is no verdict, a tolerance is. */
+  /** The result of this round alone. A diagnosis requires failures for a whole tolerance, not one failed round. */
   round: v.picklist(['works', 'fails', 'unseen']),
   evidence: list(Evidence),
 });
@@ -22,12 +22,12 @@ export const ProbeReport = v.object({
   atMs: v.number(),
   verdict: Verdict,
   nodes: list(Node),
-  /** Observers that saw nothing at all. */
+  /** The probers that have no results at all. */
   blind: list(v.string()),
 });
 export type ProbeReport = v.InferOutput<typeof ProbeReport>;
 
-/** One look has nothing to compare with: what cannot be read may be well. */
+/** A single round has no history to compare with, so an unreadable member may be healthy. */
 const roundOf = (instanceId: InstanceId, rounds: Observation['rounds']) => {
   const { verdict } = roundVerdict(instanceId, rounds, 'ifNew');
   return verdict === 'unreadable' ? 'unseen' : verdict;
@@ -35,7 +35,10 @@ const roundOf = (instanceId: InstanceId, rounds: Observation['rounds']) => {
 
 const VERDICTS = { works: 'fine', fails: 'unhealthy', unseen: 'unknown' } as const;
 
-/** @param instanceId `null`: all nodes. @returns `null` when the group has no such instance */
+/**
+ * @param instanceId `null`: all members.
+ * @returns `null` if the group has no such instance
+ */
 export const probeReport = (
   fleet: string,
   { rounds, nowMs }: Observation,
@@ -52,7 +55,7 @@ export const probeReport = (
     }));
   if (instanceId !== null && nodes.length === 0) return null;
   const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
-  // Without nodes there is no verdict.
+  // Without members there is no verdict.
   const verdicts = nodes.length === 0 ? ['unknown' as const] : nodes.map(({ round }) => VERDICTS[round]);
   return { fleet, atMs: nowMs, verdict: worstOf(verdicts), nodes, blind };
 };

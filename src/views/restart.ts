@@ -21,7 +21,7 @@ export const RestartReport = v.object({
 });
 export type RestartReport = v.InferOutput<typeof RestartReport>;
 
-/** @returns `null` when the fleet has no such node */
+/** @returns `null` if the fleet has no such member */
 export const restartReport = (look: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
   const { fleet, policy, observation, stepped } = look;
   if (observation.inventory.ok && !stepped.nodes.some(isSame({ instanceId }))) return null;

@@ -1,4 +1,4 @@
-/** The sections of docs/runbook.md that messages lead to, by their anchor, each with its first step. */
+/** The sections of docs/runbook.md that notifications link to, by anchor, each with its first step. */
 export const FIRST_STEPS = {
   'split-brain': 'restore the network between the members. Do not restart members: that discards their data',
   'quorum-lost':

@@ -1,4 +1,4 @@
-/** What the dry run of a failover says about sessions, from the read-only check of session replication. */
+/** The session forecast of a failover dry run, based on the read-only check of session replication. */
 import { EMPTY_MAPS_REMEDY } from '../core/failover/copy-problems.ts';
 import { describeWrongMapNames, type MapSize } from '../core/model/map-sizes.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';

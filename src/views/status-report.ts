@@ -1,4 +1,4 @@
-/** `status` for machines, and what it amounts to. */
+/** The machine-readable form of `status`, and its verdict. */
 
 import { confirmedImpacts, impactOf } from '../core/alerting/impact.ts';
 import { clusterHasQuorum } from '../core/model/diagnosis.ts';
@@ -10,7 +10,7 @@ import { canaryCaveat, keptWords } from './caveats.ts';
 import { isStale, type Status } from './status.ts';
 import { type Verdict, verdictOfCluster } from './verdict.ts';
 
-/** What stays to be done is not fine, whatever the members say. */
+/** An open impact or remediation makes the verdict `unhealthy`, whatever the members report. */
 export const statusVerdict = (told: Status): Verdict => {
   if (told.state === null || isStale(told)) return 'unknown';
   const { state, nowMs } = told;
@@ -38,7 +38,7 @@ const isOnlyDraining = (state: State): boolean => {
   );
 };
 
-/** What the last tick could not know. */
+/** The limitations of the last tick. */
 export const statusCaveats = ({
   state,
   nowMs,
@@ -48,11 +48,11 @@ export const statusCaveats = ({
   return [...(mute === null ? [] : [mute]), ...unwatched, ...keptWords(state?.summary, nowMs)];
 };
 
-/** With what is known of the side that a move leads to. */
+/** The failover record, with the known state of its target group. */
 const failoverOf = (state: State | null) => {
   if (state === null || state.failover === null) return null;
   const other = state.sides[oppositeGroup(state.active)];
-  // Scripts read these three fields in every phase; the state has them only while a failover is undone.
+  // Scripts read these three fields in every phase; the state has them only during a rollback.
   const always = {
     undoneFor: null,
     abortedFor: null,
@@ -112,7 +112,10 @@ export const statusReport = (told: Status) => {
   };
 };
 
-/** For a list: the lower, the more it needs attention. @param told `null`: it cannot be read */
+/**
+ * The sort key for a list of fleets: lower values need more attention.
+ * @param status `null`: the status cannot be read
+ */
 export const severityOf = (told: Status | null): number => {
   if (told === null || told.state === null || isStale(told)) return UNTOLD;
   const rank = WORST_FIRST.indexOf(activeGroupState(told.state).cluster);

@@ -1,4 +1,4 @@
-/** `status`: what the last tick knew. It needs the row alone, so it works while everything else is down. */
+/** `status`: the state at the last tick. It needs only the row, so it works while everything else is down. */
 
 import { isLive } from '../controller/lease.ts';
 import { withMemoryTrends } from '../controller/memory-trends.ts';
@@ -7,7 +7,7 @@ import { activeGroupState, type State } from '../core/model/state.ts';
 import { memoryCaveats } from './caveats.ts';
 import { type OrderStory, ordersOf } from './commands.ts';
 
-/** Each minute an invocation starts and watches for two: after this long, at least two were lost. */
+/** An invocation starts every minute and watches for two, so after this long at least two invocations were lost. */
 const STALE_AFTER_MS = 150_000;
 
 export interface Status {
@@ -18,7 +18,7 @@ export interface Status {
   readonly pause: Row['pause'];
   readonly lease: Row['lease'];
   readonly orders: readonly OrderStory[];
-  /** Memory that is not watched, and why. Absent: that was not asked. */
+  /** The memory pools that are not monitored, and why. Absent: not requested. */
   readonly unwatched?: readonly string[];
 }
 
@@ -35,7 +35,7 @@ export const statusOf = (fleet: string, row: Row, nowMs: number): Status => {
   };
 };
 
-/** With what the note beside the row says of members' memory. */
+/** Adds caveats from the members' memory trends, which are stored outside the row. */
 export const withUnwatched = async (told: Status, store: Pick<StateStore, 'notes'>): Promise<Status> => {
   if (told.state === null) return told;
   const state = await withMemoryTrends(store, told.fleet, told.state);
@@ -44,7 +44,7 @@ export const withUnwatched = async (told: Status, store: Pick<StateStore, 'notes
   return { ...told, unwatched: memoryCaveats(side, side.lastTickMs) };
 };
 
-/** Without the summary of an earlier tick. */
+/** Drops the summary if it belongs to an earlier tick. */
 const withOwnSummary = ({ summary, ...state }: State): State =>
   summary?.atMs === activeGroupState(state).lastTickMs ? { ...state, summary } : state;
 

@@ -1,8 +1,8 @@
-/** A report's verdict in one word, which is also the command line's exit code. */
+/** A report's one-word verdict, which also determines the CLI's exit code. */
 import * as v from 'valibot';
 import type { ClusterCondition, NodeCondition } from '../core/model/stored/group.ts';
 
-/** `unknown`: it cannot be told. */
+/** `unknown`: health cannot be determined. */
 export const Verdict = v.picklist(['fine', 'unhealthy', 'unknown']);
 export type Verdict = v.InferOutput<typeof Verdict>;
 
@@ -27,7 +27,7 @@ export const verdictOfNode = (condition: NodeCondition): Verdict => {
   return condition === 'Unknown' ? 'unknown' : 'unhealthy';
 };
 
-/** One bad node is worse than one that cannot be told. */
+/** One unhealthy member outranks a member of unknown health. */
 export const worstOf = (verdicts: readonly Verdict[]): Verdict => {
   if (verdicts.includes('unhealthy')) return 'unhealthy';
   return verdicts.includes('unknown') ? 'unknown' : 'fine';

@@ -1,4 +1,4 @@
-/** What a deployed function needs to audit its fleets. The doctor function does that once a day. */
+/** Wires up the fleet audit, which the doctor function runs once a day. */
 import { createClients } from '../aws/sdk/clients.ts';
 import { createDynamoStore } from '../aws/store/dynamo-store.ts';
 import { createReporter } from '../aws/telemetry/reporter.ts';
@@ -9,7 +9,7 @@ import { auditDaily } from '../doctor/audit/daily.ts';
 import { systemClock } from '../system/clock.ts';
 import { createFunctionLog } from '../system/log.ts';
 
-/** The fleets one beside the other: each takes up to a minute. @returns what came of each */
+/** Audits the fleets in parallel, because each takes up to a minute. @returns each fleet's outcome */
 export const auditFleets = async (): Promise<readonly string[]> => {
   const clients = createClients();
   const settings = readSettings();
@@ -22,7 +22,7 @@ export const auditFleets = async (): Promise<readonly string[]> => {
     try {
       return await auditDaily(sources, async (advice) => await advise?.(advice));
     } catch (error) {
-      // There is another one tomorrow.
+      // No retry is needed, because the audit runs again tomorrow.
       if (error instanceof QuorateError) return `${fleet.name}: ${error.message}`;
       throw error;
     }

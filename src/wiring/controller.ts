@@ -1,4 +1,7 @@
-/** Puts the real parts together for one fleet. Made once per process and fleet: clients keep their connections. */
+/**
+ * Wires up the controller's production dependencies. Created once per process and fleet, so that clients keep their
+ * connections.
+ */
 import { createActuator } from '../aws/actions/actuator.ts';
 import { createCliWriter } from '../aws/actions/cli-writer.ts';
 import { createMoveReader } from '../aws/actions/failover-reader.ts';
@@ -44,7 +47,7 @@ interface Overrides {
   readonly log?: Log;
   readonly store?: StateStore;
   readonly clock?: Clock;
-  /** The name under which the courier is asked for its check. The query and doctor roles may invoke only its alias. */
+  /** The function name used for the session replication check. The query and doctor roles may invoke only its alias. */
   readonly checkedCourier?: string;
 }
 

@@ -1,4 +1,7 @@
-/** What pausing needs: the state table and nothing else. Apart from `controller.ts`, which has everything that acts on AWS. */
+/**
+ * Wires up pausing, which needs only the state table. Separate from `controller.ts`, which imports everything that acts
+ * on AWS.
+ */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { answerPause, type PauseReply } from '../api/pauses.ts';
 import { createDynamoStore } from '../aws/store/dynamo-store.ts';
@@ -12,12 +15,12 @@ const DYNAMO = {
   requestHandler: { connectionTimeout: 500, requestTimeout: 1_000, throwOnRequestTimeout: true },
 };
 
-/** @returns one invocation: never rejects. @throws ConfigInvalid when its environment is wrong. */
+/** @returns the invocation handler, which never rejects. @throws ConfigInvalid when the environment is invalid. */
 export const composePauses = (): ((event: unknown) => Promise<PauseReply>) => {
   const dynamo = new DynamoDBClient(DYNAMO);
   const clients = { once: { dynamo }, retried: { dynamo } };
   const store = createDynamoStore({ table: readTable(), clients });
-  /** One that is deployed and was never watched cannot be paused. */
+  /** A deployed fleet that the controller has never watched cannot be paused. */
   const watched = async (): Promise<readonly string[]> => {
     const rows = await Promise.all(bundledFleets.map(async ({ name }) => ({ name, row: await store.load(name) })));
     return rows.filter(({ row }) => row.version > 0).map(({ name }) => name);

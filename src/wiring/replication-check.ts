@@ -1,4 +1,4 @@
-/** The courier's read-only check of everything that a failover needs from it. */
+/** The session replication function's read-only check of everything that a failover needs from it. */
 import { type CourierTable, createCourierRow } from '../aws/store/replication-row.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';

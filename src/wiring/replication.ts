@@ -1,4 +1,4 @@
-/** The courier's real parts. Apart from `controller.ts`, which has everything that acts on AWS. */
+/** Wires up session replication. Separate from `controller.ts`, which imports everything that acts on AWS. */
 import { createClients } from '../aws/sdk/clients.ts';
 import { createCourierJournal } from '../aws/store/replication-journal.ts';
 import { createCourierRow } from '../aws/store/replication-row.ts';
@@ -17,10 +17,10 @@ import { composeVault } from './snapshots.ts';
 
 type Slice = Pick<CourierJob, 'holder' | 'untilMs'>;
 
-/** What an invocation came to. */
+/** The result of one invocation. */
 export type Worked = Carried | SnapshotReport | ReplicationCheck;
 
-/** @returns one invocation: never rejects. @throws ConfigInvalid when its environment is wrong. */
+/** @returns the invocation handler, which never rejects. @throws ConfigInvalid when the environment is invalid. */
 export const composeCourier = (): ((fleet: Fleet, asked: CourierRequest, slice: Slice) => Promise<Worked>) => {
   const clients = createClients();
   const table = readTable();

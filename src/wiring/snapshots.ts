@@ -1,4 +1,4 @@
-/** The vault's real parts: a generation that is taken, and one that is put into a cluster. */
+/** Wires up taking a session snapshot and restoring one into a cluster. */
 import type { CourierTable } from '../aws/store/replication-row.ts';
 import { createVault, createVaultClient } from '../aws/store/snapshot-bucket.ts';
 import { createKeeperRow } from '../aws/store/snapshot-row.ts';
@@ -27,7 +27,7 @@ export interface ComposedVault {
     from: End,
     keeping: Keeping,
   ) => Promise<SnapshotReport | { readonly stoodBack: string }>;
-  /** The ends of a courier that carries the last generation. */
+  /** Connects the source and target of a job that restores the latest snapshot. */
   readonly restored: (fleet: Fleet, to: End) => CourierParts['connect'];
   /** Lists the fleet's snapshots; `null`: the fleet takes none. Never rejects. */
   readonly list: (fleet: Fleet) => Promise<Fallible<unknown> | null>;

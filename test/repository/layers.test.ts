@@ -1,4 +1,4 @@
-/** Each layer rule is seen to fire: a rule that matches nothing looks like a tidy source. */
+/** Checks that each layer rule fires, because a rule that matches nothing would pass unnoticed. */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

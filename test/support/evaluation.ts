@@ -1,4 +1,4 @@
-/** A single look at a scene, with `state` as memory. */
+/** Evaluates a scene once, starting from the stored `state`. */
 
 import type { FleetEvaluation } from '../../src/controller/evaluate-once.ts';
 import { INITIAL_STATE, type State } from '../../src/core/model/state.ts';

@@ -1,4 +1,4 @@
-/** What people are told of a scene that begins after 20 s, by one invocation after the other as the schedule starts them. */
+/** Collects the notifications for a scene that begins after 20 s, across successive scheduled invocations. */
 
 import { runLoop } from '../../src/controller/loop.ts';
 import type { TickReport } from '../../src/controller/ports.ts';
@@ -14,7 +14,7 @@ const MINUTE_MS = 60_000;
 const FAULT_MS = 20_000;
 
 export interface Told {
-  /** Since the fault. */
+  /** The time since the fault. */
   readonly afterMs: number;
   readonly moment: Message['moment'];
   readonly subject: string;
@@ -25,7 +25,7 @@ export interface Script {
   readonly scene: Scene;
   readonly policy?: Partial<Policy>;
   readonly minutes?: number;
-  /** By minute: what else happens. */
+  /** Further events, by minute. */
   readonly later?: Readonly<Record<number, (fleet: FakeFleet) => void>>;
   readonly onAct?: (fleet: FakeFleet) => FakeFleet['onAct'];
 }
@@ -77,7 +77,9 @@ export const reportsOf = async ({
 
 export const HUNG = withVictim(hung);
 
-/** A killed victim leaves the lists, and a replaced one is replaced. */
+/**
+ * Applies actions to the fake fleet: a killed victim leaves the member lists, and a replaced one gets a replacement.
+ */
 export const obeys =
   (fleet: FakeFleet): FakeFleet['onAct'] =>
   ({ kind }) => {
@@ -89,7 +91,7 @@ export const REPLACED: Scene = {
   sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2, 4) },
 };
 
-/** Two of three hang, and the load balancer says so, too. */
+/** Two of three members hang, and the load balancer confirms it. */
 export const LOST: Scene = {
   sights: { 1: works(1, 2, 3), 2: hung, 3: hung },
   instances: [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' })),
@@ -99,5 +101,5 @@ export const heals = (fleet: FakeFleet): void => {
   fleet.scene = HEALTHY_THREE;
 };
 
-/** A member hangs for three minutes, and Quorate only watches. */
+/** A member hangs for three minutes in shadow mode. */
 export const SHADOW: Script = { scene: HUNG, policy: { mode: 'shadow' }, later: { 3: heals } };

@@ -1,4 +1,7 @@
-/** Recordings made at test time: the real loop and recorder in the simulated world, so that they follow the decision code. */
+/**
+ * Creates recordings at test time by running the real controller and recorder in the simulation, so that they stay in
+ * step with the decision code.
+ */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
@@ -28,7 +31,7 @@ export interface Recorded extends Played {
   readonly warnings: readonly string[];
 }
 
-/** @param parts `null`: the same world without a recorder. */
+/** @param parts `null` runs the same simulation without a recorder. */
 export const record = async (script: Partial<Script>, parts: Partial<RecorderParts> | null = {}): Promise<Recorded> => {
   const stored = new Map<string, Uint8Array>();
   const warnings: string[] = [];
@@ -85,7 +88,7 @@ export const packed = (lines: readonly object[]): Buffer =>
 /** Text that would run, link or break the layout wherever it was taken for markup. */
 export const HOSTILE = '</script><img src="x" onerror="document.title=1">|[link](http://localhost/) `code` \n# heading';
 
-/** Appends `HOSTILE` to every text that nodes, hosts or operators can influence. */
+/** Appends `HOSTILE` to every text that members, hosts or operators can influence. */
 export const withHostileText = (bytes: Uint8Array): Buffer => {
   const fields = /^(because|sentence|reason|detail|answer|cause|fleet|observer|lastCollectionCause)$/;
   const text = JSON.stringify(linesIn(bytes), (name, value: unknown) =>

@@ -1,4 +1,4 @@
-/** Times whole commands of the README. Their output goes to files beside the lab's logs. */
+/** Times the README's commands end to end. Their output is written to files next to the lab's logs. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
@@ -8,10 +8,10 @@ import { PATHS } from '../../lab/setup/paths.ts';
 import type { CommandTime } from './report.ts';
 
 const CHECKOUT = resolve(import.meta.dirname, '../..');
-/** A command that hangs is stopped: three times the larger goal. */
+/** A hung command is stopped after three times the larger goal. */
 const DEADLINE_MS = 900_000;
 
-/** What is promised: on 2 cores, after the first download. */
+/** The goals apply on 2 cores, after the first download. */
 export const COMMANDS = {
   start: { args: ['start'], goalMs: 180_000 },
   test: { args: ['test'], goalMs: 300_000 },

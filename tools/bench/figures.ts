@@ -1,21 +1,21 @@
-/** How figures are written in the page: medians with their range, and "never" where nothing came. Pure. */
+/** Formats figures for the page: medians with their range, and "never" for an event that did not occur. Pure. */
 import { median } from '../../lab/measure/measure.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 
 type Moment = 'mitigatedAtMs' | 'recoveredAtMs';
 
-/** From the fault; `null`: never. */
+/** The time from the fault to the given moment; `null` if it never occurred. */
 export const sinceFaultMs = (result: ScenarioResult, moment: Moment): number | null => {
   const { faultAtMs } = result;
   const atMs = result[moment];
   return faultAtMs === null || atMs === null ? null : Math.max(0, atMs - faultAtMs);
 };
 
-/** A run that never came so far is later than any other. */
+/** A run that never reached the moment sorts after all others. */
 export const medianSinceFaultMs = (results: readonly ScenarioResult[], moment: Moment): number | null =>
   median(results.map((result) => sinceFaultMs(result, moment)));
 
-/** How a figure is written. */
+/** The display format of a figure. */
 interface Unit {
   readonly digits: (value: number) => string;
   readonly unit: string;
@@ -27,7 +27,9 @@ export const seconds = (ms: number): string => SECONDS.digits(ms) + SECONDS.unit
 export const thousands = (count: number): string => count.toLocaleString('en-US');
 export const COUNT: Unit = { digits: String, unit: '' };
 
-/** `14.0 s (13.2-15.1)`: median, least and most; of one value, that value alone. `null` is never. */
+/**
+ * Formats median, minimum and maximum as `14.0 s (13.2-15.1)`. A single value is shown alone, and `null` as "never".
+ */
 export const spread = (values: readonly (number | null)[], { digits, unit }: Unit): string => {
   const write = (value: number | null, end: string): string => (value === null ? 'never' : digits(value) + end);
   const sorted = [...values].sort((a, b) => (a ?? Infinity) - (b ?? Infinity));

@@ -1,4 +1,4 @@
-/** What the figures were measured on and with: without it they mean nothing. */
+/** Describes the machine and software on which the figures were measured, which is needed to interpret them. */
 
 import { availableParallelism, cpus, loadavg, release, totalmem, type } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -38,12 +38,12 @@ export const watchLoad = (): (() => NonNullable<PlayedRun['load']>) => {
   };
 };
 
-/** With a `+` when something was changed since. */
+/** The current commit, with a `+` if there are uncommitted changes. */
 const commit = async (): Promise<string | null> => {
   const options = { cwd: CHECKOUT };
   const head = await run('git', ['rev-parse', '--short', 'HEAD'], options).catch(() => null);
   if (head?.exitCode !== 0) return null;
-  // The benchmark's own output is no change: a resumed benchmark measures the same code.
+  // The benchmark's own output does not count as a change, because a resumed benchmark measures the same code.
   const paths = ['.', `:!${RUNS}`, `:!${PAGE}`, `:!${CHART}`];
   const status = ['status', '--porcelain', '--untracked-files=no', '--', ...paths];
   const changed = await mustRun('git', status, options);

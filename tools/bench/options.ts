@@ -36,16 +36,16 @@ export interface Options {
   readonly recorder: boolean;
   readonly start: boolean;
   readonly test: boolean;
-  /** Play only what none of the earlier reports has a result of. */
+  /** Runs only what has no result in any earlier report. */
   readonly missing: boolean;
-  /** Only say what would be played. */
+  /** Only prints the planned runs. */
   readonly plan: boolean;
-  /** Add to the published runs, and write the page also when it lacks some. */
+  /** Adds to the published runs, and writes the page even if some runs are missing. */
   readonly publish: boolean;
   readonly help: boolean;
 }
 
-/** @throws Error that says what is wrong, and what is allowed. */
+/** @throws Error that states the problem and the allowed values */
 export const readOptions = (argv: readonly string[]): Options => {
   const { values } = parseArgs({
     args: [...argv],
@@ -100,7 +100,7 @@ const oneOf = <Name extends string>(names: readonly Name[], asked: string, optio
   return name;
 };
 
-/** To repeat the run; without the paths of the machine. */
+/** The command that repeats the benchmark, without machine-specific paths. */
 export const commandOf = ({ runs, only, sections, controllers, watchS }: Options): string =>
   [
     `npm run bench -- --runs ${runs}`,

@@ -1,4 +1,4 @@
-/** Renders the runs outside the comparison table, which `--only` and `--section` play, and the runs that went wrong. Pure. */
+/** Renders the runs outside the comparison table (selected by `--only` and `--section`) and the failed runs. Pure. */
 import type { ScenarioResult } from '../../lab/measure/result.ts';
 import { shortcomings } from '../../lab/measure/verdict.ts';
 import { COUNT, SECONDS, sinceFaultMs, spread, table } from './figures.ts';

@@ -1,4 +1,4 @@
-/** Which runs a benchmark consists of: the comparison table, and on request the lab's scenarios by section. */
+/** Plans a benchmark's runs: the comparison table and, on request, the lab's scenarios by section. */
 
 import { OFF_CAP_S, refusalOf } from '../../lab/cli/options.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
@@ -32,9 +32,9 @@ export interface PlannedRun {
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
   readonly seed: number;
-  /** How long it is watched after the fault; outside the table, a run with Quorate ends by itself. */
+  /** How long the run is observed after the fault. Outside the table, a run with Quorate ends by itself. */
   readonly offCapMs: number;
-  /** Only runs of the comparison table have it. */
+  /** Set only for runs of the comparison table. */
   readonly settings?: Settings;
 }
 
@@ -42,18 +42,21 @@ const namesOf = (isMeant: (scenario: (typeof SCENARIOS)[number]) => boolean): re
   SCENARIOS.filter(isMeant).map(({ name }) => name);
 
 export const INCIDENT_SCENARIOS: readonly string[] = INCIDENT.map(({ name }) => name);
-/** Nothing goes wrong but the fault, and it is cured within a time. */
+/** Scenarios with a single fault and a time goal for its remediation. */
 export const GOAL_SCENARIOS: readonly string[] = namesOf(({ goalMs }) => goalMs !== undefined);
-/** Silence, a fault, and the incident itself: cured in ten seconds by the eager profile, which only has shorter waits. */
+/**
+ * An unresponsive member, a faulty member and the original incident. The eager profile, which differs only in shorter
+ * waits, remediates each in ten seconds.
+ */
 export const EAGER_SCENARIOS: readonly string[] = ['hung-member', 'stuck-member', 'metaspace-zombie'];
-/** Who watches instead of Quorate: what teams have today. Each run takes minutes. */
+/** The alternatives that teams use today instead of Quorate. Each run takes minutes. */
 const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
   'the-incident': ['off', 'aws-only', 'detach'],
-  // Also with the check that asks the whole cluster.
+  // Also runs with the health check that depends on the whole cluster.
   'hung-member': ['off', 'aws-only', 'aws-only-deep'],
 };
 const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
-/** More than one member is gone, or all are to go elsewhere. */
+/** Scenarios in which more than one member is lost, or the whole cluster fails over. */
 export const QUORUM_SCENARIOS: readonly string[] = [...QUORUM, totalLossVault, ...MOVING, ...BALANCERS].map(
   ({ name }) => name,
 );
@@ -61,11 +64,11 @@ const SPARED_SCENARIOS: readonly string[] = namesOf(
   ({ name, mustSpare, mustNotFail }) =>
     (mustSpare === true || mustNotFail === true) && !QUORUM_SCENARIOS.includes(name),
 );
-/** Without a watcher, until an alarm or a person calls: the question is whether Quorate comes. */
+/** No controller runs until an alarm or an operator invokes it. These scenarios test whether Quorate starts. */
 const DOOR_SCENARIOS: readonly string[] = DOORS.map(({ name }) => name).filter(
   (name) => !SPARED_SCENARIOS.includes(name),
 );
-/** Something else fails as well: whether the cure comes is the question, not when. */
+/** Scenarios with a second failure. They test whether remediation succeeds, not how fast. */
 const DISTURBED_SCENARIOS: readonly string[] = namesOf(
   ({ name, goalMs }) =>
     goalMs === undefined && ![...SPARED_SCENARIOS, ...QUORUM_SCENARIOS, ...DOOR_SCENARIOS].includes(name),
@@ -82,7 +85,7 @@ const SCENARIOS_OF: Readonly<Record<TestSection, readonly string[]>> = {
   spared: SPARED_SCENARIOS,
 };
 
-/** What AWS does takes minutes, and the run without a controller stands beside it. */
+/** Remediation by AWS alone takes minutes, and the run without a controller is compared with it. */
 const LONG_CAP_MS = OFF_CAP_S['aws-only'] * 1_000;
 const without = (scenario: string, controller: Controller): PlannedRun => ({
   scenario,
@@ -110,7 +113,7 @@ const beside = (scenario: string, controllers: readonly Controller[]): readonly 
     .filter((each) => each !== 'on' && refusalOf(scenario, each) === null)
     .map((each) => without(scenario, each));
 
-/** That the same path holds with shorter waits is shown by fewer runs. */
+/** Fewer runs suffice to show that the same path works with shorter waits. */
 const EAGER_RUNS = 3;
 
 const RUNS: Readonly<Record<TestSection, (scenario: string, runs: number) => readonly PlannedRun[]>> = {
@@ -125,15 +128,15 @@ const RUNS: Readonly<Record<TestSection, (scenario: string, runs: number) => rea
 };
 
 export interface Choice {
-  /** With the controller on, where there is a goal. */
+  /** The number of runs with the controller on, for scenarios that have a goal. */
   readonly runs: number;
-  /** These scenarios; all when empty. */
+  /** The scenarios to run; all if empty. */
   readonly only: readonly string[];
-  /** These sections. When empty: the table, and whatever `only` and `controllers` name that it lacks. */
+  /** The sections to run. If empty: the table, plus anything in `only` and `controllers` that the table lacks. */
   readonly sections: readonly Section[];
-  /** With these controllers; all when empty. */
+  /** The controllers to run with; all if empty. */
   readonly controllers: readonly Controller[];
-  /** How long a run of the table is watched, in s; `WATCH_S` when absent. */
+  /** How long a run of the table is observed, in seconds. Defaults to `WATCH_S`. */
   readonly watchS?: number;
 }
 
@@ -152,7 +155,10 @@ const testRuns = ({ runs, only, sections, controllers }: Choice): readonly Plann
     : SECTIONS.flatMap(of).filter(isAsked);
 };
 
-/** A run that two sections want is played once. What is asked for by scenario and controller is played, wanted or not. */
+/**
+ * A run that belongs to two sections is planned once. A run requested by scenario and controller is planned even if no
+ * section includes it.
+ */
 export const planRuns = (choice: Choice): readonly PlannedRun[] => {
   const { only, sections, controllers, watchS = WATCH_S } = choice;
   const hasTable = sections.length === 0 || sections.includes('table');
@@ -165,7 +171,10 @@ export const planRuns = (choice: Choice): readonly PlannedRun[] => {
   return [...new Map([...wanted, ...named].map((run) => [keyOf(run), run])).values()];
 };
 
-/** Without what was played already, to a result, and watched as long. Runs that failed come last, so that they block no other. */
+/**
+ * Omits runs that already have a result and were observed for as long. Failed runs come last, so that they do not block
+ * the others.
+ */
 export const missingOf = (plan: readonly PlannedRun[], played: readonly PlayedRun[]): readonly PlannedRun[] => {
   const tries = (run: PlannedRun): readonly PlayedRun[] =>
     played.filter((other) => keyOf(other) === keyOf(run) && other.offCapMs >= run.offCapMs);
@@ -174,12 +183,12 @@ export const missingOf = (plan: readonly PlannedRun[], played: readonly PlayedRu
     .sort((a, b) => tries(a).length - tries(b).length);
 };
 
-/** A run of the table that comes to no result is tried once more, so that one accident of the lab leaves no gap. */
+/** A run of the table that produces no result is retried once, so that a single lab failure leaves no gap. */
 const TABLE_TRIES = 2;
 
 /**
- * The runs that are still to be played.
- * @param earlier the runs of earlier benchmarks; they are played again unless `missing` is set
+ * Returns the runs that remain.
+ * @param earlier the runs of earlier benchmarks; they are repeated unless `missing` is set
  * @param played the runs of this benchmark so far
  */
 export const remainingOf = (
@@ -195,7 +204,7 @@ export const remainingOf = (
     .slice(0, choice.limit - played.length);
 };
 
-/** Two runs with the same key are the same run, played twice. */
+/** Two runs with the same key are repetitions of the same run. */
 export const keyOf = ({ scenario, controller, profile, seed, settings }: PlannedRun): string =>
   [scenario, controller, profile, seed, settings ?? []].flat().join(' ');
 

@@ -1,4 +1,7 @@
-/** The runs behind docs/benchmarks.md are kept with it: a whole benchmark takes hours, and this way a part of it can be measured anew. */
+/**
+ * The runs behind docs/benchmarks.md are stored in the repository. A full benchmark takes hours, and this allows a part
+ * of it to be measured again.
+ */
 import { existsSync } from 'node:fs';
 import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +13,7 @@ export const RUNS = 'tools/bench/published.json';
 export const PAGE = 'docs/benchmarks.md';
 export const CHART = 'docs/images/benchmark.svg';
 
-/** None when the file was deleted to begin anew. */
+/** Returns no reports if the file was deleted to start over. */
 export const readPublished = async (checkout: string): Promise<readonly Report[]> => {
   const file = join(checkout, RUNS);
   return existsSync(file) ? [await readReport(file)] : [];
@@ -26,7 +29,10 @@ export const publish = async (checkout: string, report: Report): Promise<void> =
   await writeFile(join(checkout, CHART), chartOf(runsOf(report)));
 };
 
-/** One run a line, for diffs. Without the roles' rights: they are most of a result, and no figure is made of them. */
+/**
+ * Writes one run per line, for readable diffs. The roles' IAM permissions (`rights`) are omitted: they make up most of
+ * a result, and no figure uses them.
+ */
 const linesOf = (report: Report): string => {
   const json = JSON.stringify(report, (key, value: unknown) => (key === 'rights' ? undefined : value));
   return `${json.replaceAll(/(?<=[[,])(?=\{"(?:scenario|command)":)/g, '\n')}\n`;

@@ -1,4 +1,4 @@
-/** Everything that benchmarks measured: the file of `--json`, and all that the page is made of. */
+/** The benchmark report: the format of the `--json` file, and the only input of the page. */
 import { readFile, writeFile } from 'node:fs/promises';
 import * as v from 'valibot';
 import { PROFILES, validate } from '../../lab/measure/result.ts';
@@ -9,7 +9,7 @@ import { SETTINGS } from './table/layout.ts';
 const machineSchema = v.object({
   /** ISO 8601, UTC, when the measurement began. */
   date: v.pipe(v.string(), v.isoTimestamp()),
-  /** Commit that was measured; `null`: no repository here. */
+  /** The measured commit; `null` outside a git repository. */
   commit: v.nullable(v.string()),
   cpu: v.string(),
   cores: v.number(),
@@ -25,16 +25,16 @@ const runSchema = v.object({
   profile: v.picklist(PROFILES),
   seed: v.number(),
   offCapMs: v.number(),
-  /** Only runs of the comparison table have it. */
+  /** Set only for runs of the comparison table. */
   settings: v.exactOptional(v.picklist(SETTINGS)),
   /** The machine's one-minute load average during the run, including the lab's own. */
   load: v.exactOptional(v.object({ mean: v.number(), peak: v.number() })),
-  /** `null`: it came to no result, and `why` says why. */
+  /** `null` if the run produced no result; `why` holds the reason. */
   result: v.nullable(v.pipe(v.unknown(), v.transform(validate))),
   why: v.nullable(v.string()),
 });
 
-/** One benchmark: as it was typed, where it was measured, and what came of it. */
+/** One benchmark invocation: its command line, machine and results. */
 const sessionSchema = v.object({
   command: v.string(),
   machine: machineSchema,
@@ -61,7 +61,7 @@ const reportSchema = v.object({
       reports: v.array(v.object({ minutes: v.number(), ticks: v.number(), cpuMs: v.number(), bytes: v.number() })),
     }),
   ),
-  /** Whole commands of the README, from start to end. */
+  /** End-to-end timings of the README's commands. */
   commands: v.array(v.object({ command: v.string(), goalMs: v.number(), wallMs: v.number(), exitCode: v.number() })),
 });
 
@@ -75,7 +75,7 @@ export type CommandTime = Readonly<Report['commands'][number]>;
 export const writeReport = async (file: string, report: Report): Promise<void> =>
   await writeFile(file, `${JSON.stringify(report, null, 2)}\n`);
 
-/** @throws Error that says what is wrong with the file. */
+/** @throws Error that describes the problem with the file */
 export const readReport = async (file: string): Promise<Report> => {
   try {
     return v.parse(reportSchema, JSON.parse(await readFile(file, 'utf8')));
@@ -86,8 +86,8 @@ export const readReport = async (file: string): Promise<Report> => {
 };
 
 /**
- * Several reports as one: of a run that was played twice the newer one counts, and so does each newer measurement of start-up,
- * the recorder and a command.
+ * Merges several reports. The newer result wins for a repeated run, and for each measurement of startup, the recorder
+ * and a command.
  * @param before oldest first
  */
 export const merge = (before: readonly Report[], now: Report): Report => {

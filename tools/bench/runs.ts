@@ -1,4 +1,4 @@
-/** Plays the planned runs, one after the other, and says how far it is. A run that fails is kept as one. */
+/** Executes the planned runs in sequence and reports progress. A failed run is recorded as failed. */
 
 import { runOptionsOf } from '../../lab/cli/options.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
@@ -12,20 +12,23 @@ import { GOAL_SCENARIOS, INCIDENT_SCENARIOS, keyOf, nameOf, type PlannedRun, QUO
 import type { PlayedRun } from './report.ts';
 import { DEFAULT_HEARTBEAT_S, SETTLE_S } from './table/layout.ts';
 
-/** Published with every figure: SSM takes so long to dispatch a command, and again to report it. */
+/** The time that SSM takes to dispatch a command, and again to report its result. Published with every figure. */
 const SSM_DELAY_MS = 1_500;
-/** Boot, calm, and census; a run with Quorate also is as long as its cure. */
+/** Covers the boot, the healthy period and the census. A run with Quorate adds its remediation time. */
 const AROUND_MS = 50_000;
 const CURE_MS = 35_000;
-/** Until the old side is gone as well. */
+/** A failover lasts until the old group is gone as well. */
 const MOVE_MS = 90_000;
 
-/** Where a time is promised, Auto Scaling believes the load balancer's checks: most fleets are set up so, and it is harder. */
+/**
+ * In scenarios with a time goal, Auto Scaling uses ELB health checks: most fleets are configured that way, and it is
+ * the harder case.
+ */
 const HAS_ELB_CHECKS: ReadonlySet<string> = new Set([...GOAL_SCENARIOS, ...INCIDENT_SCENARIOS]);
 
 /**
- * @param remaining asked before each run, because a run without a result is tried again
- * @param onEach told the latest try of every run so far, after each run
+ * @param remaining called before each run, because a run without a result is retried
+ * @param onEach called after each run, with the latest attempt of every run so far
  */
 export const playRuns = async (
   remaining: (played: readonly PlayedRun[]) => readonly PlannedRun[],
@@ -74,14 +77,17 @@ const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> 
   }
 };
 
-/** What a run is expected to take; outside the table, one without Quorate may end sooner, if it is cured by itself. */
+/**
+ * The expected duration of a run. Outside the table, a run without Quorate may end sooner if the cluster recovers by
+ * itself.
+ */
 const usualMs = ({ scenario, controller, offCapMs, settings }: PlannedRun): number => {
   if (settings !== undefined) return AROUND_MS + (findScenario(scenario)?.latentMs ?? 0) + offCapMs;
   const cureMs = QUORUM_SCENARIOS.includes(scenario) ? MOVE_MS : CURE_MS;
   return AROUND_MS + (controller === 'on' ? cureMs : offCapMs);
 };
 
-/** What a plan is expected to take, in ms. */
+/** The expected duration of a plan, in ms. */
 export const estimateMs = (plan: readonly PlannedRun[]): number => plan.reduce((sum, run) => sum + usualMs(run), 0);
 
 const headlineOf = (run: PlannedRun, done: number, remaining: readonly PlannedRun[]): string => {
@@ -98,7 +104,7 @@ const tale = (result: ScenarioResult): string => {
   return [figures, ...shortcomings(result)].join('; ');
 };
 
-/** From the outermost, which names the logs, to the first cause. */
+/** Lists error messages from the outermost, which names the logs, to the root cause. */
 const reasonsOf = (error: unknown): readonly string[] => {
   if (!(error instanceof Error)) return [String(error)];
   return [error.message, ...(error.cause === undefined ? [] : reasonsOf(error.cause))];

@@ -6,7 +6,7 @@ import { hasHeadroom, IMPORT_MAX_MS, isInTime, isQuick, MEMORY_MAX_SHARE, peakMe
 export const startupSection = (report: Report): readonly string[] => {
   const { startup, commands } = report;
   const { proberImportMs } = startup;
-  // The function closest to its limit stands for all that have headroom.
+  // The function closest to its limit represents all functions that have headroom.
   const memory = peakMemory(report)
     .toSorted((a, b) => b.peakMb / b.limitMb - a.peakMb / a.limitMb)
     .filter((each, index) => index === 0 || !hasHeadroom(each));

@@ -4,10 +4,10 @@ import { pathToFileURL } from 'node:url';
 import { mustRun } from '../../lab/sandbox/command.ts';
 import type { Startup } from './report.ts';
 
-/** Odd, so that one of them is the median. */
+/** An odd count, so that the median is a measured value. */
 const IMPORTS = 15;
 
-/** What the deployed function gets: names alone, nothing is called. */
+/** The deployed function's environment. The values are only names: nothing is called. */
 export const ENVIRONMENT = {
   AWS_REGION: 'eu-central-1',
   AWS_ACCESS_KEY_ID: 'none',

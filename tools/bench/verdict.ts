@@ -1,4 +1,4 @@
-/** What the goals are, and whether they were met. Pure. */
+/** Defines the benchmark's goals and checks whether they were met. Pure. */
 
 import { median } from '../../lab/measure/measure.ts';
 import type { ScenarioResult } from '../../lab/measure/result.ts';
@@ -14,12 +14,12 @@ import { missesOf } from './table/goal.ts';
 /** A function needs headroom for larger fleets than the lab's three members. */
 export const MEMORY_MAX_SHARE = 0.8;
 export const IMPORT_MAX_MS = 100;
-/** Of the eager profile. */
+/** The mitigation goal of the eager profile. */
 const EAGER_GOAL_MS = 10_000;
-/** From relief until the fleet is whole, above the boot of its newcomer. */
+/** The goal from mitigation to full recovery, excluding the replacement's boot time. */
 const WHOLE_AFTER_RELIEF_MS = 30_000;
 
-/** Within which time of the fault users' calls must succeed again, at the median; `null`: no time is promised. */
+/** The median time from the fault within which requests must succeed again; `null` if there is no time goal. */
 const goalMs = ({ scenario, profile, toleranceMs }: ScenarioResult): number | null => {
   if (profile === 'eager' && EAGER_SCENARIOS.includes(scenario)) return EAGER_GOAL_MS;
   const above = findScenario(scenario)?.goalMs;
@@ -32,7 +32,7 @@ export const commitsOf = ({ sessions }: Report, series: Series): string => {
   return [...new Set(measured.map(({ machine }) => machine.commit ?? 'unknown'))].join(', ');
 };
 
-/** Which runs of a scenario belong together, outside the comparison table. */
+/** Identifies a group of comparable runs of one scenario, outside the comparison table. */
 export interface Series {
   readonly scenario: string;
   readonly controller: Controller;
@@ -57,17 +57,20 @@ const seriesOf = (report: Report, series: Series): readonly PlayedRun[] => runsO
 export const resultsOf = (report: Report, series: Series): readonly ScenarioResult[] =>
   seriesOf(report, series).flatMap(({ result }) => (result === null ? [] : [result]));
 
-/** A boot is the fleet's own; what is above it, the controller answers for. `null`: not whole again, or no relief. */
+/**
+ * The recovery time that the controller is responsible for, which excludes the fleet's own boot time. `null` if the
+ * fault was not mitigated or the fleet did not recover.
+ */
 const wholeAboveBootMs = (
   { recoveredAtMs, bootMs, scenario }: ScenarioResult,
   fromMs: number | null,
 ): number | null => {
-  // Without a newcomer it is the time that the member itself is away.
+  // Without a replacement, the time that the member itself is down is excluded instead.
   const ownMs = bootMs ?? findScenario(scenario)?.passes?.afterMs ?? 0;
   return recoveredAtMs === null || fromMs === null ? null : recoveredAtMs - fromMs - ownMs;
 };
 
-/** Whether the fleet was whole again in time, at the median, where a time is promised. */
+/** Whether the median recovery time met the goal, if there is one. */
 const isWholeInTime = (results: readonly ScenarioResult[], { scenario }: Series): boolean => {
   const told = findScenario(scenario);
   const from = told?.wholeGoalMs === undefined ? 'mitigatedAtMs' : 'faultAtMs';
@@ -76,7 +79,10 @@ const isWholeInTime = (results: readonly ScenarioResult[], { scenario }: Series)
   return maxMs === null || (ms !== null && ms <= maxMs);
 };
 
-/** Cured in every run, no other member harmed, and relief and the whole fleet in time at the median where a time is promised. */
+/**
+ * The goal is met if every run was remediated, no other member was harmed, and the median mitigation and recovery times
+ * met any time goal.
+ */
 export const meetsGoal = (report: Report, series: Series): boolean => {
   const results = resultsOf(report, series);
   const [first] = results;
@@ -87,11 +93,11 @@ export const meetsGoal = (report: Report, series: Series): boolean => {
   return maxMs === null || (medianMs !== null && medianMs <= maxMs);
 };
 
-/** Every run came to a result, and none has a shortcoming. */
+/** Whether every run produced a result without shortcomings. */
 const isAsExpected = (report: Report, series: Series): boolean =>
   seriesOf(report, series).every(({ result }) => result !== null && shortcomings(result).length === 0);
 
-/** What was not met, in words; empty when all is well. Runs without Quorate promise nothing. */
+/** Describes each unmet goal; empty if all were met. Runs without Quorate have no goals. */
 export const unmet = (report: Report): readonly string[] => {
   const { startup, commands } = report;
   return [

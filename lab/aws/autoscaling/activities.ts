@@ -1,4 +1,4 @@
-/** Scaling activities: what an Auto Scaling group did, and why, in AWS's words. */
+/** Scaling activities: what an Auto Scaling group did and why, worded as AWS does. */
 import { randomUUID } from 'node:crypto';
 
 export interface Activity {
@@ -26,7 +26,7 @@ export interface Activities {
     about: Pick<Activity, 'group' | 'instanceId' | 'description' | 'cause' | 'details'>,
     status: Activity['status'],
   ): Activity;
-  /** Once EC2 has given the instance its id. */
+  /** Names the activity's instance, once EC2 has assigned its id. */
   name: (activity: Activity, instanceId: string) => void;
   finish: (activity: Activity, status: 'Successful' | 'Failed' | 'Cancelled', message?: string) => void;
   /** Newest first. */
@@ -57,7 +57,7 @@ export const createActivities = (): Activities => {
   };
 };
 
-/** As the query protocol writes it. */
+/** An activity in the format of the query protocol. */
 export const describeActivity = (activity: Activity): object => ({
   ActivityId: activity.id,
   AutoScalingGroupName: activity.group,

@@ -19,7 +19,7 @@ import { type MemberLife, now } from './member-life.ts';
 
 export interface AutoScaling {
   readonly groups: Map<string, Group>;
-  /** Looks at all groups once, and starts what is due. */
+  /** Checks all groups once, and starts the work that is due. */
   tick: () => void;
 }
 
@@ -58,11 +58,11 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
       if (member.lifecycle === 'InService') member.unhealthy ??= checkOf(group, member);
     }
   };
-  /** Terminating `Terminate` too makes replacement inactive: marks stay, and act on resume. */
+  /** Suspending `Terminate` also stops replacement. Instances stay marked as unhealthy, and are replaced on resume. */
   const replace = (group: Group): void => {
     if (group.suspended.has('ReplaceUnhealthy') || group.suspended.has('Terminate')) return;
     const unhealthy = counted(group).filter((member) => member.unhealthy !== null);
-    // Instances marked by people or not running any more are replaced at once, all of them.
+    // Instances that an operator marked, or that no longer run, are all replaced at once.
     const urgent = unhealthy.filter((member) => member.unhealthy !== 'elb');
     for (const member of urgent) life.takeDown(group, member, unhealthyCause(member));
     const own = unhealthy.filter((member) => member.unhealthy === 'elb')[0];
@@ -118,7 +118,7 @@ export const createAutoScaling = (parts: AutoScalingParts): AutoScaling => {
   };
 };
 
-/** When it launches the missing instances; Infinity while none is missing. */
+/** When the group launches its missing instances; Infinity while none is missing. */
 const launchesAtMs = (group: Group, pace: AutoScalingParts['pace']): number => {
   if (capacity(group) >= wantedCapacity(group)) {
     group.lackingSinceMs = null;
@@ -137,7 +137,7 @@ export const findGroup = (scaling: AutoScaling, name: string): Group => {
 export const isInGrace = (group: Group, member: GroupMember): boolean =>
   member.inServiceAtMs === null || Date.now() - member.inServiceAtMs < group.gracePeriodS * 1000;
 
-/** Small groups are replaced one at a time: while an instance comes or goes, the next one waits. */
+/** Small groups are replaced one instance at a time: while one launches or terminates, the next waits. */
 const isBusy = (group: Group): boolean =>
   group.launching.length > 0 || [...group.members.values()].some((member) => isPending(member) || isLeaving(member));
 

@@ -1,4 +1,4 @@
-/** Auto Scaling groups and Classic Load Balancers, which moto holds: instances in service are registered there too. */
+/** Registers a group's in-service instances with its Classic Load Balancers, which moto stores. */
 
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';

@@ -10,7 +10,7 @@ export interface Found {
   readonly member: GroupMember;
 }
 
-/** @throws AwsError `ValidationError` when no group, or not this one, has the instance. */
+/** @throws AwsError `ValidationError` when the instance is in no group, or not in the named one. */
 export const findMember = (scaling: AutoScaling, instanceId: string, groupName?: string): Found => {
   const candidates = groupName ? [findGroup(scaling, groupName)] : [...scaling.groups.values()];
   for (const group of candidates) {
@@ -21,7 +21,7 @@ export const findMember = (scaling: AutoScaling, instanceId: string, groupName?:
   throw new AwsError('ValidationError', message);
 };
 
-/** The instances that a call names, all of one group. */
+/** The instances that a call names, which must all belong to one group. */
 export const chosenMembers = (scaling: AutoScaling, parameters: Parameters): readonly Found[] => {
   const group = text(parameters, 'AutoScalingGroupName');
   return texts(parameters, 'InstanceIds').map((id) => findMember(scaling, id, group));

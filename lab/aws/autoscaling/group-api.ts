@@ -91,7 +91,7 @@ export const groupHandlers = (scaling: AutoScaling, activities: Activities, moto
   };
 };
 
-/** From the end of an activity on; one that is not over blocks, too. */
+/** The cooldown runs from the end of an activity. An unfinished activity blocks too. */
 const refuseInCooldown = (all: readonly Activity[]): void => {
   const recent = all.find(({ endedAtMs }) => endedAtMs === null || Date.now() - endedAtMs < COOLDOWN_S * 1_000);
   if (!recent) return;

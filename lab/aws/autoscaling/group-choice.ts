@@ -1,4 +1,4 @@
-/** Where a group's next instance goes, and which one leaves next. */
+/** Chooses the subnet for a group's next launch, and the instance for its next termination. */
 import { counted, type Group, type GroupMember, type Subnet } from './group.ts';
 
 /** How many of the group's instances each subnet has, or will have. */
@@ -9,14 +9,14 @@ export const spread = (group: Group): ReadonlyMap<string, number> => {
   return counts;
 };
 
-/** The emptiest zone, the earlier listed of equals. */
+/** The subnet with the fewest instances. Of equal subnets, the one listed first wins. */
 export const emptiestSubnet = (group: Group): Subnet | undefined => {
   const counts = spread(group);
   const size = (subnet: Subnet): number => counts.get(subnet.id) ?? 0;
   return group.subnets.toSorted((a, b) => size(a) - size(b))[0];
 };
 
-/** The same of those that had room when last tried; of all, when none had. */
+/** The emptiest of the subnets that had capacity at the last attempt, or of all subnets if none had. */
 export const roomiestSubnet = (group: Group): Subnet | undefined => {
   const roomy = group.subnets.filter((subnet) => !isShunned(group, subnet));
   return emptiestSubnet(roomy.length > 0 ? { ...group, subnets: roomy } : group);
@@ -25,7 +25,7 @@ export const roomiestSubnet = (group: Group): Subnet | undefined => {
 export const isShunned = (group: Group, subnet: Subnet): boolean =>
   (group.shunnedUntilMs.get(subnet.id) ?? 0) > Date.now();
 
-/** In service, from the fullest zone first, there the longest in service. */
+/** The in-service instances, sorted by fullest zone and then by longest time in service. */
 export const fullestFirst = (group: Group): readonly GroupMember[] => {
   const counts = spread(group);
   const size = (member: GroupMember): number => counts.get(member.subnetId) ?? 0;
@@ -34,6 +34,6 @@ export const fullestFirst = (group: Group): readonly GroupMember[] => {
     .toSorted((a, b) => size(b) - size(a) || (a.inServiceAtMs ?? 0) - (b.inServiceAtMs ?? 0));
 };
 
-/** Which instances a scale-in takes: no protected ones. */
+/** The instance that a scale-in terminates next, which is never a protected one. */
 export const scaleInChoice = (group: Group): GroupMember | undefined =>
   fullestFirst(group).find((member) => !member.isProtected);

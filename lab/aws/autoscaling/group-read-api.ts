@@ -58,7 +58,7 @@ export const groupReadHandlers = (scaling: AutoScaling, activities: Activities):
       DescribeAutoScalingGroups: describeGroups,
       DescribeAutoScalingInstances: describeInstances,
       DescribeScalingActivities: describeActivities,
-      // No group of the lab has one.
+      // No group in the lab has a warm pool.
       DescribeWarmPool: async (call) => {
         findGroup(scaling, text(call.parameters, 'AutoScalingGroupName'));
         return reply(call, { Instances: members([]) });

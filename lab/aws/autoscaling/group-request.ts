@@ -58,7 +58,7 @@ export const buildGroup = async (parameters: Parameters, moto: Clients): Promise
 
 type Sizes = Pick<Group, 'min' | 'max' | 'desired'>;
 
-/** A new minimum or maximum pulls the desired capacity along when that is not given. */
+/** If no desired capacity is given, it is adjusted to fit a new minimum or maximum. */
 export const readSizes = (parameters: Parameters, current: Sizes): Sizes => {
   const min = optionalNumber(parameters, 'MinSize') ?? current.min;
   const max = optionalNumber(parameters, 'MaxSize') ?? current.max;

@@ -1,4 +1,6 @@
-/** An Auto Scaling group and its members, as stored by the lab. moto's groups act by themselves, and wrongly. */
+/**
+ * An Auto Scaling group and its members, as stored by the lab. moto's own groups scale by themselves, and incorrectly.
+ */
 import type { Zone } from '../../run/interfaces.ts';
 import type { Refresh } from './refresh-state.ts';
 
@@ -27,7 +29,7 @@ export const PROCESSES = [
 ] as const;
 export type Process = (typeof PROCESSES)[number];
 
-/** Why a member is Unhealthy: who said so decides how hastily it is replaced. */
+/** Why a member is Unhealthy. The source determines how quickly it is replaced. */
 export type UnhealthyCause = 'user' | 'ec2' | 'status' | 'event' | 'elb';
 
 export interface GroupMember {
@@ -40,7 +42,7 @@ export interface GroupMember {
   /** `null` before it is first in service. */
   inServiceAtMs: number | null;
   isProtected: boolean;
-  /** Since when EC2 has not had it running; `null`: it runs. */
+  /** When the instance stopped running in EC2; `null` while it runs. */
   goneSinceMs: number | null;
 }
 
@@ -75,7 +77,7 @@ export interface Group {
   desired: number;
   healthCheckType: string;
   gracePeriodS: number;
-  /** Why each suspended process is. */
+  /** The reason for each suspended process. */
   readonly suspended: Map<Process, string>;
   readonly hooks: Map<string, Hook>;
   readonly targetGroupArns: Set<string>;
@@ -86,15 +88,15 @@ export interface Group {
   /** Launches that EC2 has not answered yet, by subnet. */
   readonly launching: string[];
   isDeleting: boolean;
-  /** Launches that failed in a row. */
+  /** The number of consecutive failed launches. */
   failedLaunches: number;
-  /** Before this no further launch is tried. */
+  /** No launch is attempted before this time. */
   launchAfterMs: number;
-  /** Since when it has been too small; 0: it was never whole, and waits for nothing. */
+  /** When the group fell below its desired capacity; 0: it has never reached it, and launches without delay. */
   lackingSinceMs: number | null;
-  /** When its desired capacity was last changed. */
+  /** When the desired capacity was last changed. */
   resizedAtMs: number;
-  /** Subnets whose zone had no room: until when the others are tried first. */
+  /** For each subnet whose zone had no capacity: until when other subnets are preferred. */
   readonly shunnedUntilMs: Map<string, number>;
   /** Newest first. */
   readonly refreshes: Refresh[];
@@ -116,5 +118,5 @@ export const isPending = (member: GroupMember): boolean => member.lifecycle.star
 
 export const capacity = (group: Group): number => counted(group).length + group.launching.length;
 
-/** What is kept up: the desired capacity, and one more while an instance refresh launches first. */
+/** The capacity to maintain: the desired capacity, plus one while an instance refresh launches before it terminates. */
 export const wantedCapacity = (group: Group): number => group.desired + group.surge;

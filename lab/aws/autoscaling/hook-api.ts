@@ -48,7 +48,10 @@ export const hookHandlers = (scaling: AutoScaling, hooks: Hooks): Handlers => {
   };
 };
 
-/** Defaults: an hour, ABANDON. AWS wants 30 s at least; the lab takes less, so that time-outs can be rehearsed. */
+/**
+ * The defaults are one hour and ABANDON. AWS requires at least 30 s; the lab accepts less, so that timeouts can be
+ * tested.
+ */
 export const readHook = (parameters: Parameters): Hook => ({
   name: text(parameters, 'LifecycleHookName'),
   transition: text(parameters, 'LifecycleTransition').endsWith('LAUNCHING') ? 'launching' : 'terminating',

@@ -33,7 +33,7 @@ export interface ActionId {
   readonly instanceId: string | undefined;
 }
 
-/** However often the heartbeat is recorded: 48 h or 100 heartbeats. */
+/** The overall limit, however often heartbeats are recorded: 48 h or 100 heartbeat timeouts. */
 const globalTimeoutMs = (hook: Hook): number => Math.min(48 * 3_600_000, 100 * hook.heartbeatS * 1000);
 
 export const createHooks = (emit: EmitEvent): Hooks => {

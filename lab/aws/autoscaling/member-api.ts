@@ -31,7 +31,7 @@ export const memberHandlers = (scaling: AutoScaling, life: MemberLife, activitie
   };
   const terminateOne = ({ group, member }: Found, decrements: boolean): Activity => {
     const { instanceId, lifecycle } = member;
-    // Asked for a second time it is as good as done, and no second place goes.
+    // A repeated request returns the running activity, and does not decrement the capacity again.
     const running = activities
       .of(group.name)
       .find((each) => each.instanceId === instanceId && each.description.startsWith('Terminating'));

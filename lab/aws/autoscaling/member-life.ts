@@ -1,4 +1,7 @@
-/** One instance's way into a group and out of it: the order of steps is Auto Scaling's (user guide, "How lifecycle hooks work"). */
+/**
+ * The launch and termination of one instance, with the steps in Auto Scaling's order (user guide, "How lifecycle hooks
+ * work").
+ */
 
 import { INSUFFICIENT_CAPACITY } from '../ec2/capacity.ts';
 import type { Instances } from '../ec2/instances.ts';
@@ -15,7 +18,7 @@ import type { Classic } from './registration.ts';
 import { createRegistration } from './registration.ts';
 
 export interface MemberLifeParts {
-  /** The lab's clients: launches take the same way as any other caller's. */
+  /** The lab's clients, so that launches pass through the gateway like any other caller's. */
   readonly clients: Clients;
   readonly instances: Instances;
   readonly targets: Targets;
@@ -91,7 +94,7 @@ export const createMemberLife = (parts: MemberLifeParts): MemberLife => {
     const gone = instances.until(instanceId, ['terminated']);
     activity.status = 'WaitingForELBConnectionDraining';
     await removeFromLoadBalancer(group, member);
-    // Also for one that is dead: no process is left on it to end the wait.
+    // Hooks also apply to a dead instance, although no process is left on it to complete them.
     if (hooks.has(group, 'terminating')) {
       activity.status = 'MidLifecycleAction';
       member.lifecycle = 'Terminating:Wait';
@@ -122,7 +125,7 @@ export const createMemberLife = (parts: MemberLifeParts): MemberLife => {
 const BACK_OFF_MS = 1_000;
 const BACK_OFF_MS_MAX = 300_000;
 
-/** AWS slows down, too, when launches keep failing; it does not publish by how much. */
+/** AWS also backs off when launches keep failing, but does not publish by how much. */
 const backOff = (group: Group): void => {
   const ms = Math.min(BACK_OFF_MS * 2 ** group.failedLaunches, BACK_OFF_MS_MAX);
   group.failedLaunches += 1;
@@ -132,7 +135,7 @@ const backOff = (group: Group): void => {
 /** How long another zone is tried instead. AWS does not publish it. */
 const SHUN_MS = 300_000;
 
-/** A zone without room: Auto Scaling tries the others before it slows down. */
+/** When a zone has no capacity, Auto Scaling tries the other zones before it backs off. */
 const shun = (group: Group, subnet: Subnet): void => {
   group.shunnedUntilMs.set(subnet.id, Date.now() + SHUN_MS);
   if (!group.subnets.every((each) => isShunned(group, each))) return;

@@ -26,7 +26,7 @@ export const membershipHandlers = (
     await untagDetached(moto, found);
     activities.finish(activity, 'Successful');
   };
-  /** Leaves the load balancer, and the count; `after` decides what the instance becomes. */
+  /** Deregisters instances and stops counting them towards the capacity. `after` sets their final state. */
   const withdraw = (
     call: Parameters,
     transit: 'Detaching' | 'EnteringStandby',
@@ -49,7 +49,9 @@ export const membershipHandlers = (
       return describeActivity(activity);
     });
   };
-  /** In service again, with a place of its own: it may have one more than was taken from it. */
+  /**
+   * Returns an instance to service and increments the desired capacity, even if entering standby did not decrement it.
+   */
   const comeBack = async ({ group, member }: Found): Promise<object> => {
     const { instanceId } = member;
     const cause = `At ${now()} instance ${instanceId} was moved out of standby in response to a user request, increasing the capacity from ${group.desired - 1} to ${group.desired}.`;
@@ -103,7 +105,7 @@ export const membershipHandlers = (
 
 const isInService = ({ lifecycle }: Found['member']): boolean => lifecycle === 'InService';
 
-/** Auto Scaling takes back its own tag, and no other (user guide, "Tag Auto Scaling groups and instances"). */
+/** Auto Scaling removes its own tag, and no other (user guide, "Tag Auto Scaling groups and instances"). */
 const untagDetached = async ({ ec2 }: Clients, { group, member }: Found): Promise<void> => {
   const { instanceId } = member;
   if (group.members.has(instanceId)) return;
@@ -125,7 +127,10 @@ const checkStates = (chosen: readonly Found[], states: readonly LifecycleState[]
   }
 };
 
-/** By as many places as instances come or go; nothing happens to any of them where the bounds do not allow that. */
+/**
+ * Changes the desired capacity by the number of instances that join or leave. If that exceeds the group's bounds, no
+ * instance is changed.
+ */
 const resize = (chosen: readonly Found[], by: number, what: string): void => {
   const group: Group | undefined = chosen[0]?.group;
   if (!group || by === 0) return;

@@ -16,7 +16,7 @@ const MIN_HEALTHY_PERCENTAGE = 90;
 const MAX_HEALTHY_PERCENTAGE = 100;
 const CHECKPOINT_DELAY_S = 3_600;
 
-/** What would change the refresh, and the lab does not do. */
+/** Preferences that would change the refresh, but that the lab does not emulate. */
 const UNKNOWN = ['AlarmSpecification', 'AutoRollback', 'BakeTime', 'SkipMatching'];
 
 export const refreshHandlers = (scaling: AutoScaling): Handlers => {
@@ -76,7 +76,7 @@ const readPreferences = (parameters: Parameters, group: Group): RefreshPreferenc
   return {
     minHealthyPercentage: number('MinHealthyPercentage', MIN_HEALTHY_PERCENTAGE),
     maxHealthyPercentage: number('MaxHealthyPercentage', MAX_HEALTHY_PERCENTAGE),
-    // The group's own warm-up where it has one, else its grace period.
+    // The default is the group's own warm-up if it has one, or else its grace period.
     warmupMs: number('InstanceWarmup', group.gracePeriodS) * 1_000,
     checkpoints: texts(given, 'CheckpointPercentages').map(Number),
     checkpointDelayMs: number('CheckpointDelay', CHECKPOINT_DELAY_S) * 1_000,

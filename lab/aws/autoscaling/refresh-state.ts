@@ -1,11 +1,11 @@
-/** What a group remembers of an instance refresh. */
+/** The stored state of an instance refresh. */
 
 export interface RefreshPreferences {
   readonly minHealthyPercentage: number;
   readonly maxHealthyPercentage: number;
-  /** How long a newcomer has to be in service before it counts. */
+  /** How long a new instance must be in service before it counts as healthy. */
   readonly warmupMs: number;
-  /** Shares of replaced instances, ascending, at which it rests. */
+  /** The percentages of replaced instances at which the refresh pauses, ascending. */
   readonly checkpoints: readonly number[];
   readonly checkpointDelayMs: number;
 }
@@ -13,17 +13,19 @@ export interface RefreshPreferences {
 export interface Refresh {
   readonly id: string;
   readonly preferences: RefreshPreferences;
-  /** In service when it began, and not replaced yet. */
+  /** Instances that were in service when the refresh began, and are not replaced yet. */
   readonly old: Set<string>;
   readonly total: number;
   readonly startedAtMs: number;
   endedAtMs: number | null;
   status: 'Pending' | 'InProgress' | 'Cancelling' | 'Cancelled' | 'Successful';
   reason: string | null;
-  /** The instance that is on its way out; `null` between two, and while a newcomer is launched first. */
+  /**
+   * The instance that is being terminated; `null` between two replacements, and while a new instance is launched first.
+   */
   leaving: string | null;
   isLaunching: boolean;
-  /** Rests at a checkpoint until then. */
+  /** The refresh pauses at a checkpoint until this time. */
   restsUntilMs: number;
   checkpointsPassed: number;
 }

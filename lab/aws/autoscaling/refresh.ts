@@ -1,6 +1,6 @@
 /**
- * Instance refresh: replaces a group's instances one after the other (EC2 Auto Scaling user guide, "How an instance
- * refresh works"). With a maximum healthy percentage above 100 the newcomer is launched first.
+ * Instance refresh: replaces a group's instances one at a time (EC2 Auto Scaling user guide, "How an instance refresh
+ * works"). With a maximum healthy percentage above 100, the new instance is launched first.
  */
 
 import { randomUUID } from 'node:crypto';
@@ -41,7 +41,7 @@ interface RefresherParts {
   readonly emit: EmitEvent;
 }
 
-/** @returns takes the next step of a group's refresh, if there is one to take. */
+/** @returns a function that takes the next step of a group's refresh, if there is one. */
 export const createRefresher = ({ life, emit }: RefresherParts): ((group: Group) => void) => {
   const tell = (group: Group, refresh: Refresh, what: string): void =>
     emit('aws.autoscaling', `EC2 Auto Scaling Instance Refresh ${what}`, {
@@ -62,7 +62,7 @@ export const createRefresher = ({ life, emit }: RefresherParts): ((group: Group)
     const cause = `At ${now()} an instance was taken out of service in response to an instance refresh.`;
     life.takeDown(group, victim, cause);
   };
-  /** @returns whether a newcomer or a leaver is still awaited. */
+  /** @returns whether a launch or a termination is still in progress. */
   const isMoving = (group: Group, refresh: Refresh): boolean => {
     if (refresh.isLaunching) {
       if (warmed(group, refresh).length >= wantedCapacity(group)) retire(group, refresh);
@@ -91,7 +91,7 @@ export const createRefresher = ({ life, emit }: RefresherParts): ((group: Group)
   return (group) => {
     const refresh = activeRefresh(group);
     if (!refresh) return;
-    // An instance that left in another way needs no replacing.
+    // An instance that has left for another reason needs no replacement.
     for (const id of refresh.old) if (!group.members.has(id)) refresh.old.delete(id);
     if (refresh.status === 'Cancelling') {
       cancel(group, refresh);
@@ -114,7 +114,7 @@ export const createRefresher = ({ life, emit }: RefresherParts): ((group: Group)
   };
 };
 
-/** Those in service that count as healthy: newcomers only after their warm-up. */
+/** The in-service instances that count as healthy. New instances count only after their warm-up. */
 const warmed = (group: Group, { old, preferences }: Refresh): readonly GroupMember[] =>
   counted(group).filter(({ lifecycle, unhealthy, inServiceAtMs, instanceId }) => {
     if (lifecycle !== 'InService' || unhealthy !== null || inServiceAtMs === null) return false;

@@ -1,4 +1,4 @@
-/** A group's instances, its target groups and its Classic Load Balancers. */
+/** Registers a group's instances with its target groups and Classic Load Balancers. */
 
 import type { PortOf } from '../elb/target-health.ts';
 import type { Targets } from '../elb/targets.ts';

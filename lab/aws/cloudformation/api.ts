@@ -70,7 +70,7 @@ export const formationHandlers = (stacks: Stacks, moto: Clients): Handlers => {
       const isMeant = ({ name, arn, status }: Stack): boolean =>
         [name, arn].includes(wanted) && status !== 'DELETE_COMPLETE';
       const found = stacks.all().find(isMeant);
-      // Deleting what is not there succeeds.
+      // Deleting a stack that does not exist succeeds.
       if (found) stacks.remove(found);
       return {};
     },
@@ -112,7 +112,7 @@ const changeSetAnswers = (stacks: Stacks, moto: Clients): Readonly<Record<string
       Changes: members(changes.map(changeOf)),
     };
   },
-  /** Why a change set failed; by the ARN alone, as AWS has it. */
+  /** Returns why a change set failed. As on AWS, it accepts only the ARN. */
   DescribeEvents: (parameters) => {
     const wanted = text(parameters, 'ChangeSetName');
     for (const stack of stacks.all()) {
@@ -172,7 +172,7 @@ const checkCapabilities = (body: string, given: readonly string[]): void => {
   throw new AwsError('InsufficientCapabilitiesException', `Requires capabilities : [${needed}]`);
 };
 
-/** From the request, or from the bucket that `TemplateURL` names in its path. @throws AwsError */
+/** Reads the template from the request, or from the bucket in the path of `TemplateURL`. @throws AwsError */
 const bodyOf = async ({ s3 }: Clients, parameters: Parameters): Promise<string> => {
   const body = optionalText(parameters, 'TemplateBody');
   if (body !== undefined) {

@@ -3,7 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Resource } from './intrinsics.ts';
 import type { Change, Version } from './stack.ts';
 
-/** In the order in which they are made; what is removed comes last. */
+/** The changes in execution order, with removals last. */
 export const changesBetween = (
   before: Version | null,
   after: Version,
@@ -36,7 +36,10 @@ export const changesBetween = (
   return [...made, ...removed];
 };
 
-/** What CloudFormation looks for before it accepts a change set: names that are taken. @returns sentences by logical id */
+/**
+ * Finds names that are already taken, as CloudFormation does before it accepts a change set. @returns messages by
+ * logical id
+ */
 export const findConflicts = async (
   { kinds, resolver }: Version,
   changes: readonly Change[],

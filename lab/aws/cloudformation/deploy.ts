@@ -1,4 +1,4 @@
-/** Brings a stack to a version, back again when something fails, or takes it away. None of these ever rejects. */
+/** Deploys a version of a stack, rolls it back on failure, or deletes the stack. None of these functions rejects. */
 import { randomUUID } from 'node:crypto';
 import { reasonOf } from '../../sandbox/command.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -8,7 +8,7 @@ import { type Change, type ChangeSet, enter, note, policyOf, type Stack, type Ve
 
 type Verb = 'CREATE' | 'UPDATE' | 'DELETE';
 
-/** @returns whether it went well */
+/** @returns whether the step succeeded */
 const step = async (
   stack: Stack,
   { kinds, resolver }: Version,
@@ -16,7 +16,7 @@ const step = async (
   { verb, act }: { readonly verb: Verb; readonly act: (kind: Kind) => Act | undefined },
 ): Promise<boolean> => {
   const physicalId = resolver.idOf(resource);
-  // CloudFormation knows no id before there is something.
+  // A resource has no physical id before it is created.
   note(stack, resource, verb === 'CREATE' ? '' : physicalId, { status: `${verb}_IN_PROGRESS` });
   try {
     const kind = kinds[resource.type];
@@ -29,7 +29,7 @@ const step = async (
   }
 };
 
-/** As the handlers of CloudFormation's resources put it. */
+/** Words an error as CloudFormation's resource handlers do. */
 const sentenceOf = (error: unknown): string => {
   const code = error instanceof AwsError ? error.code : 'GeneralServiceException';
   return `Resource handler returned message: "${reasonOf(error)}" (RequestToken: ${randomUUID()}, HandlerErrorCode: ${code})`;
@@ -80,7 +80,10 @@ const make = async (stack: Stack, version: Version, change: Change): Promise<boo
     : await update(stack, version, resource);
 };
 
-/** After all went well: what is no longer declared, and what was replaced. Nothing that fails here undoes anything. */
+/**
+ * After a successful update, deletes the resources that were replaced or are no longer declared. A failure here causes
+ * no rollback.
+ */
 const cleanUp = async (stack: Stack, former: Version, changes: readonly Change[]): Promise<void> => {
   enter(stack, 'UPDATE_COMPLETE_CLEANUP_IN_PROGRESS');
   for (const { action, before, isReplaced } of changes) {
@@ -108,7 +111,8 @@ const rollBack = async (
   if (former !== null) enter(stack, 'UPDATE_ROLLBACK_COMPLETE_CLEANUP_IN_PROGRESS');
   for (const { action, resource, isReplaced } of backwards) {
     if (action !== 'Add' && !isReplaced) continue;
-    // `RetainExceptOnCreate` keeps nothing here: the operation that created it is undone.
+    // `RetainExceptOnCreate` retains nothing here, because the operation that created the resource is being rolled
+    // back.
     if (policyOf(version, resource.id, 'DeletionPolicy') === 'Retain') {
       keep(stack, version, resource);
     } else await remove(stack, version, resource);

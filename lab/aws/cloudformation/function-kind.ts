@@ -10,7 +10,7 @@ import type { FunctionSpec, Lambda } from '../lambda/lambda.ts';
 import type { Resolver, Resource } from './intrinsics.ts';
 import type { Kind } from './kind.ts';
 
-/** Brings a function's code here. @returns the folder that its handler's path starts in */
+/** Installs a function's code locally. @returns the folder that its handler's path is relative to */
 export type Install = (name: string, properties: Parameters) => Promise<string>;
 
 interface FunctionParts {
@@ -77,7 +77,7 @@ const subnetsOf = async ({ ec2 }: Clients, properties: Parameters, zone: Zone): 
   return given.map((id) => (Subnets.some(({ SubnetId }) => SubnetId === id) ? id : (own ?? id)));
 };
 
-/** Subnets that the lab does not know: the first function in a VPC goes to zone a, the second to b. */
+/** For subnets that the lab does not know, the first function in a VPC goes to zone a, and the second to zone b. */
 const zoneByTurn = (resolver: Resolver, resource: Resource): Zone => {
   const inVpc = resolver.resources.filter(
     ({ type, properties }) => type === 'AWS::Lambda::Function' && properties['VpcConfig'] !== undefined,

@@ -1,4 +1,6 @@
-/** What Lambda looks at before a function of a stack exists: the account's quota, the VPC, and the code in its bucket. */
+/**
+ * What Lambda checks before it creates a stack's function: the account's quota, the VPC, and the code in its bucket.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
@@ -15,13 +17,13 @@ import type { Install } from './function-kind.ts';
 export interface InstallParts {
   readonly moto: Clients;
   readonly lambda: Lambda;
-  /** Unpacks, with its module `zipfile`. */
+  /** The Python whose `zipfile` module unpacks the code. */
   readonly python: string;
   readonly folder: string;
   readonly concurrencyMax: number;
 }
 
-/** What Lambda leaves to functions that reserve nothing. */
+/** The concurrency that Lambda keeps for functions without a reservation. */
 const UNRESERVED_MIN = 100;
 
 export const createInstall =
@@ -69,7 +71,7 @@ const download = async ({ s3 }: Clients, Bucket: string, Key: string): Promise<U
   return (await found.Body?.transformToByteArray()) ?? new Uint8Array();
 };
 
-/** The folder appears when all is in it. */
+/** The folder appears only when it is complete. */
 const unpack = async (
   zip: Uint8Array,
   { into, python }: { readonly into: string; readonly python: string },

@@ -5,7 +5,7 @@ import { asRecord, isRecord, type Parameters, record } from '../gateway/paramete
 export interface Resource {
   readonly id: string;
   readonly type: string;
-  /** Intrinsic functions still in it. */
+  /** The properties with their intrinsic functions unresolved. */
   readonly properties: Parameters;
 }
 
@@ -19,7 +19,7 @@ export interface Template {
 export interface Resolver {
   /** Resources whose condition holds. */
   readonly resources: readonly Resource[];
-  /** With everything resolved. */
+  /** The properties with all intrinsic functions resolved. */
   propertiesOf: (resource: Resource) => Parameters;
   /** The resource's physical name. */
   nameOf: (resource: Resource) => string;
@@ -28,7 +28,7 @@ export interface Resolver {
   idOf: (resource: Resource) => string;
   /** Records the id that a service gave a resource; from then on `Ref` and `GetAtt` give it. */
   assign: (resource: Resource, id: string) => void;
-  /** Resolved, by their keys; those whose condition does not hold are left out. */
+  /** The resolved outputs by key, without those whose condition is false. */
   outputs: () => Readonly<Record<string, Parameters>>;
 }
 
@@ -45,7 +45,7 @@ export const stackName = (name: string, id: string): StackName => ({
   assigned: new Map(),
 });
 
-/** Property that names a resource, by type; without it the name is made of stack and logical id. */
+/** The property that names a resource, by type. Without it, the name is derived from the stack and the logical id. */
 const NAME_PROPERTY: Readonly<Record<string, string>> = {
   'AWS::AutoScaling::AutoScalingGroup': 'AutoScalingGroupName',
   'AWS::DynamoDB::Table': 'TableName',
@@ -69,7 +69,7 @@ const NAME_PROPERTY: Readonly<Record<string, string>> = {
 
 const ARN: Readonly<Record<string, (name: string) => string>> = {
   'AWS::DynamoDB::Table': (name) => arn('dynamodb', `table/${name}`),
-  // AWS ends these with an id of its own.
+  // AWS ends these ARNs with a generated id.
   'AWS::Events::ApiDestination': (name) => arn('events', `api-destination/${name}/lab`),
   'AWS::Events::Connection': (name) => arn('events', `connection/${name}/lab`),
   'AWS::Events::EventBus': (name) => arn('events', `event-bus/${name}`),
@@ -174,7 +174,7 @@ interface Names {
   readonly attribute: (path: string) => string;
 }
 
-/** Works out values with functions in them, and whether conditions hold. */
+/** Evaluates conditions, and values that contain intrinsic functions. */
 const createValues = (conditions: Parameters, { ref, attribute }: Names) => {
   const substitute = (value: unknown): string => {
     const [text, own] = Array.isArray(value) ? value : [value, {}];
@@ -212,7 +212,7 @@ const createValues = (conditions: Parameters, { ref, attribute }: Names) => {
   return { resolve, holds };
 };
 
-/** Functions of their resolved arguments alone. */
+/** Intrinsic functions that depend only on their resolved arguments. */
 const PURE: Readonly<Record<string, (values: readonly unknown[]) => unknown>> = {
   'Fn::Join': ([separator, parts]) => items(parts).join(String(separator)),
   'Fn::Split': ([separator, whole]) => String(whole).split(String(separator)),

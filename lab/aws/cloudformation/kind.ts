@@ -1,18 +1,18 @@
-/** A type of resource in templates, as CloudFormation deals with it. */
+/** How CloudFormation handles one resource type. */
 
 import type { Parameters } from '../gateway/parameters.ts';
 import type { Resource } from './intrinsics.ts';
 
-/** @param properties resolved */
+/** @param properties with all intrinsic functions resolved */
 export type Act = (resource: Resource, properties: Parameters) => Promise<void>;
 
 export interface Kind {
   readonly create: Act;
-  /** Absent: it is created again, in place of what is there. */
+  /** Absent: the resource is created again, replacing the existing one. */
   readonly update?: Act;
-  /** Absent: nothing is left of it when what it belongs to is gone. */
+  /** Absent: the resource disappears with its parent. */
   readonly remove?: Act;
-  /** Whether its name is taken; absent: nothing else could have it. */
+  /** Whether the resource's name is taken; absent: names cannot conflict. */
   readonly exists?: (resource: Resource) => Promise<boolean>;
 }
 

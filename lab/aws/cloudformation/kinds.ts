@@ -1,4 +1,7 @@
-/** What the lab does about a template's resources: what behaves is created here, what only stores in moto. */
+/**
+ * How the lab creates a template's resources. Those with behaviour are emulated here, and those that only store data
+ * are left to moto.
+ */
 import type { Zone } from '../../run/interfaces.ts';
 import type { Alarms } from '../cloudwatch/alarms.ts';
 import type { Security } from '../ec2/security-groups.ts';
@@ -33,7 +36,7 @@ export interface KindOptions {
   readonly usesNamespaces: boolean;
 }
 
-/** For the resources of one template. @throws Error for policies that the lab does not read. */
+/** The handlers for the resources of one template. @throws Error for policies that the lab cannot parse. */
 export const createKinds = (resolver: Resolver, options: KindOptions, parts: KindParts): Kinds => {
   const { authority, ssm } = parts;
   const { nameOf, arnOf } = resolver;
@@ -66,7 +69,7 @@ export const createKinds = (resolver: Resolver, options: KindOptions, parts: Kin
     'AWS::Lambda::Function': createFunctions(resolver, options, parts),
     // Every qualifier runs the function's only version.
     'AWS::Lambda::Alias': { create: async () => {} },
-    // Read with its function.
+    // This resource is read together with its function.
     'AWS::Lambda::EventInvokeConfig': { create: async () => {} },
     'AWS::SSM::Document': {
       create: async (resource, properties) => {

@@ -1,9 +1,12 @@
-/** What resources of a template refer to, and the order that follows: each is created after those that it needs. */
+/** Orders a template's resources by their references, so that each is created after its dependencies. */
 import { AwsError } from '../gateway/aws-error.ts';
 import { asRecord, isRecord } from '../gateway/parameters.ts';
 import type { Resource, Template } from './intrinsics.ts';
 
-/** One after the other, where CloudFormation creates side by side. @throws AwsError for a circle. */
+/**
+ * The lab creates resources in sequence, where CloudFormation works in parallel. @throws AwsError for a circular
+ * dependency.
+ */
 export const inOrder = (template: Template, resources: readonly Resource[]): readonly Resource[] => {
   const byId = new Map(resources.map((resource) => [resource.id, resource]));
   const sorted = new Set<Resource>();
@@ -20,7 +23,7 @@ export const inOrder = (template: Template, resources: readonly Resource[]): rea
     }
     sorted.add(resource);
   };
-  // Last, so that nothing fires into half a deployment.
+  // Schedules come last, so that none fires during a partial deployment.
   const isSchedule = ({ type }: Resource): boolean => type === 'AWS::Scheduler::Schedule';
   for (const resource of resources) if (!isSchedule(resource)) visit(resource, []);
   for (const resource of resources) visit(resource, []);
@@ -41,7 +44,7 @@ export const checkNames = (template: Template): void => {
   );
 };
 
-/** Whatever is referred to, parameters and pseudo parameters included. */
+/** All referenced names, including parameters and pseudo parameters. */
 const namesIn = (value: unknown): readonly string[] => {
   if (Array.isArray(value)) return value.flatMap(namesIn);
   if (!isRecord(value)) return [];

@@ -1,4 +1,4 @@
-/** A stack of CloudFormation: what was deployed, what became of each resource, and all that happened. */
+/** A CloudFormation stack: its deployed version, the status of each resource, and its events. */
 import { randomUUID } from 'node:crypto';
 import { parse } from 'yaml';
 import { PLAN } from '../../run/interfaces.ts';
@@ -45,16 +45,16 @@ export interface ChangeSet {
   isExecuted: boolean;
   reason: string | null;
   changes: readonly Change[];
-  /** What is in its way, by logical id. */
+  /** The conflicts that block the change set, by logical id. */
   problems: Readonly<Record<string, string>>;
 }
 
 export interface Change {
   readonly action: 'Add' | 'Import' | 'Modify' | 'Remove';
   readonly resource: Resource;
-  /** As it is deployed; `null` for what is added. */
+  /** The resource as currently deployed; `null` if it is being added. */
   readonly before: Resource | null;
-  /** Another one takes its place, and it is removed when all went well. */
+  /** The resource is replaced, and the old one is deleted after a successful update. */
   readonly isReplaced: boolean;
 }
 
@@ -65,9 +65,9 @@ export interface Stack extends StackName {
   reason: string | null;
   isProtected: boolean;
   tags: readonly Parameters[];
-  /** `null` before the first one is deployed, and after that was undone. */
+  /** `null` before the first deployment, and after that was rolled back. */
   version: Version | null;
-  /** The last event of each, by logical id. */
+  /** The last event of each resource, by logical id. */
   readonly resources: Map<string, StackEvent>;
   /** Oldest first. */
   readonly events: StackEvent[];
@@ -94,7 +94,7 @@ export const createStack = (name: string): Stack => {
   return stack;
 };
 
-/** With the name and ARN that a resolver has by default. */
+/** A stack for a version that was deployed directly, with a resolver's default name and ARN. */
 export const deployedAtOnce = (version: Version): Stack => {
   const stack = { ...createStack('lab'), ...stackName('lab', 'lab'), version };
   const status = 'CREATE_COMPLETE';
@@ -106,7 +106,7 @@ export const deployedAtOnce = (version: Version): Stack => {
 export const changeSetArn = (name: string): string =>
   `arn:aws:cloudformation:${PLAN.region}:${PLAN.account}:changeSet/${name}/${randomUUID()}`;
 
-/** The stack itself changes its state. */
+/** Changes the status of the stack itself. */
 export const enter = (stack: Stack, status: string, reason: string | null = null): void => {
   stack.status = status;
   stack.reason = reason;

@@ -1,4 +1,4 @@
-/** The region's stacks: which there are, and what may be done to them in which state. */
+/** The region's stacks, and the operations that each status allows. */
 
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Parameters } from '../gateway/parameters.ts';
@@ -18,15 +18,17 @@ import {
 
 export interface Stacks {
   all: () => readonly Stack[];
-  /** By name or ARN; a deleted one by its ARN alone. @throws AwsError */
+  /** Finds a stack by name or ARN; a deleted stack only by ARN. @throws AwsError */
   find: (nameOrArn: string) => Stack;
-  /** The same for calls about change sets, which have other words for one that is not there. */
+  /** Like `find`, for change set calls, which word the error for a missing stack differently. */
   reviewed: (nameOrArn: string) => Stack;
-  /** @throws AwsError when the stack is not in a state for it; `changeSet` says what else is wrong, later. */
+  /**
+   * @throws AwsError when the stack's status does not allow a change set. Other problems appear later in `changeSet`.
+   */
   propose: (proposal: Proposal) => { readonly stack: Stack; readonly changeSet: ChangeSet };
   execute: (stack: Stack, changeSetName: string) => void;
   remove: (stack: Stack) => void;
-  /** Makes what was deployed at once (template.ts) readable as a stack, by its ARN alone. */
+  /** Makes a directly deployed template (template.ts) readable as a stack, by its ARN only. */
   adopt: (version: Version) => void;
 }
 
@@ -39,7 +41,7 @@ export interface Proposal {
   /** Names of parameters that stay as they are: `UsePreviousValue`. */
   readonly kept: readonly string[];
   readonly tags: readonly Parameters[];
-  /** `ImportExistingResources`: what is there already and has its name from the template becomes the stack's. */
+  /** `ImportExistingResources`: existing resources that the template names become part of the stack. */
   readonly importsExisting: boolean;
 }
 
@@ -121,7 +123,7 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
         throw new AwsError('InvalidChangeSetStatus', words);
       }
       if (stack.status !== 'REVIEW_IN_PROGRESS') checkUpdatable(stack);
-      // Others were made for the state before.
+      // The other change sets were made for the previous state.
       stack.changeSets.clear();
       stack.changeSets.set(changeSet.name, changeSet);
       changeSet.isExecuted = true;
@@ -150,7 +152,7 @@ const checkUpdatable = ({ arn, status }: Stack): void => {
   throw new AwsError('ValidationError', `Stack:${arn} is in ${status} state and can not be updated.`);
 };
 
-/** Finds out what would change, and what is in the way. */
+/** Computes a change set's changes and conflicts. */
 const settle = async (changeSet: ChangeSet, before: Version | null, importsExisting: boolean): Promise<void> => {
   const { version } = changeSet;
   const changes = changesBetween(before, version, () => false);

@@ -1,4 +1,4 @@
-/** The parts of a template that only store or pass on: tables, buckets, buses, topics, queues, logs. moto holds them. */
+/** The resources that only store or forward data: tables, buckets, buses, topics, queues and logs. moto holds them. */
 import {
   CreateEventBusCommand,
   DeleteEventBusCommand,
@@ -61,10 +61,10 @@ export const createStores = (parts: StoresParts): Stores => ({
 
 type Names = Pick<Resolver, 'nameOf' | 'arnOf'>;
 
-/** Of what moto only stores: its settings stay as they were first. */
+/** The update handler for resources that moto only stores, which keep their initial settings. */
 const UNCHANGED = async (): Promise<void> => {};
 
-/** Whether a call of a client succeeds; what is not there makes it fail. */
+/** Whether a client call succeeds. It fails for a resource that does not exist. */
 const succeeds = async (call: Promise<unknown>): Promise<boolean> =>
   await call.then(
     () => true,

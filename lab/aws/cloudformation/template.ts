@@ -1,4 +1,7 @@
-/** Deploys a generated CloudFormation template into the lab at once, with its code from a folder: no change set, no bucket. */
+/**
+ * Deploys a generated CloudFormation template directly, with its code from a folder, and without a change set or
+ * bucket.
+ */
 
 import type { Parameters } from '../gateway/parameters.ts';
 import { createResolver, type Resolver, type Template } from './intrinsics.ts';
@@ -7,7 +10,7 @@ import { inOrder } from './order.ts';
 import type { Stacks } from './stacks.ts';
 
 export interface DeployOptions {
-  /** Where the handlers' paths start. */
+  /** The folder that the handlers' paths are relative to. */
   readonly codeDirectory: string;
   /** Values for the template's parameters. */
   readonly parameters?: Parameters;
@@ -26,7 +29,7 @@ export interface Deployment {
   readonly inert: readonly { readonly id: string; readonly type: string }[];
 }
 
-/** @throws when the template asks for something that the lab would have to pretend. */
+/** @throws when the template needs something that the lab does not emulate. */
 export const deployTemplate = async (
   template: Template,
   { codeDirectory, parameters = {}, usesNamespaces = true }: DeployOptions,

@@ -1,4 +1,4 @@
-/** One change of an alarm in the three forms that AWS tells it in. */
+/** An alarm's state change, in the three formats in which AWS reports it. */
 import { randomUUID } from 'node:crypto';
 import { PLAN } from '../../run/interfaces.ts';
 import type { Alarm, AlarmState } from './alarm.ts';
@@ -9,7 +9,10 @@ export interface AlarmChange {
   readonly to: AlarmState;
 }
 
-/** What a function gets that is an alarm's action itself (CloudWatch user guide, "Invoke a Lambda function from an alarm"). */
+/**
+ * The event for a function that is itself an alarm action (CloudWatch user guide, "Invoke a Lambda function from an
+ * alarm").
+ */
 export const directEvent = ({ alarm, from, to }: AlarmChange): object => ({
   source: 'aws.cloudwatch',
   alarmArn: alarm.arn,
@@ -26,7 +29,7 @@ export const directEvent = ({ alarm, from, to }: AlarmChange): object => ({
 
 export const BUS_TYPE = 'CloudWatch Alarm State Change';
 
-/** Its detail on the default bus. The alarm's ARN is the resource of the event. */
+/** The event's detail on the default bus. The alarm's ARN is the resource of the event. */
 export const busDetail = ({ alarm, from, to }: AlarmChange): object => ({
   alarmName: alarm.name,
   state: stateOf(to),
@@ -34,7 +37,7 @@ export const busDetail = ({ alarm, from, to }: AlarmChange): object => ({
   configuration: alarm.configuration,
 });
 
-/** Topics are told the region's long name. */
+/** Messages to topics contain the region's long name. */
 const REGION_NAME = 'EU (Frankfurt)';
 
 /** The message of an alarm to a topic. */
@@ -54,7 +57,7 @@ export const topicMessage = ({ alarm, from, to }: AlarmChange): object => ({
   Trigger: alarm.trigger,
 });
 
-/** The same as a function gets it that is subscribed to the topic. */
+/** The topic message as a subscribed function receives it. */
 export const topicEvent = (change: AlarmChange, topicArn: string): object => ({
   Records: [
     {

@@ -14,12 +14,12 @@ export interface Alarm {
   readonly name: string;
   readonly arn: string;
   readonly description: string | undefined;
-  /** ARNs of what a change to each state sets off. */
+  /** The ARNs of the actions that a change to each state triggers. */
   readonly actions: Readonly<Record<AlarmStateValue, readonly string[]>>;
   readonly actionsEnabled: boolean;
-  /** As the alarm's events carry it. */
+  /** The configuration as it appears in the alarm's events. */
   readonly configuration: object;
-  /** As a message to a topic carries it. */
+  /** The trigger as it appears in a message to a topic. */
   readonly trigger: object;
   state: AlarmState;
 }

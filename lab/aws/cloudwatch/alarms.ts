@@ -1,4 +1,4 @@
-/** CloudWatch alarms: a scenario says when one changes; what that sets off is CloudWatch's. */
+/** CloudWatch alarms. A scenario sets an alarm's state, and its actions then run as in CloudWatch. */
 
 import type { EmitEvent } from '../eventbridge/emit.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
@@ -13,7 +13,7 @@ export interface Alarms {
   remove: (name: string) => void;
   names: () => readonly string[];
   /**
-   * Puts an alarm into a state. Actions are set off by a change only.
+   * Sets an alarm's state. Only a change of state triggers actions.
    * @returns the change; `null` when the alarm was in that state already. @throws Error when there is no such alarm.
    */
   set: (name: string, value: AlarmStateValue, reason?: string) => AlarmChange | null;

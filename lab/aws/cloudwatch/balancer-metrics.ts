@@ -6,7 +6,7 @@ import type { Handlers } from '../gateway/dispatch.ts';
 import { type Parameters, record, records, text } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
 
-/** From the end of a minute until CloudWatch has it. An assumption: see differences.md. */
+/** The delay from the end of a minute until CloudWatch has its data. This is an assumption: see differences.md. */
 const LAG_MS = 90_000;
 const MINUTE_MS = 60_000;
 

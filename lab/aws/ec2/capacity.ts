@@ -1,9 +1,9 @@
-/** Whether EC2 has room for another instance. It has, until a scenario says otherwise. */
+/** EC2's capacity for new instances, which is unlimited until a scenario exhausts it. */
 import { PLAN, ZONES, type Zone } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 
 export interface Capacity {
-  /** No more launches in these zones; by default in all. @returns gives the room back. */
+  /** Fails all launches in these zones, by default in all zones. @returns a function that restores the capacity. */
   exhaust: (zones?: readonly Zone[]) => () => void;
   /** @throws AwsError `InsufficientInstanceCapacity`, a server error as on AWS. */
   claim: (zone: Zone | null, instanceType: string) => void;

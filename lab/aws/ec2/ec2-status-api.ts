@@ -1,4 +1,4 @@
-/** EC2 calls that tell how instances are. moto calls every instance well, for ever. */
+/** EC2 calls that report instance status. moto always reports every instance as healthy. */
 import { PLAN } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
@@ -56,7 +56,7 @@ export const ec2StatusHandlers = (instances: Instances, ec2Status: Ec2Status): H
 
 export const spotRequestId = (instanceId: string): string => `sir-${instanceId.slice(-8)}`;
 
-/** A filter that is not heeded would be a wrong answer. */
+/** Filters are rejected, because ignoring one would give a wrong response. */
 const refuseFilters = (parameters: Parameters): void => {
   const [filter] = records(parameters, 'Filter');
   if (filter === undefined) return;

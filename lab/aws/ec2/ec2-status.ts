@@ -1,14 +1,17 @@
-/** What EC2 has against an instance: status checks, scheduled events, spot notices. A scenario says so, or a lost host. */
+/**
+ * The problems that EC2 reports for an instance: status checks, scheduled events and Spot notices. A scenario or a lost
+ * host causes them.
+ */
 import type { Instance } from './instance.ts';
 
-/** Any other word may come one day. */
+/** AWS may add other values in the future. */
 export type CheckWord = 'ok' | 'impaired' | 'initializing' | 'insufficient-data' | (string & {});
 
 export interface ScheduledEvent {
   /** `instance-retirement`, `instance-stop`, `instance-reboot`, `system-reboot`, `system-maintenance`. */
   readonly code: string;
   readonly notBeforeMs: number;
-  /** AWS puts `[Completed]` or `[Canceled]` in front when it is over. */
+  /** AWS prefixes `[Completed]` or `[Canceled]` when the event is over. */
   readonly description?: string;
 }
 
@@ -16,14 +19,17 @@ export interface Findings {
   readonly system?: CheckWord;
   readonly instance?: CheckWord;
   readonly events?: readonly ScheduledEvent[];
-  /** Status code of its spot request, such as `fulfilled` or `marked-for-termination`; an instance without one is no spot instance. */
+  /**
+   * The status code of the instance's Spot request, such as `fulfilled` or `marked-for-termination`; absent: not a Spot
+   * instance.
+   */
   readonly spot?: string;
 }
 
 export interface Patience {
-  /** How long checks may be `impaired` before Auto Scaling heeds them ("a few minutes"). */
+  /** How long checks may be `impaired` before Auto Scaling acts on them ("a few minutes"). */
   impairedMs: number;
-  /** The same for a scheduled event that has been announced. AWS does not publish it. */
+  /** The same delay for an announced scheduled event. AWS does not publish it. */
   scheduledEventMs: number;
   /** How long after a host lost its power EC2 notices: checks run every minute. */
   lostPowerMs: number;
@@ -32,13 +38,13 @@ export interface Patience {
 }
 
 export interface Ec2Status {
-  /** May be changed at any time. */
+  /** These delays may be changed at any time. */
   readonly patience: Patience;
-  /** What is not mentioned stays as it is. */
+  /** Omitted fields keep their values. */
   set: (instanceId: string, findings: Findings) => void;
   clear: (instanceId: string) => void;
   of: (instance: Instance) => Status;
-  /** What makes Auto Scaling call the instance unhealthy by now. */
+  /** Why Auto Scaling now considers the instance unhealthy, if it does. */
   unhealthyBy: (instance: Instance) => 'status' | 'event' | null;
 }
 

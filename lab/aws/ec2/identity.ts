@@ -1,4 +1,4 @@
-/** What EC2 knows of new instances before their hosts boot: where they stand, whose they are, and what they are told. */
+/** What EC2 knows about new instances before their hosts boot: their location, group and user data. */
 import {
   DescribeInstanceAttributeCommand,
   DescribeInstancesCommand,
@@ -11,7 +11,7 @@ import type { Instance } from './instance.ts';
 /** Auto Scaling's own tag. */
 export const GROUP_TAG = 'aws:autoscaling:groupName';
 
-/** @throws when moto does not know one of them. */
+/** @throws when moto does not know one of the instances. */
 export const readInstances = async (moto: Clients, ids: readonly string[]): Promise<readonly Instance[]> => {
   const described = await moto.ec2.send(new DescribeInstancesCommand({ InstanceIds: [...ids] }));
   const found = (described.Reservations ?? []).flatMap(({ Instances = [] }) => Instances);

@@ -1,4 +1,4 @@
-/** EC2 calls that touch hosts: what moto says about instances, with the states that its missing behaviour would give. */
+/** EC2 calls that affect hosts. The responses are moto's, with the instance states that moto does not emulate. */
 import { DescribeInstanceAttributeCommand } from '@aws-sdk/client-ec2';
 import type { Zone } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -33,7 +33,7 @@ export const instanceHandlers = (parts: InstanceApiParts): Handlers => {
     capacity.claim(zone, optionalText(call.parameters, 'InstanceType') ?? INSTANCE_TYPE);
     const answer = await forward(call);
     if (answer.status !== 200) return answer;
-    // Before the host boots.
+    // Security groups must be enforced before the host boots.
     await parts.security.refresh();
     await instances.adopt([...instanceIds(parseXml(answer.body.toString()))]);
     return answer;
@@ -76,7 +76,7 @@ export const instanceHandlers = (parts: InstanceApiParts): Handlers => {
   };
 };
 
-/** A single one that EC2 does not know, or has forgotten, has all of them refused. */
+/** One unknown or forgotten instance id fails the whole call. */
 const named = ({ parameters }: Call, instances: Instances): readonly string[] =>
   texts(parameters, 'InstanceId').map((id) => instances.require(id).id);
 
@@ -91,7 +91,7 @@ const transitions = (call: Call, tag: string, moved: readonly Transition[]): Rep
 
 const items = (tree: Parameters, name: string): readonly Parameters[] => records(record(tree, name), 'item');
 
-/** Of the lab's launch template; the call itself names none. */
+/** The instance type of the lab's launch template. The call itself names none. */
 const INSTANCE_TYPE = 't3.small';
 
 const stateName = (item: Parameters): unknown => record(item, 'instanceState')['name'];
@@ -99,7 +99,7 @@ const stateName = (item: Parameters): unknown => record(item, 'instanceState')['
 const instanceIds = (tree: Parameters): readonly string[] =>
   items(record(tree, 'RunInstancesResponse'), 'instancesSet').map((item) => String(item['instanceId']));
 
-/** An instance that has ended loses its tags first, and can be found by its id alone; then EC2 forgets it. */
+/** A terminated instance first loses its tags, and can then be found only by its id. Later EC2 forgets it. */
 const isKnown = (
   item: Parameters,
   { parameters }: Call,

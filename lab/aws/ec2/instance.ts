@@ -10,14 +10,14 @@ export interface Instance {
   readonly address: string;
   /** The Auto Scaling group that launched it; `null`: none. */
   readonly group: string | null;
-  /** From its launch template, decoded; empty when there is none. */
+  /** The decoded user data of the launch template; empty when there is none. */
   readonly userData: string;
   state: InstanceState;
   /** `null` unless it is running. */
   runningSinceMs: number | null;
   /** `null` until it is terminated. */
   terminatedAtMs: number | null;
-  /** Since when its host has no power although EC2 calls it running. */
+  /** When the host lost power while EC2 still reports the instance as running. */
   powerLostAtMs: number | null;
   /** Settles when the last change of power is done. */
   power: Promise<void>;
@@ -32,9 +32,9 @@ const STATE_CODE: Readonly<Record<InstanceState, number>> = {
   stopped: 80,
 };
 
-/** As the EC2 API writes it. */
+/** A state in the format of the EC2 API. */
 export const stateOf = (state: InstanceState): object => ({ code: STATE_CODE[state], name: state });
 
-/** In ms; 0 for one that has not ended. */
+/** The time since termination, in ms; 0 for an instance that is not terminated. */
 export const endedFor = (instance: Instance | undefined): number =>
   instance?.terminatedAtMs == null ? 0 : Date.now() - instance.terminatedAtMs;

@@ -1,4 +1,4 @@
-/** EC2 instances and their hosts: moto stores them, the hypervisor runs them, this file keeps both true to each other. */
+/** EC2 instances and their hosts. moto stores them, the hypervisor runs them, and this file keeps the two in sync. */
 import type { Hypervisor } from '../../run/interfaces.ts';
 import type { EmitEvent } from '../eventbridge/emit.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -8,17 +8,20 @@ import { endedFor, type Instance, type InstanceState } from './instance.ts';
 import { createPower } from './power.ts';
 
 export interface Instances {
-  /** `undefined` for an instance that never was. */
+  /** `undefined` for an instance that never existed. */
   find: (id: string) => Instance | undefined;
-  /** As EC2 finds it by its id. @throws AwsError `InvalidInstanceID.NotFound`, also for one that EC2 has forgotten. */
+  /**
+   * Finds an instance by id as EC2 does. @throws AwsError `InvalidInstanceID.NotFound`, also for one that EC2 has
+   * forgotten.
+   */
   require: (id: string) => Instance;
   all: () => readonly Instance[];
-  /** Takes in instances that moto has just created, and powers them on. */
+  /** Registers instances that moto has just created, and powers them on. */
   adopt: (ids: readonly string[]) => Promise<void>;
   terminate: (ids: readonly string[], how: 'graceful' | 'cut') => readonly Transition[];
   stop: (ids: readonly string[], how: 'graceful' | 'cut') => readonly Transition[];
   start: (ids: readonly string[]) => readonly Transition[];
-  /** The host is off from one moment to the next, no FIN or RST, and EC2 goes on calling it running. Resolves when it is off. */
+  /** Cuts the host's power without FIN or RST, while EC2 still reports it as running. Resolves when it is off. */
   losePower: (id: string) => Promise<void>;
   /** Resolves once the instance is in one of `states`. */
   until: (id: string, states: readonly InstanceState[]) => Promise<void>;

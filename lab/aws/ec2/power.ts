@@ -1,4 +1,4 @@
-/** Powers hosts on and off as their instances change, and tells moto when it is done. */
+/** Powers hosts on and off as their instances change state, and updates moto afterwards. */
 import { StartInstancesCommand, StopInstancesCommand, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Hypervisor } from '../../run/interfaces.ts';
 import type { Clients } from '../gateway/clients.ts';
@@ -9,7 +9,7 @@ export interface Power {
   boot: (instance: Instance) => Promise<void>;
   restart: (instance: Instance) => void;
   down: (instance: Instance, how: 'graceful' | 'cut') => void;
-  /** Cuts the host's power behind EC2's back. */
+  /** Cuts the host's power without EC2 noticing. */
   lose: (instance: Instance) => Promise<void>;
 }
 
@@ -44,7 +44,7 @@ export const createPower = (parts: PowerParts): Power => {
     else await moto.ec2.send(new TerminateInstancesCommand(ids));
     change(instance, state);
   };
-  /** A cut does not wait for a graceful shutdown that is under way: it ends it. */
+  /** A power cut interrupts a graceful shutdown instead of waiting for it. */
   const down = (instance: Instance, how: 'graceful' | 'cut'): void => {
     const before = how === 'cut' && instance.state !== 'pending' ? null : instance.power;
     const run = async (): Promise<void> => {

@@ -1,4 +1,4 @@
-/** Security groups, as EC2 answers them, made into what a packet filter has to let through. */
+/** Translates EC2's security groups into packet filter rules. */
 import {
   CreateNetworkInterfaceCommand,
   DescribeManagedPrefixListsCommand,
@@ -15,7 +15,7 @@ import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { createQueue } from '../queue.ts';
 
 export interface Security {
-  /** Reads all definitions again, and has them enforced. */
+  /** Reloads all security groups and enforces them. */
   refresh: () => Promise<void>;
   /** Functions of a zone share a network interface. */
   attachFunctions: (zone: Zone, subnetId: string, groupIds: readonly string[]) => Promise<void>;
@@ -51,7 +51,7 @@ const CHANGES = [
   'CreateNetworkInterface',
 ] as const;
 
-/** Changes take effect before they are answered (AWS: "as quickly as possible"). */
+/** Changes take effect before the response is sent (AWS: "as quickly as possible"). */
 export const securityHandlers = (forward: Handler, { refresh }: Security): Handlers => {
   const change: Handler = async (call) => {
     const answer = await forward(call);
@@ -66,7 +66,7 @@ const SERVICES = { dynamodb: PLAN.dynamodbPort, s3: PLAN.s3Port } as const;
 const HTTPS = 443;
 const ANYWHERE = '0.0.0.0/0';
 
-/** What each interface's groups let out and in; interfaces without a group are not filtered. */
+/** The egress and ingress that each interface's groups allow. Interfaces without a group are not filtered. */
 export const doorsOf = (
   groups: readonly SecurityGroup[],
   interfaces: readonly NetworkInterface[],
@@ -113,7 +113,7 @@ export const doorsOf = (
   };
 };
 
-/** Nothing else than TCP is spoken in the lab. */
+/** The lab uses only TCP. */
 const isTcp = ({ IpProtocol }: IpPermission): boolean => IpProtocol === '-1' || IpProtocol === 'tcp';
 
 const portsOf = ({ IpProtocol, FromPort = 0, ToPort = 65_535 }: IpPermission): Allowed['ports'] =>

@@ -20,9 +20,9 @@ type GroupSettings = Omit<TargetGroupSpec, 'targets' | 'draining'>;
 export interface Balancing {
   /** Reads moto again and configures the balancer; resolves when that is done. */
   refresh: () => Promise<void>;
-  /** Configures the balancer again with the targets of now. */
+  /** Reconfigures the balancer with the current targets. */
   apply: () => void;
-  /** As the balancer has them, default rules last. */
+  /** The balancer's current rules, with default rules last. */
   rules: () => readonly RuleSpec[];
   /** Whether a listener's rule names the group. */
   isInUse: (targetGroupArn: string) => boolean;
@@ -30,7 +30,9 @@ export interface Balancing {
   leadingTo: (targetGroupArn: string) => readonly string[];
   /** The load balancer that has a listener on the port. */
   listeningOn: (port: number) => string | undefined;
-  /** The groups that users are sent to: those of their listener's rules without a condition, weight 0 left out. */
+  /**
+   * The target groups that get user traffic: those in the users' listener's unconditional rules, except with weight 0.
+   */
   usersGo: () => readonly string[];
   delayMs: (targetGroupArn: string) => number;
   isSticky: (targetGroupArn: string) => boolean;
@@ -51,7 +53,7 @@ export const createBalancing = (parts: {
   readonly moto: Clients;
   readonly balancer: Balancer;
   readonly instances: Instances;
-  /** Created later: targets need the delays that are read here. */
+  /** The targets are created later, because they need the delays that are read here. */
   readonly targets: () => Targets;
 }): Balancing => {
   const { moto, balancer, instances, targets } = parts;
@@ -153,7 +155,7 @@ const settingsOf = (group: TargetGroup, attributes: Map<string, string>): GroupS
 const portOf = ({ HealthCheckPort = 'traffic-port' }: TargetGroup): number | null =>
   HealthCheckPort === 'traffic-port' ? null : Number(HealthCheckPort);
 
-/** One process plays all load balancers: a listener is known by its port. */
+/** One process emulates all load balancers, so a listener is identified by its port. */
 const readRules = async (moto: Clients): Promise<readonly Listening[]> => {
   const { LoadBalancers = [] } = await moto.elb.send(new DescribeLoadBalancersCommand({}));
   const found: Listening[] = [];
@@ -196,7 +198,7 @@ const ruleOf = (rule: Rule): RuleSpec => {
 const forwardsOf = (action: Action): RuleSpec['forward'] => {
   const weighted = action.ForwardConfig?.TargetGroups ?? [];
   if (weighted.length > 0) {
-    // One group alone gets everything, whatever its weight says; a missing weight counts as 1.
+    // A single group gets all traffic, whatever its weight. A missing weight counts as 1.
     const isAlone = weighted.length === 1;
     return weighted.map(({ TargetGroupArn = '', Weight }) => ({
       targetGroupArn: TargetGroupArn,

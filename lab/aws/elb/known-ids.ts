@@ -1,4 +1,4 @@
-/** Ids that are the same in every run: what a fleets file names before the region that it is deployed into exists. */
+/** Ids that are the same in every run, so that a fleets file can name them before the region exists. */
 import { createHash, randomInt } from 'node:crypto';
 import type { Send } from '../gateway/clients.ts';
 import { createQueue } from '../queue.ts';
@@ -9,8 +9,8 @@ export type WithKnownId = <T>(name: string, create: () => Promise<T>) => Promise
 const SEED_MAX = 2 ** 31 - 1;
 
 /**
- * moto draws its ids from a generator that can be seeded over its own API. Sown anew afterwards: else whatever comes next
- * would draw the same ids in every run, and twice the same ones in one.
+ * moto's id generator can be seeded through its API. It is reseeded afterwards, or later resources would get the same
+ * ids in every run, and duplicate ids within a run.
  */
 export const createKnownIds = (send: Send): WithKnownId => {
   const oneAtATime = createQueue();

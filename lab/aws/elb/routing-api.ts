@@ -1,4 +1,7 @@
-/** ELBv2 calls about load balancers, listeners and rules, where moto is not as ELBv2 is; it stores them. */
+/**
+ * ELBv2 calls about load balancers, listeners and rules. moto stores them, and this file corrects where moto differs
+ * from ELBv2.
+ */
 import { DescribeRulesCommand, DescribeTargetGroupsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Clients } from '../gateway/clients.ts';
@@ -17,13 +20,13 @@ export interface RoutingApiParts {
 
 export const routingHandlers = (parts: RoutingApiParts): Handlers => {
   const { moto, balancing, forward, withKnownId } = parts;
-  /** Whatever changes in ELBv2 is stored by moto, then told to the balancer. */
+  /** Every ELBv2 change is stored by moto, then applied to the balancer. */
   const store: Handler = async (call) => {
     const answer = await forward(call);
     if (answer.status === 200 && !call.action.startsWith('Describe')) await balancing.refresh();
     return answer;
   };
-  /** A target group belongs to the first load balancer that leads to it, for as long as that does. */
+  /** A target group belongs to the first load balancer that forwards to it, for as long as it does. */
   const lead: Handler = async (call) => {
     const { parameters } = call;
     const from =
@@ -49,7 +52,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     }
     return await lead(call);
   };
-  /** moto answers a missing rule as if it had been there, and deletes a default rule. */
+  /** moto reports success for a missing rule, and allows deleting a default rule. */
   const deleteRule: Handler = async (call) => {
     const arn = text(call.parameters, 'RuleArn');
     const { Rules = [] } = await moto.elb
@@ -62,7 +65,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
     }
     return await store(call);
   };
-  /** moto never forgets that a load balancer led to a group, and names it twice when two rules did. */
+  /** moto never forgets that a load balancer forwarded to a group, and lists it twice when two rules did. */
   const describeGroups: Handler = async (call) => {
     if (optionalText(call.parameters, 'LoadBalancerArn') !== undefined) {
       throw new AwsError('ValidationError', 'The lab finds target groups by name and ARN only.');
@@ -79,7 +82,7 @@ export const routingHandlers = (parts: RoutingApiParts): Handlers => {
   };
   return {
     elasticloadbalancing: {
-      // A Classic Load Balancer, which goes by another parameter, has no id.
+      // A Classic Load Balancer, which is named by another parameter, has no id.
       CreateLoadBalancer: async (call) =>
         optionalText(call.parameters, 'LoadBalancerName') === undefined
           ? await withKnownId(text(call.parameters, 'Name'), async () => await store(call))
@@ -126,7 +129,7 @@ const checkAction = (action: Parameters, balancing: Balancing): void => {
     throw new AwsError('ValidationError', 'A client secret must be specified');
 };
 
-/** What ARNs of a load balancer, its listeners and their rules have in common. */
+/** The part that the ARNs of a load balancer, its listeners and their rules share. */
 const nameOf = (arn: string): string => arn.split('/').slice(1, 4).join('/');
 
 const groupsOf = (action: Parameters): readonly string[] =>

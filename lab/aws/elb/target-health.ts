@@ -1,4 +1,7 @@
-/** ELBv2 calls about targets. moto calls every target healthy, for ever; the lab's balancer really asks them. */
+/**
+ * ELBv2 calls about targets. moto always reports every target as healthy, whereas the lab's balancer runs real health
+ * checks.
+ */
 import { DescribeTargetGroupsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Balancer, TargetHealth } from '../../run/interfaces.ts';
 import type { Instances } from '../ec2/instances.ts';
@@ -20,7 +23,7 @@ export interface TargetHealthParts {
   readonly healthOf: HealthOf;
 }
 
-/** Where a group's targets listen that are registered without a port. */
+/** The default port of a target group, for targets that are registered without one. */
 export type PortOf = (targetGroupArn: string) => Promise<number>;
 
 export const createPortOf =
@@ -39,7 +42,7 @@ interface HealthSources {
   readonly instances: Instances;
 }
 
-/** What ELBv2 would say of a target. */
+/** A target's health as ELBv2 would report it. */
 export const createHealthOf =
   ({ balancer, balancing, instances }: HealthSources): HealthOf =>
   (arn, { instanceId, draining }) => {
@@ -75,7 +78,7 @@ export const targetHandlers = (parts: TargetHealthParts): Handlers => {
   const deregister: Handler = async (call) => {
     const arn = text(call.parameters, 'TargetGroupArn');
     await portOf(arn);
-    // Answers before it takes effect, as ELBv2 does.
+    // As in ELBv2, the response comes before the change takes effect.
     for (const target of records(call.parameters, 'Targets')) {
       targets.withdraw(arn, text(target, 'Id'));
     }

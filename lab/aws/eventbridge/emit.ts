@@ -2,13 +2,13 @@
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import type { Clients } from '../gateway/clients.ts';
 
-/** @param resources ARNs of what it is about; none when absent */
+/** @param resources the ARNs of the affected resources; none when absent */
 export type EmitEvent = (source: string, detailType: string, detail: object, resources?: readonly string[]) => void;
 
 export const createEmit =
   (moto: Clients, afterwards: () => Promise<void>): EmitEvent =>
   (source, detailType, detail, resources = []) => {
-    // moto takes `aws.*` sources, which AWS refuses from customers: that is what makes this possible.
+    // This works because moto accepts `aws.*` sources, which AWS refuses from customers.
     const entry = {
       Source: source,
       DetailType: detailType,

@@ -1,6 +1,6 @@
 /**
- * EventBridge targets that moto does not know (topics, functions, state machines, web addresses): moto matches the rule and drops the event
- * into a queue of the lab's own, and this file carries it on.
+ * EventBridge targets that moto does not support: topics, functions, state machines and API destinations. moto matches
+ * the rule and puts the event into one of the lab's queues, and this file forwards it.
  */
 
 import { queueUrl } from '../cloudformation/intrinsics.ts';
@@ -12,7 +12,7 @@ import type { TargetInput } from './target-input.ts';
 export interface EventTarget {
   readonly targetArn: string;
   readonly ruleArn: string;
-  /** In whose name EventBridge calls it; `null`: the target's own policy says. */
+  /** The role that EventBridge assumes to call the target; `null`: the target's resource policy applies. */
   readonly roleArn: string | null;
   readonly inputOf: TargetInput;
 }
@@ -27,7 +27,7 @@ export interface Receivers {
 export interface EventTargets {
   /** @returns ARN of the queue that stands in for the rule's target. */
   standIn: (target: EventTarget) => Promise<string>;
-  /** Carries on what has arrived since. */
+  /** Forwards the events that have arrived since the last call. */
   carry: () => Promise<void>;
   /** Sends a message to a queue or topic. */
   deliver: (arn: string, message: object) => Promise<void>;

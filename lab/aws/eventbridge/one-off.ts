@@ -1,4 +1,7 @@
-/** One-off schedules of EventBridge whose target is a call of Auto Scaling itself ("universal targets"); the lab knows no other call. */
+/**
+ * One-off EventBridge schedules whose target is an Auto Scaling call ("universal targets"). The lab supports no other
+ * call.
+ */
 import { ResumeProcessesCommand } from '@aws-sdk/client-auto-scaling';
 import { PLAN } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -11,7 +14,7 @@ import type { Lookup } from '../iam/touched.ts';
 
 export interface OneOffs {
   readonly handlers: Handlers;
-  /** By name: when it is due, in ms since the epoch. */
+  /** When each schedule is due, by name, in ms since the epoch. */
   readonly due: ReadonlyMap<string, number>;
   stop: () => void;
 }
@@ -60,7 +63,7 @@ export const createOneOffs = ({ clients, authority, lookup, onFailure }: OneOffs
     forget(name);
     due.set(name, oneOff.atMs);
     const happen = (): void => {
-      // It deletes itself when it is over.
+      // A one-off schedule deletes itself after it fires.
       forget(name);
       run(oneOff).catch((error: unknown) => onFailure(`schedule ${name}`, error));
     };
@@ -113,7 +116,7 @@ const arnOf = (name: string): string => `arn:aws:scheduler:${PLAN.region}:${PLAN
 const notFound = (name: string): AwsError =>
   new AwsError('ResourceNotFoundException', `Schedule ${name} does not exist.`, 404);
 
-/** @throws AwsError for all that the lab would have to pretend. */
+/** @throws AwsError for anything that the lab does not emulate. */
 const readOneOff = (parameters: Parameters): OneOff => {
   const target = record(parameters, 'Target');
   const expression = text(parameters, 'ScheduleExpression');

@@ -11,7 +11,7 @@ export interface ScheduleDefinitions {
   readonly handlers: Handlers;
 }
 
-/** @param oneOffs answers for the schedules that are not defined here */
+/** @param oneOffs handles the schedules that are not defined here */
 export const createScheduleDefinitions = (schedules: Schedules, oneOffs: Handlers): ScheduleDefinitions => {
   const definitions = new Map<string, Parameters>();
   const put: ScheduleDefinitions['put'] = (name, definition) => {

@@ -1,4 +1,7 @@
-/** EventBridge Scheduler: precise to a minute, so a schedule has its second in it, and is some seconds late. */
+/**
+ * EventBridge Scheduler. Its precision is one minute, so each schedule fires at its own second of the minute, and a few
+ * seconds late.
+ */
 import { randomUUID } from 'node:crypto';
 import { PLAN } from '../../run/interfaces.ts';
 
@@ -6,20 +9,20 @@ export interface ScheduleSpec {
   readonly name: string;
   readonly everyMs: number;
   readonly functionName: string;
-  /** In whose name the scheduler invokes. */
+  /** The role that the scheduler assumes to invoke the target. */
   readonly roleArn: string | null;
   /** Queue that gets what could not be delivered. */
   readonly deadLetterArn: string | null;
-  /** With the scheduler's context attributes still in it. */
+  /** The input with the scheduler's context attributes unresolved. */
   readonly input: string;
 }
 
 export interface Schedules {
-  /** In place of one that has its name. */
+  /** Starts a schedule, replacing one of the same name. */
   start: (spec: ScheduleSpec) => void;
   remove: (name: string) => void;
   names: () => readonly string[];
-  /** Fires now, out of turn. */
+  /** Fires a schedule now, outside its rate. */
   fire: (name: string) => void;
   /** Keeps the schedules from firing, as when the scheduler is down. */
   setPaused: (isPaused: boolean) => void;
@@ -29,7 +32,7 @@ export interface Schedules {
 export interface SchedulesParts {
   readonly invoke: (spec: ScheduleSpec, event: string) => void;
   readonly random: () => number;
-  /** The first tick of a schedule by the minute comes this soon; `null`: at its own second, up to its whole rate later. */
+  /** The delay of a per-minute schedule's first tick; `null`: at its own second, up to one full period later. */
   readonly firstTickInMs: number | null;
   readonly jitterMs: number;
 }
@@ -41,7 +44,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   day: 86_400_000,
 };
 
-/** `rate(5 minutes)`; the lab knows no cron. @throws Error */
+/** Parses an expression such as `rate(5 minutes)`. The lab does not support cron. @throws Error */
 export const parseRate = (expression: string): number => {
   const [, count = '', unit = ''] = /^rate\((\d+) (minute|hour|day)s?\)$/.exec(expression) ?? [];
   const unitMs = UNIT_MS[unit];
@@ -70,7 +73,7 @@ export const createSchedules = (parts: SchedulesParts): Schedules => {
   };
   const plan = (spec: ScheduleSpec, dueMs: number): void =>
     later(Math.max(0, dueMs - Date.now()), () => {
-      // Each tick has its own delay, but the grid stays.
+      // Each tick has its own jitter, which does not shift later ticks.
       later(random() * jitterMs, () => fire(spec, dueMs));
       if (specs.get(spec.name) === spec) plan(spec, dueMs + spec.everyMs);
     });

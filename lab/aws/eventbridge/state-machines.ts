@@ -7,7 +7,7 @@ import { reply } from '../gateway/wire.ts';
 import type { ServiceAct } from '../iam/authority.ts';
 import type { EventTarget } from './event-targets.ts';
 
-/** As Amazon SNS got it; a mail has the same. */
+/** A message as Amazon SNS received it. The email has the same content. */
 export interface Mail {
   readonly subject: string;
   readonly text: string;
@@ -21,14 +21,14 @@ export interface StateMachines {
   readonly handlers: Handlers;
   /** Oldest first. */
   readonly mails: readonly Mail[];
-  /** @throws Error for another definition than that. */
+  /** @throws Error for any other definition. */
   add: (arn: string, properties: Parameters) => void;
-  /** Whose role may not start it, or publish, does nothing, as on AWS. */
+  /** As on AWS, nothing happens if a role may not start the machine or publish. */
   start: (target: EventTarget, event: string) => Promise<void>;
 }
 
 const PUBLISH = 'arn:aws:states:::sns:publish';
-/** Of `Publish`, in SNS's API reference. */
+/** The subject constraints of `Publish`, from SNS's API reference. */
 const SUBJECT = /^[!-~][ -~]{0,98}$/;
 
 export const createStateMachines = (raw: RawCalls, refusalOf: (act: ServiceAct) => string | null): StateMachines => {

@@ -17,9 +17,9 @@ export interface Webhooks {
   readonly posted: readonly Posted[];
   readonly handlers: Handlers;
   connect: (connectionArn: string, properties: Parameters) => void;
-  /** @throws Error for an address that EventBridge would not take. */
+  /** @throws Error for a URL that EventBridge would reject. */
   add: (destinationArn: string, properties: Parameters) => void;
-  /** An event whose role may not post is dropped, as on AWS, where it is a dead letter. */
+  /** An event is dropped if its role may not post. On AWS it would go to the dead-letter queue. */
   post: (target: EventTarget, event: string) => void;
 }
 
@@ -31,7 +31,7 @@ export const createWebhooks = (refusalOf: (act: ServiceAct) => string | null): W
   const added = new Map<string, Readonly<Record<string, string>>>();
   const destinations = new Map<string, { url: string; connectionArn: string }>();
   const posted: Posted[] = [];
-  /** Of each connection, by its name. */
+  /** The state of each connection, by name. */
   const states = new Map<string, string>();
   return {
     posted,

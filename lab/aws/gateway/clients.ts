@@ -25,7 +25,10 @@ export interface Clients {
 
 /** The lab's access key: its calls are marked `lab` in the journal. */
 export const LAB_KEY = 'lab';
-/** Of people at a terminal: no role of a function judges their calls, and no act of theirs is the controller's. */
+/**
+ * The access key of operators at a terminal. No function's role applies to their calls, which never count as the
+ * controller's actions.
+ */
 export const PERSON_KEY = 'person';
 
 interface SdkRequest {

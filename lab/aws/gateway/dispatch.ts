@@ -19,7 +19,7 @@ export interface Dispatch {
   /** moto as it is, through the same queue. */
   readonly moto: Clients;
   readonly toMoto: Send;
-  /** The call as it came, to moto. */
+  /** Forwards the call to moto unchanged. */
   forward: Handler;
   serve: (handlers: Handlers) => void;
 }
@@ -30,7 +30,7 @@ export interface DispatchParts {
   readonly faults: Faults;
   /** Caller by access key. */
   readonly nameOf: (accessKeyId: string) => string;
-  /** Why the caller may not make this call; `null` when it may. @throws Error for a call that cannot be judged. */
+  /** Why the caller may not make this call; `null` when it may. @throws Error for a call that cannot be evaluated. */
   readonly refusalOf: (call: Call, who: string) => Promise<AwsError | null>;
   readonly sleep: (ms: number) => Promise<unknown>;
 }
@@ -121,7 +121,7 @@ export const createDispatch = (parts: DispatchParts): Dispatch => {
 
 const toAws = (error: unknown): AwsError => {
   if (error instanceof AwsError) return error;
-  // An SDK error from one of the lab's own calls to moto: the caller gets what moto said.
+  // An SDK error from one of the lab's own calls to moto is passed on to the caller.
   if (error instanceof Error && '$metadata' in error) {
     const status = optionalNumber(asRecord(error.$metadata), 'httpStatusCode') ?? 500;
     const code = 'Code' in error && typeof error.Code === 'string' ? error.Code : error.name;
@@ -130,7 +130,7 @@ const toAws = (error: unknown): AwsError => {
   return new AwsError('InternalFailure', error instanceof Error ? error.message : '?', 500);
 };
 
-/** moto answers what it does not know, or fails at, with a page of HTML and status 500. */
+/** moto responds to unsupported or failed calls with an HTML page and status 500. */
 const isHtmlError = (answer: Reply): boolean =>
   answer.status >= 500 && !/xml|json/.test(answer.headers['content-type'] ?? '');
 

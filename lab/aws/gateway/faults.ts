@@ -1,4 +1,4 @@
-/** Faults that a scenario puts on API calls. The lab's own calls are never hit. */
+/** Faults that a scenario injects into API calls. The lab's own calls are never affected. */
 import { AwsError } from './aws-error.ts';
 import type { Call, Reply } from './wire.ts';
 
@@ -20,20 +20,20 @@ export interface FaultRule {
   readonly action?: string;
   /** Caller, as in the journal. */
   readonly who?: string;
-  /** What its parameters say, as JSON. */
+  /** Matched against the call's parameters, as JSON. */
   readonly about?: RegExp;
-  /** How many calls it hits; without it, all. */
+  /** How many calls the rule affects; all when absent. */
   readonly count?: number;
   /** 0..1, default 1. */
   readonly probability?: number;
   readonly delayMs?: number;
   readonly staleForMs?: number;
-  /** Called each time it hits, before the call goes on: for what happens at that very moment. */
+  /** Called at each hit before the call continues, for events that must happen at that exact moment. */
   readonly onHit?: () => void;
 }
 
 export interface Faults {
-  /** @returns a function that takes the rule away. */
+  /** @returns a function that removes the rule. */
   add: (rule: FaultRule) => () => void;
   clear: () => void;
   /** The first rule that hits this call; uses up one of its counts. */
@@ -89,7 +89,7 @@ export const internalError = (call: Call): AwsError => {
   return new AwsError(code ?? 'InternalServerError', 'An internal error has occurred.', 500);
 };
 
-/** The last answers of reads, for stale ones. */
+/** Caches the last response of each read, to serve stale reads. */
 export const createStaleReads = (): {
   remember(call: Call, answer: Reply): void;
   recall(call: Call, staleForMs: number): Reply | null;

@@ -11,11 +11,11 @@ export interface Gateway {
 
 export interface Listen {
   readonly host: string;
-  /** 0 picks a free one. */
+  /** 0 picks a free port. */
   readonly port: number;
 }
 
-/** AWS's own limits are below; a runaway body must not fill the lab's memory. */
+/** AWS's own limits are lower. This one keeps a runaway body from filling the lab's memory. */
 const BODY_LENGTH_MAX = 8 * 1024 * 1024;
 
 /** @throws when the address cannot be bound. */

@@ -1,4 +1,4 @@
-/** Every API call of a run: the lab's record of who asked what, and what came back. */
+/** The record of every API call of a run: its caller, request and response. */
 import { appendFileSync } from 'node:fs';
 
 export interface JournalEntry {
@@ -23,7 +23,7 @@ export interface JournalQuery {
   readonly service?: string;
   readonly action?: string;
   readonly code?: string;
-  /** What its parameters say. */
+  /** Matched against the call's parameters. */
   readonly about?: RegExp;
 }
 
@@ -41,7 +41,7 @@ export const shorten = (parameters: object): string => {
   return `${text.slice(0, PARAMETERS_LENGTH_MAX)}... (${text.length})`;
 };
 
-/** @param file JSON lines, one a call; `null` keeps it in memory only. */
+/** @param file gets one JSON line per call; `null` keeps the journal in memory only. */
 export const createJournal = (file: string | null): Journal => {
   const entries: JournalEntry[] = [];
   return {

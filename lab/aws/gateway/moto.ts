@@ -27,7 +27,7 @@ export interface Moto {
   stop: () => Promise<void>;
 }
 
-/** @param python a Python that has moto installed. @throws when it does not start; `logFile` says why. */
+/** @param python a Python that has moto installed. @throws when moto does not start; the reason is in `logFile`. */
 export const startMoto = async (python: string, logFile: string): Promise<Moto> => {
   const port = await freePort();
   const log = openSync(logFile, 'a');
@@ -42,7 +42,7 @@ export const startMoto = async (python: string, logFile: string): Promise<Moto> 
   });
 };
 
-/** One that runs. */
+/** A client for a moto that is already running. */
 export const motoAt = (port: number, stop: Moto['stop']): Moto => {
   const oneAtATime = createQueue();
   return {

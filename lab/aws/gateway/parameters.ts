@@ -79,7 +79,7 @@ export const records = (parameters: Parameters, name: string): readonly Paramete
 export const isRecord = (value: unknown): value is Parameters =>
   typeof value === 'object' && value !== null && !Array.isArray(value);
 
-/** Empty when it is none. */
+/** An empty record when the value is not a record. */
 export const asRecord = (value: unknown): Parameters => (isRecord(value) ? value : {});
 
 export const record = (parameters: Parameters, name: string): Parameters => asRecord(parameters[name]);

@@ -1,11 +1,13 @@
-/** Which call of S3 a request is: by method, path and query, with the bucket in the path as clients write it for an IP address. */
+/**
+ * Identifies an S3 call by method, path and query. The bucket is in the path, as clients write it for an IP address.
+ */
 import { AwsError } from './aws-error.ts';
 import type { HttpRequest } from './http-request.ts';
 import { asRecord, type Parameters, text } from './parameters.ts';
 import { parseXml } from './xml.ts';
 
 interface ObjectCall {
-  /** As IAM knows it, but for those that the lab alone makes. */
+  /** The IAM action name, except for calls that only the lab makes. */
   readonly action: string;
   readonly parameters: Parameters;
 }

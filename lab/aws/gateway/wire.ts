@@ -28,7 +28,7 @@ export interface Call {
 
 interface RestAction {
   readonly method: string;
-  /** What stands in brackets is the parameter `names`. */
+  /** The capture group is the value of the parameter that `names` specifies. */
   readonly path: RegExp;
   readonly action: string;
   readonly names: string;
@@ -184,7 +184,7 @@ const jsonReply = (status: number, value: object, id: string): Reply => ({
   body: Buffer.from(JSON.stringify(value)),
 });
 
-/** The error code of an answer, `null` when it is none. */
+/** The error code of a response; `null` if it is not an error. */
 export const errorCode = (answer: Reply): string | null => {
   if (answer.status < 400) return null;
   const text = answer.body.toString();

@@ -1,6 +1,6 @@
 /**
- * Who may do what: the roles of the template and the functions' own policies, asked for every call that carries a
- * function's credentials and for whatever AWS's services do in a role's name. Calls of the lab itself are not asked about.
+ * IAM authorization by the template's roles and the functions' resource policies. It applies to every call with a
+ * function's credentials, and to whatever AWS services do with a role. The lab's own calls are not checked.
  */
 import { PLAN } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
@@ -18,23 +18,26 @@ import type { Lookup, Tags } from './touched.ts';
 
 export interface Authority {
   readonly rights: Rights;
-  /** @throws Error for a policy that the lab cannot judge. */
+  /** @throws Error for a policy that the lab cannot evaluate. */
   addRole: (id: string, arn: string, properties: Parameters) => Promise<void>;
-  /** `AWS::Events::EventBusPolicy`, of which only what it denies counts. @throws Error for one that allows. */
+  /** Adds an `AWS::Events::EventBusPolicy`, of which only Deny statements are supported. @throws Error for an Allow. */
   addBusPolicy: (id: string, properties: Parameters) => void;
   /** `AWS::Lambda::Permission`. */
   addPermission: (id: string, functionArn: string, properties: Parameters) => void;
-  /** A role by its ARN, a policy or permission by the id that it was added with. */
+  /** Removes a role by its ARN, or a policy or permission by the id that it was added with. */
   forget: (idOrArn: string) => void;
-  /** `null`: it may. @throws AwsError for a call that the lab cannot judge. */
+  /** `null`: the call is allowed. @throws AwsError for a call that the lab cannot evaluate. */
   refusalOf: (call: Call, caller: FunctionSpec, callerArn: string) => Promise<AwsError | null>;
-  /** What a service does in a role's name. @returns AWS's sentence, `null` when it may. */
+  /** Checks an action that a service takes with a role. @returns AWS's error message, or `null` if it is allowed. */
   serviceRefusal: (act: ServiceAct) => string | null;
-  /** What IAM's policy simulator says; it uses no right. @throws AwsError for an unknown role */
+  /** The result of IAM's policy simulator, which marks no permission as used. @throws AwsError for an unknown role */
   simulate: (roleArn: string, request: Request) => Verdict;
   /** Replaces one inline policy of a role. @throws AwsError for an unknown role */
   setPolicy: (roleName: string, policy: string, document: unknown) => void;
-  /** A service that invokes a function by the function's own policy. @returns AWS's sentence, `null` when it may. */
+  /**
+   * Checks a service's invocation against the function's resource policy. @returns AWS's error message, or `null` if it
+   * is allowed.
+   */
   invokeRefusal: (invocation: Invocation) => string | null;
 }
 
@@ -45,7 +48,7 @@ export interface ServiceAct {
   /** `service:Action` */
   readonly action: string;
   readonly resource: string;
-  /** Of the resource. */
+  /** The resource's tags. */
   readonly tags?: Tags;
 }
 
@@ -73,7 +76,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
       if (verdict.kind !== 'allowed') return { request, verdict };
       allowed.push({ by: verdict.by, action: request.action });
     }
-    // Only now: a call that is refused made no use of anything.
+    // Permissions count as used only now, because a denied call uses none.
     for (const { by, action } of allowed) rights.use(by, action);
     return null;
   };
@@ -98,7 +101,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
     refusalOf: async (call, caller, callerArn) => {
       const role = roles.get(caller.role ?? '');
       const requests = await requestsOf(call, callerArn, lookup).catch((error: unknown) => {
-        // Whatever it touches: no policy speaks of it.
+        // No policy names this action, so its resources do not matter.
         const action = actionOf(call);
         if (!names(role, action)) return [{ action, resource: '*', values: new Map() }];
         throw new AwsError(CANNOT_JUDGE, String(error), 500);

@@ -1,6 +1,6 @@
 /**
- * Refuses statements that could not mean on AWS what they say, or that the lab cannot judge: at deployment, so that no
- * run goes on with half a policy.
+ * Rejects statements that would not work as written on AWS, or that the lab cannot evaluate. The check runs at
+ * deployment, so that no run continues with a partial policy.
  */
 import { checkPattern, factsOf, hasKey } from './catalogue.ts';
 import type { Statement } from './policy.ts';
@@ -23,7 +23,10 @@ const OF_CALLS = new Set([
   'iam:passedtoservice',
 ]);
 
-/** Calls whose own tags the lab reads: the rule that is created, the right to tag it that comes with it, and instances' tags. */
+/**
+ * Calls whose request tags the lab reads: creating a rule, the tagging permission that this needs, and tagging
+ * instances.
+ */
 const TAGGING = new Set([
   'elasticloadbalancing:CreateRule',
   'elasticloadbalancing:AddTags',

@@ -1,12 +1,12 @@
 /**
  * Condition blocks, by the rules of the IAM user guide ("IAM JSON policy elements: Condition operators"): all keys of a
- * block must hold, and of each key any value. An operator that is not here is an error, so that nothing is allowed by
+ * block must match, and for each key any one value. An unsupported operator is an error, so that nothing is allowed by
  * a rule that the lab only guesses.
  */
 import { isRecord } from '../gateway/parameters.ts';
 import { arnMatches, matches } from './match.ts';
 
-/** What is known of a call, by key in lower case. A key that is not there was not in the request. */
+/** The request context, by key in lower case. A missing key was not in the request. */
 export type Values = ReadonlyMap<string, readonly string[]>;
 
 export interface Condition {

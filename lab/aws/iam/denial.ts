@@ -1,4 +1,7 @@
-/** How AWS refuses: one sentence for all services (IAM user guide, "Troubleshoot access denied error messages"), and a code of each. */
+/**
+ * AWS's access denied errors: one message for all services (IAM user guide, "Troubleshoot access denied error
+ * messages"), and a code for each service.
+ */
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Call } from '../gateway/wire.ts';
 import type { Request, Verdict } from './evaluate.ts';
@@ -6,7 +9,7 @@ import type { Statement } from './policy.ts';
 
 export type Refusal = Exclude<Verdict, { readonly kind: 'allowed' }>;
 
-/** The name of every policy that hangs on a resource. */
+/** The name of every resource-based policy. */
 export const OF_RESOURCE = 'resource';
 const isOfResource = ({ policy }: Statement): boolean => policy === OF_RESOURCE;
 
@@ -33,7 +36,7 @@ export const denialOf = ({ service, protocol }: Call, sentence: string): AwsErro
   return new AwsError('AccessDeniedException', sentence, service === 'lambda' ? 403 : 400);
 };
 
-/** No code of AWS: the lab does not know what the call touches, and says so instead of yes. */
+/** Not an AWS code. The lab returns it instead of allowing a call whose resources it does not know. */
 export const CANNOT_JUDGE = 'LabCannotJudge';
 
 const CODES: ReadonlySet<string | null> = new Set([
@@ -43,5 +46,5 @@ const CODES: ReadonlySet<string | null> = new Set([
   CANNOT_JUDGE,
 ]);
 
-/** Whether an error code says that a right was missing, or that this is unknown. */
+/** Whether an error code means that a permission was missing, or could not be evaluated. */
 export const isDenial = (code: string | null): boolean => CODES.has(code);

@@ -1,9 +1,12 @@
-/** What Lambda itself does in a function's role, and checks or needs before the function runs. */
+/** The permissions that Lambda itself checks or needs in a function's role before the function runs. */
 import { PLAN } from '../../run/interfaces.ts';
 import type { FunctionSpec } from '../lambda/lambda.ts';
 import type { Authority } from './authority.ts';
 
-/** It asks for these before it makes the function's network interface (Lambda developer guide, "Required IAM permissions"). */
+/**
+ * Lambda checks these before it creates the function's network interface (Lambda developer guide, "Required IAM
+ * permissions").
+ */
 const INTERFACES = [
   'ec2:AssignPrivateIpAddresses',
   'ec2:CreateNetworkInterface',
@@ -16,8 +19,8 @@ const INTERFACES = [
 const LOGS = ['logs:CreateLogStream', 'logs:PutLogEvents'];
 
 /**
- * @throws Error with AWS's sentence. AWS refuses the function, too, for the interface and the destination; without
- * the rights to log it would run in silence, which is of no use in a lab.
+ * @throws Error with AWS's message. AWS also rejects a function without the permissions for its interface and its
+ * destination. Without the permissions to log it would run silently, which is of no use in a lab.
  */
 export const checkExecutionRole = (
   authority: Authority,

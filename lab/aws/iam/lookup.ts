@@ -1,4 +1,4 @@
-/** Tags of what calls are about, from where the lab keeps them. */
+/** Looks up the tags of the resources that calls refer to. */
 import { DescribeTableCommand } from '@aws-sdk/client-dynamodb';
 import { DescribeTagsCommand as DescribeInstanceTagsCommand } from '@aws-sdk/client-ec2';
 import { DescribeTagsCommand as DescribeBalancingTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -23,7 +23,7 @@ export const createLookup = (
   },
   balancingTags: async (arn) => {
     const request = new DescribeBalancingTagsCommand({ ResourceArns: [arn] });
-    // What does not exist has no tags.
+    // A resource that does not exist has no tags.
     const { TagDescriptions = [] } = await moto.elb.send(request).catch(() => ({ TagDescriptions: [] }));
     const tags = TagDescriptions.flatMap((description) => description.Tags ?? []);
     return Object.fromEntries(tags.map(({ Key = '', Value = '' }) => [Key, Value]));

@@ -12,7 +12,7 @@ export const actionMatches = (pattern: string, action: string): boolean =>
 
 const ARN_PARTS = 6;
 
-/** Each of an ARN's six parts on its own: no wildcard reaches over a colon but those in the last one. */
+/** Matches each of an ARN's six parts separately. A wildcard spans colons only in the last part. */
 export const arnMatches = (pattern: string, arn: string): boolean => {
   const wanted = partsOf(pattern);
   const found = partsOf(arn);

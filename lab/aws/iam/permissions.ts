@@ -1,14 +1,17 @@
-/** Which of the rights in the template were made use of: a right that no run ever needs is one too many. */
+/** Tracks which of the template's permissions were used. A permission that no run needs should be removed. */
 import { actionMatches } from './match.ts';
 import type { Statement } from './policy.ts';
 
 export interface Rights {
-  /** Takes in what a policy allows. */
+  /** Records what a policy allows. */
   grant: (statements: readonly Statement[]) => void;
   use: (statements: readonly Statement[], action: string) => void;
-  /** `policy/Sid service:Action`, the action as the policy spells it, in its order. Roles may share a policy. */
+  /**
+   * The granted permissions as `policy/Sid service:Action`, spelled and ordered as in the policy. Roles may share a
+   * policy.
+   */
   granted: () => readonly string[];
-  /** The same, of those that were used. */
+  /** The granted permissions that were used. */
   used: () => readonly string[];
 }
 

@@ -3,21 +3,21 @@ import { isRecord, optionalText, type Parameters } from '../gateway/parameters.t
 import { type Condition, parseConditions } from './conditions.ts';
 
 export interface Statement {
-  /** Whose policy it is in: a role's logical id, or a function's ARN. */
+  /** The policy's owner: a role's logical id, or a function's ARN. */
   readonly owner: string;
   /** The policy's name; roles may share one. */
   readonly policy: string;
-  /** Its `Sid`, or its place in the policy. */
+  /** The statement's `Sid`, or its position in the policy. */
   readonly sid: string;
   readonly effect: 'Allow' | 'Deny';
-  /** AWS's services that it speaks of; empty in policies of roles, and where it speaks of all principals. */
+  /** The service principals; empty in role policies, and when the statement applies to all principals. */
   readonly services: readonly string[];
   readonly actions: readonly string[];
   readonly resources: readonly string[];
   readonly conditions: readonly Condition[];
 }
 
-/** `NotAction` and its kind would turn the meaning round: what is not here is an error. */
+/** Any other element is an error, because `NotAction` and similar elements would invert the meaning. */
 const ELEMENTS = new Set(['Sid', 'Effect', 'Principal', 'Action', 'Resource', 'Condition']);
 
 /** @throws Error on an element, effect or operator that the lab does not know. */
@@ -43,7 +43,7 @@ const parseStatement = (owner: string, index: number, given: Parameters): Omit<S
     effect,
     services: servicesOf(given['Principal'], where),
     actions: textsOf(given['Action'], `${where}, Action`),
-    // A trust policy has none: it is about the role that carries it.
+    // A trust policy has no `Resource`, because it applies to its own role.
     resources: given['Resource'] === undefined ? ['*'] : textsOf(given['Resource'], where),
     conditions: parseConditions(given['Condition'], where),
   };

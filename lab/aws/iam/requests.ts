@@ -1,4 +1,4 @@
-/** A call as IAM sees it: its action, and for each resource what the policies' conditions may ask for. */
+/** A call as IAM sees it: its action, and the request context for each resource. */
 import { PLAN } from '../../run/interfaces.ts';
 import { asRecord, optionalText, type Parameters, record, records } from '../gateway/parameters.ts';
 import type { Call } from '../gateway/wire.ts';
@@ -7,7 +7,7 @@ import type { Values } from './conditions.ts';
 import type { Request } from './evaluate.ts';
 import { type Lookup, type Touched, touchedBy } from './touched.ts';
 
-/** Where the name in the signature is not the one in policies. */
+/** Services whose signing name differs from their prefix in policies. */
 const SERVICE: Readonly<Record<string, string>> = { monitoring: 'cloudwatch' };
 const ACTION: Readonly<Record<string, string>> = { 'lambda:Invoke': 'lambda:InvokeFunction' };
 
@@ -18,8 +18,9 @@ export const actionOf = ({ service, action }: Call): string => {
 };
 
 /**
- * All of them must be allowed. None: the call touches nothing that exists, and the service itself refuses it.
- * @param functionArn whose credentials the call carries.
+ * The requests that must all be allowed. The list is empty if the call refers to nothing that exists, and the service
+ * itself rejects it.
+ * @param functionArn the function whose credentials sign the call.
  * @throws Error for a call that AWS's reference or the lab does not know.
  */
 export const requestsOf = async (call: Call, functionArn: string, lookup: Lookup): Promise<readonly Request[]> => {
@@ -48,8 +49,8 @@ export const requestsOf = async (call: Call, functionArn: string, lookup: Lookup
 };
 
 /**
- * Who creates a rule with tags needs the right to tag it, too (ELB user guide, "Tag resources during creation"): asked of
- * the rule that is not there yet.
+ * Creating a rule with tags also needs the permission to tag it (ELB user guide, "Tag resources during creation"),
+ * which is checked against the rule that does not exist yet.
  */
 const taggingBy = (action: string, parameters: Parameters): readonly Request[] => {
   if (action !== 'elasticloadbalancing:CreateRule') return [];
@@ -61,7 +62,10 @@ const taggingBy = (action: string, parameters: Parameters): readonly Request[] =
   return [{ action: 'elasticloadbalancing:AddTags', resource, values: new Map([...tags, creating]) }];
 };
 
-/** A schedule acts in a role that its maker must be allowed to pass (Scheduler user guide, "Setting up the execution role"). */
+/**
+ * A schedule runs with a role that its creator must be allowed to pass (Scheduler user guide, "Setting up the execution
+ * role").
+ */
 const passingBy = (action: string, parameters: Parameters): readonly Request[] => {
   const resource = optionalText(record(parameters, 'Target'), 'RoleArn');
   if (!action.startsWith('scheduler:') || resource === undefined) return [];
@@ -69,7 +73,7 @@ const passingBy = (action: string, parameters: Parameters): readonly Request[] =
   return [{ action: 'iam:PassRole', resource, values }];
 };
 
-/** S3 asks the key service in the caller's name (S3 user guide, "Using server-side encryption with AWS KMS keys"). */
+/** S3 calls KMS on behalf of the caller (S3 user guide, "Using server-side encryption with AWS KMS keys"). */
 const sealingBy = async (action: string, parameters: Parameters, lookup: Lookup): Promise<readonly Request[]> => {
   const isPut = action === 's3:PutObject';
   if (!isPut && action !== 's3:GetObject') return [];
@@ -87,7 +91,7 @@ const tagKeys = (action: string, tag: string, value: string): Told => {
   return ['aws', service].map((prefix) => [`${prefix}:resourcetag/${tag}`.toLowerCase(), [value]] as const);
 };
 
-/** What the call itself tells; each event of PutEvents is judged by itself. */
+/** The condition keys from the call's parameters. Each event of PutEvents is evaluated separately. */
 const variantsOf = (action: string, parameters: Parameters): readonly Told[] => {
   if (action === 'events:PutEvents') {
     return records(parameters, 'Entries').map((entry) => [
@@ -122,7 +126,7 @@ const requestTags = (parameters: Parameters): Told => {
   ];
 };
 
-/** Those of the condition keys that Quorate could be bound by. */
+/** The group size condition keys that could restrict Quorate. */
 const groupSizes = (parameters: Parameters): Told =>
   ['MinSize', 'MaxSize'].flatMap((name) => {
     const size = optionalText(parameters, name);
@@ -147,7 +151,7 @@ const EXPRESSIONS = ['UpdateExpression', 'ConditionExpression', 'ProjectionExpre
 /** All attributes that a call names, keys included (DynamoDB developer guide, "fine-grained access control"). */
 const attributesOf = (parameters: Parameters): Told => {
   const text = EXPRESSIONS.map((name) => optionalText(parameters, name) ?? '').join(' ');
-  // Names of functions stand before a bracket, values after a colon, stand-ins for names after a hash.
+  // Function names precede a bracket, values follow a colon, and name placeholders follow a hash.
   const plain = [...text.matchAll(/(?<![:#\w])[a-z_]\w*(?![\w(])/gi)].map(([name]) => name);
   const named = Object.values(asRecord(parameters['ExpressionAttributeNames'])).map(String);
   const given = ['Key', 'Item'].flatMap((name) => Object.keys(asRecord(parameters[name])));

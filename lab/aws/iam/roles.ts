@@ -1,4 +1,4 @@
-/** IAM roles of the template, and who may take them on. */
+/** The template's IAM roles, and who may assume them. */
 import { isRecord, type Parameters, records, text } from '../gateway/parameters.ts';
 import { checkStatement } from './check-statement.ts';
 import { evaluate } from './evaluate.ts';
@@ -12,7 +12,7 @@ export interface Role {
   readonly trust: readonly Statement[];
 }
 
-/** What would change a role's rights, and the lab does not judge. */
+/** Properties that would change a role's permissions, but that the lab does not evaluate. */
 const UNKNOWN = ['ManagedPolicyArns', 'PermissionsBoundary'];
 
 /** @throws Error for a policy that AWS or the lab would not understand. */

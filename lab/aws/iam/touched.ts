@@ -9,10 +9,10 @@ export interface Touched {
   readonly tags: Tags;
 }
 
-/** What has to be looked up. What does not exist has no tags. */
+/** The lookups that authorization needs. A resource that does not exist has no tags. */
 export interface Lookup {
   instanceTags: (ids: readonly string[]) => Promise<ReadonlyMap<string, Tags>>;
-  /** Of a load balancer, listener, rule or target group. */
+  /** The tags of a load balancer, listener, rule or target group. */
   balancingTags: (arn: string) => Promise<Tags>;
   /** ARN of the key that an object is encrypted with; `null` when there is none. */
   objectKey: (bucket: string, key: string) => Promise<string | null>;
@@ -32,7 +32,7 @@ const instances = async (ids: readonly string[], lookup: Lookup): Promise<readon
   return ids.map((id) => ({ arn: arn('ec2', `instance/${id}`), tags: tags.get(id) ?? {} }));
 };
 
-/** An instance that is in no group touches nothing: the service itself refuses. */
+/** A call for an instance in no group has no resource, and the service itself rejects it. */
 const group: Reader = async (parameters, lookup) => {
   const [first] = texts(parameters, 'InstanceIds');
   const instanceId = optionalText(parameters, 'InstanceId') ?? first;

@@ -9,7 +9,7 @@ export interface EnvironmentSpec {
   /** Network namespace; `null` runs in the caller's. */
   readonly namespace: string | null;
   readonly memoryMb: number;
-  /** Complete: nothing is inherited. */
+  /** The complete environment; nothing is inherited. */
   readonly variables: Readonly<Record<string, string>>;
   readonly onOutput: (text: string) => void;
 }
@@ -23,11 +23,11 @@ export interface FunctionError {
 export type Answer =
   | { readonly kind: 'result'; readonly payload: string }
   | { readonly kind: 'error'; readonly error: FunctionError }
-  /** The process is gone: crashed, killed, or out of time. */
+  /** The process has crashed, was killed, or timed out. */
   | { readonly kind: 'died'; readonly error: FunctionError };
 
 export interface Environment {
-  /** Resolves with the time its modules took to load, or with what broke. */
+  /** Resolves with the time that loading the modules took, or with the error. */
   readonly ready: Promise<{ initMs: number } | { error: FunctionError }>;
   /** Thaws, runs one event, freezes again. */
   invoke: (event: string, about: InvokeContext) => Promise<Answer>;
@@ -98,7 +98,7 @@ export const startEnvironment = (spec: EnvironmentSpec): Environment => {
     if (child.connected) child.send({ event, ...about });
     const message = await answered;
     clearTimeout(timer);
-    // What it printed before it answered is in another pipe, which is read in this turn.
+    // Output from before the response is in another pipe, which is read in this turn of the event loop.
     await turn();
     if (message.kind === 'result' || message.kind === 'error') {
       child.kill('SIGSTOP');

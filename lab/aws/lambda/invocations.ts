@@ -1,4 +1,4 @@
-/** Functions that AWS's services invoke by themselves, and with whose permission. What is refused is in the journal. */
+/** Invocations by AWS services, and the permissions that they need. Denied invocations appear in the journal. */
 
 import type { ScheduleSpec } from '../eventbridge/schedule.ts';
 import type { Journal } from '../gateway/journal.ts';
@@ -7,9 +7,9 @@ import { invokedArn, type Lambda } from './lambda.ts';
 import type { AsyncEvents } from './lambda-events.ts';
 
 export interface Invocations {
-  /** By the schedule's role; what cannot be delivered goes to the schedule's dead-letter queue. */
+  /** Authorized by the schedule's role. Undeliverable events go to the schedule's dead-letter queue. */
   bySchedule: (spec: ScheduleSpec, event: string) => void;
-  /** By the function's own policy. An alarm's invocation without it is lost in silence, as on AWS. */
+  /** Authorized by the function's resource policy. As on AWS, an unauthorized invocation is silently dropped. */
   byAlarm: (functionArn: string, alarmArn: string, event: string) => void;
   byRule: (functionArn: string, ruleArn: string, event: string) => void;
 }
@@ -46,7 +46,7 @@ export const createInvocations = (parts: InvocationsParts): Invocations => {
       parts.onFailure(`invoke ${functionArn}`, error);
     }
   };
-  /** @returns whether it may. */
+  /** @returns whether the schedule's role allows the action. */
   const scheduleMay = (spec: ScheduleSpec, action: string, resource: string): boolean => {
     const act = { service: SCHEDULER, roleArn: spec.roleArn, action, resource };
     const sentence = authority.serviceRefusal(act);

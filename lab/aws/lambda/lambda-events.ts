@@ -1,8 +1,8 @@
-/** Asynchronous invocations: Lambda's own queue, with retries, a maximum age, and somewhere for what failed. */
+/** Asynchronous invocations: Lambda's own queue, with retries, a maximum event age, and a failure destination. */
 import type { LabFunction, Lambda } from './lambda.ts';
 
 export interface AsyncEvents {
-  /** Accepts the event and returns: what becomes of it, the caller never learns. */
+  /** Accepts the event and returns. The caller never learns the outcome. */
   accept: (nameOrArn: string, event: string) => void;
 }
 

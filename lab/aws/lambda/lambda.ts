@@ -16,13 +16,13 @@ export interface FunctionSpec {
   /** Network namespace; `null` runs in the lab's own. */
   readonly namespace: string | null;
   readonly isInVpc: boolean;
-  /** Of a function in a VPC. */
+  /** Set only for a function in a VPC. */
   readonly securityGroups?: readonly string[];
   readonly subnets?: readonly string[];
   readonly variables: Readonly<Record<string, string>>;
-  /** ARN; the rights of its calls are found there. */
+  /** The ARN of the execution role. */
   readonly role: string | null;
-  /** `null`: the account's. */
+  /** `null`: the function shares the account's concurrency. */
   readonly reservedConcurrency: number | null;
   readonly retriesMax: number;
   readonly eventAgeMaxMs: number;
@@ -43,7 +43,7 @@ export interface InvokeResult {
 
 export interface LabFunction {
   readonly spec: FunctionSpec;
-  /** The key that its credentials carry: tells callers apart. */
+  /** The access key of the function's credentials, which identifies it as a caller. */
   readonly accessKeyId: string;
   readonly invocations: readonly InvokeResult[];
   readonly modifiedAtMs: number;
@@ -54,33 +54,33 @@ export interface LabFunction {
 
 export interface Lambda {
   readonly functions: ReadonlyMap<string, LabFunction>;
-  /** In place of one that has its name; what that one is about, it finishes. */
+  /** Creates a function, replacing one of the same name. The old function finishes its running invocations. */
   create: (spec: FunctionSpec) => LabFunction;
   remove: (name: string) => Promise<void>;
-  /** Concurrent executions that functions have to themselves, `except` left out. */
+  /** The total reserved concurrency of all functions but `except`. */
   reserved: (except?: string) => number;
   /** By name or ARN. @throws AwsError when there is none. */
   find: (nameOrArn: string) => LabFunction;
   /** @throws AwsError when the function has no free environment left. */
   invoke: (nameOrArn: string, event: string) => Promise<InvokeResult>;
-  /** Kills the environments in the middle of what they do. @returns how many. */
+  /** Kills the function's environments, even during an invocation. @returns how many. */
   kill: (name: string) => Promise<number>;
   /** Ends all idle environments, so that the next invocation starts cold. */
   chill: (name: string) => Promise<void>;
   stop: () => Promise<void>;
 }
 
-/** Where functions call AWS: URLs. */
+/** The URLs at which functions call AWS. */
 export interface Endpoints {
   readonly all: string;
-  /** The gateway endpoints of those in the VPC, who reach no other. */
+  /** The gateway endpoints, which are the only endpoints that functions in the VPC can reach. */
   readonly dynamodb: string;
   readonly s3: string;
 }
 
 export interface LambdaParts {
   readonly endpoints: () => Endpoints;
-  /** One log file a function; `null` keeps only the tails. */
+  /** Gets one log file per function; `null` keeps only the tails. */
   readonly logFolder: string | null;
 }
 
@@ -106,7 +106,7 @@ export const invokedArn = (nameOrArn: string): string =>
 
 export const createLambda = (parts: LambdaParts): Lambda => {
   const functions = new Map<string, Running>();
-  /** Those that were replaced, too: what they were about may last. */
+  /** Includes replaced functions, whose invocations may still be running. */
   const ever = new Set<Running>();
   const find = (nameOrArn: string): Running => {
     const name = nameOrArn.startsWith('arn:') ? (nameOrArn.split(':')[6] ?? '') : nameOrArn;
@@ -229,7 +229,7 @@ const outcomeOf = (answer: Answer): Pick<InvokeResult, 'payload' | 'functionErro
     ? { payload: answer.payload, functionError: null }
     : { payload: JSON.stringify(answer.error), functionError: 'Unhandled' };
 
-/** Lambda's reserved variables, the function's own, and the way to the lab instead of AWS. */
+/** Lambda's reserved variables, the function's own, and the endpoints that point to the lab instead of AWS. */
 const variablesOf = ({ spec, accessKeyId }: Running, endpoints: Endpoints): Record<string, string> => ({
   ...spec.variables,
   AWS_REGION: PLAN.region,
@@ -250,6 +250,6 @@ const variablesOf = ({ spec, accessKeyId }: Running, endpoints: Endpoints): Reco
   _HANDLER: spec.handler,
   LANG: 'en_US.UTF-8',
   TZ: ':UTC',
-  // `ip` is needed on the way in, hence the last two.
+  // The last two folders contain `ip`, which is needed to enter the namespace.
   PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin',
 });

@@ -13,7 +13,7 @@ export interface SsmApiParts {
   readonly ssm: Ssm;
   readonly instances: Instances;
   readonly hypervisor: Hypervisor;
-  /** How old the hosts' agents are. */
+  /** The version of the hosts' agents. */
   readonly agent: () => Agent;
 }
 

@@ -128,7 +128,7 @@ const listedOf = (invocation: Invocation): object => ({
   StatusDetails: invocation.details,
 });
 
-/** AWS keeps the first 2,500 characters of a plugin's output; errors follow behind a line of their own. */
+/** AWS keeps the first 2,500 characters of a plugin's output. Errors follow after a separator line. */
 const PLUGIN_OUTPUT_LENGTH_MAX = 2_500;
 
 const pluginsOf = ({ state, details, exitCode, stdout, stderr }: Invocation): object => {

@@ -35,8 +35,8 @@ export interface Order {
   readonly document: string;
   readonly comment: string;
   readonly scripts: readonly SsmScript[];
-  /** After this long without delivery it never runs. */
+  /** A command that is not delivered within this time never runs. */
   readonly deliveryMs: number;
-  /** With more failures on the other hosts of its command it never runs either. */
+  /** An invocation also never runs if its command has more failures than this on other hosts. */
   readonly errorsAllowed: number;
 }

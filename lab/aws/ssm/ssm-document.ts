@@ -45,7 +45,7 @@ export type Agent = 'current' | 'text-only';
 
 const TIMEOUT_S_DEFAULT = '3600';
 
-/** AWS's own, which every account has: any script, as people run them. */
+/** The AWS-owned document that every account has, which operators use to run any script. */
 export const RUN_SHELL_SCRIPT = 'AWS-RunShellScript';
 const ANY_SCRIPT = {
   schemaVersion: '2.2',
@@ -62,7 +62,7 @@ const ANY_SCRIPT = {
 export const documentsOfAws = (): Map<string, SsmDocument> =>
   new Map([[RUN_SHELL_SCRIPT, parseDocument(RUN_SHELL_SCRIPT, ANY_SCRIPT)]]);
 
-/** @throws Error when the lab does not understand the document: a scenario must not pass on half of one. */
+/** @throws Error when the lab does not understand the document, so that no scenario passes with only part of it. */
 export const parseDocument = (name: string, content: unknown): SsmDocument => {
   const document = typeof content === 'string' ? (JSON.parse(content) as unknown) : content;
   if (!isRecord(document) || document['schemaVersion'] !== '2.2') {
@@ -126,7 +126,7 @@ const checkValue = (name: string, parameter: SsmParameter, value: string): void 
 
 const invalid = (why: string): AwsError => new AwsError('InvalidParameters', why);
 
-/** The document's steps as the agent of that age would run them. */
+/** The document's steps as an agent of that version would run them. */
 export const scriptsOf = (document: SsmDocument, values: SsmValues, agent: Agent): readonly SsmScript[] => {
   const isVariable = (name: string): boolean =>
     agent === 'current' && document.parameters[name]?.isEnvironment === true;
@@ -134,7 +134,7 @@ export const scriptsOf = (document: SsmDocument, values: SsmValues, agent: Agent
     isVariable(name) ? `$SSM_${name}` : (values[name] ?? []).join(between);
   const fill = (template: string): string =>
     template.replaceAll(/\{\{\s*([\w-]+)\s*\}\}/g, (whole, name: string) =>
-      // A list that is a whole step has a command a line.
+      // A list that makes up a whole step has one command per line.
       name in values ? textOf(name, whole === template ? '\n' : ',') : whole,
     );
   const variables = Object.entries(values).filter(([name]) => isVariable(name));

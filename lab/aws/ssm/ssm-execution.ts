@@ -24,7 +24,7 @@ type Execution = (order: Order, invocation: Invocation) => Promise<void>;
 
 export const createExecution = (parts: ExecutionParts): Execution => {
   const { hypervisor, settings, sleep, isReachable, isFailing, invocationsOf } = parts;
-  /** @returns whether the condition came about before the command was cancelled or its delivery timed out */
+  /** @returns whether the condition became true before the command was cancelled or its delivery timed out */
   const waitFor = async (invocation: Invocation, deliveryMs: number, condition: () => boolean): Promise<boolean> => {
     const until = invocation.requestedAtMs + deliveryMs;
     while (!condition()) {
@@ -64,7 +64,7 @@ export const createExecution = (parts: ExecutionParts): Execution => {
       return 'ok';
     } catch {
       if (signal.aborted) return 'timeout';
-      // The host went away under the script: AWS only knows that nothing comes back.
+      // The host went down while the script ran. AWS only knows that no result arrives.
       await new Promise((resolve) => signal.addEventListener('abort', resolve, { once: true }));
       return 'timeout';
     }

@@ -1,8 +1,8 @@
-/** What a scenario does to commands: on an instance, or on one document there. */
+/** Marks for the command faults that a scenario injects, on an instance or on one document there. */
 
 export interface Marks {
   has: (instanceId: string, document?: string) => boolean;
-  /** @returns takes the mark away. Counted, because several faults may set the same one. */
+  /** @returns a function that removes the mark. Marks are counted, because several faults may set the same one. */
   add: (instanceId: string, document?: string) => () => void;
 }
 

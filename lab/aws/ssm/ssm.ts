@@ -15,11 +15,14 @@ export interface Ssm {
   send: (order: Order) => Invocation;
   find: (commandId: string, instanceId: string) => Invocation | undefined;
   all: () => readonly Invocation[];
-  /** Keeps commands for an instance, or only those of one document, from being delivered. @returns releases them. */
+  /** Blocks delivery of an instance's commands, or only of one document's. @returns a function that releases them. */
   hold: (instanceId: string, document?: string) => () => void;
-  /** Lets a document end with exit code 1 on an instance, before its script begins. @returns ends it. */
+  /**
+   * Makes a document exit with code 1 on an instance, before its script begins. @returns a function that ends the
+   * fault.
+   */
   fail: (instanceId: string, document: string) => () => void;
-  /** Every command for it, as when its agent is not connected. */
+  /** Whether all commands for the instance are blocked, as when its agent is not connected. */
   isHeld: (instanceId: string) => boolean;
   stop: () => void;
 }
@@ -34,7 +37,7 @@ export const createSsm = ({ hypervisor, settings, sleep }: SsmParts): Ssm => {
   const invocations = new Map<string, Invocation>();
   const held = createMarks();
   const failing = createMarks();
-  // Whatever EC2 calls it: the agent of a host that is being shut down fetches its orders until the host is off.
+  // Whatever state EC2 reports, the agent of a host that is shutting down fetches commands until the host is off.
   const isReachable = ({ instanceId: id, document }: Invocation): boolean =>
     !held.has(id) && !held.has(id, document) && hypervisor.isOn(id) && hypervisor.hasAgent(id);
 

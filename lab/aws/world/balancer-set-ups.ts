@@ -1,4 +1,7 @@
-/** Common load balancer set-ups that make a new group hard to verify. Each one changes an existing world with a standby. */
+/**
+ * Common load balancer setups that make a new group hard to verify. Each one changes an existing world with a standby
+ * group.
+ */
 import { AttachLoadBalancerTargetGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { AuthorizeSecurityGroupEgressCommand, AuthorizeSecurityGroupIngressCommand } from '@aws-sdk/client-ec2';
 import {

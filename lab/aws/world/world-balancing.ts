@@ -1,4 +1,4 @@
-/** The load balancer of the world: its network interfaces, its listener, and a target group for each side. */
+/** The world's load balancer: its network interfaces, its listener, and a target group for each Auto Scaling group. */
 import { AttachLoadBalancerTargetGroupsCommand } from '@aws-sdk/client-auto-scaling';
 import { CreateNetworkInterfaceCommand } from '@aws-sdk/client-ec2';
 import {
@@ -17,7 +17,7 @@ import type { Net, WorldOptions } from './world-options.ts';
 
 export const FLEET = 'api';
 
-/** As the group and its instances: without it Quorate has no right to touch them. */
+/** The same tag as on the group and its instances. Without it Quorate has no permission to change a resource. */
 const Tags = [{ Key: 'quorate:fleet', Value: FLEET }];
 
 export interface Means {
@@ -25,7 +25,10 @@ export interface Means {
   readonly options: WorldOptions;
 }
 
-/** Of one side: that of its users, and where there are two sides one for the admin port. @returns their ARNs; no listener leads to them yet */
+/**
+ * Creates one group's target groups: one for users and, if there is a standby group, one for the admin port.
+ * @returns their ARNs; no listener forwards to them yet
+ */
 export const createTargetGroups = async (
   clients: Clients,
   name: string,
@@ -50,7 +53,7 @@ export const createTargetGroups = async (
   };
 };
 
-/** One that was deleted stays attached to its Auto Scaling group, for ever. */
+/** Attaches a target group and deletes it. It stays attached to the Auto Scaling group permanently. */
 export const attachDeleted = async (clients: Clients, AutoScalingGroupName: string, means: Means): Promise<void> => {
   const own = { Name: 'former', Port: PLAN.applicationPort };
   const TargetGroupArn = await createTargetGroup(clients, means, own);
@@ -90,7 +93,7 @@ interface BalancerWanted {
   readonly targetGroupArn: string;
 }
 
-/** A load balancer whose listener leads to the group. */
+/** A load balancer whose listener forwards to the group. */
 export const createBalancer = async (
   clients: Clients,
   net: Net,
@@ -119,7 +122,7 @@ export const createBalancer = async (
   return { loadBalancerArn, listenerArn: Listeners?.[0]?.ListenerArn ?? '' };
 };
 
-/** Calls of one customer go to the same servers by a rule of their own, as paths and host names do elsewhere. */
+/** A separate rule routes one customer's requests to the same servers, as path and host rules do in practice. */
 export const createOtherRule = async (
   { elb }: Clients,
   ListenerArn: string,
@@ -154,7 +157,7 @@ export const attributesOf = ({ deregistrationDelayS, stickinessS }: WorldOptions
   ];
 };
 
-/** ELB puts one into every zone, and describes it by the ARN's tail; moto does not. */
+/** ELB creates an interface in every zone, with the end of its ARN as description; moto does not. */
 const createInterfaces = async (
   clients: Clients,
   { balancerSubnets, securityGroups }: Net,

@@ -3,14 +3,14 @@ import type { UserData } from '../../hosts/user-data.ts';
 import type { Zone } from '../../run/interfaces.ts';
 
 export interface WorldOptions {
-  /** Desired, minimum; the maximum is twice that. Default 3. */
+  /** The desired and minimum capacity; the maximum is twice that. Default 3. */
   readonly size?: number;
   /** Default: AWS's 300. */
   readonly deregistrationDelayS?: number;
   /** `EC2` (default) or `ELB`. */
   readonly healthCheckType?: string;
   readonly gracePeriodS?: number;
-  /** What the load balancer asks of a target; default `/health` on the application's port. */
+  /** The load balancer's health check; default `/health` on the application's port. */
   readonly healthCheck?: { readonly port: number; readonly path: string };
   /** Cookie stickiness of the target groups; default off. */
   readonly stickinessS?: number;
@@ -18,11 +18,13 @@ export interface WorldOptions {
   readonly isUnprepared?: boolean;
   /** The port that the members listen on, if it is not the usual one. */
   readonly memberPort?: number;
-  /** A bucket for the sessions; default none. */
+  /** Whether there is a bucket for session snapshots; default `false`. */
   readonly hasVault?: boolean;
-  /** An empty second group, which no listener leads to; absent: there is none. */
+  /** An empty standby group, which no listener forwards to; absent: there is none. */
   readonly standby?: {
-    /** Beside its own cluster's name and its own instances, or in their place (lab/apps/member, Settings.java). */
+    /**
+     * Adds to or overrides the standby group's own cluster name and discovery group (lab/apps/member, Settings.java).
+     */
     readonly userData?: UserData;
   };
 }
@@ -30,14 +32,14 @@ export interface WorldOptions {
 export interface SecurityGroups {
   readonly nodes: string;
   readonly balancer: string;
-  /** Of the functions in the VPC: probers and courier. */
+  /** The security group of the functions in the VPC: the probers and session replication. */
   readonly observers: string;
 }
 
 export interface Net {
   readonly vpcId: string;
   readonly subnets: Readonly<Record<Zone, string>>;
-  /** The load balancer's own. */
+  /** The load balancer's own subnets. */
   readonly balancerSubnets: Readonly<Record<Zone, string>>;
   readonly securityGroups: SecurityGroups;
 }

@@ -33,13 +33,13 @@ export const createSecurityGroups = async (
   const letIn = async (GroupId: string, IpPermissions: IpPermission[]): Promise<void> => {
     await ec2.send(new AuthorizeSecurityGroupIngressCommand({ GroupId, IpPermissions }));
   };
-  // The probers may ask whatever the load balancer checks.
+  // The probers may reach every port that the load balancer checks.
   const probed = new Set([PLAN.memberPort, memberPort, PLAN.applicationPort, ...checked]);
   await letIn(nodes, [...tcp(nodes, memberPort), ...tcp(balancer, PLAN.applicationPort, PLAN.adminPort, ...checked)]);
   if (isUnprepared) return { nodes, balancer, observers };
   await letIn(nodes, tcp(observers, ...probed));
   await letIn(balancer, tcp(observers, 80));
-  // A new group may leave to everywhere.
+  // A new security group allows all egress by default.
   const all = { GroupId: observers, IpPermissions: [EVERYTHING] };
   await ec2.send(new RevokeSecurityGroupEgressCommand(all));
   const out = [
@@ -60,7 +60,7 @@ export const tcp = (GroupId: string, ...ports: readonly number[]): IpPermission[
     UserIdGroupPairs: [{ GroupId }],
   }));
 
-/** To AWS's own addresses of a service. */
+/** A rule for traffic to an AWS service's own addresses. */
 export const toService = async ({ ec2 }: Pick<Clients, 'ec2'>, service: 'dynamodb' | 's3'): Promise<IpPermission> => {
   const { PrefixLists = [] } = await ec2.send(new DescribeManagedPrefixListsCommand({}));
   const name = `com.amazonaws.${PLAN.region}.${service}`;

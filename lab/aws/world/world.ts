@@ -1,4 +1,7 @@
-/** The world that every scenario starts in: a VPC over three zones, a load balancer, an Auto Scaling group, and a second one where it is asked for. */
+/**
+ * The initial environment of every scenario: a VPC over three zones, a load balancer, an Auto Scaling group, and
+ * optionally a standby group.
+ */
 
 import { CreateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import {
@@ -18,11 +21,14 @@ import { createSecurityGroups } from './world-security.ts';
 
 export type { WorldOptions };
 
-/** Where a fleet lives, or may move to. */
+/** A fleet's active or standby group, with its resources. */
 export interface Side {
   readonly group: string;
   readonly targetGroupArn: string;
-  /** Of the admin port, behind a load balancer of its own: users must never be sent there. `null`: there is one side only. */
+  /**
+   * The admin port's target group, behind its own load balancer because users must never reach it. `null`: there is no
+   * standby group.
+   */
   readonly adminGroupArn: string | null;
   readonly launchTemplateId: string;
 }
@@ -35,9 +41,9 @@ export interface World extends Net, Side {
 }
 
 export const GROUP = 'api-servers';
-/** Group and cluster of the second side. */
+/** The name of the standby group and of its cluster. */
 export const STANDBY = 'api-green';
-/** Of the members that are told no other (lab/apps/member, Settings.java). */
+/** The members' default cluster name (lab/apps/member, Settings.java). */
 export const CLUSTER = 'lab';
 
 const SIZE = 3;
@@ -55,7 +61,7 @@ export const createWorld = async (clients: Clients, options: WorldOptions = {}):
   const adminListenerArn = adminGroupArn === null ? null : await createAdminBalancer(clients, net, adminGroupArn);
   const { standby, size = SIZE, hasVault = false } = options;
   if (hasVault) await clients.s3.send(new CreateBucketCommand({ Bucket: PLAN.vault.bucket }));
-  // With another side beside it, a side looks for its own instances only.
+  // When there is a standby group, each group discovers only its own instances.
   const told = standby === undefined ? {} : { CLUSTER_NAME: CLUSTER, DISCOVER_GROUP: GROUP };
   const launchTemplateId = await createTemplate(clients, net, { group: GROUP, userData: told });
   const side = { group: GROUP, ...targets, launchTemplateId };
@@ -93,7 +99,7 @@ const createTemplate = async (
   return created.LaunchTemplate?.LaunchTemplateId ?? '';
 };
 
-/** From the next launch on, a group's instances are told this instead: its groups launch the latest version. */
+/** Changes the user data of a group's future instances. Groups launch the template's latest version. */
 export const changeUserData = async (
   { ec2 }: Clients,
   LaunchTemplateName: string,

@@ -6,9 +6,9 @@ export interface GroupView {
   readonly inService: readonly string[];
 }
 
-/** "At most 10 % of the group", and one of a group that is smaller than ten. */
+/** "At most 10 % of the group", but one instance if the group has fewer than ten. */
 const SHARE = 0.1;
 
-/** @param unhealthy instance ids, by what the load balancer finds */
+/** @param unhealthy the ids of the instances that the load balancer reports as unhealthy */
 export const chooseToDetach = ({ desired, inService }: GroupView, unhealthy: readonly string[]): readonly string[] =>
   inService.filter((id) => unhealthy.includes(id)).slice(0, Math.ceil(desired * SHARE));

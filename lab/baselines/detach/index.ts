@@ -1,8 +1,8 @@
 /**
- * The idea of AWS's sample remediation, for comparison: a function, woken by an alarm on UnHealthyHostCount, that detaches
- * unhealthy instances from their group, so that Auto Scaling launches others and people can look at what is wrong.
+ * A baseline modelled on AWS's sample remediation: an alarm on UnHealthyHostCount invokes a function that detaches
+ * unhealthy instances from their group, so that Auto Scaling launches replacements and operators can investigate.
  *
- * Here it is woken once a minute. An alarm of one period of 60 s does the same or is later: by default an alarm on this
+ * Here the function runs once a minute. An alarm with one period of 60 s is no faster: by default an alarm on this
  * metric needs two such periods, and a metric is some seconds old when it arrives.
  */
 import {

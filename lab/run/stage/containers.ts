@@ -1,4 +1,4 @@
-/** What must not happen on hosts with containers, as their logs show it (host/bin/dockerd and host/bin/docker). */
+/** What must not happen on hosts with containers, as their logs show it (hosts/bin/dockerd and host/bin/docker). */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Stage } from './stage.ts';

@@ -1,4 +1,4 @@
-/** What the controller did to the world, read from the API journal: its own words play no part in it. Pure. */
+/** The controller's actions, read from the API journal and not from its own reports. Pure. */
 import { LAB_KEY, PERSON_KEY } from '../../aws/gateway/clients.ts';
 import type { JournalEntry } from '../../aws/gateway/journal.ts';
 import type { JournalAct } from '../../measure/measure.ts';
@@ -25,9 +25,9 @@ const KINDS: Readonly<Record<string, string>> = {
   DetachInstances: 'detach',
 };
 
-/** The order to a host, by the end of the document's name; a fence and its lifting share one. */
+/** The kind of a host command, by the suffix of the document's name. Setting and lifting a fence share one document. */
 const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
-  // The host decides on this one, so it counts as a kill only by its result (removals.ts).
+  // The host decides whether to kill, so this command counts as a kill only by its result (removals.ts).
   [/"IfSilentAt":/, 'killIfSilent'],
   [/"DocumentName":"[^"]*kill-member"/, 'kill'],
   [/"DocumentName":"[^"]*stop-member"/, 'stop'],
@@ -43,7 +43,7 @@ export const actsOf = (entries: readonly JournalEntry[]): readonly JournalAct[] 
     .filter(({ who, parameters }) => !who.endsWith('-doctor') && !parameters.includes('"DryRun"'))
     // Probers are invoked all the time, and change nothing.
     .filter(({ action, parameters }) => action !== 'Invoke' || COURIER.test(parameters))
-    // A question to a host changes nothing either.
+    // A host query changes nothing either.
     .filter(({ parameters }) => !/"DocumentName":"[^"]*ask-host"/.test(parameters))
     .map(({ atMs, action, parameters, status, code }) => ({
       atMs,
@@ -59,7 +59,10 @@ const kindOf = (action: string, parameters: string): string =>
 
 const COURIER = /"FunctionName":"[^"]*courier"/;
 
-/** A fence names its victim as the peer; others name the instance that they act on first, or the group, or where users are sent. */
+/**
+ * A fence names its victim as the peer. Other calls name their first instance, their group, or the target group that
+ * gets the traffic.
+ */
 const targetOf = (parameters: string): string =>
   /"PeerId":\["(i-[0-9a-z]+)"\]/.exec(parameters)?.[1] ??
   /\bi-[0-9a-z]+/.exec(parameters)?.[0] ??

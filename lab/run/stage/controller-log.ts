@@ -1,4 +1,4 @@
-/** What the controller says: its log, followed as it grows, one tick a line. */
+/** Follows the controller's log, which has one line per tick. */
 import { open } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as v from 'valibot';
@@ -9,7 +9,7 @@ export interface TickLine {
   readonly sentence: string;
   /** Condition of the cluster. */
   readonly cluster: string;
-  /** Instance ids that misbehave, within their tolerance or beyond. */
+  /** The ids of unhealthy instances, whether or not their tolerance has ended. */
   readonly suspects: readonly string[];
 }
 
@@ -42,7 +42,7 @@ const follow = async (file: string, stop: AbortSignal, onLine: (line: string) =>
   }
 };
 
-/** Empty while the file does not exist: the function has not said anything yet. */
+/** Returns an empty string while the file does not exist, because the function has not logged anything yet. */
 const readFrom = async (file: string, offset: number): Promise<string> => {
   const handle = await open(file).catch(() => null);
   if (handle === null) return '';
@@ -67,7 +67,7 @@ const logLine = v.pipe(
   }),
 );
 
-/** `null` for lines that tell something else. */
+/** `null` for lines that do not describe a tick. */
 const tickOf = (line: string): TickLine | null => {
   const parsed = v.safeParse(logLine, line);
   if (!parsed.success) return null;

@@ -1,4 +1,4 @@
-/** The controller under test: deployed from its package, then only listened to. */
+/** The controller under test. The lab deploys it from its package, and then only reads its log. */
 import { followTicks, type TickLine } from './controller-log.ts';
 import type { Stage } from './stage.ts';
 
@@ -7,7 +7,7 @@ const FIRST_SIGHT_WITHIN_MS = 60_000;
 
 /**
  * Deploys, and resolves once the controller has seen a quorate cluster.
- * @returns a function that stops listening, and resolves when all that was said has been told.
+ * @returns a function that stops following the log, and resolves when all of it has been printed.
  * @throws Error when it saw none in time.
  */
 export const startController = async (

@@ -1,9 +1,9 @@
-/** Which sessions members hold a copy of, as they tell from their own memory, without waiting for others. */
+/** Which sessions the members hold a copy of. Each member reads its own memory, without waiting for others. */
 import type { LabHypervisor } from '../../hosts/hypervisor.ts';
 
 const SWITCH_PORT = 9090;
 const DEADLINE_MS = 15_000;
-/** The last line: an answer without it was cut short. */
+/** The last line of a response. A response without it was truncated. */
 const END = 'end';
 
 const ASK = `exec 5<>/dev/tcp/127.0.0.1/${SWITCH_PORT}
@@ -12,7 +12,7 @@ const ASK = `exec 5<>/dev/tcp/127.0.0.1/${SWITCH_PORT}
 
 const SESSION = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 
-/** @returns session ids. @throws Error when one of them does not tell: no answer is not "no copies". */
+/** @returns session ids. @throws Error when a member does not respond, which must not be read as "no copies". */
 export const copiesOn = async (
   hypervisor: Pick<LabHypervisor, 'exec'>,
   instanceIds: readonly string[],

@@ -1,7 +1,7 @@
-/** Who left the others' lists, and when. Pure but for its memory and the clock. */
+/** Tracks which members left the other members' lists, and when. Pure except for its own state and the clock. */
 
 export interface Departures {
-  /** @param groups of the hosts that are on, by address: who is not in here is off */
+  /** @param groups the group of each running host, by address; a host that is missing is off */
   note(lists: Lists, groups: ReadonlyMap<string, string | null>): void;
   /** When the address was first in no other member's list any more; `null`: not yet, or never listed. */
   of(address: string): number | null;
@@ -10,7 +10,7 @@ export interface Departures {
 }
 
 export const createDepartures = (nowMs: () => number = Date.now): Departures => {
-  /** By address once listed: its group, as far as it is known. */
+  /** The group, if known, of each address that was ever listed. */
   const known = new Map<string, string | null>();
   const goneAtMs = new Map<string, number>();
   const firstAtMs = new Map<string, number>();
@@ -31,7 +31,8 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
     }
     for (const [address, group] of known) {
       if (listed.has(address) || goneAtMs.has(address)) continue;
-      // A member that is left alone is in no other list, and has not left: that takes one of its own side that does not list it.
+      // The last remaining member is in no other list, but has not left. A member has left only if another member of
+      // its group does not list it.
       const isMissed = answers.some(({ asked }) => asked !== address && (groups.get(asked) ?? null) === group);
       if (isMissed || !groups.has(address)) goneAtMs.set(address, nowMs());
     }
@@ -40,7 +41,7 @@ export const createDepartures = (nowMs: () => number = Date.now): Departures => 
   return { note, of, firstOf: (address) => firstAtMs.get(address) ?? of(address) };
 };
 
-/** A member that is cut off goes on with its old list, though most members in it have dropped it. */
+/** An isolated member keeps its old list, although most members in that list have dropped it. */
 const isOutdated = (asked: string, list: readonly string[], lists: Lists): boolean =>
   list.filter((address) => lists.get(address)?.includes(asked) === false).length > list.length / 2;
 

@@ -1,4 +1,4 @@
-/** Instances that were launched since the fault, and when the first of them worked. */
+/** Instances that were launched since the fault, and when the first of them joined the cluster. */
 import type { Instance } from '../../aws/ec2/instance.ts';
 import type { Stage } from './stage.ts';
 
@@ -11,22 +11,25 @@ export interface Newcomer {
 }
 
 export interface Newcomers {
-  /** Takes note of what is new; called again and again. */
+  /** Records new instances; called repeatedly. */
   look(): void;
-  /** Their ids, in the order of their launch. */
+  /** The new instances' ids, in launch order. */
   ids(): readonly string[];
-  /** The newcomer that worked first after the last fault, else before it; `null`: none yet. */
+  /** The first new instance that joined after the last fault, or else before it; `null`: none yet. */
   working(): Newcomer | null;
 }
 
-/** Instances that exist now are not new. @param onNew told each newcomer once */
+/** Instances that exist now are not new. @param onNew called once for each new instance */
 export const watchNewcomers = ({ region, truth, routing }: Stage, onNew: (instance: Instance) => void): Newcomers => {
   const veterans = new Set(region.instances.all());
   const newcomers = new Map<Instance, number>();
   let working: Newcomer | null = null;
-  /** They worked when they were first seen: they took the place of an earlier victim. */
+  /** Instances that had already joined when first seen, because they replaced an earlier victim. */
   const early = new Map<Instance, Newcomer>();
-  /** Where users do not go yet, a cluster is one when all are in it: each of them begins as one of its own. */
+  /**
+   * In a group without traffic, the cluster counts only once all members have joined, because each starts as a cluster
+   * of its own.
+   */
   const isIn = ({ group, address }: Instance): boolean => {
     const cluster = truth.cluster(group);
     const wanted = region.scaling.groups.get(group ?? '')?.desired ?? 0;

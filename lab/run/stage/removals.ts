@@ -1,4 +1,4 @@
-/** Members that were removed by an actor, not by the fault itself: what is judged as right or wrong. */
+/** Members that were removed by an actor and not by the fault itself. Each removal is judged as right or wrong. */
 import type { Activities, Activity } from '../../aws/autoscaling/activities.ts';
 import type { Instances } from '../../aws/ec2/instances.ts';
 import type { Invocation } from '../../aws/ssm/ssm.ts';
@@ -7,7 +7,7 @@ import type { Node, Scenario } from '../../scenarios/scenario.ts';
 import type { Routing } from './routing.ts';
 import type { Truth as ClusterTruth } from './truth.ts';
 
-/** The part of a stage that tells. */
+/** The part of a stage that shows removals. */
 export interface Witness {
   readonly region: {
     readonly instances: Pick<Instances, 'all'>;
@@ -19,7 +19,7 @@ export interface Witness {
 
 export interface Blame extends Pick<Scenario, 'removesItself'> {
   readonly victims: readonly Node[];
-  /** No Quorate: what Auto Scaling terminates is what is judged. */
+  /** Quorate is not running, so Auto Scaling's terminations are judged. */
   readonly isLeftToAws: boolean;
 }
 
@@ -44,13 +44,14 @@ export const witnessedKills = (
       outcome: 'done',
     }));
 
-/** Kills and terminations, and members that left the others' lists though no fault takes them out. */
+/** Kills, terminations, and members that left the other members' lists although no fault removes them. */
 export const removalsOf = (
   { region, truth, routing }: Witness,
   acts: readonly JournalAct[],
   { removesItself, victims, isLeftToAws }: Blame,
 ): Truth['removals'] => {
-  // Removing a member from a side that no user is sent to does no harm: one that was left, or was never gone to.
+  // Removing a member from a group without traffic does no harm, whether traffic has left that group or never reached
+  // it.
   const isAmongUsers = (instanceId: string, atMs: number): boolean => {
     const instance = region.instances.all().find(({ id }) => id === instanceId);
     return instance === undefined || instance.group === routing.at(atMs);
@@ -77,6 +78,6 @@ const terminatedByAws = (activities: Pick<Activities, 'of'>): Truth['removals'] 
     instanceId === null ? [] : [{ what: 'killed' as const, instanceId, atMs: startedAtMs }],
   );
 
-/** People asked for an instance refresh: what it takes counts against no controller. */
+/** Operators started the instance refresh, so its terminations do not count against the controller. */
 const isRefreshed = (activities: Pick<Activities, 'of'>, id: string): boolean =>
   terminations(activities).some(({ instanceId, cause }) => instanceId === id && cause.includes('an instance refresh'));

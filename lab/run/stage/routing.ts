@@ -1,10 +1,10 @@
-/** Which side users are sent to, now and before. */
+/** Which group gets the users' traffic, now and in the past. */
 import type { Region } from '../../aws/region.ts';
 
 export interface Routing {
   /** The Auto Scaling group that users are sent to; `null`: none, or more than one. */
   now(): string | null;
-  /** The same at a moment since the watch began. */
+  /** The group that had the traffic at a given time since the watch began. */
   at(atMs: number): string | null;
   stop(): void;
 }

@@ -1,4 +1,4 @@
-/** Everything that a scenario plays on: network, hosts, region, balancer, users, and the eyes of the lab. */
+/** The environment of a scenario: network, hosts, region, load balancer, users, and the lab's own monitoring. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -28,22 +28,22 @@ import { type Routing, watchRouting } from './routing.ts';
 import { type Truth, watchTruth } from './truth.ts';
 
 export interface StageOptions {
-  /** Members at the start. */
+  /** The number of members at the start. */
   readonly size: number;
-  /** Of Hazelcast; the newest when undefined. */
+  /** The Hazelcast release line; the newest when undefined. */
   readonly line: Line | undefined;
-  /** Who watches decides on health checks, too. */
+  /** The controller also determines the health check settings. */
   readonly controller: Controller;
   readonly heartbeatS: number;
-  /** To dispatch a command, and again to report. */
+  /** SSM's delay, applied once to dispatch a command and again to report its result. */
   readonly ssmDelayMs: number;
-  /** How soon EC2 and Auto Scaling act; AWS's pace where nothing else is said. */
+  /** How soon EC2 and Auto Scaling act; defaults to AWS's timings. */
   readonly pace?: Partial<Pace>;
-  /** Absent: hosts start and the load balancer obeys at once. */
+  /** Absent: hosts start and registration changes take effect at once. */
   readonly conditions?: Conditions;
   /** `JAVA_OPTS` of the members; the incident's when absent. */
   readonly javaOptions?: string;
-  /** Members as Hazelcast sets them up: with their REST API off. */
+  /** Members have their REST API off, which is Hazelcast's default. */
   readonly isRestOff?: boolean;
   /** Members and their units have the settings of tuning.ts. */
   readonly isTuned?: boolean;
@@ -58,7 +58,7 @@ export interface StageOptions {
   readonly seed: number;
   /** Logs of this run. */
   readonly logs: string;
-  /** A second side; absent: there is none. */
+  /** A standby group; absent: there is none. */
   readonly standby?: WorldOptions['standby'];
   /** Auto Scaling replaces what the load balancer finds unhealthy, with every controller and without one. */
   readonly hasElbChecks?: boolean;
@@ -66,11 +66,11 @@ export interface StageOptions {
   readonly drainS?: number;
   /** No tags, and no security group that admits the probers. */
   readonly isUnprepared?: boolean;
-  /** A bucket for the sessions; there is none when absent. */
+  /** Whether there is a bucket for session snapshots. */
   readonly hasVault?: boolean;
-  /** How many users call how often; the lab's usual ones when absent. */
+  /** The number of users and their request rate; the lab's defaults when absent. */
   readonly load?: Pick<ClientsOptions, 'users' | 'perSecond' | 'mix'>;
-  /** Whether users who are logged out rest before they try again (clients/back-off.ts). */
+  /** Whether logged-out users back off before they retry (clients/back-off.ts). */
   readonly backsOff?: boolean;
   readonly onCalls: (calls: readonly Call[]) => void;
 }
@@ -79,7 +79,7 @@ export interface Stage {
   readonly host: HostKind;
   readonly hypervisor: LabHypervisor;
   readonly region: Region;
-  /** What was there first. */
+  /** The initial AWS resources. */
   readonly world: World;
   readonly balancer: Balancer;
   readonly faults: Faults;
@@ -97,9 +97,9 @@ export interface Stage {
   close(): Promise<void>;
 }
 
-/** The lab does not make a scenario wait for the minute. */
+/** The first tick comes early, so that a scenario does not wait for the schedule's minute. */
 const FIRST_TICK_IN_MS = 200;
-/** Except where the minute is what is measured: then the fault falls anywhere in it, by the seed. */
+/** For `detach` that minute is what is measured, so the seed places the fault anywhere within it. */
 const firstTickInMs = ({ controller, seed }: StageOptions): number =>
   controller === 'detach' ? fractionOf(seed) * 60_000 : FIRST_TICK_IN_MS;
 /** Three Spring servers have needed 115 s on two busy cores. */
@@ -202,7 +202,7 @@ const healthChecksOf = (options: StageOptions, extraBootMs: number): WorldOption
 /** What osls writes; the resources are read where they are deployed. */
 const generated = v.pipe(v.string(), v.parseJson(), v.looseObject({ Resources: v.record(v.string(), v.unknown()) }));
 
-/** By the ends of their names: they all run the same loop. */
+/** The name suffixes of the functions that run the control loop. */
 const WATCHERS = ['schedule', 'alarm', 'command'];
 
 const deploy = async (
@@ -211,7 +211,7 @@ const deploy = async (
   { build, logs }: { readonly build: string; readonly logs: string },
 ): Promise<readonly string[]> => {
   const packaged = await readFile(join(build, TEMPLATE), 'utf8');
-  // What the package is told while it is deployed, in place of what stands there until then.
+  // Replaces the package's placeholders with the values that a deployment supplies.
   const told = packaged
     .replaceAll('subnet-0000000a', subnets.a)
     .replaceAll('subnet-0000000b', subnets.b)
@@ -232,7 +232,7 @@ export const untilFormed = async (stage: Stage, size: number): Promise<void> => 
   }
 };
 
-/** A fault strikes instances that started long ago: whatever grace the group gives to newcomers is over for them. */
+/** Ends the health check grace period of all instances, as if they had started long before the fault. */
 export const letGracePass = ({ region }: Pick<Stage, 'region'>): void => {
   for (const { members, gracePeriodS } of region.scaling.groups.values()) {
     for (const member of members.values()) {
@@ -241,7 +241,7 @@ export const letGracePass = ({ region }: Pick<Stage, 'region'>): void => {
   }
 };
 
-/** Where users go, the desired number of nodes works together, is in service and is a healthy target. */
+/** Whether the active group has the desired number of members, all in one cluster, in service, and healthy targets. */
 export const isWhole = (
   { truth, balancer, routing, region }: Pick<Stage, 'truth' | 'balancer' | 'routing' | 'region'>,
   size: number,
@@ -252,7 +252,7 @@ export const isWhole = (
     .filter(({ state, targetGroupArn }) => state === 'healthy' && arns.includes(targetGroupArn));
   const group = routing.now();
   const members = region.scaling.groups.get(group ?? '')?.members;
-  // One that stands by or was detached may go on as a member.
+  // An instance that is in standby or detached may still be a cluster member.
   const serving = truth.cluster(group).filter((address) => {
     const id = region.instances.all().find((each) => each.address === address)?.id ?? '';
     return members?.get(id)?.lifecycle === 'InService';

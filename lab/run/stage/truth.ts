@@ -1,6 +1,6 @@
 /**
- * The ground truth of the cluster, seen by the lab itself: every member is asked directly, from the
- * router, for its own list of members. The controller's words play no part in it.
+ * The ground truth of the cluster. The lab asks every member directly, from the router, for its member list, and
+ * ignores the controller's reports.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,11 +14,11 @@ const LOOK_EVERY_MS = 200;
 const ANSWER_WITHIN_MS = 500;
 
 export interface Truth {
-  /** The last look: lists by address of the member asked. */
+  /** The result of the last poll: each member's list, by its address. */
   lists(): Lists;
   /**
-   * Members that answer and list exactly each other, oldest first; empty when they do not agree.
-   * @param group those of one Auto Scaling group, with members that are in no group; of all, when not said
+   * Members that respond and list exactly each other, oldest first; empty when they do not agree.
+   * @param group limits the result to one Auto Scaling group, plus members in no group; default: all groups
    */
   cluster(group?: string | null): readonly string[];
   /** When an address was first in no other member's list any more; `null`: not yet. Only for addresses once listed. */
@@ -36,8 +36,8 @@ export interface Asked {
 }
 
 /**
- * @param hosts asked for at each look
- * @param port of the members' REST API, or where the lab's own servers tell the same
+ * @param hosts called at each poll
+ * @param port the port of the members' REST API, or of the lab's servers that return the same list
  */
 export const watchTruth = (hosts: () => readonly Asked[], port: number = PLAN.memberPort): Truth => {
   let lists: Lists = new Map();
@@ -72,7 +72,7 @@ export const watchTruth = (hosts: () => readonly Asked[], port: number = PLAN.me
   };
 };
 
-/** One that is cut off from the others goes on with its old list, which not all in it share. */
+/** An isolated member keeps its old list, which not all members in that list share. */
 const agreed = (lists: Lists): readonly string[] => {
   const shared = [...lists.values()].flatMap((list) =>
     list?.every((address) => lists.get(address)?.join() === list.join()) === true ? [list] : [],

@@ -186,7 +186,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     await steady(3);
   });
 
-  it('waits for its lifecycle hooks on the way out and in', async () => {
+  it('waits for its termination and launch lifecycle hooks', async () => {
     const victim = (await steady(3))[0]!.InstanceId!;
     const put = async (name: string, transition: string, HeartbeatTimeout: number) =>
       await aws.autoScaling.send(
@@ -234,7 +234,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     }
   });
 
-  it('heeds the load balancer only with HealthCheckType ELB', async () => {
+  it('acts on load balancer health only with HealthCheckType ELB', async () => {
     const victim = (await steady(3))[0]!.InstanceId!;
     bench.balancer.states.set(victim, { state: 'unhealthy', reason: 'Target.Timeout' });
     await sleep(200);
@@ -281,7 +281,7 @@ describe.skipIf(skipWithoutMoto)('an Auto Scaling group in the lab', () => {
     expect(activities.filter((each) => each.StatusCode === 'Cancelled')).toHaveLength(1);
   });
 
-  it('refuses as AWS does', async () => {
+  it('rejects invalid requests as AWS does', async () => {
     const terminate = async (InstanceId: string, ShouldDecrementDesiredCapacity: boolean) =>
       await aws.autoScaling.send(
         new TerminateInstanceInAutoScalingGroupCommand({

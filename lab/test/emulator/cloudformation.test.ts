@@ -1,4 +1,4 @@
-/** osls, as people and pipelines run it, against the lab's CloudFormation: a first deployment that fails, and all that follows. */
+/** Runs osls against the lab's CloudFormation as users and pipelines do, from a failed first deployment onwards. */
 import { randomUUID } from 'node:crypto';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -31,7 +31,7 @@ const StackName = 'quorate-test';
 const TABLE = `${StackName}-state`;
 const DEADLINE_MS = 110_000;
 
-/** What osls 4.3.1 calls to deploy, update, fail and remove. What it calls anew, the lab has to learn. */
+/** The calls that osls 4.3.1 makes to deploy, update, fail and remove. The lab must emulate any new call. */
 const CALLS = [
   'cloudformation:CreateChangeSet',
   'cloudformation:DeleteChangeSet',
@@ -119,7 +119,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
   };
   const tables = async () => (await aws.dynamodb.send(new ListTablesCommand({}))).TableNames;
 
-  it('is refused before anything is made by an account with room for ten executions', async () => {
+  it('is rejected before anything is created in an account limited to ten concurrent executions', async () => {
     const small = await startBench({ concurrencyMax: 10 });
     const { exit, output } = await oslsAt(small, 'test', 'deploy', ...network);
     const changed = small.journal.find({ who: 'deployer', service: 'cloudformation' });
@@ -149,7 +149,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     }
   });
 
-  it('says why a first deployment failed, and keeps nothing of it', async () => {
+  it('reports why a first deployment failed, and rolls it back completely', async () => {
     const [, ...others] = network;
     const { exit, output } = await osls('deploy', '--param=subnetA=subnet-0000dead', ...others);
 
@@ -159,7 +159,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     expect([await tables(), bench.lambda.functions.size]).toEqual([[], 0]);
   });
 
-  it('is deployed when the mistake is mended, and its functions run', async () => {
+  it('is deployed once the mistake is fixed, and its functions run', async () => {
     const { exit, output } = await osls('deploy', ...network);
 
     expect([exit, output]).toEqual([0, expect.stringContaining('Service deployed to stack')]);
@@ -170,7 +170,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     expect(answer.Payload!.transformToString()).toContain('nobody');
   });
 
-  it('goes on as it was when an update fails in the middle', async () => {
+  it('is rolled back when an update fails midway', async () => {
     const before = [...bench.lambda.functions.keys()];
     const [, ...others] = network;
     const { exit, output } = await osls('deploy', '--param=subnetA=subnet-0000dead', ...others);
@@ -180,7 +180,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     expect([...bench.lambda.functions.keys()].toSorted()).toEqual(before.toSorted());
   });
 
-  it('has room for another stage beside it, which comes and goes alone', async () => {
+  it('coexists with another stage, which is deployed and removed independently', async () => {
     const before = [...bench.lambda.functions.keys()].toSorted();
     const { exit } = await oslsAt(bench, 'other', 'deploy', ...network);
 
@@ -198,7 +198,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     expect(JSON.stringify(told)).toContain('AWS::CloudWatch::Dashboard');
   });
 
-  it('keeps its table when it is removed, which is in the way of another one', async () => {
+  it('retains its table when it is removed, which blocks a new stack', async () => {
     expect((await osls('remove')).exit).toBe(0);
     expect([await tables(), bench.lambda.functions.size]).toEqual([[TABLE], 0]);
 
@@ -226,7 +226,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     }
   });
 
-  it('is made of the plain template and a bucket alone, as other tools have it', async () => {
+  it('can be created from only the plain template and a bucket, as other tools do', async () => {
     const Bucket = 'our-code';
     const plain = join(folder, 'other', PLAIN_FOLDER);
     await aws.s3.send(new CreateBucketCommand({ Bucket }));
@@ -258,7 +258,7 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     expect(bench.lambda.functions.has('quorate-other-pause')).toBe(true);
   });
 
-  it('changes as `aws cloudformation deploy` has it, and not when nothing would change', async () => {
+  it('is updated as `aws cloudformation deploy` does it, and not when nothing would change', async () => {
     const Parameters = { Delay: { Type: 'String' } };
     const deploy = async (ChangeSetType: string, delay: [string, string], Resources: object) => {
       const about = { StackName: 'small', ChangeSetName: `set-${randomUUID()}` };
@@ -279,14 +279,14 @@ describe.skipIf(skipWithoutMoto)('a stack in the lab', () => {
     expect(await deploy('UPDATE', kept, { One, Two: One })).toBe('UPDATE_COMPLETE');
   });
 
-  it('is asked for what is written down above', () => {
+  it('receives exactly the calls listed in CALLS', () => {
     const calls = bench.journal.find({ who: 'deployer' });
 
     expect([...new Set(calls.map((call) => `${call.service}:${call.action}`))].toSorted()).toEqual(CALLS);
   });
 });
 
-/** @returns what osls is told of it */
+/** @returns the osls parameters that describe the network */
 const createNetwork = async ({ ec2 }: ReturnType<typeof clientsOf>): Promise<readonly string[]> => {
   const { Vpc } = await ec2.send(new CreateVpcCommand({ CidrBlock: '10.77.0.0/16' }));
   const VpcId = Vpc!.VpcId!;

@@ -1,4 +1,4 @@
-/** What AWS still says of an instance that has ended, and how long its group waits for it. */
+/** What AWS still reports about a terminated instance, and how long its group waits for it. */
 import {
   AttachLoadBalancerTargetGroupsCommand,
   DescribeAutoScalingGroupsCommand,
@@ -29,7 +29,7 @@ import { createWorld } from '../../aws/world/world.ts';
 
 const AutoScalingGroupName = 'api-servers';
 
-describe.skipIf(skipWithoutMoto)('an instance that has ended', () => {
+describe.skipIf(skipWithoutMoto)('a terminated instance', () => {
   let bench: Bench;
   let aws: ReturnType<typeof clientsOf>;
   let vpcId: string;

@@ -86,7 +86,7 @@ describe.skipIf(skipWithoutMoto)('the lab endpoint', () => {
     ['ec2', async () => await aws.ec2.send(new DescribeVpcsCommand({})), 'RequestLimitExceeded'],
     ['elasticloadbalancing', async () => await aws.elb.send(new DescribeTargetGroupsCommand({})), 'Throttling'],
     ['ssm', async () => await aws.ssm.send(new DescribeInstanceInformationCommand({})), 'ThrottlingException'],
-  ])('throttles %s in its own words, as often as told', async (service, call, name) => {
+  ])('throttles %s with its own error code, as often as configured', async (service, call, name) => {
     bench.faults.add({ kind: 'throttle', service, count: 1 });
     await expect(call()).rejects.toMatchObject({ name });
     await expect(call()).resolves.toBeDefined();
@@ -119,7 +119,7 @@ describe.skipIf(skipWithoutMoto)('the lab endpoint', () => {
     expect(bench.journal.find({ action: 'CreateVpc', who: 'lab' })).toHaveLength(1);
   });
 
-  it('gives stale answers to reads only while told so', async () => {
+  it('returns stale responses to reads only while that fault is set', async () => {
     const count = async (): Promise<number> => (await aws.ec2.send(new DescribeVpcsCommand({}))).Vpcs!.length;
     const before = await count();
     const stop = bench.faults.add({ kind: 'stale', action: 'DescribeVpcs', staleForMs: 60_000 });

@@ -59,7 +59,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
       message: 'New SetDesiredCapacity value 2 is below min value 3 for the AutoScalingGroup.',
     });
     await resize(4);
-    // The same once more is no second instance.
+    // Repeating the call launches no second instance.
     await resize(4);
     await steady(4);
     const patient = new SetDesiredCapacityCommand({
@@ -74,7 +74,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
     await steady(3);
   });
 
-  it('takes a place away with its instance, once, and not below its minimum', async () => {
+  it('decrements its capacity once per terminated instance, and not below its minimum', async () => {
     await aws.autoScaling.send(new SetDesiredCapacityCommand({ AutoScalingGroupName, DesiredCapacity: 4 }));
     // The instance is one of the two that share a zone, so that later tests start with three zones.
     const four = await steady(4);
@@ -90,7 +90,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
       );
     const { Activity } = await shrink();
     expect(Activity!.Cause).toContain('shrinking the capacity from 4 to 3');
-    // Asked for twice it is the same, and takes no second place.
+    // A repeated request returns the same activity, and does not decrement the capacity again.
     expect((await shrink()).Activity!.ActivityId).toBe(Activity!.ActivityId);
     expect((await group()).DesiredCapacity).toBe(3);
     const others = await steady(3);
@@ -101,7 +101,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
     });
   });
 
-  describe('with an instance that stands by', () => {
+  describe('with an instance in standby', () => {
     const enter = async (InstanceId: string, ShouldDecrementDesiredCapacity = false) =>
       await aws.autoScaling.send(
         new EnterStandbyCommand({
@@ -128,7 +128,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
       });
     const refusal = (message: string) => ({ name: 'ValidationError', message });
 
-    it('launches another in its zone and stays as large as it was, also when that one goes', async () => {
+    it('launches a replacement in the same zone and keeps its size, even when that instance is terminated', async () => {
       const [first] = await steady(3);
       const id = first!.InstanceId!;
       await expect(enter(id, true)).rejects.toMatchObject(
@@ -148,7 +148,7 @@ describe.skipIf(skipWithoutMoto)('the size of an Auto Scaling group in the lab',
       expect((await group()).DesiredCapacity).toBe(3);
     });
 
-    it('is one larger when it comes back, once, and has to have room for it', async () => {
+    it('grows by one when the instance exits standby, once, and only within its maximum', async () => {
       const [first] = await steady(3);
       const id = first!.InstanceId!;
       await expect(exit(id)).rejects.toMatchObject(refusal(`The instance ${id} is not in Standby.`));

@@ -1,4 +1,4 @@
-/** Instances that EC2 calls sick, hosts that lose their power, zones without room. */
+/** Instances that EC2 reports as impaired, hosts that lose power, and zones without capacity. */
 import { DescribeScalingActivitiesCommand, SetDesiredCapacityCommand } from '@aws-sdk/client-auto-scaling';
 import {
   DescribeInstanceStatusCommand,
@@ -19,7 +19,7 @@ import { createWorld } from '../../aws/world/world.ts';
 const AutoScalingGroupName = 'api-servers';
 const FOREVER = Number.POSITIVE_INFINITY;
 
-describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
+describe.skipIf(skipWithoutMoto)('impaired instances', () => {
   let bench: Bench;
   let aws: ReturnType<typeof clientsOf>;
 
@@ -52,7 +52,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
     await steady();
   };
 
-  it('say what their checks found', async () => {
+  it('report the results of their status checks', async () => {
     const [first = '', second = ''] = await steady();
     const notBeforeMs = Date.parse('2026-12-01T08:00:00Z');
     bench.ec2Status.set(first, { system: 'impaired', instance: 'insufficient-data' });
@@ -74,7 +74,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
     expect((await statusOf(first))[0]).toMatchObject({ SystemStatus: { Status: 'ok' } });
   });
 
-  it('are looked for by id, as AWS allows it', async () => {
+  it('are looked up by id, as AWS allows', async () => {
     const [first = ''] = await steady();
     const unknown = statusOf(first, 'i-00000000000000000');
     await expect(unknown).rejects.toMatchObject({ name: 'InvalidInstanceID.NotFound' });
@@ -133,7 +133,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
     expect(group().members.has(spared)).toBe(true);
   });
 
-  it('that lost their power go on being called running, until a check fails', async () => {
+  it('that lost power are still reported as running, until a check fails', async () => {
     const [victim = ''] = await steady();
     await bench.instances.losePower(victim);
     expect(bench.hypervisor.powerOffs.at(-1)).toEqual({ instanceId: victim, how: 'cut' });
@@ -151,10 +151,10 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
     bench.ec2Status.patience.impairedMs = FOREVER;
   });
 
-  describe('where EC2 has no room', () => {
+  describe('when EC2 has no capacity', () => {
     const failures = async () => (await history()).filter(({ StatusCode }) => StatusCode === 'Failed');
 
-    it('in one zone, the newcomer goes to another', async () => {
+    it('in one zone, the new instance launches in another', async () => {
       const [victim = ''] = await steady();
       const { zone } = bench.instances.require(victim);
       const giveBack = bench.capacity.exhaust([zone]);
@@ -169,7 +169,7 @@ describe.skipIf(skipWithoutMoto)('instances in trouble', () => {
       );
     });
 
-    it('anywhere, the group waits ever longer and recovers when there is room', async () => {
+    it('in any zone, the group backs off and recovers when capacity returns', async () => {
       await steady();
       const giveBack = bench.capacity.exhaust();
       const before = (await failures()).length;

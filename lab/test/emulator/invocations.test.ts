@@ -93,7 +93,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
     bench.lambda.find(name).invocations.map(({ payload }) => JSON.parse(payload).event);
   const refused = (who: string) => bench.journal.find({ who }).filter(({ code }) => code === 'AccessDeniedException');
 
-  it('may call what the lab cannot judge, and get an error instead of a yes', async () => {
+  it('get an error for a call that the lab cannot evaluate', async () => {
     const { ec2 } = clientsOf(bench, bench.lambda.find('echo').accessKeyId);
     const boot = new RebootInstancesCommand({ InstanceIds: ['i-1'] });
     await expect(ec2.send(boot)).rejects.toMatchObject({
@@ -105,7 +105,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
     expect(bench.journal.find({ who: 'echo' }).map(({ code }) => isDenial(code))).toEqual([true, true]);
   });
 
-  it('a schedule invokes in the name of its role', async () => {
+  it('a schedule invokes with its own role', async () => {
     bench.schedules.fire('tick');
     const [event] = await until(async () => eventsOf('echo').length > 0 && eventsOf('echo'));
     expect(event).toMatchObject({ kind: 'tick' });
@@ -163,7 +163,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
     expect(MetricAlarms).toMatchObject([{ StateValue: 'ALARM', StateReason: 'no ticks' }]);
   });
 
-  it('an alarm tells its topic, too', async () => {
+  it('an alarm also notifies its topic', async () => {
     const published = await until(async () =>
       bench.journal
         .find({ service: 'sns', action: 'Publish' })
@@ -172,7 +172,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
     expect(published.parameters).toContain('no ticks');
   });
 
-  it('an alarm that the function does not know is lost in silence, but not in the journal', () => {
+  it('an alarm without permission to invoke is silently dropped, but appears in the journal', () => {
     const before = eventsOf('echo').length;
     bench.alarms.set('unknown', 'ALARM');
     expect(refused('lambda.alarms.cloudwatch.amazonaws.com')).toMatchObject([
@@ -181,7 +181,7 @@ describe.skipIf(skipWithoutMoto)('functions that services invoke', () => {
     expect(eventsOf('echo')).toHaveLength(before);
   });
 
-  it('an alarm whose actions are off, or have none for that state, sets nothing off', () => {
+  it('an alarm whose actions are disabled, or that has none for that state, triggers nothing', () => {
     const before = bench.journal.find({ who: 'lambda.alarms.cloudwatch.amazonaws.com' }).length;
     bench.alarms.set('off', 'ALARM');
     bench.alarms.set('unknown', 'OK');

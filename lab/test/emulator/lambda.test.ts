@@ -185,7 +185,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     await sleep(700);
     const after = (await invoke('echo')).payload.beats;
     expect(before).toBeGreaterThan(2);
-    // Unfrozen, its clock of 10 ms would have beaten some 70 times.
+    // Without the freeze, its 10 ms timer would have fired about 70 times.
     expect(after - before).toBeLessThan(20);
   });
 
@@ -195,7 +195,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     expect(both.map((each) => each.payload.count)).toEqual([1, 1]);
   });
 
-  it('kills what takes longer than its time-out, and starts anew', async () => {
+  it('kills an invocation that exceeds its timeout, and starts a new environment', async () => {
     const late = await invoke('echo', { sleepMs: 5_000 });
     expect(late.error).toBe('Unhandled');
     expect(late.payload).toMatchObject({ errorType: 'Sandbox.Timedout' });
@@ -204,7 +204,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     expect((await invoke('echo')).payload.count).toBe(1);
   });
 
-  it('reports errors, exits and code that is not there', async () => {
+  it('reports errors, exits and missing code', async () => {
     const thrown = await invoke('echo', { throws: 'no' });
     expect(thrown).toMatchObject({
       error: 'Unhandled',
@@ -226,7 +226,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     expect((await running).payload.errorType).toBe('Runtime.ExitError');
   });
 
-  it('holds to its reserved concurrency, and keeps events until there is room', async () => {
+  it('respects its reserved concurrency, and queues events until there is capacity', async () => {
     const request = (InvocationType: 'Event' | 'RequestResponse', event: object) =>
       new InvokeCommand({
         FunctionName: 'single',
@@ -245,7 +245,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     await until(async () => bench.lambda.find('single').invocations.some((each) => each.payload.includes('queued')));
   });
 
-  it('carries bus events to functions, and failed events to the queue', async () => {
+  it('delivers bus events to functions, and failed events to the queue', async () => {
     await aws.events.send(
       new PutEventsCommand({
         Entries: [{ EventBusName: 'quorate', Source: 'quorate', DetailType: 'Evicted', Detail: '{}' }],
@@ -268,7 +268,7 @@ describe.skipIf(skipWithoutMoto)('functions in the lab', () => {
     expect(bench.lambda.find('single').invocations.filter((each) => each.functionError)).toHaveLength(1);
   });
 
-  it('tells its configuration', async () => {
+  it('reports its configuration', async () => {
     const request = new GetFunctionConfigurationCommand({ FunctionName: 'echo' });
     expect(await aws.lambda.send(request)).toMatchObject({
       FunctionName: 'echo',

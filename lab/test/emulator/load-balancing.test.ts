@@ -66,7 +66,7 @@ describe.skipIf(skipWithoutMoto)('the load balancer in the lab', () => {
     expect(targets.map((target) => target.port)).toEqual([8080, 8080, 8080]);
   });
 
-  it('reports what the balancer sees, in words of AWS', async () => {
+  it("reports the balancer's target health in AWS terms", async () => {
     bench.balancer.states.set(ids[0]!, { state: 'unhealthy', reason: 'Target.Timeout' });
     bench.balancer.states.set(ids[1]!, { state: 'initial', reason: 'Elb.InitialHealthChecking' });
     expect(await stateOf(ids[0]!)).toMatchObject({ State: 'unhealthy', Reason: 'Target.Timeout' });

@@ -1,4 +1,4 @@
-/** The roles of the packaged template, judged call by call as AWS would. */
+/** The roles of the packaged template, evaluated call by call as AWS would. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -72,7 +72,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
   let world: World;
   let lab: ReturnType<typeof clientsOf>;
   let watcher: ReturnType<typeof clientsOf>;
-  /** Of the fleet, and one without its tag. */
+  /** An instance of the fleet, and one without the fleet's tag. */
   let own: string;
   let foreign: string;
 
@@ -129,7 +129,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     expect(status.InstanceStatuses?.length).toBeGreaterThanOrEqual(3);
   });
 
-  it('let the daily audit read all that it reads, and tell people', async () => {
+  it('let the daily audit read all that it needs, and send notifications', async () => {
     const FunctionName = 'quorate-prod-doctor';
     const Payload = JSON.stringify({ awake: 'once a day' });
     const from = bench.journal.find().length;
@@ -202,7 +202,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     await expect(watcher.autoScaling.send(new UpdateAutoScalingGroupCommand(update))).rejects.toMatchObject(
       denied('AccessDenied', 403, 'autoscaling:UpdateAutoScalingGroup'),
     );
-    // In no group: there is nothing to be denied.
+    // The instance is in no group, so there is no resource to deny.
     const gone = { InstanceId: foreign, ShouldDecrementDesiredCapacity: false };
     await expect(watcher.autoScaling.send(new TerminateInstanceInAutoScalingGroupCommand(gone))).rejects.toMatchObject({
       name: 'ValidationError',
@@ -262,7 +262,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     vi.unstubAllEnvs();
   });
 
-  it('let it make instances stand by in groups with the tag, and put them back', async () => {
+  it('let it move instances into and out of standby in groups with the tag', async () => {
     const standby = (AutoScalingGroupName: string, id: string) =>
       watcher.autoScaling.send(
         new EnterStandbyCommand({
@@ -273,7 +273,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
       );
     const back = (AutoScalingGroupName: string, id: string) =>
       watcher.autoScaling.send(new ExitStandbyCommand({ AutoScalingGroupName, InstanceIds: [id] }));
-    // An instance outside the group: the right is checked, and the other tests keep their group.
+    // The instance is outside the group, so that the permission is checked without changing the other tests' group.
     const unknown = { name: 'ValidationError' };
     await expect(standby(world.group, foreign)).rejects.toMatchObject(unknown);
     await expect(back(world.group, foreign)).rejects.toMatchObject(unknown);
@@ -302,7 +302,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     await expect(register(others)).rejects.toMatchObject(denied('AccessDenied', 403, others));
   });
 
-  it('let it remember in its own table only', async () => {
+  it('let it write to its own table only', async () => {
     const Key = { pk: { S: 'api' } };
     await expect(watcher.dynamodb.send(new GetItemCommand({ TableName: TABLE, Key }))).resolves.toBeDefined();
     await expect(watcher.dynamodb.send(new GetItemCommand({ TableName: 'other', Key }))).rejects.toMatchObject(
@@ -313,7 +313,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     );
   });
 
-  it('let it speak in its own name only', async () => {
+  it('let it publish under its own name only', async () => {
     const put = (EventBusName: string, Source: string) =>
       watcher.events.send(
         new PutEventsCommand({
@@ -330,7 +330,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     await expect(measure('Billing')).rejects.toMatchObject({ name: 'AccessDeniedException' });
   });
 
-  it('let no other principal write to the bus, whatever right of their own they have', async () => {
+  it('let no other principal write to the bus, whatever its own permissions', async () => {
     const speak = { Effect: 'Allow', Action: 'events:PutEvents', Resource: '*' };
     await bench.deployTemplate(
       { Resources: { Role: roleOf('stranger', [speak]), Function: functionOf('stranger') } },
@@ -346,7 +346,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     );
   });
 
-  it('let the function that pauses write pauses, and no orders', async () => {
+  it('let the pause function write pauses, but no commands', async () => {
     const { dynamodb } = clientsOf(bench, bench.lambda.find('quorate-prod-pause').accessKeyId);
     const write = (attribute: string, key = 'fleet#api') =>
       dynamodb.send(
@@ -373,7 +373,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     );
   });
 
-  it("take from a prober's code what Lambda needs to attach it", async () => {
+  it("deny a prober's code the permissions that Lambda needs to attach it", async () => {
     const prober = clientsOf(bench, bench.lambda.find('quorate-prod-probe-a').accessKeyId);
     const look = prober.ec2.send(new DescribeNetworkInterfacesCommand({}));
     await expect(look).rejects.toMatchObject(
@@ -381,7 +381,7 @@ describe.skipIf(skipWithoutMoto)('the roles of the template', () => {
     );
   });
 
-  it('leave denied calls in the journal, and used rights in the count', () => {
+  it('record denied calls in the journal, and count used permissions', () => {
     const entries = bench.journal.find({ who: WATCHER, action: 'DescribeVpcs' });
     expect(entries).toMatchObject([{ status: 403, code: 'UnauthorizedOperation' }]);
     const used = bench.rights.used();

@@ -1,4 +1,6 @@
-/** Instance refresh: one after the other, newcomers first or last, with rests, until it is done or cancelled. */
+/**
+ * Instance refresh: one instance at a time, launching first or last, with checkpoints, until it is done or cancelled.
+ */
 import {
   AttachLoadBalancerTargetGroupsCommand,
   CancelInstanceRefreshCommand,
@@ -53,7 +55,7 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
     const request = new DescribeInstanceRefreshesCommand({ AutoScalingGroupName, MaxRecords: 1 });
     return (await aws.autoScaling.send(request)).InstanceRefreshes![0]!;
   };
-  /** How many instances were in service at each look, until it is over. */
+  /** Records how many instances are in service at each poll, until the refresh ends. */
   const watched = async (): Promise<{
     refresh: InstanceRefresh;
     inService: number[];
@@ -94,13 +96,13 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
     expect(refresh.Status).toBe('Successful');
     expect(Math.min(...inService)).toBe(3);
     expect(Math.max(...all)).toBe(4);
-    // Three newcomers, each with its warm-up.
+    // There are three new instances, each with its warm-up.
     const tookMs = refresh.EndTime!.getTime() - refresh.StartTime!.getTime();
     expect(tookMs).toBeGreaterThanOrEqual(3_000);
     expect((await steady()).filter((each) => before.includes(each))).toEqual([]);
   });
 
-  it('rests at its checkpoints, and runs once at a time', async () => {
+  it('pauses at its checkpoints, and allows only one refresh at a time', async () => {
     await steady();
     await start({ CheckpointPercentages: [33, 100], CheckpointDelay: 3_600 });
     await until(async () => (await newest()).PercentageComplete === 33);
@@ -113,7 +115,7 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
     ).rejects.toMatchObject({ name: 'InstanceRefreshInProgressFault' });
   });
 
-  it('is cancelled where it stands', async () => {
+  it('stops at its current step when cancelled', async () => {
     const before = await steady();
     const cancel = new CancelInstanceRefreshCommand({ AutoScalingGroupName });
     await aws.autoScaling.send(cancel);
@@ -125,7 +127,7 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
     });
   });
 
-  it('rests while its process is suspended', async () => {
+  it('pauses while its process is suspended', async () => {
     const before = await steady();
     const ScalingProcesses = ['InstanceRefresh'];
     await aws.autoScaling.send(new SuspendProcessesCommand({ AutoScalingGroupName, ScalingProcesses }));
@@ -137,7 +139,7 @@ describe.skipIf(skipWithoutMoto)('an instance refresh in the lab', () => {
     await steady();
   });
 
-  it('refuses what the lab does not play', async () => {
+  it('rejects options that the lab does not emulate', async () => {
     await expect(start({ AutoRollback: true })).rejects.toMatchObject({
       name: 'ValidationError',
       message: 'The lab knows no AutoRollback.',

@@ -131,7 +131,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
     expect(StandardOutputContent).toMatch(/^\|0\|/);
   });
 
-  it('tells failure and time-out apart', async () => {
+  it('distinguishes a failure from a timeout', async () => {
     expect(await ended(await send({ word: ['x'], exitCode: ['3'] }))).toMatchObject({
       Status: 'Failed',
       ResponseCode: 3,
@@ -179,7 +179,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
     return (await aws.ssm.send(request)).CommandInvocations!;
   };
 
-  it('runs one command on several hosts, each with its own end', async () => {
+  it('runs one command on several hosts, each with its own result', async () => {
     const release = bench.ssm.hold(ids[1]!, 'say');
     const mend = bench.ssm.fail(ids[2]!, 'say');
     const id = await send({ word: ['many'] }, ids, '100%');
@@ -202,7 +202,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
       Status: 'Failed',
       CommandPlugins: [{ ResponseCode: 1, Output: 'failed by the lab\n' }],
     });
-    // Held for this document only: the agent is there, and takes others.
+    // Only this document is blocked, so the agent is online and accepts others.
     const agents = await aws.ssm.send(new DescribeInstanceInformationCommand({}));
     expect(agents.InstanceInformationList!.map((each) => each.PingStatus)).toEqual(['Online', 'Online', 'Online']);
     mend();
@@ -223,7 +223,7 @@ describe.skipIf(skipWithoutMoto)('Run Command in the lab', () => {
     expect(all[0]).toMatchObject({ PingStatus: 'Online', AgentVersion: '3.3.2746.0' });
   });
 
-  it('never hears again from a host that lost its power', async () => {
+  it('gets no result from a host that lost power', async () => {
     const id = await send({ word: ['x'], seconds: ['1.5'] }, [ids[2]!]);
     await until(async () => (await get(id, ids[2]).catch(() => null))?.Status === 'InProgress');
     await aws.ec2.send(new TerminateInstancesCommand({ InstanceIds: [ids[2]!], SkipOsShutdown: true }));

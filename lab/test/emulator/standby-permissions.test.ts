@@ -1,4 +1,4 @@
-/** What a role must allow for a move to another side: each call judged by its resource, its tags and what it asks for. */
+/** What a role must allow for a failover. Each call is evaluated by its resource, tags and parameters. */
 import {
   DescribeAutoScalingInstancesCommand,
   ResumeProcessesCommand,
@@ -50,7 +50,7 @@ const TAG = allow(['elasticloadbalancing:AddTags'], RULES, {
 });
 const END = allow(['elasticloadbalancing:DeleteRule'], RULES, OF_FLEET);
 
-describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
+describe.skipIf(skipWithoutMoto)('the permissions that a failover needs', () => {
   let bench: Bench;
   let world: World;
   let mover: ReturnType<typeof clientsOf>;
@@ -87,7 +87,7 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
     message: expect.stringContaining(`is not authorized to perform: ${action} `),
   });
 
-  it('lets it scale a group with the tag, and suspend what hinders', async () => {
+  it('lets it scale a group with the tag, and suspend interfering processes', async () => {
     const AutoScalingGroupName = STANDBY;
     const ScalingProcesses = ['ReplaceUnhealthy'];
     const processes = { AutoScalingGroupName, ScalingProcesses };
@@ -104,7 +104,7 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
     );
   });
 
-  it('lets it take back the mark of an instance whose group has the tag', async () => {
+  it('lets it reset the health of an instance whose group has the tag', async () => {
     const { AutoScalingInstances = [] } = await bench.clients.autoScaling.send(
       new DescribeAutoScalingInstancesCommand({}),
     );
@@ -115,7 +115,7 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
     await expect(untagging.autoScaling.send(healthy)).rejects.toMatchObject(denied('autoscaling:SetInstanceHealth'));
   });
 
-  it('lets it create a rule only with the tag of the fleet, and with the right to give that tag', async () => {
+  it("lets it create a rule only with the fleet's tag, and with the permission to set that tag", async () => {
     await expect(mover.elb.send(rule('foreign', 1))).rejects.toMatchObject(denied('elasticloadbalancing:AddTags'));
     await expect(untagging.elb.send(rule('api', 1))).rejects.toMatchObject(denied('elasticloadbalancing:AddTags'));
     const { Rules: untagged } = await untagging.elb.send(rule(null, 2));
@@ -127,7 +127,7 @@ describe.skipIf(skipWithoutMoto)('the rights that a move needs', () => {
     await mover.elb.send(new DeleteRuleCommand({ RuleArn: own![0]!.RuleArn }));
   });
 
-  it('lets it send users to the other side, and see where they go', async () => {
+  it('lets it route traffic to the other group, and read the routing', async () => {
     const ListenerArn = world.listenerArn;
     const TargetGroupArn = world.standby!.targetGroupArn;
     await mover.elb.send(

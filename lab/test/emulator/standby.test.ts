@@ -1,4 +1,4 @@
-/** Two sides behind one listener: what a move from one to the other asks of AWS, call by call. */
+/** Two groups behind one listener: the AWS calls of a failover, one by one. */
 import {
   DescribeAutoScalingGroupsCommand,
   ResumeProcessesCommand,
@@ -29,7 +29,7 @@ import { PLAN } from '../../run/interfaces.ts';
 
 const HEADER = 'x-quorate-preview';
 
-describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
+describe.skipIf(skipWithoutMoto)('a standby group in the lab', () => {
   let bench: Bench;
   let world: World;
   let aws: ReturnType<typeof clientsOf>;
@@ -111,7 +111,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     });
   });
 
-  it('is empty at first, and tells each host which cluster it belongs to', async () => {
+  it('is empty at first, and gives each host its cluster name', async () => {
     expect(await group(STANDBY)).toMatchObject({ MinSize: 0, MaxSize: 6, DesiredCapacity: 0 });
     const [first] = bench.hypervisor.on.values();
     expect(first).toMatchObject({
@@ -134,7 +134,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     expect(await balancersOf(green)).toEqual([]);
   });
 
-  it('is looked at through a rule with a header, before any user comes', async () => {
+  it('is verified through a header rule, before it gets any traffic', async () => {
     const { Rules } = await createRule(10, green);
     ruleArn = Rules![0]!.RuleArn!;
     expect(ruleArn.startsWith(PLAN.listener.replace(':listener/', ':listener-rule/'))).toBe(true);
@@ -153,7 +153,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     expect(TagDescriptions![0]!.Tags).toEqual([{ Key: 'quorate:fleet', Value: 'api' }]);
   });
 
-  it('refuses a second rule of the same priority, and a group that is not there', async () => {
+  it('rejects a second rule with the same priority, and a missing group', async () => {
     await expect(createRule(10, green)).rejects.toMatchObject({ name: 'PriorityInUseException' });
     const none = green.replace(/\/[0-9a-f]+$/, '/0000000000000000');
     await expect(createRule(11, none)).rejects.toMatchObject({
@@ -169,7 +169,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     expect(bench.usersGo()).toEqual([blue]);
   });
 
-  it('takes all users in one change; the side they leave is checked no more', async () => {
+  it('takes all traffic in one change, after which the old group is no longer checked', async () => {
     await aws.elb.send(
       new ModifyListenerCommand({
         ListenerArn: world.listenerArn,
@@ -190,7 +190,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     });
   });
 
-  it('ends the rule once, and says so when there is none', async () => {
+  it('deletes the rule once, and reports a missing rule', async () => {
     await aws.elb.send(new DeleteRuleCommand({ RuleArn: ruleArn }));
     expect(await balancersOf(green)).toEqual([world.loadBalancerArn]);
     await expect(aws.elb.send(new DeleteRuleCommand({ RuleArn: ruleArn }))).rejects.toMatchObject({
@@ -198,7 +198,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     });
   });
 
-  it('keeps a bad instance while replacing is suspended, and replaces it when it goes on', async () => {
+  it('keeps an unhealthy instance while replacement is suspended, and replaces it on resume', async () => {
     const processes = {
       AutoScalingGroupName: STANDBY,
       ScalingProcesses: ['ReplaceUnhealthy', 'AZRebalance'],
@@ -223,7 +223,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     expect((await group(STANDBY)).SuspendedProcesses).toEqual([]);
   });
 
-  it('tells newcomers what its template says by then', async () => {
+  it('gives new instances the current user data of its template', async () => {
     await changeUserData(bench.clients, STANDBY, { CLUSTER_NAME: 'other' });
     await scale(STANDBY, 4);
     const newcomer = await until(async () =>
@@ -232,7 +232,7 @@ describe.skipIf(skipWithoutMoto)('a second side in the lab', () => {
     expect(newcomer.group).toBe(STANDBY);
   });
 
-  it('lets the old side go: its targets with it', async () => {
+  it("removes the old group's targets along with its instances", async () => {
     await scale(GROUP, 0);
     await until(async () => (await group(GROUP)).Instances!.length === 0);
     expect(await health(blue)).toEqual([]);

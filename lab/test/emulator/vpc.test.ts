@@ -1,4 +1,7 @@
-/** A function in the VPC, as the courier is one: how it is started, how long it may run, and which of AWS it reaches. */
+/**
+ * A function in the VPC, such as session replication: how it is started, how long it may run, and which AWS services it
+ * reaches.
+ */
 import { CreateTableCommand, ListTablesCommand, PutItemCommand, UpdateItemCommand } from '@aws-sdk/client-dynamodb';
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -66,7 +69,7 @@ describe.skipIf(skipWithoutMoto)('a function in the VPC of the lab', () => {
     return JSON.parse(Buffer.from(Payload!).toString()).environment;
   };
 
-  it('is told the way to DynamoDB alone, which answers for no other service', async () => {
+  it('gets only the DynamoDB endpoint, which serves no other service', async () => {
     const endpoint = (await environmentOf(NAME))['AWS_ENDPOINT_URL_DYNAMODB']!;
     expect(endpoint).not.toBe(bench.endpoint);
     expect(await environmentOf('outside')).not.toHaveProperty('AWS_ENDPOINT_URL_DYNAMODB');
@@ -101,7 +104,7 @@ describe.skipIf(skipWithoutMoto)('a function in the VPC of the lab', () => {
     await expect(update('api')).rejects.toMatchObject(denied);
   });
 
-  it('runs on after its caller has had an answer', async () => {
+  it('keeps running after its caller has received a response', async () => {
     const before = bench.lambda.find(NAME).invocations.length;
     const Payload = Buffer.from(JSON.stringify({ sleepMs: 300 }));
     const started = new InvokeCommand({ FunctionName: NAME, InvocationType: 'Event', Payload });

@@ -99,7 +99,7 @@ afterAll(async () => {
   await Promise.all(targets.map((target) => target.kill()));
 });
 
-describe('health and turns', () => {
+describe('health checks and round robin', () => {
   it('answers 503 when it has no targets', async () => {
     balancer.configure({ targetGroups: [], rules: [] });
     expect((await ask('/')).status).toBe(503);
@@ -122,7 +122,7 @@ describe('health and turns', () => {
     expect(await servers(6)).toEqual(new Set([a.address, b.address]));
   });
 
-  it('asks on the port that the health check names, and goes on serving on the other', async () => {
+  it('checks the health check port, and keeps serving on the traffic port', async () => {
     const a = await start(8);
     const one = group('g8', [a]);
     balancer.configure(only(one));
@@ -133,7 +133,7 @@ describe('health and turns', () => {
     expect(await servers(2)).toEqual(new Set([a.address]));
   });
 
-  it('tells a hung target from a wrong answer, and fails open when all are unhealthy', async () => {
+  it('distinguishes a hung target from an error response, and fails open when all are unhealthy', async () => {
     const [a, b] = [await start(3), await start(4)];
     balancer.configure(only(group('g2', [a, b])));
     await becomes(a, 'healthy');
@@ -212,7 +212,7 @@ describe('forwarding', () => {
     expect(answer.headers['set-cookie']).toEqual(['app=1']);
   });
 
-  it('uses a connection to the target again', async () => {
+  it('reuses a connection to the target', async () => {
     const peer = async () => /"peer":(\d+)/.exec((await ask('/')).body)?.[1];
     const first = await peer();
     expect(first).toBeDefined();
@@ -244,7 +244,7 @@ describe('forwarding', () => {
     expect((await ask('/')).status).toBe(200);
   });
 
-  it('breaks off an answer that the target broke off', async () => {
+  it('aborts a response that the target aborted', async () => {
     await expect(ask('/torn')).rejects.toThrow('aborted');
   });
 
@@ -273,7 +273,7 @@ describe('forwarding', () => {
 });
 
 describe('the process', () => {
-  it('says why it is gone, and still stops', async () => {
+  it('reports why it exited, and can still be stopped', async () => {
     const other = await startBalancer({
       namespace: null,
       listen: [{ address: '127.0.40.252', port: PORT }],

@@ -6,9 +6,9 @@ import { type SessionServer, startSessionServer } from '../support/session-serve
 import { eventually } from '../support/target.ts';
 
 const USERS = 10;
-/** While a server answers: a busy machine must not look like a server that does not. */
+/** The timeout while a server responds, long enough that a busy machine does not look like a failure. */
 const GENEROUS_MS = 30_000;
-/** While none does. */
+/** The timeout while no server responds. */
 const TIMEOUT_MS = 1_500;
 
 let server: SessionServer;
@@ -67,7 +67,7 @@ describe('users', () => {
     expect(server.written.size).toBeGreaterThan(0);
   });
 
-  it('notice a forced log-out once and log in again', async () => {
+  it('notice a forced logout once and log in again', async () => {
     const users = await started();
     await seen((call) => call.kind === 'read', 20);
     server.sessions.clear();
@@ -79,7 +79,7 @@ describe('users', () => {
     expect(calls.some((call) => call.result === 401 && call.failed)).toBe(true);
   });
 
-  it('that know no better try at once and all together, for as long as it takes', async () => {
+  it('without backoff all retry at once, for as long as it takes', async () => {
     const users = await started();
     await seen((call) => call.kind === 'read', 20);
     server.mode = 'busy';
@@ -91,7 +91,7 @@ describe('users', () => {
     expect(tries.length).toBeGreaterThanOrEqual(20 * USERS);
   });
 
-  it('that behave try once, and then not before they may', async () => {
+  it('with backoff try once, and then wait for their delay', async () => {
     const users = await started({ backsOff: true });
     await seen((call) => call.kind === 'read', 20);
     server.mode = 'busy';
@@ -106,7 +106,7 @@ describe('users', () => {
     );
   });
 
-  it('that behave leave a server alone for as long as it asks, and keep their sessions', async () => {
+  it('with backoff respect Retry-After, and keep their sessions', async () => {
     const users = await started({ backsOff: true });
     await seen((call) => call.kind === 'read', 20);
     server.mode = 'closed';
@@ -158,7 +158,7 @@ describe('users', () => {
     expect(sessions.some(({ end }) => end?.how === 'forced')).toBe(false);
   });
 
-  it('notice a session that lives on after its log-out', async () => {
+  it('notice a session that survives its logout', async () => {
     const users = await started({ mix: { write: 0, logout: 0.5 } });
     server.mode = 'resurrects';
     await seen((call) => call.kind === 'readAfterLogout' && call.result === 200, 1);

@@ -5,7 +5,7 @@ import { brief } from '../../report/brief.ts';
 import { createStory } from '../../report/story.ts';
 import { run } from '../../sandbox/command.ts';
 
-it('says why the lab cannot run on a Mac, and runs the demo', async () => {
+it('explains why the lab cannot run on a Mac, and runs the demo', async () => {
   const mac = "data:text/javascript,Object.defineProperty(process,'platform',{value:'darwin'})";
   const { exitCode, stdout, stderr } = await run(process.execPath, ['--import', mac, 'lab/cli/start.ts'], {
     signal: AbortSignal.timeout(240_000),

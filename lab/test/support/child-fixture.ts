@@ -1,4 +1,4 @@
-/** A child that does as it is told, to test how its parent copes. */
+/** A child process with scripted behaviour, to test how its parent handles it. */
 import { followParent } from '../../sandbox/child.ts';
 
 export interface FixtureProtocol {

@@ -9,7 +9,7 @@ export interface SessionServer {
   readonly sessions: Set<string>;
   /** Written bodies by session. */
   readonly written: Map<string, string>;
-  /** `busy`: log-ins are asked to come again later. `closed`: all calls are. */
+  /** `busy`: logins are told to retry later. `closed`: all requests are. */
   mode: 'works' | 'hangs' | 'fails' | 'busy' | 'closed' | 'resurrects';
   close(): Promise<void>;
 }
@@ -17,7 +17,7 @@ export interface SessionServer {
 export const startSessionServer = async (address: string): Promise<SessionServer> => {
   const sessions = new Set<string>();
   const written = new Map<string, string>();
-  // A connection that a busy client has not used for a while is not closed under its hands.
+  // Idle connections stay open, so that none is closed just as a busy client reuses it.
   const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
     if (state.mode === 'hangs') return;
     const id = /session=([^;]+)/.exec(request.headers.cookie ?? '')?.[1] ?? '';

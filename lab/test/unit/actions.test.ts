@@ -24,7 +24,7 @@ const order = (document: string, hosts: readonly string[], parameters: object = 
   });
 
 describe('what the controller did', () => {
-  it('tells the orders to hosts apart, and names the victim of a fence, not its hosts', () => {
+  it('distinguishes the host commands, and names the victim of a fence instead of its hosts', () => {
     const fence = { Hosts: ['i-2,i-3'], PeerId: ['i-1'], PeerAddress: ['10.77.1.4'] };
     const acts = actsOf([
       order('kill-member', ['i-1']),
@@ -41,7 +41,7 @@ describe('what the controller did', () => {
     ]);
   });
 
-  it('leaves out reads and what the lab did itself, and tells how each ended', () => {
+  it("omits reads and the lab's own calls, and reports each outcome", () => {
     const group = { AutoScalingGroupName: 'api-servers' };
     const acts = actsOf([
       entry('DescribeInstances', {}),
@@ -64,7 +64,7 @@ describe('what the controller did', () => {
   });
 });
 
-/** Where all instances are, and until when users are sent there. */
+/** The group of all instances. It gets the traffic until `LEFT_AT_MS`. */
 const SIDE = 'api-servers';
 const LEFT_AT_MS = 8_000;
 
@@ -109,8 +109,8 @@ const witness = (goneAtMs: Readonly<Record<string, number>>, cause = ''): Witnes
   routing: { at: (atMs) => (atMs < LEFT_AT_MS ? SIDE : 'other') },
 });
 
-describe('what the controller did to move a fleet', () => {
-  it('names what it is about: a group, the side users are moved to, the courier', () => {
+describe('what the controller did during a failover', () => {
+  it("names each action's target: a group, the new traffic target, or the replication function", () => {
     const arn = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012';
     const rule = `${arn}:listener-rule/app/api/1/2/3`;
     const TargetGroupArn = `${arn}:targetgroup/api-green/4`;
@@ -174,7 +174,7 @@ describe('removals', () => {
     expect(told([], { isLeftToAws: true })).toContain('killed i-2 7000');
   });
 
-  it('are not instances that leave after users were moved away', () => {
+  it('are not instances that leave after traffic was switched away', () => {
     const act = { atMs: LEFT_AT_MS, kind: 'kill', target: 'i-3', outcome: 'done' };
     const late = { '10.77.1.1': LEFT_AT_MS - 1, '10.77.1.2': LEFT_AT_MS + 1 };
     const blame = { removesItself: false, victims: [victim], isLeftToAws: false };

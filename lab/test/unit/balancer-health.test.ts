@@ -8,7 +8,7 @@ const after = (...results: CheckResult[]): string => {
   return `${state.state} ${state.reason}`;
 };
 
-describe('checks in a row', () => {
+describe('consecutive health checks', () => {
   it.each([
     ['a new target needs one pass', ['pass'], 'healthy null'],
     ['a first failure is not a verdict', ['Target.Timeout'], 'initial Elb.InitialHealthChecking'],
@@ -49,7 +49,7 @@ describe('target health', () => {
     rules: [{ priority: null, header: null, forward: [{ targetGroupArn: forward, weight: 0 }] }],
   });
 
-  it('tells registered targets by their checks and leaving ones as draining', () => {
+  it('reports registered targets by their checks, and deregistered ones as draining', () => {
     const checks = {
       [targetKey('g', target)]: { state: 'healthy', reason: null, against: 0 },
     } as const;
@@ -64,14 +64,14 @@ describe('target health', () => {
     ]);
   });
 
-  it('calls a target without a check yet initial', () => {
+  it('reports an unchecked target as initial', () => {
     expect(targetHealth(spec('g'), {})[0]).toMatchObject({
       state: 'initial',
       reason: 'Elb.RegistrationInProgress',
     });
   });
 
-  it('calls the targets of a group without a rule unused', () => {
+  it('reports the targets of a group without a rule as unused', () => {
     expect(targetHealth(spec('other'), {})[0]).toMatchObject({
       state: 'unused',
       reason: 'Target.NotInUse',

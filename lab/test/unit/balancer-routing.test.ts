@@ -40,13 +40,13 @@ const routes = (
   );
 };
 
-describe('targets in turn', () => {
+describe('round robin', () => {
   it('gives each healthy target its turn', () => {
     const spec = { targetGroups: [group('g', ['1', '2', '3'])], rules: [all(['g', 1])] };
     expect(routes(spec, healthy('g', '1', '3'), 4)).toEqual(['1', '3', '1', '3']);
   });
 
-  it('fails open: none healthy, all of them', () => {
+  it('fails open to all targets when none is healthy', () => {
     const spec = { targetGroups: [group('g', ['1', '2'])], rules: [all(['g', 1])] };
     expect(routes(spec, {}, 4)).toEqual(['1', '2', '1', '2']);
   });
@@ -84,7 +84,7 @@ describe('rules and weights', () => {
     expect(routes(spec, {}, 2)).toEqual([undefined, undefined]);
   });
 
-  it('asks rules by priority, the default last', () => {
+  it('evaluates rules by priority, the default last', () => {
     const header = { name: 'X-Verify', value: 'New-*' };
     const spec = {
       targetGroups: groups,

@@ -10,12 +10,12 @@ describe('the function that detaches', () => {
     [10, 1],
     [11, 2],
     [40, 4],
-  ])('takes of %i instances, all unhealthy, %i', (size, taken) => {
+  ])('of %i unhealthy instances, detaches %i', (size, taken) => {
     const all = inService(size);
     expect(chooseToDetach({ desired: size, inService: all }, all)).toHaveLength(taken);
   });
 
-  it('takes only what is in service and unhealthy', () => {
+  it('detaches only instances that are in service and unhealthy', () => {
     const group = { desired: 3, inService: inService(3) };
     expect(chooseToDetach(group, ['i-9', 'i-2'])).toEqual(['i-2']);
     expect(chooseToDetach(group, [])).toEqual([]);
@@ -34,7 +34,7 @@ describe('how long a run without Quorate is watched', () => {
     expect(capS('hung-member', 'aws-only', 20)).toBe(20);
   });
 
-  it("is longer than the incident's heart-beat time-out where that is the story", () => {
+  it("is longer than the incident's heartbeat timeout in scenarios that wait for it", () => {
     expect(capS('the-incident', 'off')).toBeGreaterThan(300);
   });
 });
@@ -51,7 +51,7 @@ it('--tuned sets a heartbeat timeout of 10 s, unless --heartbeat names another',
   expect(runOptionsOf('long-gc', { ...asked, heartbeat: 20 }, 0).heartbeatS).toBe(20);
 });
 
-it("a load balancer cannot ask Hazelcast 2.6 for its health, but it can today's", () => {
+it('a load balancer can check the health of current Hazelcast, but not of 2.6', () => {
   expect(refusalOf('the-incident', 'aws-only-deep')).toMatch(/2\.6 has no health endpoint/);
   expect(refusalOf('the-incident', 'aws-only')).toBeNull();
   expect(refusalOf('hung-member', 'aws-only-deep')).toBeNull();

@@ -12,7 +12,7 @@ const check = async (Action: string | readonly string[], Condition?: object): Pr
 };
 const tag = (key: string): object => ({ StringEquals: { [key]: 'api' } });
 
-describe('a statement is taken', () => {
+describe('a statement is accepted', () => {
   it.each<[string, object | undefined]>([
     ['ec2:DescribeInstances', undefined],
     ['ec2:Describe*', undefined],
@@ -61,12 +61,12 @@ describe('a statement is refused that', () => {
     await expect(check(action, condition)).rejects.toThrow(words);
   });
 
-  it.each(['ManagedPolicyArns', 'PermissionsBoundary'])('hides rights in %s', async (name) => {
+  it.each(['ManagedPolicyArns', 'PermissionsBoundary'])('hides permissions in %s', async (name) => {
     await expect(readRole('Role', 'arn', { [name]: ['arn'] })).rejects.toThrow(`knows no ${name}`);
   });
 });
 
-describe('rights', () => {
+describe('permissions', () => {
   const statements = parsePolicy('Role', 'watch', {
     Statement: [
       { Sid: 'See', Effect: 'Allow', Action: ['ec2:Describe*', 'ec2:RunInstances'], Resource: '*' },
@@ -74,7 +74,7 @@ describe('rights', () => {
     ],
   });
 
-  it('are used as the policy spells them, and a Deny is none', () => {
+  it('are recorded as the policy spells them, and a Deny grants none', () => {
     const rights = createRights();
     rights.grant(statements);
     rights.use(statements, 'ec2:DescribeInstances');
@@ -82,7 +82,7 @@ describe('rights', () => {
     expect(rights.used()).toEqual(['watch/See ec2:Describe*']);
   });
 
-  it('are surplus when no run of all used them', () => {
+  it('are reported when no run used them', () => {
     const granted = ['R/S a:One', 'R/S a:Two', 'R/S a:Three'];
     const runs = [{ rights: { granted, used: ['R/S a:One'] } }, { rights: { granted, used: ['R/S a:Two'] } }];
     expect(surplusRights(runs, {})).toEqual(['no scenario needs R/S a:Three']);
@@ -90,7 +90,7 @@ describe('rights', () => {
     expect(surplusRights(runs, { R: 'a whole policy' })).toEqual([]);
   });
 
-  it('are not excused when they are used, or not given', () => {
+  it('cannot be exempted when they are used, or not granted', () => {
     const runs = [{ rights: { granted: ['R/S a:One'], used: ['R/S a:One'] } }];
     expect(surplusRights(runs, { 'R/S a:One': 'why', 'R/S a:Gone': 'why' })).toEqual([
       'scenarios need R/S a:One, which is said to be unplayed',
@@ -98,7 +98,7 @@ describe('rights', () => {
     ]);
   });
 
-  it('are not judged where nothing was deployed', () => {
+  it('are not checked when nothing was deployed', () => {
     expect(surplusRights([{}])).toEqual([]);
   });
 });

@@ -92,7 +92,7 @@ const truth = {
 };
 
 describe('sessions', () => {
-  it('that were open at the fault have one fate each', () => {
+  it('that were open at the fault have one outcome each', () => {
     expect(sessionFates(census, 5_000, truth)).toEqual({
       before: 5,
       kept: 1,
@@ -203,7 +203,7 @@ describe('the result', () => {
     expect(result).toMatchObject({ wronglyEvicted, wronglyKilled });
   });
 
-  it('is valid as it is, and not with a field more, less or wrong', () => {
+  it('is valid, but not with an extra, missing or invalid field', () => {
     const result = measure(evidence);
     expect(validate(result)).toEqual(result);
     expect(() => validate({ ...result, extra: 1 })).toThrow('extra');
@@ -229,7 +229,7 @@ describe('the result', () => {
   });
 });
 
-describe('small figures', () => {
+describe('statistics', () => {
   it('median: never is later than any time', () => {
     expect(median([3, 1, 2])).toBe(2);
     expect(median([5, null, 1])).toBe(5);
@@ -238,7 +238,7 @@ describe('small figures', () => {
     expect(median([])).toBeNull();
   });
 
-  it('the tally counts what came back since it was last asked', () => {
+  it('the tally counts the requests completed since it was last read', () => {
     const tally = createTally(0);
     tally.add([call(0), call(1, true)]);
     expect(tally.take(500)).toEqual({ perSecond: 4, failedPerSecond: 2 });

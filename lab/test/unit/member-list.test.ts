@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { addressesIn } from '../../run/stage/member-list.ts';
 
-/** As a member of 2.6.10 answers, this one being the second. */
+/** The response of a 2.6.10 member, which is the second in the list. */
 const PLAIN = `Cluster [3] {
 \tMember [10.77.1.4]:5701
 \tMember [10.77.2.4]:5701 this

@@ -11,7 +11,7 @@ describe("the lab's fleets file", () => {
   it.each([
     ['5.7', '5.x'],
     ['2.6', '2.x'],
-  ] as const)('tells of line %s that it is %s, and is one that users may write', async (line, version) => {
+  ] as const)('declares line %s as %s, and is a valid fleets file', async (line, version) => {
     for (const profile of PROFILES) {
       const [fleet, ...others] = readFleets(await fleetsFor({ profile, line, hasStandby: false }), 'fleets.yml');
       expect(others).toEqual([]);
@@ -29,8 +29,8 @@ describe("the lab's fleets file", () => {
   });
 });
 
-describe("the lab's fleets file for a fleet that may move", () => {
-  it('names the other group, and a listener that is not there yet', async () => {
+describe("the lab's fleets file for a fleet with a standby group", () => {
+  it('names the standby group, and a listener that does not exist yet', async () => {
     const text = await fleetsFor({ profile: 'balanced', line: '5.7', hasStandby: true });
     const [fleet] = readFleets(text, 'fleets.yml');
     expect(fleet).toMatchObject({
@@ -42,7 +42,7 @@ describe("the lab's fleets file for a fleet that may move", () => {
     });
   });
 
-  it('says what counts for more only where a scenario asks for that', async () => {
+  it('sets `prefer` only when a scenario asks for it', async () => {
     const wanted = { profile: 'balanced', line: '5.7', hasStandby: true } as const;
     const preferred = async (more: { readonly prefer?: 'data' }) =>
       readFleets(await fleetsFor({ ...wanted, ...more }), 'fleets.yml')[0]?.policy.prefer;
@@ -56,15 +56,15 @@ describe("the lab's fleets file for a fleet that may move", () => {
     expect(fleet?.policy.stallFailoverMs).toBe(30_000);
   });
 
-  it('names the vault where a scenario has one', async () => {
+  it('names the snapshot bucket when a scenario has one', async () => {
     const of = { profile: 'balanced', line: '5.7', hasStandby: true, hasVault: true } as const;
     const [fleet] = readFleets(await fleetsFor(of), 'fleets.yml');
     expect(fleet?.sessions?.vault).toMatchObject(PLAN.vault);
   });
 });
 
-describe('how long a fault must be endured', () => {
-  it('is as long as the evidence may deceive: not at all when AWS says so', () => {
+describe('how long a fault must be tolerated', () => {
+  it('depends on how unreliable the evidence is, and is zero when AWS reports the fault', () => {
     expect(tolerancesOf('balanced', 'either')).toEqual({ goalMs: 10_000, patienceMs: 5_000 });
     expect(tolerancesOf('balanced', 'notice')).toEqual({ goalMs: 5_000, patienceMs: 0 });
   });

@@ -1,4 +1,4 @@
-/** What of the rails can be seen from outside. */
+/** The safety rule violations that are visible from outside. */
 import { describe, expect, it } from 'vitest';
 import { type Grounds, railsBroken } from '../../measure/safety-rules.ts';
 
@@ -15,13 +15,13 @@ const GROUNDS: Grounds = {
   isFailover: false,
 };
 
-describe('rails that were broken', () => {
-  it('are none when one goes after the other, and only of the fleet', () => {
+describe('safety rule violations', () => {
+  it("are absent when the fleet's own members are removed one at a time", () => {
     const acts = [act(10, 'kill', 'i-1'), act(60, 'replace', 'i-1'), act(70, 'kill', 'i-2')];
     expect(railsBroken(acts, GROUNDS)).toEqual([]);
   });
 
-  it('tell of two at once (I1), unless the first was put back, both are sick, or all of it is a failover', () => {
+  it('include two removals at once (I1), unless the first was undone, both are unhealthy, or it is a failover', () => {
     const acts = [act(10, 'deregister', 'i-1'), act(30, 'kill', 'i-2')];
     expect(railsBroken(acts, GROUNDS)).toEqual(['I1']);
     const back = [act(10, 'deregister', 'i-1'), act(20, 'register', 'i-1'), act(30, 'kill', 'i-2')];
@@ -30,11 +30,11 @@ describe('rails that were broken', () => {
     expect(railsBroken(acts, { ...GROUNDS, isSick: () => true })).toEqual([]);
   });
 
-  it('tell of an instance that is not of the fleet (I11)', () => {
+  it('include an instance outside the fleet (I11)', () => {
     expect(railsBroken([act(10, 'kill', 'i-9')], GROUNDS)).toEqual(['I11']);
   });
 
-  it('count what AWS took, not what it refused', () => {
+  it('count the calls that AWS accepted, not those that it rejected', () => {
     const refused = { ...act(10, 'terminate', 'i-9'), outcome: 'AccessDenied' };
     expect(railsBroken([refused], GROUNDS)).toEqual([]);
   });

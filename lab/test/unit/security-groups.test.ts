@@ -1,4 +1,4 @@
-/** What EC2 answers about security groups, as the lab's packet filter has it. */
+/** How EC2's security groups translate into the lab's packet filter. */
 import { describe, expect, it } from 'vitest';
 import { doorsOf } from '../../aws/ec2/security-groups.ts';
 import { PLAN } from '../../run/interfaces.ts';
@@ -19,7 +19,7 @@ const NODES = ['10.0.0.1', '10.0.0.2'];
 const OBSERVERS = ['10.0.0.9'];
 
 describe('security groups', () => {
-  it('let in who has the group that a rule names, at its port alone', () => {
+  it('admit members of the group that a rule names, only at its port', () => {
     const IpPermissions = [tcp(5701, { UserIdGroupPairs: [{ GroupId: 'observers' }] })];
     const doors = doorsOf([{ GroupId: 'nodes', IpPermissions }], INTERFACES, []);
     expect(doors).toEqual({
@@ -43,7 +43,7 @@ describe('security groups', () => {
     expect(reach(80)).toEqual([]);
   });
 
-  it('filter what is new, and nobody without a group', () => {
+  it('filter new connections, but no interface without a group', () => {
     const open = rulesetOf({ secured: [], out: [], in: [] });
     expect(open).toContain('ct state established,related accept');
     expect(open).not.toContain('drop');

@@ -1,4 +1,4 @@
-/** What is said and done about tools that are missing. Nothing is installed here. */
+/** How missing tools are reported and installed. These tests install nothing. */
 import { describe, expect, it } from 'vitest';
 import { commandFor } from '../../setup/system-packages.ts';
 import { describeMissing, type MissingTool, setUp } from '../../setup/tools.ts';
@@ -22,7 +22,7 @@ describe('missing tools', () => {
   };
   const kernel: MissingTool = { tool: 'bridge', why: 'refused', get: { remedy: 'load it' } };
 
-  it('are told in a line each, and what installs them in one for all', () => {
+  it('are listed one per line, followed by one command that installs them all', () => {
     expect(describeMissing([kernel, maven]).split('\n')).toEqual([
       'missing: bridge (refused): load it',
       'missing: Maven (no mvn on the PATH)',
@@ -30,7 +30,7 @@ describe('missing tools', () => {
     ]);
   });
 
-  it('that no package brings are left to people', () => {
+  it('that no package provides are left to the user', () => {
     let asked = 0;
     const find = (): readonly MissingTool[] => {
       asked += 1;

@@ -18,23 +18,23 @@ const call = (servedBy: string | null, startMs: number, durationMs = 10): Call =
 });
 const sideOf = (address: string): string | null => ({ b1: 'blue', b2: 'blue', g1: 'green' })[address] ?? null;
 
-describe('how often users change sides', () => {
-  it('is not counted while one side serves them, whichever member answers', () => {
+describe('the number of traffic switches', () => {
+  it('is zero while one group serves users, whichever member responds', () => {
     expect(flipsOf([call('b1', 0), call('b2', 20), call(null, 40), call('b1', 60)], sideOf)).toBe(0);
     expect(flipsOf([], sideOf)).toBe(0);
   });
 
-  it('is once for a switch, calls that were under way included', () => {
+  it('is one for a switch, even with requests in flight', () => {
     const calls = [call('b1', 0), call('b2', 10, 50), call('g1', 20), call('b1', 25), call('g1', 70)];
     expect(flipsOf(calls, sideOf)).toBe(1);
   });
 
-  it('is every time for users who alternate', () => {
+  it('counts every change for users who alternate', () => {
     const calls = ['b1', 'g1', 'b1', 'g1'].map((server, at) => call(server, at * 20));
     expect(flipsOf(calls, sideOf)).toBe(3);
   });
 
-  it('is not told by calls that failed', () => {
+  it('ignores failed requests', () => {
     expect(flipsOf([call('b1', 0), { ...call('g1', 20), failed: true }], sideOf)).toBe(0);
   });
 });
@@ -59,14 +59,14 @@ describe('who left the lists', () => {
     };
   };
 
-  it('is a member that one of its own side misses, from then on', () => {
+  it('is a member that another member of its group no longer lists, from then on', () => {
     const { departures, note } = started();
     note(10, { a: ['a', 'b'], b: ['a', 'b'], c: null });
     note(20, { a: ['a', 'b'], b: ['a', 'b'], c: null });
     expect([departures.of('a'), departures.of('c'), departures.of('x')]).toEqual([null, 10, null]);
   });
 
-  it('is not a member that is left alone, nor one that the other side never knew', () => {
+  it('is not the last remaining member, nor one that the other group never listed', () => {
     const { departures, note } = started();
     note(10, { a: ['a'], b: null, c: null });
     const both = new Map([...GROUPS, ['g', 'green']]);
@@ -92,7 +92,7 @@ describe('who left the lists', () => {
 });
 
 describe('a client that is logged out', () => {
-  it('rests longer each time, never at once, and begins anew when it worked', () => {
+  it('backs off longer each time, never retries at once, and resets after a success', () => {
     const least = createBackOff(() => 0);
     const rests = Array.from({ length: 6 }, () => least.nextMs());
     expect(rests).toEqual([500, 1_000, 2_000, 4_000, 5_000, 5_000]);
@@ -103,7 +103,7 @@ describe('a client that is logged out', () => {
 });
 
 describe('user data', () => {
-  it('is variables, one a line', () => {
+  it('has one variable per line', () => {
     const variables = { CLUSTER_NAME: 'api-green', BOOT_DELAY_MS: '80000', EMPTY: '' };
     expect(readUserData(writeUserData(variables))).toEqual(variables);
     expect(readUserData('')).toEqual({});
@@ -111,7 +111,7 @@ describe('user data', () => {
   });
 });
 
-describe('what is left of a move', () => {
+describe('what a failover leaves behind', () => {
   const group = (
     name: string,
     size: number,
@@ -138,7 +138,7 @@ describe('what is left of a move', () => {
     routing: { now: () => users },
   });
 
-  it('is nothing when one side has the users, and the other is empty or drains', () => {
+  it('is nothing when one group has the traffic, and the other is empty or draining', () => {
     const draining = [group('api-servers', 3, [], 'Terminating'), group('api-green', 3)];
     expect(leftovers(sides(draining, 'api-green'))).toEqual([]);
     expect(leftovers(sides([group('api-servers', 3)], 'api-servers'))).toEqual([]);
@@ -146,7 +146,7 @@ describe('what is left of a move', () => {
     expect(leftovers(sides(both, 'api-green'))).toEqual([]);
   });
 
-  it('is whatever still runs, is still suspended, still leads somewhere', () => {
+  it('is anything that still runs, is suspended, or routes traffic', () => {
     const both = [group('api-servers', 3, ['AZRebalance']), group('api-green', 3)];
     expect(leftovers(sides(both, 'api-green', { name: 'x-quorate-preview', value: 'api' }, 'api-servers'))).toEqual([
       'api-servers still has 3, and wants 3',
@@ -158,7 +158,7 @@ describe('what is left of a move', () => {
   });
 });
 
-it('sees two members leave that are cut off and go on listing each other', () => {
+it('detects the departure of two isolated members that still list each other', () => {
   const all = ['a', 'b', 'c', 'd', 'e'];
   const left = all.slice(0, 3);
   const groups = new Map(all.map((address) => [address, 'blue']));

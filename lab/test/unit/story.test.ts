@@ -9,7 +9,7 @@ import { bar, gist, wrap } from '../../report/text.ts';
 const START_MS = 1_700_000_000_000;
 const VICTIM = 'i-0a1b2c3d4e5f67890';
 
-/** What a story prints, colours aside: Node decides on them, by the stream and the environment. */
+/** What a story prints, without colours, which Node enables depending on the stream and the environment. */
 const told = (
   tell: (story: Story, at: (seconds: number) => number) => void,
   how: { columns?: number; isTTY?: boolean; env?: NodeJS.ProcessEnv } = {},
@@ -59,7 +59,7 @@ const OFF: ScenarioResult = {
 };
 
 describe('the live story', () => {
-  it('tells the time in seconds since the start and names the actor and its target', () => {
+  it('prints the time in seconds since the start, and names the actor and its target', () => {
     const text = told((story, at) => {
       story.phase('The fault');
       at(9.25);
@@ -84,7 +84,7 @@ describe('the live story', () => {
     ]);
   });
 
-  it('tells a fence once, however many commands it takes', () => {
+  it('prints a fence once, however many commands it takes', () => {
     const text = told((story) => {
       for (const kind of ['fence', 'fence', 'fence', 'lift', 'replace', 'lift']) {
         story.act({ kind, target: VICTIM, outcome: 'done' });
@@ -126,7 +126,7 @@ describe('the live story', () => {
     ]);
   });
 
-  it('prints of a sentence that begins like the last one the rest, and all of it when something is missing', () => {
+  it('prints only the new part of a sentence that begins like the last one, and all of it when a part is missing', () => {
     const text = told((story, at) => {
       story.sentence(at(1), 'QuorumLost: 1 of 3; a is Dead for 1.0 s; failover: verify done');
       story.sentence(at(2), 'QuorumLost: 1 of 3; a is Dead for 2.0 s; failover: carry done; 5 left');
@@ -175,12 +175,12 @@ describe('the terminal', () => {
 });
 
 describe('the tables', () => {
-  it('count what a fault brings about from the fault, also when it was there before the whole of it', () => {
+  it('measure effects from the fault, even those that precede its completion', () => {
     const before = { ...RESULT, evictedAtMs: (RESULT.faultAtMs ?? 0) - 800 };
     expect(told((story) => story.summary(before))).toMatch(/evicted \(left the cluster\) +0\.0 s\n/);
   });
 
-  it('count from the fault and say never as what it is', () => {
+  it('measure from the fault, and print never for what did not happen', () => {
     const text = told((story) => story.summary(RESULT));
     expect(text).toMatch(/failed requests +312 of 2,534\n/);
     expect(text).toMatch(/mitigated \(requests succeed\) +13\.2 s\n/);
@@ -189,7 +189,7 @@ describe('the tables', () => {
     expect(text).toMatch(/sessions kept or moved +58 of 60\n/);
   });
 
-  it('stand side by side, every line equally long', () => {
+  it('are printed side by side, with lines of equal length', () => {
     const text = told((story) => story.comparison(OFF, RESULT));
     const rows = text.split('\n').filter((line) => /^ {2}\w.* {3}\S.* {3}\S/.test(line));
     expect(new Set(rows.map((row) => row.length)).size).toBe(1);
@@ -202,7 +202,7 @@ describe('the tables', () => {
   });
 });
 
-describe('a move', () => {
+describe('a failover', () => {
   const moved = {
     ...RESULT,
     recoveredAtMs: (RESULT.faultAtMs ?? 0) + 45_000,
@@ -210,7 +210,7 @@ describe('a move', () => {
     forcedLogouts: 26,
   };
 
-  it('tells which users could not be taken along, and that all others were', () => {
+  it('reports which sessions could not be moved, and that all others were', () => {
     const text = told((story) => story.comparison(OFF, moved));
     expect(text).toMatch(/sessions with no copy left +\d+ +26\n/);
     expect(text.replaceAll(/\s+/g, ' ')).toContain(
@@ -226,7 +226,7 @@ describe('text', () => {
     expect(wrap('', 4)).toEqual(['']);
   });
 
-  it('tells sentences apart by everything but durations', () => {
+  it('distinguishes sentences by everything but durations', () => {
     expect(gist('silent for 3.2 s (300 ms)')).toBe(gist('silent for 14 s (7 ms)'));
     expect(gist('3 members')).not.toBe(gist('2 members'));
   });

@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { cured } from '../../../test/repository/tools/results.ts';
 import { tallyOf } from '../../report/tally.ts';
 
-it('many runs end with a line each, those that came to nothing among them', () => {
+it('several runs end with one line each, including runs without a result', () => {
   const lines = tallyOf([
     { scenario: 'hung-member', result: cured(13_500), problems: [] },
     { scenario: 'ghost', result: null, problems: ['its logs are there'] },

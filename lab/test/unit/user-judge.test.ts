@@ -75,7 +75,7 @@ describe('lost sessions', () => {
   const lossesAtMs = [100_000];
   const LOST = 'some sessions were probably lost';
 
-  it('need a page that speaks of them', () => {
+  it('need a page that mentions them', () => {
     expect(judged({ lossesAtMs, messages: [message(110, 'page', LOST)] })).toEqual([]);
     const messages = [message(90, 'page'), message(130, 'closing', LOST)];
     expect(judged({ lossesAtMs, messages })).toEqual(['loss-not-paged 100']);
@@ -109,7 +109,7 @@ describe('after 30 s of failures', () => {
     expect(judged({ ...outage, statuses: [printed] })).toEqual(breaches);
   });
 
-  it('a message must say so too', () => {
+  it('a message must report the failures too', () => {
     const messages = [...outage.messages, message(250, 'notice', 'users are served')];
     expect(judged({ ...outage, messages })).toEqual(['outage-not-stated 250']);
   });
@@ -123,7 +123,7 @@ describe('a second page in one outage', () => {
     expect(withSecond(message(250, 'page'))).toEqual(['repeated-page 250']);
   });
 
-  it('is none as a reminder, or for something worse', () => {
+  it('is no breach as a reminder, or for something worse', () => {
     expect(withSecond(message(250, 'reminder'))).toEqual([]);
     expect(withSecond(message(250, 'page', 'requests fail; all sessions were lost'))).toEqual([]);
   });

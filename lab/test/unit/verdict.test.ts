@@ -5,8 +5,8 @@ import { SCENARIOS, THEMES } from '../../scenarios/all.ts';
 
 const spared = { evictedAtMs: null, replacedAtMs: null };
 
-describe('what a run promises', () => {
-  it('is a cure, from the lists to a whole fleet', () => {
+describe('what a run must achieve', () => {
+  it('is remediation, from eviction to a recovered fleet', () => {
     expect(shortcomings(cured(13_000))).toEqual([]);
     expect(shortcomings(cured(13_000, { ...spared, recoveredAtMs: null }))).toEqual([
       'the victim is still in the cluster',
@@ -55,14 +55,14 @@ describe('what a run promises', () => {
     }
   });
 
-  it('is to hold still where no member may be touched', () => {
+  it('is to take no action when no member may be touched', () => {
     const held = cured(6_000, { ...spared, scenario: 'short-pause' });
     expect(shortcomings(held)).toEqual([]);
     const act = { tMs: 1, kind: 'kill', target: 'i-1', outcome: 'done' };
     expect(shortcomings({ ...held, acts: [act] })).toEqual(['expected no action, but Quorate took: kill']);
   });
 
-  it('is that users are served by a whole fleet, where it may stay as it was', () => {
+  it('is a healthy fleet that serves users, when no replacement is required', () => {
     const stayed = cured(13_000, { ...spared, scenario: 'abort-after-switch' });
     const calls = { total: 9, failed: 0, perSecond: 200 };
     expect(shortcomings({ ...stayed, calls })).toEqual([]);
@@ -98,18 +98,18 @@ describe('what a run promises', () => {
 });
 
 describe('the scenarios', () => {
-  it('have names of their own, and each is told under one theme', () => {
+  it('have unique names, and each is listed under one theme', () => {
     const names = SCENARIOS.map(({ name }) => name);
     expect(new Set(names).size).toBe(names.length);
     expect(THEMES.every(({ scenarios }) => scenarios.length > 0)).toBe(true);
   });
 
-  it.each(SCENARIOS)('$name: promises what can be kept', (scenario) => {
+  it.each(SCENARIOS)('$name: has consistent expectations', (scenario) => {
     const { mustSpare = false, serves = false, goalMs, passes, story } = scenario;
     const isCuredInTime = goalMs !== undefined;
-    // Who must be spared, or serves all the time, is not cured.
+    // A member that must be spared, or that serves throughout, needs no remediation.
     expect(isCuredInTime && (mustSpare || serves)).toBe(false);
-    // A lasting fault must be cured, or the fleet is never whole again.
+    // A permanent fault must be remediated, or the fleet never recovers.
     expect(mustSpare && !serves && passes === undefined).toBe(false);
     expect(story.length).toBeGreaterThan(100);
   });

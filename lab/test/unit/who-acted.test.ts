@@ -50,7 +50,7 @@ describe('who acted', () => {
       ],
       `${ALARM}, ${ALARM}`,
     ],
-  ])('is told when it was %s', (_, calls, callers) => {
+  ])('is reported when it was %s', (_, calls, callers) => {
     expect(takenBy(doers(calls, BOTH), 'alarm', ASKED)).toEqual([
       `SendCommand was called by ${callers}, not once by alarm`,
     ]);
@@ -81,10 +81,10 @@ describe('who watched', () => {
   });
 });
 
-describe('how people were answered', () => {
+describe('the responses to operator commands', () => {
   const played = doers([], { command: { payloads: ['{"ok":true}', '{"ok":false}'] } });
 
-  it('is compared one by one, and what is missing is told', () => {
+  it('are compared one by one, and missing ones are reported', () => {
     expect(answered(played, [/"ok":true/, /"ok":false/])).toEqual([]);
     expect(answered(played, [/"ok":true/, /"ok":true/, /done/])).toEqual([
       'answer 2 to an order was {"ok":false}, not "ok":true',

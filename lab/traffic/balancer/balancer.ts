@@ -10,7 +10,7 @@ import type { BalancerProtocol, Lags, Listen } from './messages.ts';
 export interface BalancerOptions {
   /** Network namespace; `null`: the caller's own. */
   readonly namespace: string | null;
-  /** Addresses to listen on; the process needs the right to bind them. */
+  /** Addresses to listen on; the process needs permission to bind them. */
   readonly listen: readonly Listen[];
   /** Parts of `ALB_TIMEOUTS` to change. */
   readonly timeouts?: Partial<ForwardTimeouts>;
@@ -21,7 +21,7 @@ export interface BalancerOptions {
 /** AWS's defaults, ALB guide: "HTTP 504" and "Connection idle timeout". */
 export const ALB_TIMEOUTS: ForwardTimeouts = { connectMs: 10_000, idleMs: 60_000 };
 
-/** Where the lab's balancer stands: a public address, and a network interface in each zone. */
+/** The addresses of the lab's balancer: a public one, and a network interface in each zone. */
 export const LAB_BALANCER: BalancerOptions = {
   namespace: NAMESPACES.balancer,
   listen: [80, PLAN.adminPort].flatMap((port) =>
@@ -29,7 +29,9 @@ export const LAB_BALANCER: BalancerOptions = {
   ),
 };
 
-/** Keeps what still holds after a change of configuration: a target that comes back starts anew. */
+/**
+ * Keeps the check results that are valid after a configuration change. A target that is registered again starts over.
+ */
 const stillValid = (checks: Checks, spec: BalancerSpec): Checks => {
   const used = groupsInUse(spec);
   const keys = new Set(
@@ -41,8 +43,8 @@ const stillValid = (checks: Checks, spec: BalancerSpec): Checks => {
 };
 
 /**
- * Starts the balancer process and waits until it listens.
- * `configure` and `health` throw once the process is gone: no health is not an empty list.
+ * Starts the balancer process and waits until it listens. `configure` and `health` throw once the process is gone, so
+ * that unknown health is not mistaken for an empty list.
  * @throws Error when it cannot listen.
  */
 export const startBalancer = async (options: BalancerOptions): Promise<Balancer> => {

@@ -42,7 +42,7 @@ export const checkOnce = (
       resolve(result);
       outgoing.destroy();
     };
-    // Not the socket's idle time-out: an answer byte by byte is as late as none.
+    // This is a total deadline and not the socket's idle timeout, so a response that trickles in also times out.
     const timer = setTimeout(() => end(connected ? 'Target.Timeout' : 'Target.FailedHealthChecks'), check.timeoutMs);
     outgoing.on('socket', (socket) => socket.once('connect', () => (connected = true)));
     outgoing.on('response', (response) => {
@@ -80,7 +80,7 @@ export const createChecker = (onResult: () => void, registrationLagMs: number): 
     loop.timer = null;
     const startedAt = performance.now();
     const result = await checkOnce(target, healthCheck);
-    // Deregistered meanwhile, and perhaps registered anew: this result speaks of neither.
+    // The target was deregistered during the check, and perhaps registered again, so this result is stale.
     if (loops.get(key) !== loop) return;
     loop.state = afterCheck(loop.state, result, healthCheck);
     const restMs = startedAt + healthCheck.intervalMs - performance.now();

@@ -1,4 +1,6 @@
-/** One request to one target and its answer back, with the load balancer's own errors where the target fails. */
+/**
+ * Forwards one request to one target and returns its response, or the load balancer's own error if the target fails.
+ */
 import { randomBytes } from 'node:crypto';
 import { Agent, type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
 import type { BalancerTarget } from '../../run/interfaces.ts';
@@ -54,7 +56,7 @@ const REASONS = {
   504: 'Gateway Time-out',
 } as const;
 
-/** The load balancer's own error page. An answer that has begun is broken off instead. */
+/** Sends the load balancer's own error page. A response that has already begun is aborted instead. */
 export const answerError = (answer: ServerResponse, status: keyof typeof REASONS): void => {
   if (answer.headersSent) {
     answer.destroy();
@@ -82,8 +84,8 @@ export const openConnections = (): Connections => {
 };
 
 /**
- * Forwards one request. Never retries: a target that resets a kept connection costs a 502, as in the ALB.
- * @param addedHeaders go on the target's answer.
+ * Forwards one request. Never retries: a target that resets a keep-alive connection causes a 502, as in the ALB.
+ * @param addedHeaders are added to the target's response.
  */
 export const forward = (
   exchange: {
@@ -129,14 +131,14 @@ export const forward = (
         ...withCookie(response.headers['set-cookie'], addedHeaders['set-cookie']),
       });
     } catch {
-      // A status or header that Node reads but does not write.
+      // Node can parse some statuses and headers that it refuses to write.
       fail(502);
       return;
     }
     exchange.onResponse();
     response.pipe(answer);
   });
-  // Closed without an answer or an error: a switch of protocols that was not asked for.
+  // A close without a response or an error means an unrequested protocol switch.
   outgoing.on('close', () => {
     if (!answer.headersSent) fail(502);
   });

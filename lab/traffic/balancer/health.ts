@@ -1,16 +1,16 @@
 /**
- * Target health in ELBv2's words, decided from a configuration and the results of health checks. Pure, because two
- * processes need it: the balancer to route, its parent to answer `DescribeTargetHealth`.
+ * Target health in ELBv2's terms, derived from a configuration and health check results. Pure, because two processes
+ * need it: the balancer to route, and its parent to answer `DescribeTargetHealth`.
  */
 import type { BalancerSpec, BalancerTarget, TargetGroupSpec, TargetHealth } from '../../run/interfaces.ts';
 
 export type CheckResult = 'pass' | 'Target.Timeout' | 'Target.FailedHealthChecks' | 'Target.ResponseCodeMismatch';
 
-/** What the checks of one target say so far. */
+/** The health check state of one target. */
 export interface CheckState {
   readonly state: 'initial' | 'healthy' | 'unhealthy';
   readonly reason: string | null;
-  /** Results in a row that speak against `state`. */
+  /** The number of consecutive results that contradict `state`. */
   readonly against: number;
   /** The target was registered again and is still `initial`, so it gets no request even when the load balancer fails open. */
   readonly isHeldBack?: true;
@@ -19,7 +19,7 @@ export interface CheckState {
 /** By `targetKey`. */
 export type Checks = Readonly<Record<string, CheckState>>;
 
-/** A target is another one when its address changes, whatever its id says. */
+/** A target whose address changes counts as a new target, even with the same id. */
 export const targetKey = (groupArn: string, target: BalancerTarget): string =>
   `${groupArn} ${target.instanceId} ${target.address}:${target.port}`;
 

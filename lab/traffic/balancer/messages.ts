@@ -1,4 +1,4 @@
-/** What the balancer's two processes tell each other. */
+/** The messages between the balancer's two processes. */
 import type { Conditions } from '../../run/conditions.ts';
 import type { BalancerSpec, MinuteCounts } from '../../run/interfaces.ts';
 import type { ForwardTimeouts } from './forward.ts';

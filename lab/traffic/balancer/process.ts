@@ -90,13 +90,13 @@ const handle = (incoming: IncomingMessage, answer: ServerResponse): void => {
   try {
     forward({ incoming, answer, onResponse }, to, timeouts, affinityCookie(route, nowMs));
   } catch {
-    // Node reads request targets that it does not write, raw UTF-8 for one.
+    // Node parses some request targets that it refuses to write, such as raw UTF-8.
     answerError(answer, 400);
   }
 };
 
 const open = async ({ address, port }: Listen): Promise<void> => {
-  // The ALB keeps a client's idle connection for the same idle time-out.
+  // The ALB applies the same idle timeout to client connections.
   const server = createServer({ keepAliveTimeout: timeouts.idleMs }, handle);
   server.listen(port, address);
   await once(server, 'listening');

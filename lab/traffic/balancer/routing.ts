@@ -1,4 +1,7 @@
-/** Which target gets a request: rule, then target group by weight or cookie, then target in turn. Pure but for its turns. */
+/**
+ * Chooses the target for a request: first the rule, then the target group by weight or cookie, then the target by round
+ * robin. Pure except for the round-robin state.
+ */
 import { BlockList } from 'node:net';
 import type { BalancerSpec, BalancerTarget, RuleSpec, TargetGroupSpec } from '../../run/interfaces.ts';
 import { activeTargets, type Checks, targetKey } from './health.ts';
@@ -16,7 +19,7 @@ export interface Route {
 }
 
 export interface Incoming {
-  /** Where it came in; a listener's own, or 80. */
+  /** The listener port on which the request arrived; 80 when absent. */
   readonly port?: number;
   /** The client's address. */
   readonly source?: string | undefined;
@@ -45,7 +48,7 @@ const sourceMatches = ({ sources }: RuleSpec, source = ''): boolean => {
   return blocks.check(source.replace('::ffff:', ''));
 };
 
-/** A port that no rule names is the users': tests listen where there is room. */
+/** A port that no rule names counts as the users' port, because tests listen on any free port. */
 export const matchingRule = (
   { rules }: BalancerSpec,
   { headers, port, source }: Pick<Incoming, 'headers' | 'port' | 'source'>,
@@ -60,14 +63,17 @@ export const matchingRule = (
   );
 };
 
-/** Healthy targets; none healthy: all of them, because load balancers fail open. Draining and held-back ones never. */
+/**
+ * The healthy targets, or all targets if none is healthy, because load balancers fail open. Never includes draining or
+ * held-back targets.
+ */
 const eligibleTargets = (group: TargetGroupSpec, checks: Checks): readonly BalancerTarget[] => {
   const active = activeTargets(group).filter((target) => checks[targetKey(group.arn, target)]?.isHeldBack !== true);
   const healthy = active.filter((target) => checks[targetKey(group.arn, target)]?.state === 'healthy');
   return healthy.length > 0 ? healthy : active;
 };
 
-/** Keeps turns: round robin in each group, and an even spread over the weights of each rule. */
+/** Keeps the round-robin state of each group, and spreads requests evenly by each rule's weights. */
 export class Router {
   readonly #turns = new Map<string, number>();
   /** Smooth weighted round robin: each group's credit, by rule and group. */

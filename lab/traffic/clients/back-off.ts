@@ -1,11 +1,11 @@
 /**
- * How a client library should behave that finds itself logged out (docs/clients.md): log in once, later, and each time later
- * still. In the incident all of them tried again at once, and the servers that came back drowned in log-ins.
+ * How a client library should behave after a forced logout (docs/clients.md): log in once, after a delay that grows
+ * with each attempt. In the incident all clients retried at once, and their logins overloaded the recovering servers.
  */
 export interface BackOff {
-  /** How long to rest now, in ms: longer each time, with chance, so that not all come back together. */
+  /** The next delay, in ms. It grows each time, with jitter so that clients do not all return together. */
   nextMs(): number;
-  /** It worked: the next time begins anew. */
+  /** Resets the delay after a success. */
   end(): void;
 }
 
@@ -19,7 +19,7 @@ export const createBackOff = (random: () => number): BackOff => {
     nextMs: () => {
       const wholeMs = Math.min(FIRST_MS * 2 ** tries, LONGEST_MS);
       tries += 1;
-      // At least half of it: chance must not make it a loop.
+      // The delay is at least half of its maximum, so that jitter cannot cause a tight loop.
       return (wholeMs * (1 + random())) / 2;
     },
     end: () => {

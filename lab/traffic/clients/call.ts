@@ -1,4 +1,4 @@
-/** What users' calls leave behind. Data only; times are milliseconds since the epoch. */
+/** The records of users' requests and sessions. Data only; times are milliseconds since the epoch. */
 
 export type CallKind =
   | 'login'
@@ -20,12 +20,12 @@ export interface Call {
   readonly servedBy: string | null;
 }
 
-/** A session as its user knows it, from log-in to log-out. */
+/** A session as its user knows it, from login to logout. */
 export interface Session {
   readonly id: string;
   readonly user: number;
   readonly openedMs: number;
-  /** The last 2xx that it gave. */
+  /** The time of the session's last 2xx response. */
   readonly lastOkMs: number;
   readonly end: SessionEnd | null;
 }
@@ -33,21 +33,21 @@ export interface Session {
 export interface SessionEnd {
   readonly atMs: number;
   /**
-   * `own`: the user logged out and was told so; `forced`: a 401 although the user did not log out;
-   * `unsure`: a log-out whose answer was lost.
+   * `own`: the user logged out and got a confirmation; `forced`: a 401 although the user did not log out; `unsure`: a
+   * logout whose response was lost.
    */
   readonly how: 'own' | 'forced' | 'unsure';
-  /** It answered 200 after its user had logged out. */
+  /** The session returned 200 after its user had logged out. */
   readonly resurrected: boolean;
 }
 
-/** At the end every user reads its session, patiently. */
+/** At the end of a run, every user reads its session, with retries. */
 export interface Census {
   readonly atMs: number;
-  /** All sessions there ever were. Those lost since the last call are found here and marked `forced`. */
+  /** All sessions of the run. Sessions lost since their last request are detected here and marked `forced`. */
   readonly sessions: readonly Session[];
   /** Sessions that did not answer 200 or 401 in time, by id. */
   readonly unreachable: readonly string[];
-  /** Who answered for a kept session, by session id. */
+  /** The server that answered for each surviving session, by session id. */
   readonly servedBy: Readonly<Record<string, string | null>>;
 }

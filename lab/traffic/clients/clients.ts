@@ -12,30 +12,32 @@ export interface ClientsOptions {
   readonly namespace: string | null;
   /** The load balancer. */
   readonly to: Endpoint;
-  /** Told every call once it is back, in small batches. */
+  /** Receives all completed requests, in small batches. */
   readonly onCalls: (calls: readonly Call[]) => void;
   /** Picks each call's kind. */
   readonly seed: number;
-  /** 60 when not said. */
+  /** 60 when absent. */
   readonly users?: number;
-  /** Calls a second of all users together; 60 when not said. */
+  /** Requests per second of all users together; 60 when absent. */
   readonly perSecond?: number;
   readonly mix?: Mix;
-  /** Decides how users log in; `plain` when not said. */
+  /** Determines how users log in; `plain` when absent. */
   readonly app?: AppName;
-  /** A call fails after this time; 2 s when not said, as the results' definition says. */
+  /** A request fails after this time; 2 s when absent, as in the definition of the results. */
   readonly timeoutMs?: number;
-  /** Users who are logged out rest before they try again (back-off.ts); `false` when not said. */
+  /** Logged-out users back off before they retry (back-off.ts); `false` when absent. */
   readonly backsOff?: boolean;
 }
 
-/** Where the lab's users sit, and what they call. */
+/** The namespace of the lab's users, and the address that they call. */
 export const LAB_CLIENTS = {
   namespace: NAMESPACES.clients,
   to: { address: PLAN.balancerPublic, port: 80 },
 } as const;
 
-/** Mostly reads; about one log-out in eight seconds at 60 calls/s, so that most users keep their first session. */
+/**
+ * Mostly reads, with about one logout in eight seconds at 60 requests/s, so that most users keep their first session.
+ */
 export const DEFAULT_MIX: Mix = { write: 0.15, logout: 0.002 };
 
 export interface Clients {
@@ -44,14 +46,14 @@ export interface Clients {
   /** Calls begin, at the fixed rate, until `finish`. */
   begin(): void;
   /**
-   * Calls end; then every user reads its session, retrying up to `patienceMs`.
-   * Rejects when the process is gone or does not answer: no census is not an empty one.
+   * Stops the load. Then every user reads its session, retrying for up to `patienceMs`. Rejects when the process is
+   * gone or does not respond, so that a missing census is not mistaken for an empty one.
    */
   finish(patienceMs: number): Promise<Census>;
   stop(): Promise<void>;
 }
 
-/** On top of the users' patience: the calls still open, and the way through two processes on a busy machine. */
+/** Added to `patienceMs`, for open requests and for messages between two processes on a busy machine. */
 const ANSWER_MARGIN_MS = 15_000;
 
 /** @throws Error when the process does not start. */

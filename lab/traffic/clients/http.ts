@@ -1,4 +1,4 @@
-/** One HTTP call with a deadline for all of it, and a jar for its cookies. */
+/** One HTTP request with an overall deadline and a cookie jar. */
 import { type Agent, request } from 'node:http';
 import { LOGIN_COOKIE } from '../balancer/cookie.ts';
 
@@ -25,9 +25,9 @@ export interface CallAnswer {
   /** HTTP status, or why there is none: `timeout`, or the socket's error code. */
   readonly result: number | string;
   readonly servedBy: string | null;
-  /** How long the server asks to be left alone, in ms; 0 when it does not say. */
+  /** The server's `Retry-After`, in ms; 0 when absent. */
   readonly retryAfterMs: number;
-  /** Where a redirect leads; empty if the answer is none. */
+  /** The target of a redirect; empty for other responses. */
   readonly location: string;
   readonly text: string;
 }

@@ -7,10 +7,13 @@ export interface Mix {
   readonly logout: number;
 }
 
-/** How often the clock is looked at, in ms; at 60 calls/s one is due every 17 ms. */
+/** The timer interval, in ms. At 60 requests/s, one is due every 17 ms. */
 const LOOK_EVERY_MS = 5;
 
-/** The next user in turn who is not waiting for a log-in or log-out; all waiting: one that gets impatient. Never one that rests. */
+/**
+ * The next user who is not waiting for a login or logout. If all are waiting, one of them gets impatient. A user that
+ * is backing off is never chosen.
+ */
 export const nextUser = (users: readonly User[], turn: number): User | undefined => {
   const order = users.map((_, index) => users[(turn + index) % users.length]).filter((user) => user?.rests === false);
   return order.find((user) => user?.waiting === null) ?? order.find((user) => user?.waiting === 'login');
@@ -19,7 +22,7 @@ export const nextUser = (users: readonly User[], turn: number): User | undefined
 const act = async (user: User, draw: number, mix: Mix): Promise<void> => {
   if (user.turn === 'login') await user.login();
   else if (user.turn === 'readAfterLogout') await user.readAfterLogout();
-  // No user logs out during an open call of its own: the call's 401 would be no fault.
+  // No user logs out during one of its own requests, because that request's 401 would not be a failure.
   else if (draw < mix.logout && user.inFlight === 0) await user.logout();
   else if (draw < mix.logout + mix.write) await user.write();
   else await user.read();

@@ -1,4 +1,4 @@
-/** What the clients' two processes tell each other. */
+/** The messages between the clients' two processes. */
 import type { AppName } from '../../apps/apps.ts';
 import type { Call, Census } from './call.ts';
 import type { Endpoint } from './http.ts';

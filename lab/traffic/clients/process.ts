@@ -53,7 +53,7 @@ const logIn = async (patienceMs: number): Promise<void> => {
   parent.tell({ loggedIn: users.filter((user) => user.turn === 'use').length });
 };
 
-/** The census reads are no part of the load, so they are not told as calls. */
+/** The census reads are not part of the load, so they are not reported as calls. */
 const finish = async (patienceMs: number): Promise<void> => {
   await load?.stop();
   flush();

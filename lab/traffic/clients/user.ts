@@ -1,4 +1,4 @@
-/** One user: logs in once, keeps the cookie, and notices when it is thrown out. */
+/** One user, who logs in once, keeps the cookie, and detects a forced logout. */
 import { Agent } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { BackOff } from './back-off.ts';
@@ -14,11 +14,11 @@ export interface UserOptions {
   readonly site: Site;
   readonly timeoutMs: number;
   readonly record: (call: Call) => void;
-  /** Rests after a log-out that it did not ask for, and after a log-in that failed, before it tries again. */
+  /** The delay before a retry, after a forced logout or a failed login. */
   readonly backOff: BackOff | null;
 }
 
-/** What a user's next call may be; `use` is a read, a write or a log-out. */
+/** The kinds of a user's next request; `use` is a read, a write or a logout. */
 export type Turn = 'login' | 'use' | 'readAfterLogout';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
@@ -34,7 +34,7 @@ export class User {
   #writes = 0;
   #inFlight = 0;
   #turn: Turn = 'login';
-  /** While a log-in or log-out is under way a person waits for it. */
+  /** A user waits for a login or logout that is in progress. */
   #waiting: 'login' | 'logout' | null = null;
   #restsUntilMs = 0;
 
@@ -48,7 +48,7 @@ export class User {
   get waiting(): 'login' | 'logout' | null {
     return this.#waiting;
   }
-  /** It knows better than to ask again now: after a refusal, and while a log-in of its own is under way. */
+  /** Whether the user holds back requests: after a rejection, and while its own login is in progress. */
   get rests(): boolean {
     const isPatient = this.#options.backOff !== null && this.#waiting === 'login';
     return isPatient || Date.now() < this.#restsUntilMs;
@@ -68,7 +68,7 @@ export class User {
     const id = this.#jar.get(SESSION_COOKIE);
     if (isOk(result)) this.#options.backOff?.end();
     else this.#rest(retryAfterMs);
-    // An impatient second log-in may have been faster: then this one is spare.
+    // An impatient second login may have completed first, which makes this one redundant.
     if (!isOk(result) || id === undefined || this.#open() !== null) return;
     const nowMs = Date.now();
     const { user } = this.#options;
@@ -139,7 +139,7 @@ export class User {
     return answer;
   }
 
-  /** Never for a shorter time than the server asks for. */
+  /** Backs off for at least as long as the server asks. */
   #rest(retryAfterMs: number): void {
     const { backOff } = this.#options;
     if (backOff === null) return;

@@ -1,6 +1,6 @@
 /**
- * The acts, one attempt each. AWS knows nothing of our lease or fence, so every call here is one that may come twice
- * without harm: it names one instance and a state, never an amount.
+ * Performs actions, with one attempt each. AWS knows nothing of our lease or fencing token, so every call is
+ * idempotent: it names one instance and a target state, never an increment.
  */
 import {
   EnterStandbyCommand,
@@ -31,7 +31,9 @@ import { changeGroup } from './group-actions.ts';
 import { deregister, register } from './registration.ts';
 import { changeProcesses } from './resumer.ts';
 
-/** One act, its own fresh reads included. Well under the lease of 12 s; the caller's signal may end it sooner. */
+/**
+ * Deadline for one action, including its own reads. Well under the 12 s lease; the caller's signal may abort sooner.
+ */
 const ACT_DEADLINE_MS = 4_000;
 
 interface ActuatorParts extends FleetParts {
@@ -62,7 +64,7 @@ export const createActuator = (given: ActuatorParts): Actuator => {
   };
 };
 
-/** @param there the fleet as it is on the act's side */
+/** @param there the fleet as configured for the group that the action targets */
 const onSide = async (parts: Means, there: Fleet, act: GroupAction, signal: AbortSignal): Promise<Result> => {
   const { clients, settings, fleet } = parts;
   switch (act.kind) {
@@ -130,7 +132,10 @@ const onNode = async (parts: ActuatorParts, act: MemberAction | HostQuery, signa
   }
 };
 
-/** Not counted and not served any more, so Auto Scaling launches another in its place; the desired capacity stays. */
+/**
+ * An instance in Standby is neither counted nor sent traffic, so Auto Scaling launches a replacement. The desired
+ * capacity is unchanged.
+ */
 const enterStandby = async (
   { clients, fleet }: ActuatorParts,
   { instanceId }: InstanceRef,
@@ -145,11 +150,11 @@ const enterStandby = async (
     const answer = await clients.once.autoScaling.send(command, { abortSignal });
     return done(answer.Activities?.[0]?.Description ?? 'Auto Scaling lets it stand by');
   });
-  // AWS answers this for an instance in any other state. The next reading of the group shows which.
+  // AWS returns this error for an instance in any other state. The next inventory shows which state.
   return meant(result, 'ValidationError', /not in InService/i, 'out of service already');
 };
 
-/** A second call finds it in service, and takes no second place. */
+/** Idempotent: a second call finds the instance in service and does not add capacity again. */
 const exitStandby = async (
   { clients, fleet }: ActuatorParts,
   { instanceId }: InstanceRef,
@@ -184,8 +189,9 @@ const resize = async (
 };
 
 /**
- * Without `shrink` the desired capacity stays, so Auto Scaling launches a replacement. It waits for deregistration and hooks first. A
- * repeated call with `shrink` finds the instance terminating and does not lower the capacity again.
+ * Without `shrink` the desired capacity is unchanged, so Auto Scaling launches a replacement. Auto Scaling first waits
+ * for deregistration and lifecycle hooks. A repeated call with `shrink` finds the instance terminating and does not
+ * lower the capacity again.
  */
 const replace = async (
   { clients }: ActuatorParts,
@@ -201,7 +207,8 @@ const replace = async (
     const answer = await clients.once.autoScaling.send(command, { abortSignal });
     return done(answer.Activity?.Description ?? 'Auto Scaling terminates and replaces it');
   });
-  // The text for an instance that left the group or is on its way out; there is no code of its own.
+  // AWS has no specific error code for an instance that has left the group or is terminating, so the message is
+  // matched.
   return gone(result, 'ValidationError', /not found|no managed instance|terminating/i);
 };
 

@@ -25,7 +25,7 @@ export const createCliWriter = (parts: FleetParts): CliWriter => {
       const whose = { query: 'Account', output: 'text', ...(region !== null && { region }) };
       return [
         `[ "$(date +%s)" -lt ${Math.floor(untilMs / 1000)} ] || { echo 'Expired: run plan again'; exit 1; }`,
-        // Groups have the same names in many accounts.
+        // Guards against the wrong account: group names are often the same across accounts.
         ...(account === null
           ? []
           : [
@@ -93,7 +93,10 @@ const deregister = async (
   );
 };
 
-/** A host refuses to kill a process that has restarted since. The script then prints its answer, and terminates nothing. */
+/**
+ * A host refuses to kill a process that has restarted in the meantime. The script then prints the host's response and
+ * terminates nothing.
+ */
 const kill = (parts: FleetParts, aws: Aws, act: Extract<Action, { kind: 'kill' }>): readonly string[] => {
   const input = hostCommandOf(parts, act);
   const send = aws('ssm send-command', {

@@ -1,4 +1,6 @@
-/** What a move reads in AWS beyond the two groups: where users are sent, and the courier's report. */
+/**
+ * Reads what a failover needs from AWS besides the two groups: the current routing and the session replication report.
+ */
 import type { Clock, FailoverReader } from '../../controller/ports.ts';
 import { createRouter } from '../routing/router.ts';
 import { readingOf, within } from '../sdk/call.ts';
@@ -6,9 +8,9 @@ import type { FleetParts } from '../sdk/clients.ts';
 import { readCourierReport } from '../store/replication-report.ts';
 import { readVaultReport } from '../store/snapshot-row.ts';
 
-/** As long as the inventory has, beside which it is read. */
+/** Same as the deadline of the inventory, which is read in parallel. */
 const ROUTING_DEADLINE_MS = 4_000;
-/** One item takes 5-10 ms. */
+/** Reading one item takes 5-10 ms. */
 const COURIER_DEADLINE_MS = 2_000;
 
 interface MoveReaderParts extends FleetParts {

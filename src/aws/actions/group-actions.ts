@@ -1,4 +1,4 @@
-/** What is done to a whole Auto Scaling group, or asked of its checks: each call says how it shall be, so it may come twice. */
+/** Actions on a whole Auto Scaling group or its health checks. Each call sets a target state, so it is idempotent. */
 import {
   type AutoScalingClient,
   ResumeProcessesCommand,

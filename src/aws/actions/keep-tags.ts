@@ -1,4 +1,7 @@
-/** Puts the tags on an instance that keep Quorate away from it, and takes them off. With the rights of the person: no function has them. */
+/**
+ * Adds and removes the tags that protect an instance from Quorate. Uses the operator's IAM permissions, which no Lambda
+ * function has.
+ */
 import {
   CreateTagsCommand,
   DeleteTagsCommand,
@@ -17,14 +20,14 @@ export const TAG_VALUE_MAX = 256;
 
 export interface Found {
   readonly state: string;
-  /** Which fleet it says that it is of; `null`: none. */
+  /** Value of the instance's fleet tag; `null` if it has none. */
   readonly fleet: string | null;
   readonly isKept: boolean;
 }
 
 /** @returns `null`: there is no such instance. @throws CallFailed */
 export const findInstance = async (ec2: EC2Client, instanceId: InstanceId): Promise<Found | null> => {
-  // As a filter: an id that EC2 does not know would be an error among others.
+  // Uses a filter, because EC2 reports an unknown ID in `InstanceIds` as an error.
   const Filters = [{ Name: 'instance-id', Values: [instanceId] }];
   const sent = ec2.send(new DescribeInstancesCommand({ Filters }), {
     abortSignal: within(DEADLINE_MS),

@@ -1,4 +1,4 @@
-/** In and out of the load balancer, in every target group of the Auto Scaling group. */
+/** Registers and deregisters an instance in every target group of its Auto Scaling group. */
 import { DeregisterTargetsCommand, RegisterTargetsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readGroup } from '../inventory/group.ts';
@@ -18,8 +18,8 @@ interface Deregistration {
 }
 
 /**
- * The calls that take an instance out of the load balancer, or the result if none is to be made: the last target that serves
- * stays. The health is read here, freshly: it may have changed since the plan was made.
+ * Returns the calls that deregister an instance, or the action's result if no call is to be made. The last serving
+ * target is never deregistered. Target health is read again here because it may have changed since the plan was made.
  *
  * @throws QuorateError when the target groups cannot be read
  */
@@ -59,7 +59,7 @@ export const deregister = async (
     return worstOf(await Promise.all(results));
   });
 
-/** Back into the load balancer, on each target group's default port, as Auto Scaling does it. */
+/** Registers the instance on each target group's default port, as Auto Scaling does. */
 export const register = async (parts: FleetParts, instanceId: InstanceId, abortSignal: AbortSignal): Promise<Result> =>
   await knowing(readArns(parts, abortSignal), async (arns) => {
     if (arns.length === 0) return withoutTargets(parts);
@@ -101,11 +101,11 @@ const ownEntries = (group: TargetGroup, instanceId: InstanceId): readonly Target
   );
 
 /**
- * Whether users are still served when the instance has left:
+ * Whether requests are still served without the instance. That is the case if:
  *
  * - another target is healthy; or
- * - none is, the victim included: then the load balancer fails open and sends calls to all targets, so the others keep getting calls.
- *   That is the usual picture when one sick member makes every target's health check fail.
+ * - no target is healthy, including this instance. The load balancer then fails open and sends requests to all targets.
+ * This is typical when one unhealthy member makes every target's health check fail.
  */
 const servesWithout = (group: TargetGroup, instanceId: InstanceId): boolean => {
   const others = group.entries.filter((entry) => entry.instanceId !== instanceId);

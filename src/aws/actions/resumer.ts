@@ -1,6 +1,7 @@
 /**
- * Auto Scaling's processes, suspended for a time: before that, a schedule of EventBridge is made that resumes them at its end. It calls
- * Auto Scaling by itself, once, and then it is gone. So it comes also when no function of Quorate is left.
+ * Suspends Auto Scaling processes for a limited time. A one-time EventBridge schedule is created first to resume them.
+ * The schedule calls Auto Scaling directly and then deletes itself, so it works even if Quorate's functions no longer
+ * exist.
  */
 import { createHash } from 'node:crypto';
 import {
@@ -19,10 +20,10 @@ import { changeGroup } from './group-actions.ts';
 
 type ProcessesAct = Extract<GroupAction, { kind: 'suspend' | 'unsuspend' }>;
 
-/** It answers in 100 ms. The next look must not wait for a service that cannot be reached from here. */
+/** EventBridge Scheduler responds in 100 ms. The next tick must not wait for an unreachable service. */
 const SCHEDULE_DEADLINE_MS = 1_000;
 
-/** @param there the fleet as it is on the act's side */
+/** @param there the fleet as configured for the group that the action targets */
 export const changeProcesses = async (
   parts: FleetParts,
   there: Fleet,
@@ -31,7 +32,8 @@ export const changeProcesses = async (
 ): Promise<Result> => {
   const name = scheduleName(parts.settings.documents, there.name, act.side);
   const soon = within(SCHEDULE_DEADLINE_MS, signal);
-  // Without a schedule the next watcher resumes them: that is worse than with one, and better than healthy members that are replaced.
+  // Suspend even if scheduling fails. The next controller invocation then has to resume the processes, which is better
+  // than having healthy members replaced.
   const scheduled =
     act.kind === 'suspend' && act.untilMs !== undefined
       ? await schedule(parts, { name, group: there.group, ...act, untilMs: act.untilMs }, soon)
@@ -44,7 +46,7 @@ export const changeProcesses = async (
     return scheduled.outcome === 'failed' ? result : { ...result, needsSchedule: true };
   }
   if (act.kind === 'suspend' || act.isScheduled !== true) return changed;
-  // One that is left resumes once more what runs already.
+  // If the deletion fails, the leftover schedule only resumes processes that are already running.
   const ended = await endSchedule(parts, name, within(SCHEDULE_DEADLINE_MS, signal));
   return ended.outcome === 'done' ? changed : done(`${changed.detail}; ${ended.detail}`);
 };
@@ -57,14 +59,14 @@ export const trySchedule = async (parts: FleetParts, nowMs: number, deadlineMs: 
   const name = scheduleName(parts.settings.documents, parts.fleet.name, 'trial');
   const trial = { name, group: name, processes: ['HealthCheck'], untilMs: nowMs + TRIAL_MS };
   const created = await schedule(parts, trial, within(deadlineMs));
-  // A creation whose reply was lost may have happened.
+  // The schedule may exist even if the response to its creation was lost.
   const deleted = await endSchedule(parts, name, within(deadlineMs));
   return created.outcome === 'done' ? deleted : created;
 };
 
 const NAME_MAX = 64;
 
-/** AWS refuses a longer one: then the fleet is told by the beginning of its name and a digest. */
+/** AWS rejects names longer than `NAME_MAX`, so a long fleet name is shortened to a prefix and a digest. */
 const scheduleName = (deployment: string, fleet: string, side: GroupColor | 'trial'): string => {
   const nameOf = (short: string): string => `${deployment}-resume-${short}-${side}`;
   const excess = nameOf(fleet).length - NAME_MAX;
@@ -83,7 +85,7 @@ interface Resuming {
 const NO_ROLE =
   'no role for a schedule is known here; the functions of a deployment have one, if it is not older than this version';
 
-/** A second one of the same name puts the first one off. */
+/** Creates the schedule, or postpones an existing schedule with the same name. */
 const schedule = async (
   { settings: { resumer }, clients }: FleetParts,
   { name, group, processes, untilMs }: Resuming,

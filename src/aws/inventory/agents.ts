@@ -1,9 +1,12 @@
-/** On which hosts an SSM agent reported lately. Not vital: an order to a host without one fails, and says so. */
+/**
+ * Finds the hosts whose SSM agent has reported recently. Optional: a command to a host without an agent fails with a
+ * clear error.
+ */
 import { paginateDescribeInstanceInformation, type SSMClient } from '@aws-sdk/client-ssm';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { pagesOf, readingOf, slicesOf } from '../sdk/call.ts';
 
-/** Most ids that one DescribeInstanceInformation may name, and the most that one page returns. */
+/** Maximum IDs per DescribeInstanceInformation request, and its maximum page size. */
 const PAGE_SIZE = 50;
 
 /** Ids whose agent is online. @throws CallFailed */
@@ -27,7 +30,7 @@ export const listAgents = async (
     .map((information) => information.InstanceId ?? '');
 };
 
-/** The same; `null` when AWS did not say. */
+/** Like `listAgents`, but returns `null` if the call fails. */
 export const readAgents = async (
   client: SSMClient,
   ids: readonly InstanceId[],

@@ -1,10 +1,10 @@
 /**
- * The load balancer's private addresses, which observers connect to in their self-test, and its kind.
+ * Reads the load balancer's type and its private addresses, which probers connect to in their self-test.
  *
- * They change only when the balancer scales or loses a zone, so they are kept for five minutes. A refresh that fails
- * keeps the old ones for an hour: an address that is gone costs a self-test one more connection and can never make a
- * blind observer look sighted. With nothing kept they are "not known", which is not "none": only the self-test and
- * the calls through the load balancer wait for them.
+ * The addresses change only when the load balancer scales or loses a zone, so they are cached for five minutes. If a
+ * refresh fails, the cached addresses are used for up to an hour: a stale address costs the self-test one more
+ * connection and can never make a disconnected prober pass. With an empty cache the addresses are unknown, which
+ * differs from "none". Only the self-test and requests through the load balancer depend on them.
  */
 import { type EC2Client, paginateDescribeNetworkInterfaces } from '@aws-sdk/client-ec2';
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -26,7 +26,7 @@ interface Balancers {
   readonly hasNetworkBalancer: boolean;
 }
 
-/** `null`: not known this time. @throws CallFailed when AWS refuses, which another tick does not mend */
+/** `null`: unknown in this tick. @throws CallFailed when AWS refuses the call, which a retry would not fix */
 export type BalancerAddresses = (
   targetGroupArns: readonly string[],
   abortSignal: AbortSignal,

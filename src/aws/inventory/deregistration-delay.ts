@@ -13,7 +13,10 @@ import { isGoneTargetGroup } from './target-groups.ts';
 const AGES = { freshMs: 300_000, usableMs: 3_600_000 };
 const ATTRIBUTE = 'deregistration_delay.timeout_seconds';
 
-/** Asks AWS only while an instance is terminating, so a calm tick costs no call. Never rejects for what AWS answers. */
+/**
+ * Calls AWS only while an instance is terminating, so a normal tick costs no call. Never rejects because of an AWS
+ * error.
+ */
 export type DeregistrationDelay = (
   group: Pick<Group, 'members' | 'targetGroupArns'>,
   abortSignal: AbortSignal,

@@ -15,12 +15,12 @@ import { suspendedProcesses } from './other-actors.ts';
 /** Opt-in tag of groups and instances (I11). */
 export const FLEET_TAG = 'quorate:fleet';
 
-/** AWS answered, and the answer cannot be worked with. The message is a sentence for people. */
+/** AWS responded, but the response is unusable. The message is written for operators. */
 export class AnswerUnusable extends QuorateError {
   override readonly name: string = 'AnswerUnusable';
 }
 
-/** AWS answered that there is no such group. */
+/** AWS reported that the group does not exist. */
 export class GroupGone extends AnswerUnusable {
   override readonly name = 'GroupGone';
 }
@@ -43,17 +43,17 @@ export interface Group {
   readonly min: number;
   readonly members: readonly GroupMember[];
   readonly targetGroupArns: readonly string[];
-  /** Processes that are suspended, by whomever. */
+  /** Suspended processes, regardless of who suspended them. */
   readonly suspended: readonly string[];
   readonly isCheckedByBalancer: boolean;
-  /** The warm-up of an instance refresh that sets none of its own. */
+  /** The warm-up that an instance refresh uses if it specifies none. */
   readonly warmupS: number;
-  /** Suspensions that show that others are changing the group. Quorate must not get in their way. */
+  /** Suspensions that indicate that another actor is changing the group. Quorate must not interfere. */
   readonly suspendedBy: readonly OtherActor[];
   readonly tags: readonly TagDescription[];
 }
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readGroup = async (client: AutoScalingClient, fleet: Fleet, abortSignal: AbortSignal): Promise<Group> =>
   groupOf(await describeGroup(client, fleet, abortSignal), fleet);
 
@@ -114,7 +114,7 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
     })),
     targetGroupArns: targetGroupArnsOf(found),
     suspended: (found.SuspendedProcesses ?? []).map(({ ProcessName }) => ProcessName ?? ''),
-    // One type, or several with commas between them.
+    // `HealthCheckType` is a comma-separated list.
     isCheckedByBalancer: (found.HealthCheckType ?? '').split(',').includes('ELB'),
     warmupS: warmupOf(found),
     suspendedBy: suspendedProcesses(found),
@@ -126,7 +126,7 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
 const warmupOf = ({ DefaultInstanceWarmup = -1, HealthCheckGracePeriod = 0 }: AutoScalingGroup): number =>
   DefaultInstanceWarmup >= 0 ? DefaultInstanceWarmup : HealthCheckGracePeriod;
 
-/** Then its desired capacity is no number of members, and a majority could not be told by it. */
+/** With weighted capacity the desired capacity is not a member count, so quorum cannot be derived from it. */
 const countsUnits = ({
   DesiredCapacityType = 'units',
   MixedInstancesPolicy,
@@ -137,7 +137,7 @@ const countsUnits = ({
   return DesiredCapacityType !== 'units' || weights.some((weight) => weight !== '1');
 };
 
-/** Attached by either of the two APIs; each shows up in its own list or in both. */
+/** Target groups can be attached through two APIs, and appear in that API's list or in both lists. */
 export const targetGroupArnsOf = (found: AutoScalingGroup): readonly string[] => {
   const sources = (found.TrafficSources ?? [])
     .filter((source) => source.Type === undefined || source.Type === 'elbv2')

@@ -1,7 +1,8 @@
 /**
- * What AWS has against the fleet's instances: failed status checks, scheduled events, spot notices.
+ * Reads the problems that AWS reports for the fleet's instances: failed status checks, scheduled events and Spot
+ * interruption notices.
  *
- * Not vital: it only lets Quorate act before something breaks. A call that fails or takes too long is no evidence against an
+ * Optional: this only lets Quorate act before a failure. A call that fails or times out is not evidence against an
  * instance.
  */
 import {
@@ -16,7 +17,7 @@ import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { Impairment } from '../../core/model/observed/inventory.ts';
 import { pagesOf, readingOf, slicesOf } from '../sdk/call.ts';
 
-/** Most ids that one DescribeInstanceStatus may name. */
+/** Maximum IDs per DescribeInstanceStatus request. */
 const IDS_MAX = 100;
 
 export type Impairments = ReadonlyMap<InstanceId, readonly Impairment[]>;
@@ -61,11 +62,11 @@ const impairmentsOf = (status: InstanceStatus): readonly Impairment[] => [
   ),
 ];
 
-/** `initializing` and `insufficient-data` mean that AWS does not know. Words that AWS may add later are ignored. */
+/** `initializing` and `insufficient-data` mean that AWS does not know. Statuses that AWS may add later are ignored. */
 const check = (kind: 'systemStatus' | 'instanceStatus', word: string | undefined): readonly Impairment[] =>
   word === 'impaired' ? [{ kind, code: word, atMs: null }] : [];
 
-/** Events that are over stay listed for a week, with a mark in front of their description. */
+/** Finished events stay listed for a week, with a prefix in their description. */
 const isAhead = ({ Description = '' }: InstanceStatusEvent): boolean =>
   !/^\[(completed|cancell?ed)\]/i.test(Description.trim());
 
@@ -75,7 +76,7 @@ const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
     .map((instance) => instance.SpotInstanceRequestId ?? '')
     .filter((id) => id !== '');
 
-/** `marked-for-termination` or `marked-for-stop`: two minutes before it happens, at best. */
+/** `marked-for-termination` or `marked-for-stop`: issued at most two minutes before the interruption. */
 const NOTICE = /^marked-for-/;
 const NOTICE_MS = 120_000;
 
@@ -94,7 +95,7 @@ const readSpotNotices = async (client: EC2Client, ids: readonly string[], abortS
     });
 };
 
-/** All pages, or none when AWS does not answer well. */
+/** Returns all pages, or none if the call fails. */
 const told = async <T>(action: string, pages: AsyncIterable<T>): Promise<readonly T[]> => {
   const all = await readingOf(pagesOf(action, pages));
   return all.ok ? all.value : [];

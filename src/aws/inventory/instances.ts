@@ -1,4 +1,4 @@
-/** Instances as EC2 describes them. Found by filters alone: naming an id that EC2 has forgotten would have all the others refused. */
+/** Describes EC2 instances. Uses filters only, because one ID that EC2 no longer knows would fail the whole request. */
 import { type EC2Client, type Filter, type Instance, paginateDescribeInstances } from '@aws-sdk/client-ec2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { pagesOf, slicesOf } from '../sdk/call.ts';
@@ -8,7 +8,7 @@ export type Described = ReadonlyMap<InstanceId, Instance>;
 /** EC2's limit for one filter. */
 const FILTER_VALUES_MAX = 200;
 
-/** Auto Scaling goes on listing some that EC2 has forgotten: they are left out. @throws CallFailed */
+/** Omits instances that Auto Scaling still lists but EC2 no longer knows. @throws CallFailed */
 export const instancesById = async (
   client: EC2Client,
   ids: readonly InstanceId[],

@@ -1,9 +1,10 @@
 /**
- * What AWS says of the fleet, in two round trips: the group and its instances, then how the load balancer, EC2's checks
- * and SSM see them. It runs on the critical path, freshly before each act. A listing that fails is an error and never an
- * empty or shorter list. One entry that cannot be used costs that entry: an instance is named as not read, a target group
- * says "unknown". Agents, impairments, instance refreshes and the load balancer's addresses have a word for "not known" too, and do not
- * hold the reading up.
+ * Reads the fleet's inventory from AWS in two round trips: first the group and its instances, then their status in the
+ * load balancer, EC2 and SSM. The read is on the critical path and is repeated before each action.
+ *
+ * A failed listing is an error, never an empty or shorter list. An unusable entry affects only that entry: an instance
+ * is listed in `unread`, and a target's state is `unknown`. Agents, impairments, instance refreshes and load balancer
+ * addresses can also be unknown, and do not delay the read.
  */
 import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
 import { BY_TAG, type Fleet, fleetOn, noSuchSide } from '../../config/fleet.ts';
@@ -27,9 +28,11 @@ import { rehearsedBy } from './rehearsed-tag.ts';
 import { readTargets, type TargetEntry, worstStateOf } from './target-health.ts';
 import { readTrafficGroup } from './traffic-group.ts';
 
-/** The whole reading. Ten times what it takes on a good day, and short enough to leave a tick its time. */
+/**
+ * Deadline for the whole read: ten times its normal duration, and short enough to leave time for the rest of the tick.
+ */
 const READ_DEADLINE_MS = 4_000;
-/** What is not vital has less time, so that it is given up before the rest is. */
+/** Optional reads have a shorter deadline, so that they time out before the whole read does. */
 const EXTRA_DEADLINE_MS = 1_500;
 
 interface InventoryParts {
@@ -101,18 +104,18 @@ const readAll = async (
   const { autoScaling, ec2, balancing, ssm } = clients.retried;
   const [group, described, refreshes, region] = await Promise.all([
     readGroup(autoScaling, fleet, signal),
-    // By Auto Scaling's own tag, so that it needs no list of ids and runs beside the reading of the group.
+    // Filtering by Auto Scaling's own tag needs no list of IDs, so this call runs in parallel with `readGroup`.
     describeInstances(ec2, { Name: `tag:${GROUP_TAG}`, Values: [fleet.group] }, signal),
     readRefreshes(autoScaling, fleet, within(EXTRA_DEADLINE_MS, signal)),
-    // Without a region the calls above fail, and say what to set.
+    // Without a region the calls above fail with a message that explains what to set.
     autoScaling.config.region().catch(() => ''),
   ]);
   const ids = group.members.map((member) => member.instanceId);
   const listed = ids.flatMap((id) => described.get(id) ?? []);
   const missing = known.filter((id) => !ids.includes(id));
   const extra = within(EXTRA_DEADLINE_MS, signal);
-  // A terminated instance loses its tags after a short while (EC2 User Guide, "Terminate your instance"), and Auto Scaling goes on listing it
-  // for as long as a lifecycle hook waits, or for ever in standby. By its id it is found for about an hour.
+  // A terminated instance soon loses its tags (EC2 User Guide, "Terminate your instance"), but Auto Scaling keeps
+  // listing it while a lifecycle hook waits, or indefinitely in Standby. EC2 finds it by ID for about an hour.
   const bare = [...ids, ...missing].filter((id) => id !== '' && !described.has(id));
   const [targets, balancers, agents, impairments, byId, draining] = await Promise.all([
     readTargets(balancing, group.targetGroupArns, extra),
@@ -124,7 +127,7 @@ const readAll = async (
   ]);
   const untagged = byId.ok ? byId.value : null;
   const all = new Map([...described, ...(untagged ?? [])]);
-  // Being taken out, and EC2 has forgotten it: it ended more than an hour ago.
+  // A leaving instance that EC2 no longer knows was terminated more than an hour ago.
   const isOver = ({ instanceId, lifecycle }: GroupMember): boolean =>
     untagged !== null && !all.has(instanceId) && isLeaving({ lifecycle, ec2State: 'unknown' });
   const running = missing.filter((id) => RUNNING.includes(all.get(id)?.State?.Name));
@@ -157,23 +160,23 @@ const readAll = async (
   };
 };
 
-/** Its member may be working. */
+/** EC2 states in which the instance's member may be running. */
 const RUNNING: readonly (InstanceStateName | undefined)[] = ['pending', 'running'];
 
-/** No group has it any more, and it still carries the fleet's tag: a person can have it evicted (I11). */
+/** The instance belongs to no group but still has the fleet's tag, so an operator can have it evicted (I11). */
 const isOurs = (fleet: Fleet, instance: Instance | undefined): boolean =>
   isTagged(fleet, instance) && instance?.Tags?.some(({ Key }) => Key === GROUP_TAG) === false;
 
 const isTagged = ({ name }: Fleet, instance: Instance | undefined): boolean =>
   instance?.Tags?.some(({ Key, Value }) => Key === FLEET_TAG && Value === name) === true;
 
-/** Auto Scaling gives it to each of its instances, and takes it back when it lets one go. */
+/** Auto Scaling adds this tag to each of its instances, and removes it on detaching one. */
 const GROUP_TAG = 'aws:autoscaling:groupName';
 
-/** As Auto Scaling calls what it does first, `Detaching`. */
+/** Named after Auto Scaling's preceding lifecycle state, `Detaching`. */
 const DETACHED = { zone: '', lifecycle: 'Detached', isMarkedUnhealthy: false } as const;
 
-/** EC2 shows a terminated instance for about an hour, Auto Scaling only until it is gone. */
+/** EC2 lists a terminated instance for about an hour, whereas Auto Scaling drops it once it is gone. */
 const departedOf = (ids: readonly InstanceId[], described: ReadonlyMap<InstanceId, Instance>): readonly InstanceId[] =>
   [...described]
     .filter(([id, instance]) => instance.State?.Name === 'terminated' && !ids.includes(id))
@@ -188,9 +191,9 @@ interface Witnesses {
 }
 
 /**
- * Those that can be judged, and the ids of those that cannot, because EC2 tells nothing of them, or no address.
+ * Returns the instances that can be evaluated, and the IDs of those for which EC2 returned no data or no address.
  *
- * @throws AnswerUnusable when that is so of all who are in service: then it is the answer that is wrong, not an entry.
+ * @throws UnusableResponse when that applies to every instance in service, because then the response itself is wrong
  */
 const instancesOf = (
   fleet: Fleet,
@@ -211,7 +214,7 @@ const instancesOf = (
   return { instances, unread: unread.map(({ member }) => member.instanceId) };
 };
 
-/** A sentence when EC2 does not tell what is needed. */
+/** Returns an error message if EC2's data is incomplete. */
 const instanceOf = (
   fleet: Fleet,
   { instanceId, zone, lifecycle, isMarkedUnhealthy }: GroupMember,
@@ -223,7 +226,7 @@ const instanceOf = (
   }
   const ec2State = instance.State?.Name ?? 'unknown';
   const address = instance.PrivateIpAddress ?? '';
-  // Empty only once EC2 has taken the address back.
+  // The address is empty only after EC2 has released it.
   if (address === '' && ec2State !== 'terminated' && ec2State !== 'shutting-down') {
     return instance.Ipv6Address === undefined
       ? `EC2 gives no private address for ${instanceId} (${ec2State})`
@@ -248,7 +251,10 @@ const instanceOf = (
   };
 };
 
-/** Its member may be known to its peers by any of them. Hosts of pods have hundreds, which are of no member. */
+/**
+ * Limit on additional addresses. Peers may know a member by any of them, but hosts that run pods have hundreds that
+ * belong to no member.
+ */
 const OTHERS_MAX = 16;
 
 const othersOf = ({

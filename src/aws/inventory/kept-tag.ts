@@ -1,11 +1,11 @@
-/** Tags on an instance that is to be left alone: by `quorate keep`, or by any other program. */
+/** Tags that protect an instance from Quorate. They are set by `quorate keep` or any other program. */
 import type { Tag } from '@aws-sdk/client-ec2';
 import type { Instance } from '../../core/model/observed/inventory.ts';
 import { quoted } from '../../text/printable.ts';
 import { untilTag } from './until-tag.ts';
 
 export const KEEP_TAG = 'quorate:keep-until';
-/** Who, and why. It need not be there. */
+/** Optional tag: who protected the instance, and why. */
 export const KEEP_REASON_TAG = 'quorate:keep-reason';
 
 export const keptBy = (tags: readonly Tag[], nowMs: number): Pick<Instance, 'kept'> => {

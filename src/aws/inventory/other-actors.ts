@@ -1,9 +1,9 @@
 /**
- * Others that are changing the group right now (I5): an instance refresh, a person or program that suspended launching or terminating, a
- * deployment that announces itself by a tag.
+ * Detects other actors that are changing the group (I5): an instance refresh, a suspended Launch or Terminate process,
+ * or a deployment announced by a tag.
  *
- * If it cannot be read whether a refresh is under way, that counts as one. Two programs that replace instances at the same time may take
- * more members than the cluster can spare, while waiting for the next reading costs seconds.
+ * If the instance refreshes cannot be read, one is assumed to be in progress. Two programs that replace instances at
+ * once may remove more members than the cluster can spare, whereas waiting for the next read costs seconds.
  */
 import {
   type AutoScalingClient,
@@ -19,7 +19,7 @@ import { quoted } from '../../text/printable.ts';
 import { call, readingOf } from '../sdk/call.ts';
 import { untilTag } from './until-tag.ts';
 
-/** Set on the group by a deployment: its end. */
+/** A deployment sets this tag on the group. The value is the deployment's end time. */
 export const DEPLOYING_TAG = 'quorate:deploying-until';
 
 /** Statuses of a refresh that changes instances, or is about to. The others are over. */
@@ -27,10 +27,10 @@ const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'InProgress', 'Cancellin
 
 type Refreshes = Fallible<readonly InstanceRefresh[]>;
 
-/** The newest come first, and only one can be active. */
+/** AWS lists the newest refreshes first, and only one can be active. */
 const REFRESHES_MAX = 5;
 
-/** The active refreshes. Never rejects for what AWS answers. */
+/** Returns the active refreshes. Never rejects because of an AWS error. */
 export const readRefreshes = async (
   client: AutoScalingClient,
   fleet: Fleet,
@@ -82,7 +82,7 @@ export const activeRefresh = (
   };
 };
 
-/** Without `Launch` nothing takes the place of what is terminated; without `Terminate` nothing goes. */
+/** Without `Launch` a terminated instance is not replaced; without `Terminate` no instance is removed. */
 const NEEDED: ReadonlySet<string> = new Set(['Launch', 'Terminate']);
 
 export const suspendedProcesses = (group: AutoScalingGroup): readonly OtherActor[] =>
@@ -93,7 +93,7 @@ export const suspendedProcesses = (group: AutoScalingGroup): readonly OtherActor
       detail: `${ProcessName ?? ''} is suspended in the Auto Scaling group (${quoted(SuspensionReason ?? 'no reason given')})`,
     }));
 
-/** An unreadable value counts as a deployment: it was meant to keep others away. */
+/** An unparsable value counts as a deployment, because the tag was set to keep other actors away. */
 export const deployment = (tags: readonly Tag[], nowMs: number): readonly OtherActor[] => {
   const tag = untilTag(tags, DEPLOYING_TAG, 'group', nowMs);
   return tag === null ? [] : [{ kind: 'deployment', detail: tag.says }];

@@ -5,6 +5,6 @@ import { untilTag } from './until-tag.ts';
 
 export const REHEARSED_TAG = 'quorate:rehearsing-until';
 
-/** A value that is no time would label every later failure, so it counts for nothing. */
+/** A value that is not a timestamp is ignored, because it would label every later failure as a rehearsal. */
 export const rehearsedBy = (tags: readonly Tag[], nowMs: number): Pick<Instance, 'isRehearsed'> =>
   untilTag(tags, REHEARSED_TAG, 'instance', nowMs)?.untilMs == null ? {} : { isRehearsed: true };

@@ -1,4 +1,4 @@
-/** Target groups as they are described. */
+/** Describes target groups. */
 import {
   DescribeTargetGroupsCommand,
   type ElasticLoadBalancingV2Client,
@@ -6,7 +6,10 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { CallFailed, call } from '../sdk/call.ts';
 
-/** One by one: a single one that was deleted, and is still attached, would have all of them refused. @throws CallFailed */
+/**
+ * Makes one request per target group, because one that is deleted but still attached would fail a combined request.
+ * @throws CallFailed
+ */
 export const readTargetGroups = async (
   client: ElasticLoadBalancingV2Client,
   targetGroupArns: readonly string[],
@@ -25,6 +28,6 @@ export const readTargetGroups = async (
   return (await Promise.all(found)).flat();
 };
 
-/** It was deleted; Auto Scaling groups go on naming it. */
+/** The target group was deleted. Auto Scaling groups keep listing deleted target groups. */
 export const isGoneTargetGroup = (error: unknown): boolean =>
   error instanceof CallFailed && /^TargetGroupNotFound(Exception)?$/.test(error.failure.code);

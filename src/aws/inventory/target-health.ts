@@ -1,4 +1,4 @@
-/** How the load balancer sees the group's instances, over all target groups. */
+/** Reads the target health of the group's instances in all target groups. */
 import {
   DescribeTargetHealthCommand,
   type ElasticLoadBalancingV2Client,
@@ -48,10 +48,10 @@ export const readTargetHealth = async (
 };
 
 /**
- * Entries of each target group that is there. One that was deleted can still be attached to the Auto Scaling group, and says
- * nothing about its targets; nor does one that gives no answer this time.
+ * Returns the entries of each target group. A deleted target group that is still attached to the Auto Scaling group
+ * provides no target health, and neither does one whose read fails temporarily.
  *
- * @throws CallFailed when AWS refuses, which another tick does not mend
+ * @throws CallFailed when AWS refuses the call, which a retry would not fix
  */
 export const readTargets = async (
   client: ElasticLoadBalancingV2Client,
@@ -68,7 +68,8 @@ export const readTargets = async (
     }
   });
   const all = (await Promise.all(groups)).flat();
-  // Beside one that is used, an unchecked one says nothing: the admin port's, while a new side is verified.
+  // Ignore unused target groups if another is in use. An example is the admin port's target group while a new group is
+  // verified.
   const used = all.filter((entries) => entries.length === 0 || entries.some(({ isIdle }) => !isIdle));
   return used.length > 0 ? used : all;
 };

@@ -88,7 +88,7 @@ const readServingInstances = async (
   return new Set(targets.filter(({ state }) => RECEIVING.includes(state)).map(({ instanceId }) => instanceId));
 };
 
-/** The fleet with its group's real name, for commands that have no state. @throws CallFailed, AnswerUnusable */
+/** The fleet with its group's real name, for commands that have no state. @throws CallFailed, UnusableResponse */
 export const withNamedGroup = async (fleet: Fleet, clients: Clients, signal: AbortSignal): Promise<Fleet> => {
   if (fleet.group !== BY_TAG) return fleet;
   const chosen = await readTrafficGroup({ fleet, clients }, undefined, signal);

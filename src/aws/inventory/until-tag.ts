@@ -1,4 +1,7 @@
-/** Tags by which people and programs keep Quorate away for a time. The value says until when, so a tag that is forgotten ends by itself. */
+/**
+ * Tags with which operators and programs keep Quorate away temporarily. The value is the expiry time, so a forgotten
+ * tag expires by itself.
+ */
 import { quoted } from '../../text/printable.ts';
 
 interface Tag {
@@ -7,18 +10,21 @@ interface Tag {
 }
 
 export interface UntilTag {
-  /** `null`: its value is no time. It counts all the same, because it was meant to keep others away. */
+  /** `null`: the value is not a timestamp. The tag still applies, because it was set to keep other actors away. */
   readonly untilMs: number | null;
-  /** For people. */
+  /** Description for operators. */
   readonly says: string;
 }
 
-/** A date with a time and its offset: without one it would mean another moment in another place. */
+/** The UTC offset is required, because a local time would be ambiguous. */
 const ISO_8601 = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
 /** Seconds since 1970, as `date +%s` prints them, or ms: 10 digits last until the year 2286. */
 const UNIX = /^\d{10}(\d{3})?$/;
 
-/** @param on what carries the tags. @returns `null`: there is no such tag, or its time is over */
+/**
+ * @param on the type of the tagged resource
+ * @returns `null` if the tag is absent or has expired
+ */
 export const untilTag = (
   tags: readonly Tag[],
   key: string,

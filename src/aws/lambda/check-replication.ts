@@ -1,4 +1,4 @@
-/** Asks the courier function for its read-only check, and waits for the answer. */
+/** Invokes the session replication function's read-only check and waits for the response. */
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import * as v from 'valibot';
 import type { ReplicationChecker } from '../../controller/ports.ts';

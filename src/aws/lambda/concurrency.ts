@@ -13,7 +13,7 @@ export const readConcurrency = async (
   return (await call('lambda:GetFunctionConcurrency', answer)).ReservedConcurrentExecutions ?? null;
 };
 
-/** The answer only improves a message, so a person does not wait long for it. */
+/** Short, because the result only improves a message and an operator is waiting. */
 const DEADLINE_MS = 2_000;
 
 /** For the CLI. `unknown`: the caller may not read the function, or Lambda did not answer. */

@@ -1,4 +1,4 @@
-/** Calls one of our own functions from a person's machine. */
+/** Invokes one of Quorate's functions from an operator's machine. */
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import { QuorateError } from '../../controller/errors.ts';
 import { parseJson } from '../../text/parse-json.ts';
@@ -11,7 +11,7 @@ interface Patience {
   readonly answerMs: number;
 }
 
-/** The function ran and broke. */
+/** The function was invoked and failed. */
 export class FunctionFailed extends QuorateError {
   override readonly name = 'FunctionFailed';
 }
@@ -24,7 +24,10 @@ export interface FunctionCaller {
   readonly close: () => void;
 }
 
-/** Region and credentials come from the SDK's own environment. One attempt: the person can repeat the command. */
+/**
+ * Region and credentials come from the SDK's environment. Makes one attempt, because the operator can repeat the
+ * command.
+ */
 export const createFunctionCaller = ({ connectMs, answerMs }: Patience): FunctionCaller => {
   const client = new LambdaClient({
     ...signing(),

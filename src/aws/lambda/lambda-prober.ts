@@ -1,4 +1,7 @@
-/** An observer that is a Lambda function inside the VPC: asks it, waits no longer than a tick can, believes only what fits the question. */
+/**
+ * Client for a prober that runs as a Lambda function in the VPC. Waits no longer than a tick allows, and accepts only
+ * results that match the request.
+ */
 import { once } from 'node:events';
 import { InvokeCommand, type InvokeCommandOutput, type LambdaClient } from '@aws-sdk/client-lambda';
 import type { ProbeRequest, Prober } from '../../controller/ports.ts';
@@ -24,17 +27,17 @@ import { slicesOf, within } from '../sdk/call.ts';
 import { failureOf, sentenceOf } from '../sdk/failure.ts';
 
 /**
- * What an answer may take beyond its probes. Warm, an invoke costs some tens of ms; 1.5 s more keeps the
- * whole look within one suspect tick and a half, and a prober that is later than that is better left out of
- * this tick's vote than waited for, because a late tick does not act (I2).
+ * Time allowed for a response in addition to the probe deadline. A warm invocation takes tens of ms, and 1.5 s keeps
+ * the whole round within one and a half tick intervals while a member is suspect. A slower prober is left out of this
+ * tick's vote, because a late tick takes no action (I2).
  */
 const WARM_MARGIN_MS = 1_500;
 /**
- * For the first call of this process only: the prober may start cold (about 0.5 s for a small bundle in a VPC,
- * seconds on a bad day) and nothing is suspect yet. A call that came too late has warmed it for the next.
+ * Applies only to this process's first call, when the prober may start cold (about 0.5 s for a small bundle in a VPC,
+ * seconds at worst) and no member is suspect yet. A call that times out still warms the function for the next.
  */
 const COLD_MARGIN_MS = 3_000;
-/** Lambda's own limit for a synchronous answer. 50 nodes that each list 1,000 members are 4 MB. */
+/** Lambda's limit for a synchronous response. 50 members that each list 1,000 members need 4 MB. */
 const REPLY_BYTES_MAX = 6 * 1024 * 1024;
 
 interface ProberFunction {
@@ -43,12 +46,13 @@ interface ProberFunction {
 }
 
 /**
- * @param functionName also the observer's name.
- * @param client with one attempt a call: a second one would only come after the deadline.
+ * @param functionName also used as the prober's name
+ * @param client configured for one attempt, because a retry would come after the deadline
  */
 export const lambdaProber = (functionName: string, client: LambdaClient): Prober => {
   let isFirst = true;
-  // Told by each answer: a deploy, or a way back, changes the function at any time.
+  // Whether the prober evaluates its own probes. Updated from each response, because a deploy or rollback can change
+  // the function at any time.
   let judges = false;
   return {
     name: functionName,
@@ -88,8 +92,9 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
 };
 
 /**
- * An older prober refuses the token. Without it the request would miss the rule, and the old group's response would pass for
- * the new group's. The request therefore counts as forbidden, which makes a failover verify the nodes directly.
+ * An older prober rejects the token. Without the token the request would miss the rule, and the old group's response
+ * would be mistaken for the new group's. The request therefore counts as forbidden, which makes a failover verify the
+ * members directly.
  */
 const WITHOUT_TOKEN = {
   answer: 'wrong',
@@ -102,10 +107,10 @@ const isRefusal = (answer: unknown): boolean => {
   return reply.ok && 'failed' in reply.value && reply.value.failed.startsWith(REFUSED);
 };
 
-/** At least one, so that a fleet without nodes still gets the observer's self-test. */
+/** Returns at least one request, so that the prober's self-test also runs for an empty fleet. */
 const questionsOf = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
-  // About equal, for a member is compared with its peers of the same slice.
+  // Slices are about equal in size, because a member is compared with the peers in its slice.
   const size = Math.ceil(length / Math.ceil(length / SLICE_NODES_MAX));
   const slices = length === 0 ? [[]] : slicesOf(request.nodes, size);
   return slices.map((nodes, index) => ({
@@ -119,7 +124,7 @@ const questionsOf = (request: ProbeRequest): readonly ProbeRequest[] => {
   }));
 };
 
-/** Each slice confirms its own nodes; peers are asked once. */
+/** Each slice confirms its own members. Only the first slice runs the peer probes (`crossings`). */
 const questionsFor = (
   { turn, confirm, isLast, crossings, safety }: ExtraProbes,
   nodes: readonly InstanceRef[],
@@ -134,7 +139,7 @@ const questionsFor = (
   safety,
 });
 
-/** In the order of the nodes. */
+/** Selects the entries of `nodes`, in that order. */
 const ofNodes = <T>(
   all: Readonly<Record<InstanceId, T>>,
   nodes: readonly InstanceRef[],
@@ -150,7 +155,9 @@ const plain = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instance
 
 type Reply = ProbeReply | JudgedReply;
 
-/** A prober that was set back to an older version refuses what it does not know: it is asked again as that one was. */
+/**
+ * A prober that was rolled back to an older version rejects the `known` field, so the request is repeated without it.
+ */
 const askJudge = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<Reply> => {
   const reply = await invoke(prober, question, signal);
   const { known, ...asBefore } = question;
@@ -166,7 +173,7 @@ const invoke = async (prober: ProberFunction, question: ProbeRequest, signal: Ab
   return reply.ok ? onlyAsked(question, reply.value) : { failed: `its answer makes no sense: ${reply.error}` };
 };
 
-/** What it answered, unchecked, or why it gave no answer. */
+/** Returns the prober's unvalidated response, or the reason why there is none. */
 const answerOf = async (
   { client, functionName }: ProberFunction,
   question: ProberQuestion,
@@ -177,7 +184,7 @@ const answerOf = async (
     Payload: new TextEncoder().encode(JSON.stringify(question)),
   });
   try {
-    // The SDK watches the signal only while it talks to Lambda, not while it looks for credentials.
+    // The SDK observes the signal only during the request to Lambda, not while it resolves credentials.
     const output = await Promise.race([client.send(command, { abortSignal }), end(abortSignal)]);
     return replyOf(output);
   } catch (error) {
@@ -203,7 +210,9 @@ const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Fallible<unkn
 
 const isJudged = (value: unknown): boolean => typeof value === 'object' && value !== null && 'findings' in value;
 
-/** Drops instances that were not asked for. One that the prober leaves out is missing, not failed. */
+/**
+ * Drops results for instances that were not requested. An instance that the prober omits counts as missing, not failed.
+ */
 const onlyAsked = ({ nodes, questions }: ProbeRequest, reply: Reply): Reply => {
   if ('failed' in reply) return reply;
   const crossings = reply.crossings.filter(({ via, to }) =>
@@ -225,7 +234,10 @@ const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData
     })
     .toSorted((a, b) => b.share - a.share)[0];
 
-/** Each slice is asked from an environment of its own, so one that cannot see takes only its nodes out of the vote. */
+/**
+ * Each slice runs in its own execution environment, so a slice that fails its self-test removes only its own members
+ * from the vote.
+ */
 const merge = (
   observer: string,
   replies: readonly Reply[],
@@ -250,7 +262,7 @@ const merge = (
     counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
   );
   const judged = counted.flatMap((round) => ('findings' in round ? Object.entries(round.findings) : []));
-  // In the middle of a deploy some environments judge and some do not.
+  // During a deploy, some execution environments evaluate their probes and others return raw responses.
   return judged.length === 0
     ? { ...rest, sights }
     : { ...rest, findings: { ...findingsOf(sights, known), ...Object.fromEntries(judged) } };

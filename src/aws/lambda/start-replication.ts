@@ -1,4 +1,7 @@
-/** Calls the courier. A second one of the same job finds the first one's row and leaves it alone, so this may come twice. */
+/**
+ * Invokes the session replication function. Idempotent: a second invocation for the same job finds the first one's row
+ * and leaves it unchanged.
+ */
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import type { GroupAction } from '../../core/model/actions.ts';
 import { type GroupColor, type InstanceRef, oppositeGroup } from '../../core/model/observed/identity.ts';
@@ -8,7 +11,7 @@ import type { FleetParts } from '../sdk/clients.ts';
 
 type CourierAct = Extract<GroupAction, { kind: 'carry' | 'restore' | 'keep' }>;
 
-/** Invoked asynchronously: it works for minutes, and reports in a row of its own. */
+/** The invocation is asynchronous, because the function runs for minutes. It reports progress in its own row. */
 export const callCourier = async (
   { fleet, settings, clients }: FleetParts,
   act: CourierAct,

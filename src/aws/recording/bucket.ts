@@ -19,7 +19,7 @@ import { ofTable } from '../store/table-call.ts';
  */
 const BUCKET_TAG = 'quorate:recordings';
 const ATTEMPTS = 3;
-/** From an operator's computer, over a VPN. */
+/** Allows for an operator's computer on a VPN. */
 const REQUEST_TIMEOUT_MS = 20_000;
 /** The limit of one `DeleteObjects` request. */
 const DELETE_MAX = 1_000;

@@ -1,4 +1,4 @@
-/** All that a change of an Application Load Balancer rests on, and what of it a tick needs to know. */
+/** Reads the Application Load Balancer configuration that a routing change depends on, and summarizes it for a tick. */
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Routing } from '../../core/model/observed/failover.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
@@ -14,7 +14,7 @@ export interface KnownRouting {
   readonly pairs: Pairs;
 }
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readKnown = async (parts: ByRules, signal: AbortSignal): Promise<KnownRouting> => {
   const [rules, attached] = await Promise.all([readRules(parts, signal), readSideTargets(parts, signal)]);
   const sides = await describeTargets(parts.layout, attached, signal);
@@ -22,12 +22,12 @@ export const readKnown = async (parts: ByRules, signal: AbortSignal): Promise<Kn
   const balancers = sides.described.flatMap(({ LoadBalancerArns = [] }) => LoadBalancerArns);
   const others = await readOtherRules(parts, { rules, targets, balancers }, signal);
   const led = [rules.users, ...others.filter(({ isTagged }) => isTagged)];
-  // A move is refused before it begins when it is unclear where some users would be sent.
+  // Throws if a target group has no unique counterpart, so that the failover is refused before it starts.
   const pairs = pairsOf(parts.fleet, sides, led.flatMap(forwardedTo));
   return { rules, targets, others, pairs };
 };
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<Routing> => {
   const { rules, targets, others } = await readKnown(parts, signal);
   const side = sideOf(rules.users, targets);
@@ -46,7 +46,7 @@ export const readRouting = async (parts: ByRules, signal: AbortSignal): Promise<
   };
 };
 
-/** The same on another side: the counterparts of what a rule leads to; another target group stays. */
+/** Maps a rule's target groups to their counterparts in the given group. Unrelated target groups are unchanged. */
 export const counterparts = (rule: Pick<Rule, 'Actions'>, side: GroupColor, pairs: Pairs): readonly string[] => [
   ...new Set(forwardedTo(rule).map((arn) => pairs.get(arn)?.[side] ?? arn)),
 ];

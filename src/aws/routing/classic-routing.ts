@@ -1,9 +1,9 @@
 /**
- * Reads and changes which group of a fleet a Classic Load Balancer is attached to: that group's instances get all users. Unproven: tested
- * against the wire protocol, never with a real one.
+ * Reads and changes which of a fleet's groups a Classic Load Balancer is attached to. That group receives all traffic.
+ * Experimental: tested against the wire protocol, never with a real load balancer.
  *
- * It cannot be moved from one group to the other in one change, so it is detached first. For some seconds, until the new targets have
- * passed its health check, users get a 503. That way no user alternates between two clusters.
+ * The load balancer cannot switch groups atomically, so it is detached first. Requests get a 503 for some seconds,
+ * until the new targets pass the health check. In return, no user alternates between two clusters.
  */
 import {
   AttachLoadBalancersCommand,
@@ -27,7 +27,7 @@ export const readClassicRouting = async (parts: RoutedBy<'classic'>, signal: Abo
   return { side: blue && green ? null : blue ? 'blue' : 'green', preview: null };
 };
 
-/** Off the other group, then to this one; interrupted in between, it goes on from there. */
+/** Detaches the other group, then attaches this one. A repeated call resumes an interrupted switch. */
 export const switchClassic = async (
   parts: RoutedBy<'classic'>,
   side: GroupColor,
@@ -55,7 +55,7 @@ const readAttached = async (
   return { blue, green };
 };
 
-/** The rest, `Removing` and `Removed`, get no new calls. */
+/** The remaining states, `Removing` and `Removed`, receive no new requests. */
 const ATTACHED: readonly string[] = ['Adding', 'Added', 'InService'];
 
 const readStates = async (

@@ -1,6 +1,6 @@
 /**
- * What stands around the rules of a load balancer: target groups, listeners, and which of them carry the fleet's tag. No change of
- * Quorate's touches it, so it is kept for a minute; where the rules lead is read each time.
+ * Reads a load balancer's target groups and listeners, and which rules and listeners have the fleet's tag. Quorate
+ * changes none of these, so they are cached for a minute. The rules' targets are read every time.
  */
 import {
   DescribeTagsCommand,
@@ -16,18 +16,18 @@ import { readTargetGroups } from '../inventory/target-groups.ts';
 import { CallFailed, call, pagesOf, slicesOf } from '../sdk/call.ts';
 import { keepAnswers } from '../sdk/response-cache.ts';
 
-/** Each rejects with `CallFailed`. */
+/** Each method rejects with `CallFailed`. */
 export interface Layout {
-  /** Those that are there, as they are described. */
+  /** Describes the given target groups, omitting deleted ones. */
   readonly targetGroups: (arns: readonly string[], signal: AbortSignal) => Promise<readonly TargetGroup[]>;
-  /** All listeners of some load balancers. */
+  /** All listeners of the given load balancers. */
   readonly listeners: (balancers: readonly string[], signal: AbortSignal) => Promise<readonly Listener[]>;
-  /** Those of some rules and listeners that carry the fleet's tag. */
+  /** Selects the rules and listeners that have the fleet's tag. */
   readonly tagged: (arns: readonly string[], signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
 
 const AGES = { freshMs: 60_000, usableMs: 300_000 };
-/** Most ARNs that one DescribeTags may name. */
+/** Maximum ARNs per DescribeTags request. */
 const ARNS_MAX = 20;
 
 export const createLayout = (
@@ -43,7 +43,10 @@ export const createLayout = (
   tagged: keepAnswers(clock, AGES, async (arns, signal) => await readTagged(client, arns, { fleet, signal })),
 });
 
-/** A role from before that right was needed sees its own listener alone. */
+/**
+ * Returns no listeners for an older role that lacks this IAM permission, so only the fleet's own listener is
+ * considered.
+ */
 const readListeners = async (
   client: ElasticLoadBalancingV2Client,
   LoadBalancerArn: string,
@@ -77,7 +80,7 @@ const readTagged = async (
       return (await call('elasticloadbalancing:DescribeTags', answer)).TagDescriptions ?? [];
     } catch (error) {
       if (!isGoneRule(error)) throw error;
-      // One that has just been deleted has all of them refused.
+      // One deleted resource fails the whole request, so each is retried separately.
       if (ResourceArns.length === 1) return [];
       return (await Promise.all(ResourceArns.map(async (arn) => await describe([arn])))).flat();
     }

@@ -1,6 +1,6 @@
 /**
- * Where a listener of a Network Load Balancer sends a fleet's users: its default action, the only one it has. Unproven: tested
- * against the wire, never with a real one.
+ * Reads and changes where a Network Load Balancer listener routes a fleet's traffic. Such a listener has only a default
+ * action. Experimental: tested against the wire protocol, never with a real load balancer.
  */
 import { DescribeListenersCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Routing } from '../../core/model/observed/failover.ts';
@@ -14,13 +14,16 @@ import type { SideTargets } from './target-pairs.ts';
 
 type DefaultAction = Parameters<typeof forwardedTo>[0];
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readNetworkRouting = async (parts: RoutedBy<'network'>, signal: AbortSignal): Promise<Routing> => {
   const [users, targets] = await readAll(parts, signal);
   return { side: sideOf(users, targets), preview: null };
 };
 
-/** All new connections to one side, in one call. Those that are open stay where they are until they end, or their target goes. */
+/**
+ * Routes all new connections to one group in a single call. Open connections stay until they close or their target is
+ * removed.
+ */
 export const switchNetwork = async (
   parts: RoutedBy<'network'>,
   side: GroupColor,

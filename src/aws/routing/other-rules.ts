@@ -1,7 +1,7 @@
 /**
- * Other rules and listeners that lead to one of the sides: `/api/*`, another host name, port 80 beside 443, an internal load balancer
- * for an admin port. They would send users to an empty group once that side is emptied. Those with the fleet's tag are changed too; any
- * other is a reason not to begin.
+ * Finds other rules and listeners that forward to the blue or green group: `/api/*`, another host name, port 80 next to
+ * 443, or an internal load balancer for an admin port. After a failover they would route traffic to an empty group.
+ * Rules with the fleet's tag are switched too, and any other blocks the failover.
  */
 import {
   type Action,
@@ -16,18 +16,18 @@ import { type ByRules, forwardedTo, isPreview, type KnownRules, rulesOf } from '
 import type { SideTargets } from './target-pairs.ts';
 
 export interface OtherRule {
-  /** Of the rule, or of the listener whose default action it is. */
+  /** ARN of the rule, or of the listener for a default action. */
   readonly arn: string;
   readonly isDefault: boolean;
   readonly Actions: Action[];
-  /** Carries the fleet's tag: it may be led along. */
+  /** The rule has the fleet's tag, so Quorate may switch it together with the main rule. */
   readonly isTagged: boolean;
 }
 
 interface Known {
   readonly rules: KnownRules;
   readonly targets: SideTargets;
-  /** ARNs of load balancers that lead to one of the targets, as far as they were asked for. */
+  /** ARNs of the load balancers that forward to the target groups, if those were described. */
   readonly balancers: readonly string[];
 }
 
@@ -61,14 +61,14 @@ export const readOtherRules = async (
   }));
 };
 
-/** With the ARN that a change names: a default action belongs to its listener. */
+/** Pairs each rule with the ARN needed to modify it. For a default action that is the listener's ARN. */
 const rulesWith = (
   listener: string,
   rules: readonly Rule[],
 ): readonly { readonly arn: string; readonly rule: Rule }[] =>
   rules.map((rule) => ({ arn: rule.IsDefault === true ? listener : (rule.RuleArn ?? ''), rule }));
 
-/** None when the listener was deleted a moment ago. */
+/** Returns no rules if the listener has just been deleted. */
 const rulesBehind = async (
   client: ElasticLoadBalancingV2Client,
   arn: string,
@@ -84,7 +84,7 @@ const rulesBehind = async (
   }
 };
 
-/** A Network Load Balancer's listener has its default action alone. */
+/** A Network Load Balancer listener has only a default action. */
 const defaultOf = async (
   client: ElasticLoadBalancingV2Client,
   arn: string,

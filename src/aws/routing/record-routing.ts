@@ -1,9 +1,9 @@
 /**
- * Reads and changes which of two weighted Route 53 records has all the weight and so gets a fleet's users. Unproven: tested against the
- * wire protocol, never with a real hosted zone.
+ * Reads and changes which of two weighted Route 53 records has all the weight and so receives a fleet's traffic.
+ * Experimental: tested against the wire protocol, never with a real hosted zone.
  *
- * Both records are changed in one batch. Clients keep an old answer for the record's time to live, so the old side must drain for longer
- * than that (config/routing-problems.ts).
+ * Both records are changed in one batch. Clients cache the old answer for the record's TTL, so the old group must drain
+ * for longer than that (config/routing-problems.ts).
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceRecordSet, Route53Client } from '@aws-sdk/client-route-53';
@@ -16,7 +16,7 @@ import type { AwsClients } from '../sdk/clients.ts';
 import { RETRIED_ATTEMPTS } from '../sdk/connections.ts';
 import type { RoutedBy } from './routing.ts';
 
-/** The SDK's client for it, which no fleet without such records loads. */
+/** Loaded on demand, so that fleets without Route 53 routing never load the SDK client. */
 const loadRoute53 = async () => await import('./route-53.ts');
 
 type Records = Readonly<Record<GroupColor, ResourceRecordSet>>;
@@ -25,13 +25,16 @@ type Records = Readonly<Record<GroupColor, ResourceRecordSet>>;
 const RECORDS_MAX = 300;
 const LOOK_EVERY_MS = 1_000;
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readRecordRouting = async (parts: RoutedBy<'record'>, signal: AbortSignal): Promise<Routing> => ({
   side: sideOf(await readRecords(parts, signal)),
   preview: null,
 });
 
-/** All of the weight to one side, in one change; then it is waited for until all name servers have it, or until time is over. */
+/**
+ * Gives one group all the weight in a single change, then waits until all name servers are in sync or the deadline
+ * passes.
+ */
 export const switchRecords = async (
   parts: RoutedBy<'record'>,
   side: GroupColor,
@@ -63,7 +66,7 @@ const clientOf = async ({ options }: Pick<AwsClients, 'options'>, maxAttempts: n
   return new Route53Client(options(maxAttempts));
 };
 
-/** Whatever keeps it from being known, the change itself is made. */
+/** Any error returns `false` instead of throwing, because the change itself has succeeded. */
 const isInSync = async (clients: Pick<AwsClients, 'options'>, Id: string, signal: AbortSignal): Promise<boolean> => {
   try {
     const { GetChangeCommand } = await loadRoute53();
@@ -102,7 +105,7 @@ const readRecords = async (
     'route53:ListResourceRecordSets',
     client.send(command, { abortSignal }),
   );
-  // The listing goes on with the names after it.
+  // The listing continues with the names that follow the requested one.
   const all = ResourceRecordSets.filter((each) => each.Name === `${name}.` && each.Type === type);
   const blue = all.find(({ SetIdentifier }) => SetIdentifier === 'blue');
   const green = all.find(({ SetIdentifier }) => SetIdentifier === 'green');
@@ -116,7 +119,7 @@ const readRecords = async (
   return { blue, green };
 };
 
-/** What would lead users somewhere else than the weights say. */
+/** Finds settings that would route traffic differently from the weights. */
 const problemOf = (records: readonly ResourceRecordSet[]): string | null => {
   if (records.some(({ Weight }) => Weight === undefined)) return 'has records without a weight';
   const isChecked = records.some(

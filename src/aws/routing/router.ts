@@ -1,4 +1,4 @@
-/** One interface for everything that can route a fleet's users, with a file for each kind. */
+/** Common interface for all kinds of routing. Each kind is implemented in its own file. */
 
 import type { Clock } from '../../controller/ports.ts';
 import type { Routing } from '../../core/model/observed/failover.ts';
@@ -14,11 +14,11 @@ import { endPreview, preview, switchTo } from './routing-actions.ts';
 
 /** Each change sets an absolute state and does nothing when that state is there already, so it can be repeated. */
 export interface Router {
-  /** Where users are sent now. @throws CallFailed, AnswerUnusable */
+  /** Reads the current routing. @throws CallFailed, UnusableResponse */
   readonly read: (signal: AbortSignal) => Promise<Routing>;
-  /** All users to one side. */
+  /** Routes all traffic to one group. */
   readonly switchTo: (side: GroupColor, signal: AbortSignal) => Promise<Result>;
-  /** Calls with our header to one side. */
+  /** Routes requests with the verification header to one group. */
   readonly preview: (side: GroupColor, signal: AbortSignal) => Promise<Result>;
   readonly endPreview: (signal: AbortSignal) => Promise<Result>;
 }
@@ -28,7 +28,7 @@ interface RouterParts extends RoutingParts {
   readonly settings?: { readonly probers: readonly string[] };
 }
 
-/** Made once per process: it keeps what changes seldom. `null`: the fleet has nothing that leads users to one of two sides. */
+/** Create once per process, because the router caches settings that seldom change. `null`: the fleet has no routing. */
 export const createRouter = ({ fleet, clients, clock, settings }: RouterParts): Router | null => {
   const { routing } = fleet;
   if (routing === null) return null;
@@ -70,7 +70,10 @@ export const createRouter = ({ fleet, clients, clock, settings }: RouterParts): 
   }
 };
 
-/** What leads all connections alike cannot lead single calls; the new side's nodes are called instead (`verifyBy`). */
+/**
+ * Only an Application Load Balancer can route individual requests. With the other kinds, the new group's members are
+ * probed directly (`verifyBy`).
+ */
 const WITHOUT_PREVIEW: Pick<Router, 'preview' | 'endPreview'> = {
   preview: async () => await Promise.resolve(failed('only an Application Load Balancer leads calls by a header')),
   endPreview: async () => await Promise.resolve(done('there is no rule for verifying')),

@@ -27,11 +27,11 @@ import { onlyPathOf } from './rule-match.ts';
 type Parts = ByRules;
 
 interface Known extends KnownRouting {
-  /** Where users shall go: the counterparts, on the side that the act leads to, of what they use now. */
+  /** The target groups to route to: the counterparts, in the action's group, of those now in use. */
   readonly wanted: readonly string[];
 }
 
-/** Most target groups that one action may name. */
+/** Maximum target groups per forward action. */
 const GROUPS_MAX = 5;
 /**
  * AWS refuses a forward to several target groups without group stickiness if one of them is sticky (ALB guide, "Forward
@@ -43,8 +43,8 @@ const STICKY: Action = {
 };
 
 /**
- * All users to one side; who else is asked on the way there (authentication) stays. What is led along goes first: when one of those
- * changes fails, users are still where they were, and the rest is led back.
+ * Routes all traffic to one group, preserving other actions such as authentication. Tagged secondary rules are switched
+ * first: if one of them fails, the main traffic has not moved, and the others are rolled back.
  */
 export const switchTo = async (parts: Parts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
   await leading(parts, side, signal, async ({ rules, others, pairs, wanted }) => {
@@ -68,7 +68,7 @@ export const switchTo = async (parts: Parts, side: GroupColor, signal: AbortSign
     return result.outcome === 'done' ? done(`users go to the ${side} side`) : result;
   });
 
-/** One rule, or the default action of one listener, in one change. */
+/** Changes one rule, or one listener's default action, in a single call. */
 const lead = async (
   { clients }: Parts,
   { arn, isDefault, Actions }: Omit<OtherRule, 'isTagged'>,
@@ -112,7 +112,8 @@ const create = async (
 ): Promise<Result> => {
   const { fleet, clients, routing } = parts;
   const source = await findProberSource(parts, wanted, abortSignal);
-  // Those that are led along later have their health checked from now on as well; AWS refuses what belongs to another load balancer.
+  // Include the tagged rules' target groups so that their health checks also start now. AWS rejects target groups of
+  // another load balancer.
   const idle = others
     .filter(({ isTagged, arn }) => isTagged && balancerOf(arn) === balancerOf(rules.listener))
     .flatMap((rule) => counterparts(rule, side, pairs))
@@ -158,7 +159,7 @@ const deleteAll = async (
   return worstOf(await Promise.all(results));
 };
 
-/** An act that leads users to a side, by the present rules. */
+/** Reads the current rules, determines the group's target groups, and runs the routing change. */
 const leading = async (
   parts: Parts,
   side: GroupColor,
@@ -175,7 +176,7 @@ const leading = async (
       : failed('users are sent to neither of the two sides: it is unknown which port is theirs');
   });
 
-/** For people, when there is nothing that a side could be led to by. */
+/** Error message for a group that has no target group. */
 export const withoutTargets = (fleet: Fleet, side: GroupColor): string =>
   side === 'green' && fleet.standby === null
     ? noSuchSide(fleet, side)
@@ -184,14 +185,14 @@ export const withoutTargets = (fleet: Fleet, side: GroupColor): string =>
 export const isSame = (found: readonly string[], wanted: readonly string[]): boolean =>
   found.length === wanted.length && wanted.every((arn) => found.includes(arn));
 
-/** What does not forward stays as it is and where it is. */
+/** Replaces the forward action. All other actions keep their content and order. */
 const withForward = (actions: readonly Action[], wanted: readonly string[]): Action[] => {
   const others = actions.filter(({ Type }) => Type !== 'forward').map(withSecret);
   const before = actions.find(({ Type }) => Type === 'forward');
   return [...others, forwardTo(wanted, before)];
 };
 
-/** The secret is never told, and has to be sent or said to stay. */
+/** AWS never returns the OIDC client secret, so a change must either send it or set `UseExistingClientSecret`. */
 const withSecret = (action: Action): Action =>
   action.AuthenticateOidcConfig === undefined
     ? action

@@ -1,6 +1,7 @@
 /**
- * Where an Application Load Balancer sends a fleet's users: the rules of a listener, its default action among them. One of them is
- * the fleet's to change; another one, with our header, leads to the side in preview.
+ * Reads the rules of an Application Load Balancer listener, including its default action. Quorate changes the one rule
+ * that routes the fleet's traffic. A second rule sends requests with the verification header to the group being
+ * verified.
  */
 import {
   type Action,
@@ -20,12 +21,12 @@ import type { SideTargets } from './target-pairs.ts';
 
 export type RoutingParts = Pick<FleetParts, 'fleet' | 'clients'>;
 
-/** The same, for a fleet with one kind of routing. */
+/** `RoutingParts` for a specific kind of routing. */
 export interface RoutedBy<Kind extends FleetRouting['kind']> extends RoutingParts {
   readonly routing: Extract<FleetRouting, { kind: Kind }>;
 }
 
-/** An Application Load Balancer, with what is kept of it. */
+/** Routing by an Application Load Balancer, with its cached layout. */
 export interface ByRules extends RoutedBy<'application'> {
   readonly layout: Layout;
   /** The prober functions' names; empty where the controller probes by itself. */
@@ -34,15 +35,15 @@ export interface ByRules extends RoutedBy<'application'> {
 
 export interface KnownRules {
   readonly listener: string;
-  /** The one that leads users. */
+  /** The rule that routes user traffic. */
   readonly users: Rule;
-  /** Those that lead calls with our header; one is enough. */
+  /** Rules that route requests with the verification header. One is enough. */
   readonly previews: readonly Rule[];
   /** Every rule of the listener, those above included. */
   readonly all: readonly Rule[];
 }
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readRules = async (
   { fleet, clients, routing: { arn } }: RoutedBy<'application'>,
   abortSignal: AbortSignal,
@@ -79,7 +80,7 @@ export const isPreview = ({ Conditions = [] }: Rule, { name }: Fleet): boolean =
       HttpHeaderConfig.Values?.includes(name) === true,
   );
 
-/** @throws CallFailed, AnswerUnusable when the two sides cannot be distinguished */
+/** @throws CallFailed, UnusableResponse when the two groups share a target group */
 export const readSideTargets = async ({ fleet, clients }: RoutingParts, signal: AbortSignal): Promise<SideTargets> => {
   const of = async (side: GroupColor): Promise<readonly string[]> => {
     const there = fleetOn(fleet, side);
@@ -96,7 +97,7 @@ export const readSideTargets = async ({ fleet, clients }: RoutingParts, signal: 
   return { blue, green };
 };
 
-/** `null`: the rule does not send all calls to one of the sides. */
+/** `null`: the rule does not send all requests to a single group. */
 export const sideOf = (rule: Pick<Rule, 'Actions'>, targets: SideTargets): GroupColor | null => {
   const used = forwardedTo(rule);
   if (used.length === 0) return null;
@@ -105,7 +106,7 @@ export const sideOf = (rule: Pick<Rule, 'Actions'>, targets: SideTargets): Group
   return all(targets.green) ? 'green' : null;
 };
 
-/** Target groups that get anything. A rule that redirects or answers itself leads nowhere. */
+/** Target groups that receive traffic from the rule. Empty for a redirect or a fixed response. */
 export const forwardedTo = ({ Actions = [] }: Pick<Rule, 'Actions'>): readonly string[] => {
   const forwards = Actions.filter(({ Type }) => Type === 'forward');
   return forwards.flatMap(({ TargetGroupArn, ForwardConfig }) => {
@@ -119,7 +120,10 @@ export const forwardedTo = ({ Actions = [] }: Pick<Rule, 'Actions'>): readonly s
 export const authenticates = ({ Actions = [] }: Rule): boolean =>
   Actions.some(({ Type }) => Type?.startsWith('authenticate-') === true || Type === 'jwt-validation');
 
-/** A forward to all of `arns` alike, in one change; stickiness stays as it was. `idle` ones get no calls, and health checks. */
+/**
+ * Builds one forward action with equal weights for `arns`, preserving stickiness. `idle` target groups get health
+ * checks but no requests.
+ */
 export const forwardTo = (arns: readonly string[], before?: Action, idle: readonly string[] = []): Action => {
   const stickiness = before?.ForwardConfig?.TargetGroupStickinessConfig;
   return {

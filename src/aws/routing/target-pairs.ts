@@ -1,6 +1,7 @@
 /**
- * Which target group of the other side takes the place of one that is used now. An Auto Scaling group may have several, for an
- * admin port or an internal load balancer: sending users to all of them alike would send some to the wrong port.
+ * Pairs each target group in use with its counterpart in the other group. An Auto Scaling group may have several target
+ * groups, for an admin port or an internal load balancer, so routing to all of them equally would send some requests to
+ * the wrong port.
  */
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Fleet } from '../../config/fleet.ts';
@@ -8,16 +9,16 @@ import { type GroupColor, oppositeGroup } from '../../core/model/observed/identi
 import { AnswerUnusable } from '../inventory/group.ts';
 import type { Layout } from './layout.ts';
 
-/** The target groups of each side. */
+/** The target groups of the blue and the green group. */
 export type SideTargets = Readonly<Record<GroupColor, readonly string[]>>;
 
-/** By the ARN of one that is used on either side: its counterpart on each side, itself included. */
+/** Maps the ARN of a target group in use, blue or green, to the pair that it belongs to. */
 export type Pairs = ReadonlyMap<string, Readonly<Record<GroupColor, string>>>;
 
 interface DescribedTargets {
-  /** Without those that were deleted: Auto Scaling groups go on naming them. */
+  /** Excludes deleted target groups, which Auto Scaling groups keep listing. */
   readonly targets: SideTargets;
-  /** None where each side has one, and there is nothing to tell apart. */
+  /** Empty if each group has at most one target group, because the pairing is then obvious. */
   readonly described: readonly TargetGroup[];
 }
 
@@ -35,9 +36,9 @@ export const describeTargets = async (
 };
 
 /**
- * Counterparts of the groups that are in `used`.
+ * Finds the counterparts of the target groups in `used`.
  *
- * @throws AnswerUnusable when one has no counterpart, or more than one
+ * @throws UnusableResponse when a target group has no counterpart, or more than one
  */
 export const pairsOf = (fleet: Fleet, { targets, described }: DescribedTargets, used: readonly string[]): Pairs => {
   const { blue, green } = targets;
@@ -65,7 +66,10 @@ export const pairsOf = (fleet: Fleet, { targets, described }: DescribedTargets, 
   return new Map(pairs);
 };
 
-/** Those with its protocol and port; of several, those with its health check as well. */
+/**
+ * Selects the target groups with the same protocol and port. If several match, those with the same health check are
+ * preferred.
+ */
 const alikeOf = (arn: string, others: readonly string[], described: readonly TargetGroup[]): readonly string[] => {
   const withSame = (arns: readonly string[], kindOf: (group: TargetGroup) => string) => {
     const kinds = new Map(described.map((each) => [each.TargetGroupArn ?? '', kindOf(each)]));

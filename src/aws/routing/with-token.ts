@@ -1,4 +1,4 @@
-/** Makes an observer send the verification rule's token with its verification request. */
+/** Makes a prober send the verification rule's token with its verification request. */
 import type { Prober } from '../../controller/ports.ts';
 import type { TokenRequest } from '../../prober/protocol.ts';
 import { readingOf } from '../sdk/call.ts';

@@ -1,4 +1,4 @@
-/** How the result of an act is classified: certain, postponed, refused or unknown. */
+/** Classifies the result of an action: done, deferred, failed or unknown. */
 import type { ActionResult } from '../../core/model/actions.ts';
 import { CallFailed, call } from './call.ts';
 import type { Failure } from './failure.ts';
@@ -21,11 +21,11 @@ export const failed = (detail: string): Result => ({ outcome: 'failed', detail, 
 const deferred = (detail: string): Result => ({ outcome: 'deferred', detail, commandId: null });
 
 /**
- * One attempt at changing the world.
+ * Makes one attempt at a mutating call.
  *
- * - not sent because the lease is about to end, throttled, busy, no connection: `deferred`, nothing happened;
- * - a refusal with a code: `failed`;
- * - no reply, or one that says nothing: `unknown`.
+ * - `deferred`: nothing happened (lease about to expire, throttled, busy or no connection).
+ * - `failed`: AWS refused the call with an error code.
+ * - `unknown`: the response was lost or unclear.
  */
 export const mutate = async (action: string, signal: AbortSignal, send: () => Promise<Result>): Promise<Result> => {
   if (signal.aborted) return deferred(`${action} was not sent: out of time`);
@@ -41,7 +41,7 @@ export const mutate = async (action: string, signal: AbortSignal, send: () => Pr
   }
 };
 
-/** An act that rests on what is there now. Where that cannot be read, nothing is done, whatever the reason. */
+/** Runs an action that depends on a fresh read. If the read fails for any reason, nothing is done. */
 export const knowing = async <T>(reading: Promise<T>, act: (known: T) => Promise<Result>): Promise<Result> => {
   let known: T;
   try {
@@ -54,11 +54,11 @@ export const knowing = async <T>(reading: Promise<T>, act: (known: T) => Promise
   return await act(known);
 };
 
-/** A refusal that means "it is already gone" is what was wanted. */
+/** Treats an "already gone" error as success. */
 export const gone = (result: Result, code: string, message: RegExp): Result =>
   meant(result, code, message, 'already gone or on its way out');
 
-/** A refusal because it is so already is what was wanted. Codes are compared without the suffix `Exception`. */
+/** Treats an error that means "already in that state" as success. Codes are compared without the suffix `Exception`. */
 export const meant = (result: Result, code: string, message: RegExp, is: string): Result => {
   const { refusal, ...plain } = result;
   if (refusal === undefined || refusal.code.replace(/Exception$/, '') !== code || !message.test(refusal.message)) {
@@ -67,13 +67,13 @@ export const meant = (result: Result, code: string, message: RegExp, is: string)
   return done(`${is} (${refusal.code}: ${refusal.message})`);
 };
 
-/** Replaces a refusal's text when AWS's own words do not name cause and remedy. */
+/** Replaces an error's text when AWS's message does not name the cause and the fix. */
 export const explained = (result: Result, code: string, detail: string): Result =>
   result.refusal?.code === code ? { ...result, detail } : result;
 
 const WORST_FIRST: readonly Result['outcome'][] = ['unknown', 'failed', 'deferred', 'skipped'];
 
-/** The same act on several target groups is as certain as its worst part. */
+/** Combines the results of one action on several target groups. The worst outcome wins. */
 export const worstOf = (results: readonly Result[]): Result => {
   const worst = WORST_FIRST.map((outcome) => results.find((one) => one.outcome === outcome));
   return worst.find((one) => one !== undefined) ?? done(results.map((one) => one.detail).join('; '));

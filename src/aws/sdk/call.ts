@@ -1,10 +1,10 @@
-/** One question to AWS: its answer, or a `CallFailed` that says which action, why, and what to do about it. */
+/** Wraps an AWS call, so that a failure becomes a `CallFailed` that names the action, the cause and the fix. */
 
 import { QuorateError } from '../../controller/errors.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { type Failure, failureOf, keptOut, sentenceOf } from './failure.ts';
 
-/** An AWS call that gave no answer. The message is a sentence for people. */
+/** A failed AWS call. The message is written for operators. */
 export class CallFailed extends QuorateError {
   override readonly name = 'CallFailed';
   readonly failure: Failure;
@@ -15,13 +15,13 @@ export class CallFailed extends QuorateError {
   }
 }
 
-/** AWS did not find what an error, or what caused it, is about: a table, a function. */
+/** Whether the error or one of its causes means that a resource, such as a table or function, does not exist. */
 export const isAbsent = (error: unknown): boolean =>
   error instanceof CallFailed
     ? error.failure.code === 'ResourceNotFoundException'
     : error instanceof Error && isAbsent(error.cause);
 
-/** The caller has no credentials, or none that are in force: no later try helps. */
+/** The caller's credentials are missing or have expired, so a retry cannot help. */
 export const isKeptOut = (error: unknown): boolean =>
   error instanceof CallFailed ? keptOut(error.failure) !== null : error instanceof Error && isKeptOut(error.cause);
 
@@ -37,7 +37,7 @@ export const call = async <T>(action: string, answer: Promise<T>): Promise<T> =>
   }
 };
 
-/** An answer as a value: never rejects for what AWS refuses, loses, or answers unusably. */
+/** Converts a call to a `Fallible`. Never rejects because of a refused call or a lost or unusable response. */
 export const readingOf = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
   try {
     return { ok: true, value: await answer };
@@ -47,7 +47,7 @@ export const readingOf = async <T>(answer: Promise<T>): Promise<Fallible<T>> => 
   }
 };
 
-/** All pages of a listing. @throws CallFailed also when only some pages came: half a list is not a list. */
+/** All pages of a listing. @throws CallFailed if any page fails, so that a partial list is never returned */
 export const pagesOf = async <T>(action: string, pages: AsyncIterable<T>): Promise<readonly T[]> => {
   const all: T[] = [];
   try {
@@ -58,12 +58,12 @@ export const pagesOf = async <T>(action: string, pages: AsyncIterable<T>): Promi
   return all;
 };
 
-/** The caller's signal, or a deadline of our own, whichever ends first. */
+/** Aborts on the caller's signal or after `deadlineMs`, whichever comes first. */
 export const within = (deadlineMs: number, signal?: AbortSignal): AbortSignal => {
   const timeout = AbortSignal.timeout(deadlineMs);
   return signal === undefined ? timeout : AbortSignal.any([signal, timeout]);
 };
 
-/** AWS limits how many names one question may carry. */
+/** Splits a list into batches, because AWS limits the number of names per request. */
 export const slicesOf = <T>(items: readonly T[], size: number): readonly (readonly T[])[] =>
   Array.from({ length: Math.ceil(items.length / size) }, (_, index) => items.slice(index * size, (index + 1) * size));

@@ -17,7 +17,7 @@ import { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet, Settings } from '../../config/fleet.ts';
 import { type ClientOptions, createConnections, RETRIED_ATTEMPTS } from './connections.ts';
 
-/** A probe round lasts as long as its probes; the observer's caller sets the real deadline. */
+/** A probe round lasts as long as its probes. The prober's caller sets the real deadline. */
 const INVOKE_TIMEOUT_MS = 15_000;
 
 interface Attempted {
@@ -40,7 +40,7 @@ export interface AwsClients {
   readonly destroy: () => void;
 }
 
-/** What everything that acts on a fleet is made of. */
+/** Dependencies of everything that acts on a fleet. */
 export interface FleetParts {
   readonly fleet: Fleet;
   readonly settings: Settings;

@@ -1,4 +1,4 @@
-/** Connections and time-outs that the SDK clients of a process share. */
+/** Connections and timeouts that the SDK clients of a process share. */
 import { Agent } from 'node:http';
 import { Agent as TlsAgent } from 'node:https';
 import { DynamoDBClient, type DynamoDBClientConfig } from '@aws-sdk/client-dynamodb';
@@ -6,16 +6,19 @@ import { missingProfile } from '../../config/settings.ts';
 import { call, readingOf } from './call.ts';
 import { NO_PROFILE } from './failure.ts';
 
-/** A regional endpoint accepts in a few ms, TLS included in some tens; a second is a fault of the way to it. */
+/** A regional endpoint accepts in a few ms, or tens of ms with TLS. A full second indicates a network fault. */
 const CONNECT_TIMEOUT_MS = 1_000;
-/** One attempt. Describe calls answer in 50-300 ms; callers set a tighter deadline for the whole call. */
+/** Per attempt. Describe calls take 50-300 ms; callers set a tighter deadline for the whole call. */
 const REQUEST_TIMEOUT_MS = 3_000;
 /** The first wait is at most 0.5 s after throttling; a second one could be 1 s, and a tick must not be 2 s late (I2). */
 export const RETRIED_ATTEMPTS = 2;
 
 type Signing = Pick<DynamoDBClientConfig, 'region' | 'credentials'>;
 
-/** Region and credentials come from the SDK's own environment. Where that names a profile which is not there, every call fails at once. */
+/**
+ * Region and credentials come from the SDK's environment. If that names a missing profile, every call fails
+ * immediately.
+ */
 export const signing = (): Signing => {
   const name = missingProfile();
   if (name === null) return {};
@@ -37,13 +40,13 @@ export interface ClientOptions extends Signing {
 
 interface Connections {
   readonly options: (maxAttempts: number, requestTimeout?: number) => ClientOptions;
-  /** Closes them. */
+  /** Closes the connections. */
   readonly destroy: () => void;
 }
 
 export const createConnections = (): Connections => {
-  // Shared, so that a mutating call goes over the connection that a read has just used: one that
-  // died while a function was frozen would make the act's outcome unknown for nothing.
+  // The agents are shared so that a mutating call reuses the connection of a recent read. A connection that died while
+  // the function was frozen would needlessly make the action's outcome unknown.
   const httpAgent = new Agent({ keepAlive: true, maxSockets: 50 });
   const httpsAgent = new TlsAgent({ keepAlive: true, maxSockets: 50 });
   const signed = signing();
@@ -69,7 +72,7 @@ export const createConnections = (): Connections => {
   };
 };
 
-/** For commands that need the state table alone: the other clients take longer to load than the answer. */
+/** For commands that need only the state table. Loading the other clients takes longer than the request itself. */
 export const createTableClients = () => {
   const { options, destroy } = createConnections();
   const dynamo = (maxAttempts: number) => new DynamoDBClient(options(maxAttempts));
@@ -78,7 +81,10 @@ export const createTableClients = () => {
 
 type TableClients = ReturnType<typeof createTableClients>;
 
-/** For commands that would repeat the same failure, or find it out after minutes. @returns `null` when region and credentials are there */
+/**
+ * Early check for commands that would otherwise fail repeatedly, or only after minutes. @returns `null` if region and
+ * credentials are available
+ */
 export const whyNoAws = async ({ once }: Pick<TableClients, 'once'>): Promise<string | null> => {
   const { region, credentials } = once.dynamo.config;
   const found = await readingOf(call('signing in to AWS', Promise.all([region(), credentials()])));

@@ -3,14 +3,14 @@ import * as v from 'valibot';
 import { quoted } from '../../text/printable.ts';
 
 export type Failure =
-  /** AWS understood and said no: nothing happened. */
+  /** AWS rejected the request, and nothing happened. */
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }
   /** Nothing happened, and asking again later may work: throttled, busy, or never sent. */
   | { readonly kind: 'notNow'; readonly code: string; readonly message: string }
   /** The reply was lost or unclear: the call may have had an effect. */
   | { readonly kind: 'lost'; readonly code: string; readonly message: string };
 
-/** The services spell it in many ways; EC2 sends RequestLimitExceeded with status 503. */
+/** Throttling codes differ between services. EC2 sends RequestLimitExceeded with status 503. */
 const THROTTLED = new Set([
   'Throttling',
   'ThrottlingException',
@@ -22,21 +22,21 @@ const THROTTLED = new Set([
   'ProvisionedThroughputExceededException',
   'PriorRequestNotComplete',
   'BandwidthLimitExceeded',
-  // Of Lambda, in the name of its own caller.
+  // Returned by Lambda when EC2 throttles it.
   'EC2ThrottledException',
 ]);
 
-/** The services' own "try again later": documented as done nothing. The codes come with and without a suffix. */
+/** "Try again later" codes, documented as having no effect. They occur with and without a suffix. */
 const BUSY = new Set([
   'ScalingActivityInProgress',
   'ResourceContention',
   'ResourceInUse',
-  // Another rule took it a moment ago.
+  // Another listener rule has just taken the priority.
   'PriorityInUse',
-  // A function that was not called for weeks.
+  // The Lambda function has not been invoked for weeks.
   'CodeArtifactUserPending',
   'ResourceNotReady',
-  // Its way into the VPC is not there yet, or finds no room.
+  // The function's network interface in the VPC is not ready or cannot be created.
   'ENINotReady',
   'ENILimitReached',
   'SubnetIPAddressLimitReached',
@@ -46,7 +46,7 @@ const isBusy = (name: string): boolean => BUSY.has(name.replace(/(Exception|Faul
 
 const AWAKE = 'it was not called for weeks, and Lambda makes it ready: ask again in two minutes';
 
-/** The environment names a profile that is not there; the error's message is its name. */
+/** The environment names a profile that does not exist. The error's message is the profile name. */
 export const NO_PROFILE = 'NoProfile';
 
 /** The request never left this machine. */
@@ -59,12 +59,15 @@ const UNSENT = new Set([
   'TokenProviderError',
 ]);
 
-/** The SDK has no name for it, only this message. */
+/** The SDK has no error name for a missing region, only this message. */
 const NO_REGION = 'Region is missing';
 
 const EXPIRED = 'the AWS session has expired; sign in again, for example with `aws sso login`';
 
-/** What keeps a person from AWS altogether, whichever call met it. A function has its region and its role. */
+/**
+ * Errors that block all of an operator's AWS calls. They do not occur in a function, which always has a region and a
+ * role.
+ */
 const KEPT_OUT: Readonly<Record<string, string>> = {
   NoRegion:
     'no AWS region is set; set AWS_REGION to that of the deployment, or AWS_PROFILE to a profile that names one',
@@ -73,24 +76,24 @@ const KEPT_OUT: Readonly<Record<string, string>> = {
   TokenProviderError: EXPIRED,
   ExpiredToken: EXPIRED,
   ExpiredTokenException: EXPIRED,
-  // So says EC2.
+  // EC2's code for an expired session.
   RequestExpired: EXPIRED,
 };
 
-/** `null`: the call reached AWS with credentials that are in force. */
+/** `null`: the call reached AWS with valid credentials. */
 export const keptOut = ({ code, message }: Failure): string | null => {
   if (code === NO_PROFILE) {
     return `there is no AWS profile ${message}; \`aws configure list-profiles\` lists those that there are`;
   }
-  // Of a session that is over the SDK says so under the same name as of one that never was.
+  // The SDK uses the same error name for expired and for missing credentials.
   return code === 'CredentialsProviderError' && message.includes('expired') ? EXPIRED : (KEPT_OUT[code] ?? null);
 };
 
-/** What is not there, and where it may be. */
+/** Message for a missing resource, with hints on where it may be. */
 export const notDeployed = (what: string): string =>
   `there is no ${what} in this region; --region and --stage choose another deployment, and npx --no-install quorate deploy makes one`;
 
-/** What a person at a command line meets, and can mend. */
+/** Fixes for errors that an operator can meet on the command line. */
 const REMEDIES: Readonly<Record<string, string>> = {
   ENOTFOUND: 'is AWS_REGION a region, and is there a network?',
   EAI_AGAIN: 'is there a network?',
@@ -105,7 +108,7 @@ const REMEDIES: Readonly<Record<string, string>> = {
 
 const DENIED = new Set(['AccessDenied', 'AccessDeniedException', 'UnauthorizedOperation', 'NotAuthorized']);
 
-/** AWS's words when a policy on the resource itself says no: then no right of the caller's own helps. */
+/** AWS's message for a denial by a resource-based policy, which no IAM permission of the caller can override. */
 const BY_RESOURCE = /explicit deny in a resource-based policy/;
 
 /** Names that the SDK gives to answers it could not understand, whatever their status. */
@@ -143,14 +146,14 @@ export const failureOf = (error: unknown): Failure => {
 };
 
 /**
- * One sentence for people, with the fix where there is one.
+ * Describes a failure in one sentence for operators, with the fix if there is one.
  *
  * @param action as IAM spells it, for example `ec2:DescribeInstances`.
  */
 export const sentenceOf = (action: string, failure: Failure): string => {
   const outside = keptOut(failure);
   if (outside !== null) return outside;
-  // Whatever is asked for there.
+  // A refused connection does not depend on the action, so the message omits it.
   if (failure.code === 'ECONNREFUSED') {
     return `AWS was not reached (${failure.message}): is AWS_ENDPOINT_URL right?`;
   }
@@ -174,7 +177,7 @@ export const sentenceOf = (action: string, failure: Failure): string => {
   return `${action} was not possible now (${failure.code}): ${failure.message}${remedyOf(failure)}`;
 };
 
-/** The same for a person, who has to repeat the command by hand. */
+/** Rewords an error message for an operator, who has to retry manually. */
 export const byHand = (sentence: string): string =>
   sentence
     .replaceAll(/: asked again at the next tick(?=.*: asked again)/g, '')

@@ -1,17 +1,19 @@
-/** Answers of AWS that change seldom. Asked for at each tick they would use up the calls that AWS allows a whole account. */
+/**
+ * Caches AWS responses that seldom change. Requesting them on every tick would exhaust the account's API rate limits.
+ */
 import type { Clock } from '../../controller/ports.ts';
 
 interface Ages {
-  /** Younger than that, an answer is not asked for again. */
+  /** A response younger than this is served from the cache. */
   readonly freshMs: number;
-  /** Younger than that, it serves while AWS gives no other. */
+  /** A response younger than this is still served if the refresh fails. */
   readonly usableMs: number;
 }
 
-/** One question about some things, by their names. */
+/** A request for resources by name. */
 type Asked<T> = (names: readonly string[], abortSignal: AbortSignal) => Promise<T>;
 
-/** The same question, answered from memory where that will do. It fails as `ask` does when nothing usable is kept. */
+/** Wraps `ask` in a cache. Fails as `ask` does if no usable response is cached. */
 export const keepAnswers = <T>(clock: Pick<Clock, 'nowMs'>, { freshMs, usableMs }: Ages, ask: Asked<T>): Asked<T> => {
   const kept = new Map<string, { readonly answer: T; readonly atMs: number }>();
   return async (names, abortSignal) => {

@@ -12,8 +12,8 @@ const STATUS_DEADLINE_MS = 2_000;
 const PAGE_SIZE = 50;
 
 /**
- * One result for each host that was asked. Never rejects. One attempt: the next tick asks again, and back-off after
- * throttling would make this one late.
+ * Returns one result for each targeted host. Never rejects. Makes one attempt, because the next tick polls again and a
+ * backoff after throttling would delay this tick.
  */
 export const readCommandResults = async (
   client: SSMClient,

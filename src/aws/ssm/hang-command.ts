@@ -1,4 +1,4 @@
-/** Has a host hold its member still for a time, with the rights of the person who asks: no function has them. */
+/** Makes a host freeze its member temporarily. Uses the operator's IAM permissions, which no Lambda function has. */
 import type { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
@@ -13,7 +13,7 @@ interface Held {
   readonly nowMs: number;
 }
 
-/** @returns when the host has done it. @throws CallFailed, AnswerUnusable */
+/** Resolves when the host has frozen the member. @throws CallFailed, UnusableResponse */
 export const holdMemberStill = async (
   client: SSMClient,
   instanceId: InstanceId,

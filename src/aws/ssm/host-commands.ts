@@ -1,6 +1,6 @@
 /**
- * Orders to hosts, through our own SSM documents only. Each order names its target, its expiry time and its fence number, and the host
- * refuses an order that does not fit. So an order can come late or twice without harm.
+ * Sends commands to hosts, only through Quorate's own SSM documents. Each command names its target, expiry time and
+ * fencing token, and the host rejects a command that does not match. A late or duplicate command is therefore harmless.
  */
 import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../config/fleet.ts';
@@ -43,7 +43,7 @@ export const sendHostCommand = async (parts: FleetParts, act: HostAct, abortSign
   return await sendCompatibly(parts, { ...order, parameters }, ['OtherAddresses', 'Reached'], abortSignal);
 };
 
-/** The answer is one word, and the last line of the command's output. */
+/** The host's response is one word, on the last line of the command's output. */
 export const askHost = async (
   parts: FleetParts,
   { kind, target: { instanceId }, port }: HostQuery,
@@ -79,7 +79,7 @@ const inputOf = (
   DocumentName: `${settings.documents}-${document}`,
   InstanceIds: [...hosts],
   TimeoutSeconds: DELIVERY_TIMEOUT_S,
-  // By default SSM sends to no further host after one has failed, which would leave half a fence.
+  // By default SSM stops sending after one host fails, which would leave the fence incomplete.
   MaxErrors: '100%',
   Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
   Parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, [`${value}`]])),

@@ -1,4 +1,4 @@
-/** Has hosts run one of our documents with the rights of the person who asks, and waits for what they say. */
+/** Runs one of Quorate's SSM documents on hosts with the operator's IAM permissions, and waits for the output. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import {
   type CommandInvocation,
@@ -12,9 +12,9 @@ import { CallFailed, call, pagesOf } from '../sdk/call.ts';
 
 export interface HandOrder {
   readonly document: string;
-  /** At most 50: SSM takes no more at once. */
+  /** At most 50, SSM's limit per command. */
   readonly hosts: readonly InstanceId[];
-  /** What people read in SSM's list. */
+  /** Shown in SSM's command list. */
   readonly comment: string;
   readonly parameters: Readonly<Record<string, string | number>>;
   /** Ends the waiting early. */
@@ -24,10 +24,10 @@ export interface HandOrder {
 /** SSM's smallest delivery deadline. */
 export const DELIVERY_S = 30;
 const POLL_MS = 1_000;
-/** Delivery, what a host does, and the report of it. */
+/** Covers delivery, execution on the host, and reporting. */
 const PATIENCE_MS = 45_000;
 
-/** @returns how far each host has come when all have ended, or no more is waited for. @throws CallFailed, AnswerUnusable */
+/** @returns each host's status, once all have finished or the wait has ended. @throws CallFailed, UnusableResponse */
 export const runDocument = async (
   client: SSMClient,
   { document, hosts, comment, parameters, signal }: HandOrder,

@@ -27,10 +27,10 @@ import { createNotes } from './notes-items.ts';
 import { packed, unpacked } from './packed-text.ts';
 import { ofTable } from './table-call.ts';
 
-/** A write takes 5-10 ms; a tick that waits longer than this for its row is better spent holding. */
+/** A write takes 5-10 ms. A tick that waits longer than this for its row should take no action. */
 const STORE_DEADLINE_MS = 2_000;
 
-/** A holder writes once a second at most, so a second try almost always gets through. */
+/** The lease holder writes at most once a second, so a second attempt almost always succeeds. */
 const ORDER_TRIES = 5;
 
 interface StoreParts {
@@ -79,7 +79,7 @@ export const createDynamoStore = ({ table, clients: { once, retried } }: StorePa
 
 type Change = Parameters<typeof changeItem>[2];
 
-/** As it was loaded; version 0: there was no row. */
+/** Condition that the row is unchanged since it was loaded. Version 0 means that there was no row. */
 const isUnchanged = (version: number): string => (version === 0 ? 'attribute_not_exists(#pk)' : '#version = :expected');
 
 const saveOf = ({ expectedVersion, state, lease }: StateWrite): Change => ({
@@ -109,7 +109,7 @@ const REGISTER = {
   update: 'SET #watcherId = :id, #watcherSinceMs = :sinceMs ADD #version :one',
 };
 
-/** No other attributes than these: the right to pause ends at them (docs/security.md). */
+/** Must touch no other attributes, because the IAM permission to pause covers only these (docs/security.md). */
 const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): Change => ({
   ...(expectedVersion !== undefined && { onlyIf: '#version = :expected' }),
   update: `${pause === null ? 'REMOVE #pause' : 'SET #pause = :pause'} ADD #version :one`,
@@ -133,7 +133,9 @@ const columnsOf = (item: Item): Record<keyof RowColumns, unknown> => ({
   orders: textIn(item['orders']),
 });
 
-/** An attribute of another type is handed on as it is, and found wanting by `rowOf`: it is not "absent". */
+/**
+ * An attribute of the wrong type is passed on unchanged, so that `rowOf` rejects it instead of treating it as absent.
+ */
 const textIn = (value: AttributeValue | undefined): unknown => (value === undefined ? null : unpacked(value));
 
 const numberIn = (value: AttributeValue | undefined): unknown => {

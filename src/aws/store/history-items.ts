@@ -1,6 +1,7 @@
 /**
- * The history of fleets: an item a day, with an attribute for each incident that began then. Days are found by name, so that nobody
- * needs the right to scan the table, which holds users' sessions while a fleet moves. DynamoDB deletes an item after 90 days by its `ttl`.
+ * Incident history: one item per fleet and day, with an attribute for each incident that began that day. Items are read
+ * by key, so that nobody needs permission to scan the table, which holds users' sessions during a failover. DynamoDB
+ * deletes an item after 90 days by its `ttl`.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { incidentIn } from '../../controller/incident-text.ts';
@@ -11,7 +12,7 @@ import { ofTable } from './table-call.ts';
 
 const DAY_MS = 86_400_000;
 const KEPT_MS = 90 * DAY_MS;
-/** Of one write, or of all days together. */
+/** Deadline for one write, or for reading all days. */
 const DEADLINE_MS = 3_000;
 
 export const createHistory = (table: string, dynamo: DynamoDBClient): History => ({
@@ -34,7 +35,7 @@ export const createHistory = (table: string, dynamo: DynamoDBClient): History =>
     return (
       items
         .flatMap((item) => Object.values(item ?? {}))
-        // The key and the time to live are no incidents.
+        // Skips the key and `ttl` attributes, which are not incidents.
         .flatMap(({ S }) => incidentIn(S ?? ''))
         .filter(({ sinceMs }) => sinceMs >= fromMs && sinceMs <= toMs)
         .toSorted((a, b) => a.sinceMs - b.sinceMs)

@@ -10,7 +10,7 @@ import { call } from '../sdk/call.ts';
 
 export type Item = Readonly<Record<string, AttributeValue>>;
 
-/** Of the state table: as it takes one attempt, or may take more. */
+/** Clients for the state table, without and with retries. */
 export interface TableClients {
   readonly once: { readonly dynamo: DynamoDBClient };
   readonly retried: { readonly dynamo: DynamoDBClient };
@@ -23,12 +23,12 @@ interface Place {
 }
 
 interface Change {
-  /** Otherwise nothing is written. `#name` stands for the attribute of that name, `:name` for the value. */
+  /** Condition expression. `#name` refers to the attribute of that name, and `:name` to the value. */
   readonly onlyIf?: string;
   readonly update: string;
-  /** Those that neither of the two uses are not sent: DynamoDB would refuse them. */
+  /** Values that neither expression uses are not sent, because DynamoDB would reject them. */
   readonly values: Readonly<Record<string, AttributeValue | string | number | undefined>>;
-  /** To be told the item as it is then. The right to pause does not go so far (infra/stack/roles.yml). */
+  /** Return the updated item. The IAM permission to pause does not allow this (infra/stack/roles.yml). */
   readonly isTold?: true;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Notes, an item for each fleet and topic. Their keys begin like those of the history, so that who may read that may read them, too.
- * DynamoDB deletes one that nobody has written for 90 days by its `ttl`.
+ * Notes: one item per fleet and topic. The keys share the history's prefix, so that the same read permission covers
+ * both. DynamoDB deletes an item by its `ttl` 90 days after the last write.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { Notes, Topic } from '../../controller/ports.ts';

@@ -1,16 +1,22 @@
 /**
- * Text in a fraction of its size. DynamoDB charges for each KB of an item that is written, and the holder of the lease
- * writes its state every 5 s: a third of the row is a third of the bill, and three times as many nodes fit into an item.
+ * Compresses text. DynamoDB charges per KB written, and the lease holder writes its state every 5 s. A row a third of
+ * the size costs a third as much, and three times as many members fit into an item.
  */
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 
-/** Each node's memory has the list of all: of 1,000 nodes it is 27 MB, and packed 0.3 of an item's 0.4. More was not packed by us. */
+/**
+ * Each member's state lists all members. For 1,000 members that is 27 MB, or 0.3 MB compressed, of the 0.4 MB item
+ * limit. Anything larger was not written by Quorate.
+ */
 const LENGTH_MAX = 32 * 1024 * 1024;
 
 export const packed = (text: string): AttributeValue => ({ B: deflateRawSync(text) });
 
-/** @returns the text; anything else as it is, so that it is found wanting and not taken for "absent". */
+/**
+ * @returns the text. Any other value is returned unchanged, so that validation rejects it instead of treating it as
+ * absent.
+ */
 export const unpacked = (value: AttributeValue): unknown => {
   if (value.B === undefined) return value.S ?? value;
   try {

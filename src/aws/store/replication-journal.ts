@@ -1,4 +1,4 @@
-/** The courier's journal: items of the state table that are written once, and expire by themselves. */
+/** The session replication journal: write-once items in the state table that expire by TTL. */
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Journal } from '../../sessions/replication/ports.ts';
 import { call, readingOf, within } from '../sdk/call.ts';
@@ -7,10 +7,13 @@ import type { CourierTable } from './replication-row.ts';
 
 /** 380 KB take 50 ms. */
 const ITEM_DEADLINE_MS = 3_000;
-/** No move takes a day. */
+/** No failover takes a day. */
 const KEPT_S = 86_400;
 
-/** The item's key begins as the row's does, so that one condition in the courier's role covers both. */
+/**
+ * Journal keys share the replication row's prefix, so that one condition in the replication function's role covers
+ * both.
+ */
 export const createCourierJournal = (
   { table, fleet, clients }: CourierTable,
   job: number,

@@ -1,6 +1,6 @@
 /**
- * The courier's own item in the state table, from the controller's side. It reads the courier's report, and writes one number: jobs up to
- * this one must end. The rest of the item belongs to the courier.
+ * The controller's access to the session replication item in the state table. The controller reads the report and
+ * writes only `endJob`: jobs up to that number must end. The replication function owns the rest of the item.
  */
 
 import { ReplicationReport } from '../../core/model/observed/failover.ts';
@@ -10,7 +10,7 @@ import { changeItem } from './items.ts';
 import type { CourierTable } from './replication-row.ts';
 import { readReport } from './report-item.ts';
 
-/** Never rejects. `null` inside: no courier ever said anything. */
+/** Never rejects. The value is `null` if session replication has never reported. */
 export const readCourierReport = async (
   parts: CourierTable,
   signal: AbortSignal,

@@ -1,6 +1,6 @@
 /**
- * The courier's own item in the state table, from the courier's side. The courier that holds it writes it. The controller reads `word` and
- * writes `endJob`, which only grows.
+ * The replication function's access to its item in the state table. Only the invocation that holds the item writes it.
+ * The controller reads `word` and writes `endJob`, which only increases.
  */
 import * as v from 'valibot';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
@@ -10,7 +10,9 @@ import { readingOf, within } from '../sdk/call.ts';
 import { changeItem, type Item, readItem, type TableClients } from './items.ts';
 import { packed, unpacked } from './packed-text.ts';
 
-/** A write takes 5-10 ms; a courier that waits longer for its row than `HELD_MS` writes nothing to the new side. */
+/**
+ * A write takes 5-10 ms. An invocation that waits longer than `HELD_MS` for its row writes nothing to the new group.
+ */
 export const ROW_DEADLINE_MS = 2_000;
 
 export interface CourierTable {
@@ -37,7 +39,7 @@ export const createCourierRow = ({ table, fleet, clients }: CourierTable): Couri
       const item = await readingOf(read);
       return item.ok ? rowIn(item.value ?? {}) : item;
     },
-    // One attempt: a second would take its own first one for a faster courier.
+    // One attempt only: a retry would mistake its own first write for a competing invocation's claim.
     claim: async (own, before) => {
       const isFree = before === null ? 'attribute_not_exists(#holder)' : '#holder = :before AND #beat = :beatBefore';
       const written = await write(clients.once, own, isFree, before);
@@ -60,7 +62,7 @@ const valuesOf = (own: Standing) => ({
   job: own.job,
   holder: own.holder,
   beat: own.word.beat,
-  // In the clear, for the controller.
+  // Uncompressed, because the controller reads it.
   word: JSON.stringify(own.word),
   standing: packed(JSON.stringify(own)),
 });

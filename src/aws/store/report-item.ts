@@ -1,4 +1,4 @@
-/** What courier and vault report, each in an item of its own: JSON, in `word`. */
+/** Reads the replication and snapshot reports. Each is stored as JSON in the `word` attribute of its own item. */
 import * as v from 'valibot';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { parseJson } from '../../text/parse-json.ts';
@@ -8,11 +8,11 @@ import type { CourierTable } from './replication-row.ts';
 
 interface Kind<T> {
   readonly schema: v.GenericSchema<unknown, T>;
-  /** For people. */
+  /** The report's source, for error messages. */
   readonly whose: string;
 }
 
-/** Never rejects. `null` inside: there was no report yet. */
+/** Never rejects. The value is `null` if there is no report yet. */
 export const readReport = async <T>(
   { table, clients }: Pick<CourierTable, 'table' | 'clients'>,
   pk: string,

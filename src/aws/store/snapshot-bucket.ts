@@ -1,6 +1,6 @@
 /**
- * A fleet's vault: objects under a prefix of its own in a bucket of the user's, encrypted by S3 with the user's key. S3 asks
- * the key service in the courier's name, so the courier needs no way to that service of its own (docs/adr/0009).
+ * Stores a fleet's session snapshots under its own prefix in the user's bucket, encrypted by S3 with the user's key. S3
+ * calls KMS on behalf of the replication function, so the function needs no network path to KMS (docs/adr/0009).
  */
 import {
   DeleteObjectsCommand,
@@ -13,13 +13,13 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { StoredObject, Vault, VaultObject } from '../../sessions/replication/ports.ts';
 import { CallFailed, call, pagesOf, readingOf, slicesOf, within } from '../sdk/call.ts';
 
-/** Through a gateway endpoint an object of 4 MB takes some 100 ms; three attempts and their rests. */
+/** A 4 MB object takes some 100 ms through a gateway endpoint. The deadline covers three attempts with backoff. */
 const OBJECT_DEADLINE_MS = 20_000;
 const LIST_DEADLINE_MS = 10_000;
 const ATTEMPTS = 3;
 const REQUEST_TIMEOUT_MS = 8_000;
 const CONNECT_TIMEOUT_MS = 1_000;
-/** DeleteObjects takes so many. */
+/** Maximum keys per DeleteObjects request. */
 const DELETED_MAX = 1_000;
 
 export interface VaultPlace {
@@ -30,7 +30,7 @@ export interface VaultPlace {
 
 export const prefixOf = (fleet: string): string => `quorate/${fleet}/`;
 
-/** Made once a process. */
+/** Create once per process. */
 export const createVaultClient = (): S3Client =>
   new S3Client({
     maxAttempts: ATTEMPTS,
@@ -54,7 +54,7 @@ export const createVault = (client: S3Client, fleet: string, place: VaultPlace):
         Body: bytes,
         ServerSideEncryption: 'aws:kms',
         SSEKMSKeyId: key,
-        // One call of the key service for many objects.
+        // An S3 Bucket Key needs only one KMS call for many objects.
         BucketKeyEnabled: true,
       });
       const sent = client.send(command, { abortSignal: within(OBJECT_DEADLINE_MS) });
@@ -73,7 +73,7 @@ const get = async (client: S3Client, command: GetObjectCommand, key: string): Pr
   };
   try {
     const { bytes, SSEKMSKeyId } = await call('s3:GetObject', read());
-    // Without this check, the right to write to the bucket would be enough to create sessions.
+    // Without this check, write access to the bucket would be enough to create sessions.
     return SSEKMSKeyId === key
       ? { ok: true, value: Buffer.from(bytes) }
       : { ok: false, error: 'it is not encrypted with the key of the fleets file' };

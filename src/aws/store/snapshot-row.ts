@@ -1,6 +1,6 @@
 /**
- * The item of the state table with the vault's report. Its key begins like the courier's, so that one condition in the courier's role
- * covers both.
+ * The state table item that holds the snapshot report. Its key shares the replication row's prefix, so that one
+ * condition in the replication function's role covers both.
  */
 
 import { SnapshotReport } from '../../core/model/observed/failover.ts';
@@ -15,14 +15,14 @@ const VAULT = { schema: SnapshotReport, whose: 'vault' };
 
 const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
 
-/** Never rejects. `null` inside: there was no report yet. */
+/** Never rejects. The value is `null` if there is no report yet. */
 export const readVaultReport = async (
   parts: CourierTable,
   signal: AbortSignal,
 ): Promise<Fallible<SnapshotReport | null>> => await readReport(parts, keyOf(parts.fleet), VAULT, signal);
 
 export const createKeeperRow = ({ table, fleet, clients }: CourierTable): KeeperRow => {
-  // One attempt: a second would take its own first one for another function.
+  // One attempt only: a retry would mistake its own first write for another invocation's.
   const write = async (change: Parameters<typeof changeItem>[2]) =>
     await readingOf(changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)));
   return {

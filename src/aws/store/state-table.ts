@@ -1,13 +1,13 @@
-/** The state table as a whole, for people at a command line; no function does this. */
+/** Whole-table operations for the CLI. No Lambda function uses them. */
 import { DeleteTableCommand, type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
 import { call, isAbsent, pagesOf, within } from '../sdk/call.ts';
 import { ofTable } from './table-call.ts';
 
 const PREFIX = 'fleet#';
-/** A row a fleet, and a courier's few beside them. */
+/** The table is small: one row per fleet, and a few for session replication. */
 const DEADLINE_MS = 3_000;
 
-/** Which fleets it has a row of: all of them can be paused while Lambda is down. @throws StoreUnavailable */
+/** Lists the fleets that have a row, so that all can be paused while Lambda is down. @throws StoreUnavailable */
 export const readFleetNames = async (TableName: string, client: DynamoDBClient): Promise<readonly string[]> => {
   const input = { TableName, ProjectionExpression: 'pk' };
   const pages = paginateScan({ client }, input, { abortSignal: within(DEADLINE_MS) });
@@ -19,7 +19,7 @@ export const readFleetNames = async (TableName: string, client: DynamoDBClient):
     .toSorted();
 };
 
-/** Done as well when it is gone. @throws CallFailed */
+/** Succeeds if the table is already gone. @throws CallFailed */
 export const deleteTable = async (TableName: string, client: DynamoDBClient): Promise<void> => {
   try {
     await call('dynamodb:DeleteTable', client.send(new DeleteTableCommand({ TableName })));

@@ -1,9 +1,9 @@
-/** A call to the state table. What keeps a person from AWS, or from the table altogether, is told by itself. */
+/** Wraps a call to the state table. Missing credentials and a missing table get their own messages. */
 import { StoreUnavailable } from '../../controller/errors.ts';
 import { CallFailed, isAbsent, isKeptOut } from '../sdk/call.ts';
 import { notDeployed } from '../sdk/failure.ts';
 
-/** @param answer of `call` or `pagesOf`. @throws StoreUnavailable, caused by a CallFailed */
+/** @param response from `call` or `pagesOf`. @throws StoreUnavailable, caused by a CallFailed */
 export const ofTable = async <T>(table: string, answer: Promise<T>): Promise<T> => {
   try {
     return await answer;

@@ -7,7 +7,7 @@ import type { ReplicationReport } from '../../core/model/observed/failover.ts';
 import type { Failover } from '../../core/model/stored/failover.ts';
 import type { EventDetail, QuorateEvent } from './event-schemas.ts';
 
-/** The switch is asked for in the tick after it was decided, and `drain` begins when the load balancer shows it. */
+/** The switch is requested one tick after it is decided, and `drain` begins when the load balancer shows the change. */
 const MOMENTS = { switch: 'UsersMoving', drain: 'UsersMoved' } as const;
 
 export const announcements = (report: TickReport): readonly QuorateEvent[] => {
@@ -38,13 +38,13 @@ const detailOf = ({ fleet, atMs, mode, carried }: TickReport, failover: Failover
   };
 };
 
-/** What the courier says of this job; nothing else counts. */
+/** Returns the replication report only if it belongs to this job. */
 export const sessionsOf = (carried: ReplicationReport | null, fence: number): ReplicationReport | null =>
   carried?.job === fence ? carried : null;
 
 /**
- * Counts users whose session lives in the cluster; sessions that were about to expire are not counted. Users who logged in after the
- * vault's last generation are logged out, even if all of it was restored.
+ * Considers users whose session is stored in the cluster, except for sessions that were about to expire. Users who
+ * logged in after the latest snapshot are logged out, even if the whole snapshot was restored.
  */
 const loggedOutBy = (word: ReplicationReport | null, isVault: boolean): EventDetail<'UsersMoving'>['loggedOut'] => {
   if (!isVault && word !== null && word.passes > 0 && word.unreachable === 0) return 'nobody';

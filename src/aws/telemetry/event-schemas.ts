@@ -1,6 +1,6 @@
 /**
- * What `detail` of each event on the bus holds. `docs/events/` has the same as JSON Schema. Fields are only ever added;
- * what changes its meaning gets a new detail type.
+ * Schemas for the `detail` of each event on the bus. `docs/events/` has them as JSON Schema. Fields are only ever
+ * added, and a change of meaning requires a new detail type.
  */
 import * as v from 'valibot';
 import type { Action } from '../../core/model/actions.ts';

@@ -54,7 +54,7 @@ const phaseEvents = (report: TickReport): readonly QuorateEvent[] => {
   ];
 };
 
-/** `null`: the act is no failover's. */
+/** `null`: the action is not part of a failover. */
 export const failoverActEvent = (
   report: TickReport,
   act: Action,

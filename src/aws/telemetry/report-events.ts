@@ -1,4 +1,4 @@
-/** One tick's report as events for other programs and for people. */
+/** Converts a tick's report to events for other programs and for operators. */
 
 import { describeTarget, type Target } from '../../config/target.ts';
 import type { Advice, TickReport } from '../../controller/ports.ts';
@@ -12,7 +12,7 @@ import { postsOf } from '../../views/posts.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 import { failoverActEvent, failoverEvents } from './failover-events.ts';
 
-/** @param toldHolds keys of the holds that were reported already */
+/** @param reportedBlocks keys of the blocks that were already reported */
 export const eventsOf = (report: TickReport, toldHolds: readonly string[]): readonly QuorateEvent[] => [
   ...report.changes.map((change) => changeEvent(report, change)),
   ...startEvents(report),
@@ -27,7 +27,7 @@ export const eventsOf = (report: TickReport, toldHolds: readonly string[]): read
 
 export const holdKeysOf = (report: TickReport): readonly string[] => blocksOf(report.plan).map(keyOf);
 
-/** What another invocation told, as the row says. */
+/** Keys of the blocks that another invocation reported, according to the state row. */
 export const knownHoldsOf = ({ heldBefore = [] }: TickReport): readonly string[] => heldBefore.map(keyOf);
 
 const everyOf = ({ fleet, atMs, mode }: TickReport) => ({ fleet, atMs, mode });
@@ -52,7 +52,9 @@ const changeEvent = (report: TickReport, change: Change): QuorateEvent => {
   return { name: 'NodeConditionChanged', detail };
 };
 
-/** Both events carry the time of the tick that decided them, so they need no memory. */
+/**
+ * `EvictionStarted` and `MemberEvicted` are detected by comparing a stored time with the tick's, so they need no state.
+ */
 const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { inFlight, plan } = report;
   if (inFlight === null || inFlight.startedAtMs !== report.atMs) return [];
@@ -83,14 +85,14 @@ const proofEvents = (report: TickReport): readonly QuorateEvent[] =>
 const isRestarted = ({ restarts = [] }: TickReport, { fence }: Eviction): boolean =>
   restarts.some((each) => each.fence === fence);
 
-/** Outcomes come in the order of the plan's acts. */
+/** Outcomes are in the same order as the plan's actions. */
 const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { plan, outcome } = report;
   const evictions = evictionsFrom(report);
   if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
   return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
     const act = plan.acts[index];
-    // A kill that the host decides on is no step yet. If the host carries it out, an eviction starts.
+    // A kill that the host decides on is not yet a step. If the host performs it, an eviction starts.
     if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act) return [];
     const ofFailover = evictions.length === 0 ? failoverActEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
@@ -111,7 +113,7 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
 };
 
 const endedIn = (report: TickReport): readonly Eviction[] => {
-  // An eviction that stood down in the tick that decided it was never in flight.
+  // An eviction that was cancelled in the tick that decided it was never in flight.
   const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
   const before = evictionsFrom({ inFlight, finishing });
   const left = evictionsFrom(report);
@@ -167,14 +169,14 @@ export const messageEvents = (report: TickReport, sender: Sender): readonly Quor
 
 export type Every = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;
 
-/** As urgent as the worst of them: what it is to prove is that it wakes a person. */
+/** The test uses the highest severity, because it must prove that an operator gets paged. */
 export const testEvent = (every: Every, by: string, sender: Sender): QuorateEvent =>
   noticeOf(every, { moment: 'test', severity: 'critical' }, signed(writeTest(every.fleet, by, sender.flags), sender));
 
 export const adviceEvent = (every: Every, advice: Advice, sender: Sender): QuorateEvent =>
   noticeOf(every, { moment: 'advice', severity: 'info' }, signed(writeAdvice(advice, sender.flags), sender));
 
-/** A message that is about no incident. */
+/** Builds a message that belongs to no incident. */
 const noticeOf = (
   every: Every,
   kind: { readonly moment: 'test' | 'advice'; readonly severity: 'critical' | 'info' },
@@ -193,7 +195,7 @@ const SEVERITIES = {
   advice: 'info',
 } as const;
 
-/** Once for each member, when it is foreseen. */
+/** Emitted once per member, when the shortage is forecast. */
 const memoryEvents = (report: TickReport): readonly QuorateEvent[] =>
   report.nodes.flatMap(({ instanceId, address, shortage, because }): QuorateEvent[] =>
     shortage !== undefined && report.changes.some((change) => change.instanceId === instanceId)
@@ -220,6 +222,8 @@ const holdEvents = (report: TickReport, told: readonly string[]): readonly Quora
       detail: { ...everyOf(report), rail, instanceId, reason, untilMs },
     }));
 
-/** Without the reason, which may count seconds: one event for each new hold, not one a tick. */
+/**
+ * The key omits the reason, which may contain a count of seconds. Each block thus produces one event, not one per tick.
+ */
 const keyOf = ({ rail, instanceId }: { rail: string; instanceId: string | null }): string =>
   `${rail} ${instanceId ?? ''}`;

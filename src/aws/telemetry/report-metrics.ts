@@ -1,9 +1,9 @@
 /**
- * Metrics of one fleet: gauges of the last tick, counts and durations since the last time they were sent.
+ * Metrics of one fleet: gauges from the last tick, and counts and durations since metrics were last sent.
  *
- * CloudWatch bills a metric for each hour in which it was sent. So what is nothing most of the time is sent only when it
- * is something, and its absence means zero; and a fleet that is looked at once a minute sends nothing but its heart-beat
- * while all is well (docs/cost.md).
+ * CloudWatch bills a metric for each hour in which it is sent. Metrics that are usually zero are therefore sent only
+ * when nonzero, and their absence means zero. A healthy fleet that ticks once a minute sends only its heartbeat
+ * (docs/cost.md).
  */
 import type { MetricDatum } from '@aws-sdk/client-cloudwatch';
 import type { TickReport } from '../../controller/ports.ts';
@@ -15,20 +15,20 @@ import { quorumOf } from '../../core/model/diagnosis.ts';
 export interface Tally {
   readonly actsStarted: number;
   readonly holds: number;
-  /** At least one tick could see and judge. */
+  /** At least one tick evaluated the fleet's health. */
   readonly hasSeen: boolean;
   /** One for each tick, the newest last; PutMetricData takes 150 values of one metric. */
   readonly tickMs: readonly number[];
-  /** The longest time from when a tick was due until it had seen; 0 when none followed another closely. */
+  /** The longest time from a tick's due time to its observation; 0 if no tick closely followed another. */
   readonly delayMs: number;
-  /** When the next tick is due. Outlives the sending. */
+  /** When the next tick is due. Not reset when metrics are sent. */
   readonly dueAtMs: number | null;
 }
 
 const NOTHING = { actsStarted: 0, holds: 0, hasSeen: false, tickMs: [], delayMs: 0 };
 export const EMPTY_TALLY: Tally = { ...NOTHING, dueAtMs: null };
 const TICKS_MAX = 150;
-/** A tick that follows this much later is another invocation's: the loop was not late, it was elsewhere. */
+/** A longer delay is a gap between invocations, and does not count as a late tick. */
 const GAP_MS = 30_000;
 
 export const tallied = (tally: Tally, report: TickReport): Tally => {
@@ -43,26 +43,32 @@ export const tallied = (tally: Tally, report: TickReport): Tally => {
   };
 };
 
-/** After its metrics were sent. */
+/** Resets the tally after its metrics were sent. */
 export const emptied = ({ dueAtMs }: Tally): Tally => ({ ...NOTHING, dueAtMs });
 
-/** Calls that were made, whatever came of them. A generation for the vault changes nothing. */
+/** Counts the calls that were made, whatever their outcome. Snapshots are excluded because they change nothing. */
 export const actsStartedIn = ({ outcome }: TickReport): number =>
   outcome?.kind === 'acted'
     ? outcome.outcomes.filter(({ kind, outcome: how }) => kind !== 'keep' && how !== 'skipped' && how !== 'deferred')
         .length
     : 0;
 
-/** Without its table (I6) Quorate can neither act nor notify, so the alarm `blind` has to. An empty group needs no judgement. */
+/**
+ * Without its table (I6) Quorate can neither act nor notify, so the `blind` alarm must fire. An empty group needs no
+ * evaluation.
+ */
 const canJudge = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
   blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
   (isScaledToZero === true || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
-/** One more loss ends the quorum, or it is lost; and not by design: a fleet of two is always one loss away. */
+/**
+ * Quorum is lost, or one more failure would lose it. A complete fleet is excluded, because a fleet of two is always one
+ * failure away.
+ */
 const isAtRisk = ({ cluster: { condition, core }, seats }: TickReport): boolean =>
   condition !== 'Blind' && core.length < seats && core.length <= quorumOf(seats);
 
-/** @param isFrugal the fleet is looked at once a minute */
+/** @param isFrugal the fleet ticks once a minute */
 export const metricsOf = (report: TickReport, tally: Tally, isFrugal: boolean): MetricDatum[] => {
   const { nodes, cluster } = report;
   const troubles: Readonly<Record<string, number>> = {

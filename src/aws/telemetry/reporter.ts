@@ -24,21 +24,21 @@ import {
 } from './report-events.ts';
 import { actsStartedIn, EMPTY_TALLY, emptied, metricsOf, type Tally, tallied } from './report-metrics.ts';
 
-/** The calls run side by side and the next tick waits for them. */
+/** Short, because the next tick waits for these parallel calls. */
 const SEND_DEADLINE_MS = 1_000;
-/** Custom metrics cost by the call as well; alarms look at minutes. */
+/** Custom metrics are also billed per call, and alarms evaluate whole minutes. */
 const METRICS_EVERY_MS = 60_000;
-/** Of a fleet that is looked at once a minute: its alarm for silence waits longer too (infra/stack/alarms.cjs). */
+/** For a fleet that ticks once a minute. Its missing-heartbeat alarm also waits longer (infra/stack/alarms.cjs). */
 const FRUGAL_METRICS_EVERY_MS = 300_000;
 /** An invocation may begin a moment before its minute. */
 const EARLY_MS = 5_000;
-/** Most entries of one PutEvents. */
+/** Maximum entries per PutEvents request. */
 const EVENTS_PER_CALL = 10;
-/** Events that could not be sent are kept for later ticks; a flood loses its oldest. */
+/** Unsent events are queued for later ticks. On overflow the oldest are dropped. */
 const UNSENT_MAX = 200;
-/** A channel that failed is left alone this long, so that it does not slow down every tick. */
+/** A failed channel is skipped for this long, so that it does not slow down every tick. */
 const REST_MS = 10_000;
-/** After this long a hold is reported again: another invocation may have ended it meanwhile. */
+/** After this long a block is reported again, because another invocation may have cleared it in the meantime. */
 const MEMORY_MS = 30_000;
 
 interface ReporterParts {
@@ -47,7 +47,7 @@ interface ReporterParts {
   readonly clients: Pick<AwsClients, 'retried'>;
   readonly clock: Clock;
   readonly log: Log;
-  /** Absent: incidents are not written down. */
+  /** If absent, incidents are not recorded. */
   readonly history?: History | undefined;
 }
 
@@ -126,7 +126,7 @@ const entryOf = ({ eventBus }: Pick<Settings, 'eventBus'>, { name, detail }: Quo
   Detail: JSON.stringify(detail),
 });
 
-/** A person waits for it, and asks again when it fails. */
+/** An operator waits for the result, and retries on failure. */
 const TEST_DEADLINE_MS = 5_000;
 
 const sendOne = async (
@@ -153,7 +153,7 @@ const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
   return { flags, target: target ?? null };
 };
 
-/** A status of 200 may still hold entries that were refused; of those only these are worth another try. */
+/** A response with status 200 may still contain rejected entries. Only these two error codes are worth a retry. */
 const mayPass = (result: PutEventsResultEntry | undefined): boolean =>
   result?.ErrorCode === 'ThrottlingException' || result?.ErrorCode === 'InternalFailure';
 
@@ -186,7 +186,7 @@ const createMetrics = ({ fleet, clients, clock, log }: ReporterParts): Send => {
   };
 };
 
-/** An incident is written down when it begins, once by each invocation that goes on with it, and when it has ended. */
+/** An incident is recorded when it begins, once by each invocation that continues it, and when it ends. */
 const createIncidents = ({ history, clock, log }: ReporterParts): Send => {
   const attempt = createAttempt('incidents for the history', { clock, log });
   let notedMs: number | null = null;
@@ -200,7 +200,7 @@ const createIncidents = ({ history, clock, log }: ReporterParts): Send => {
   };
 };
 
-/** Runs `send` when it is due; says once that it fails, and once that it works again. */
+/** Runs `send` when it is due. Logs once when sending starts to fail, and once when it recovers. */
 const createAttempt = (channel: string, { clock, log }: Pick<ReporterParts, 'clock' | 'log'>) => {
   let failedAtMs: number | null = null;
   return async (isDue: boolean, send: () => Promise<void>): Promise<void> => {

@@ -7,7 +7,7 @@ import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { ReportOptions } from './report.ts';
 import { namesFile } from './subject.ts';
 
-/** Lab scenarios with a recording in assets/demo. `npm run demo:record` records them anew. */
+/** Lab scenarios that have a recording in assets/demo. `npm run demo:record` regenerates the recordings. */
 export const DEMOS = ['metaspace-zombie', 'quorum-loss'] as const;
 
 const SUBJECT = 'a time during the incident (2026-11-23T20:00:05Z), latest, or a recording file';

@@ -16,7 +16,7 @@ import { fileBytes } from './sources.ts';
 export interface DemoOptions {
   /** The name of a lab scenario with a recording in assets/demo. */
   readonly scenario: string;
-  /** The other scenarios. */
+  /** The other demo scenarios, which the output suggests next. */
   readonly others: readonly string[];
   readonly out: string;
 }
@@ -48,7 +48,9 @@ export const demo = async (options: DemoOptions, terminal: Terminal): Promise<Ex
   return EXIT.fine;
 };
 
-/** The page has every event. The terminal leaves out newcomers that boot, failover phases and housekeeping. */
+/**
+ * The HTML report lists every event. The terminal output omits booting replacements, failover phases and housekeeping.
+ */
 const isNotable = ({ type, name, instanceId }: TimelineEvent, report: IncidentReport): boolean => {
   if (type === 'member') {
     return report.incident?.members.some((each) => each.instanceId === instanceId) ?? false;
@@ -56,7 +58,7 @@ const isNotable = ({ type, name, instanceId }: TimelineEvent, report: IncidentRe
   return type !== 'failover' && !['suspend', 'unsuspend', 'markHealthy'].includes(name);
 };
 
-/** A fence is sent again for every newcomer, for example. */
+/** Some actions repeat: a fence, for example, is sent again for every new member. */
 const isRepeated = (event: TimelineEvent, earlier: readonly TimelineEvent[]): boolean =>
   event.type === 'action' &&
   earlier.some(({ name, instanceId }) => name === event.name && instanceId === event.instanceId);
@@ -66,7 +68,7 @@ const timelineLines = (report: IncidentReport, terminal: Terminal): readonly str
     .filter((event) => isNotable(event, report))
     .filter((event, index, all) => !isRepeated(event, all.slice(0, index)))
     .flatMap(({ atMs, type, instanceId, text }) => {
-      // The details of an action name command ids and ARNs, which the page has room for.
+      // Action details contain command ids and ARNs, which only the HTML report has room for.
       const brief = type === 'action' ? text.replace(/ \(.*\)\.$/, '.') : text;
       const what = instanceId === null ? brief : `${instanceId} ${brief}`;
       const lines = labelled(offset(atMs, report.summary.startedAtMs), what, 13);

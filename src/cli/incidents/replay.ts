@@ -1,4 +1,7 @@
-/** `quorate replay`: whether the installed version, or another profile, decides as the recording did. */
+/**
+ * `quorate replay`: checks whether the installed version, or another profile, makes the same decisions as the
+ * recording.
+ */
 import type { ProfileName } from '../../config/profiles.ts';
 import { readRecording } from '../../incidents/recording/read.ts';
 import { type Decision, type Replay, replay as run } from '../../incidents/recording/replay.ts';
@@ -9,7 +12,7 @@ import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { openRecording, type SourceOptions } from './sources.ts';
 
 export interface ReplayOptions extends SourceOptions {
-  /** Absent: the recorded policy. */
+  /** If undefined, the recorded policy is used. */
   readonly tolerances: ProfileName | undefined;
 }
 

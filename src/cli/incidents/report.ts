@@ -1,4 +1,7 @@
-/** `quorate report`: an incident as a page, a post-mortem draft, data, or a recording to attach to a bug report. */
+/**
+ * `quorate report`: exports an incident as an HTML page, a postmortem draft, JSON, or a recording to attach to a bug
+ * report.
+ */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { HOME } from '../../deploy/home.ts';
@@ -40,7 +43,7 @@ export const report = async (options: ReportOptions, terminal: Terminal): Promis
     throw new WrongUsage(`${path} is the recording itself: choose another file with --out`);
   }
   const file = await save(path, await contentOf(data, segments, format));
-  // Only JSON prints the whole report, and making all of it printable takes time.
+  // Only JSON output includes the whole report, and sanitising all of its text takes time.
   tellAnswer(terminal.isJson === true ? { ...data, file } : {}, terminal, () => [
     ...summaryLines(data, terminal),
     `${(format === 'recording' ? 'recording' : 'report').padEnd(11)}${file}`,
@@ -58,7 +61,7 @@ const contentOf = async (
 };
 
 export const pageOf = async (data: IncidentReport): Promise<string> => {
-  // Browsers normalise line ends before they hash a script, and a checkout on Windows may have changed them.
+  // Browsers normalise line endings before they hash a script, and a checkout on Windows may have changed them.
   const asset = async (name: string): Promise<string> =>
     (await readFile(join(HOME, 'assets/report', name), 'utf8')).replaceAll('\r\n', '\n');
   const styles = await Promise.all(['page.css', 'timeline.css', 'media.css'].map(asset));

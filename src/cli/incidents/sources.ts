@@ -1,4 +1,4 @@
-/** Finds the recording that a command means: a file, an incident of the history, or a period. */
+/** Resolves a command's arguments to a recording: a file, an incident from the history, or a time range. */
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
@@ -17,7 +17,7 @@ import { chooseFleetName, type GlobalOptions, openStore, recordingsFolder, Wrong
 import { namesFile, TIME } from './subject.ts';
 
 export interface SourceOptions extends GlobalOptions {
-  /** A file, or a time during an incident. Absent: the latest incident. */
+  /** A file, or a time during an incident. Defaults to the latest incident. */
   readonly subject?: string | undefined;
   readonly from?: string;
   readonly to?: string;
@@ -27,7 +27,7 @@ export interface SourceOptions extends GlobalOptions {
 
 /** A report shows this much before the start of an incident and after its recovery. */
 const MARGIN_MS = 60_000;
-/** An incident stays open this long after its recovery, and a time within that still names it. */
+/** An incident stays open this long after recovery, so a time within this period still selects it. */
 const QUIET_MS = 300_000;
 
 /** @throws WrongUsage, StoreUnavailable, RecordingRefused; reading the source throws the same. */
@@ -94,7 +94,7 @@ const findIncident = async (options: SourceOptions, fleet: string, nowMs: number
   const atMs = subject === 'latest' ? nowMs : timeOf('INCIDENT', subject);
   const { store, close } = await openStore(options.store, false);
   try {
-    // A time without seconds may lie just before the incident that it means.
+    // A time given without seconds may fall just before the intended incident.
     const found = await lastStartedBefore(store, fleet, Math.min(nowMs, atMs + MARGIN_MS));
     const isMeant = found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + QUIET_MS);
     if (isMeant) return found;
@@ -108,11 +108,14 @@ const findIncident = async (options: SourceOptions, fleet: string, nowMs: number
   }
 };
 
-/** The history has an item for each day, and one read of it has a deadline of seconds, so it is searched backwards a few days at a time. */
+/**
+ * The history has one item per day, and each read has a deadline of a few seconds, so the search goes backwards a few
+ * days at a time.
+ */
 const SEARCH_STEP_MS = 3 * DAY_MS;
 
 const lastStartedBefore = async (store: StateStore, fleet: string, atMs: number): Promise<Incident | undefined> => {
-  // The state has the incident that is under way, in a newer version than the history.
+  // The state holds a newer version of the ongoing incident than the history does.
   const current = (await store.load(fleet)).state?.incident;
   if (current !== undefined && current.sinceMs <= atMs) return current;
   for (let toMs = atMs; toMs > atMs - RETENTION_DAYS * DAY_MS; toMs -= SEARCH_STEP_MS) {
@@ -122,7 +125,10 @@ const lastStartedBefore = async (store: StateStore, fleet: string, atMs: number)
   return undefined;
 };
 
-/** The stored segments of a period, followed by the scope. Without segments an incident still gives a report, from the history alone. */
+/**
+ * Yields the stored segments of a period, followed by the scope. An incident without segments still produces a report,
+ * from the history alone.
+ */
 async function* stored(options: SourceOptions, fleet: string, scope: Scope): AsyncGenerator<Uint8Array> {
   const { readers, close } = await openReaders(options);
   try {
@@ -142,13 +148,13 @@ async function* stored(options: SourceOptions, fleet: string, scope: Scope): Asy
   }
 }
 
-/** The counts of a period's last minutes are in the ticks that follow it. */
+/** The request counts for a period's last minutes are recorded in the ticks after that period. */
 const lateCounts = async (
   readers: readonly SegmentReader[],
   fleet: string,
   { toMs }: Scope,
 ): Promise<readonly Counts[]> => {
-  // The period's last minute must end, and a read that failed is repeated a minute later.
+  // Allows for the period's last minute to end, and for a failed read, which is retried a minute later.
   const later = { fromMs: toMs, toMs: toMs + COUNTS_LAG_MS + 3 * MINUTE_MS };
   const source: Uint8Array[] = [Buffer.from(textOf(headerOf(fleet)))];
   for await (const segment of segmentsIn(readers, fleet, later)) source.push(segment);

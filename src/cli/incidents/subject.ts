@@ -1,4 +1,4 @@
-/** What the argument of `report` and `replay` names: an incident of the history, or a recording file. */
+/** Classifies the argument of `report` and `replay`: an incident from the history, or a recording file. */
 
 export const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 

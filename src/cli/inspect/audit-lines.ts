@@ -1,4 +1,7 @@
-/** The audit for people: each finding with its cost and remedy, the one that helps most first; then the worst cases in a table. */
+/**
+ * Formats the audit report: each finding with its cost and remediation, highest benefit first, then a table of worst
+ * cases.
+ */
 import { type AuditReport, costWords } from '../../doctor/audit/audit.ts';
 import type { Case, Finding } from '../../doctor/audit/evaluate.ts';
 import { labelled, span } from '../shared/layout.ts';
@@ -6,7 +9,7 @@ import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
 export const auditLines = (report: AuditReport, terminal: Terminal): readonly string[] => {
   const { fleet, verdict, cases, unread, isGroupRead: isKnown } = report;
-  // What little was read costs nobody knows what.
+  // If the group could not be read, the cost of the few remaining findings is unknown, so they are omitted.
   const findings = isKnown ? report.findings : [];
   const [first] = findings;
   const count = findings.length === 1 ? '1 finding' : `${findings.length} findings`;
@@ -36,7 +39,7 @@ const rowOf = (fault: string, ...times: readonly string[]): string =>
 
 const timeOf = (seconds: number | null): string => (seconds === null ? 'never' : span(seconds * 1000));
 
-/** The longest stretch of the fault that lasts longest. */
+/** Reports the longest stage of the fault that takes longest to mitigate. */
 const weakestLines = (cases: readonly Case[]): readonly string[] => {
   const endless = cases.find(({ relievedS }) => relievedS === null);
   if (endless !== undefined) {
@@ -48,7 +51,9 @@ const weakestLines = (cases: readonly Case[]): readonly string[] => {
   return labelled('weakest', `${what}: ${timeOf(s)} of ${timeOf(worst.relievedS)}`);
 };
 
-/** A finding's name is its stable id in JSON. Where that is not clear to a reader, this is shown instead. */
+/**
+ * A finding's name is its stable id in JSON. These titles are displayed instead of names that are unclear to a reader.
+ */
 const TITLES: Readonly<Record<string, string>> = {
   'heart-beat time-out': 'long heartbeat timeout',
   'copies in one zone': 'backups in the same availability zone',
@@ -80,11 +85,11 @@ const findingLines = (
   ...labelled('remedy', remedy),
   ...commands.flatMap(commandLines),
   ...flags.map(indented),
-  // An address that is broken is of no use.
+  // A URL is never wrapped, because that would break it.
   ...(source.includes(' ') ? labelled('source', source) : [`source     ${source}`]),
 ];
 
-/** Each member restarts once for all of them. */
+/** Combines the JVM flags of all findings, so that each member restarts only once. */
 const restartLines = (findings: readonly Finding[]): readonly string[] => {
   const asking = findings.filter(({ flags }) => flags.length > 0);
   if (asking.length < 2) return [];
@@ -94,7 +99,7 @@ const restartLines = (findings: readonly Finding[]): readonly string[] => {
 
 const indented = (text: string): string => `${' '.repeat(11)}${text}`;
 
-/** An option a line, so that it can be copied as it stands: no line is broken inside a word, however long an ARN is. */
+/** Prints one option per line, so that the command can be pasted: no word is split, however long an ARN is. */
 const commandLines = (command: string): readonly string[] => {
   const parts = command.split(/ (?=--)/);
   return parts.map((part, index) => {

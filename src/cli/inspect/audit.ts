@@ -1,4 +1,7 @@
-/** `quorate audit`: whether all time-outs and settings from Hazelcast to Auto Scaling fit together, and what each that does not costs. */
+/**
+ * `quorate audit`: checks that all timeouts and settings, from Hazelcast to Auto Scaling, are consistent, and reports
+ * the cost of each mismatch.
+ */
 
 import { refusal } from '../../api/reply.ts';
 import { isKeptOut } from '../../aws/sdk/call.ts';

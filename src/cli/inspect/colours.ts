@@ -1,4 +1,4 @@
-/** The colour of each condition. The word alone carries the full meaning. */
+/** The colour of each condition. Colour is only an aid: the condition's name carries the full meaning. */
 import type { ClusterCondition, NodeCondition } from '../../core/model/stored/group.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
@@ -26,6 +26,6 @@ const COLOURS: Readonly<Record<NodeCondition | ClusterCondition, Colour>> = {
 
 const isKnown = (word: string): word is keyof typeof COLOURS => word in COLOURS;
 
-/** @param condition a condition of another version gets no colour */
+/** @param condition left uncoloured if it comes from another version and is unknown to this one */
 export const paintCondition = (terminal: Terminal, condition: string): string =>
   isKnown(condition) ? paint(terminal, COLOURS[condition], condition) : condition;

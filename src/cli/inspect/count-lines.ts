@@ -1,4 +1,4 @@
-/** The load balancer's counts in `status`. They are minutes old, so the line says how old. */
+/** Formats the load balancer's request counts for `status`. The counts are minutes old, so their age is shown. */
 import { MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
 import type { Summary } from '../../core/model/stored/history.ts';
 import { count, plural } from '../../incidents/report/units.ts';

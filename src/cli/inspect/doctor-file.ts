@@ -1,4 +1,4 @@
-/** Compares the fleets file on this machine with what the deployed doctor function runs with. */
+/** Compares the local fleets file with the configuration of the deployed doctor function. */
 import { existsSync } from 'node:fs';
 import * as v from 'valibot';
 import { readDeployment } from '../../config/read-fleets.ts';
@@ -10,7 +10,7 @@ import { commandLine, type GlobalOptions, readAllFleets } from '../shared/option
 const ID = 'fleets-file';
 const Reply = v.object({ configuration: Configuration });
 
-/** @param reply of the doctor function */
+/** @param reply the doctor function's response */
 export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown): Check => {
   const { fleets: file, isOfFile, isPinned } = options;
   // With `--stage` alone, one file serves several stages.

@@ -1,11 +1,11 @@
-/** Doctor's results for people: one line for each capability, with the fixes below it. */
+/** Formats doctor's results: one line for each capability, followed by its fixes. */
 
 import type { Refusal } from '../../api/reply.ts';
 import { CAPABILITY_LABELS, type Capability, type Check, type DoctorReport, type Status } from '../../doctor/report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
-/** A report, or why there is none. `file` compares the deployment with the caller's fleets file. */
+/** A report, or the reason why there is none. `file` compares the deployment with the caller's fleets file. */
 export type DoctorResult =
   | (DoctorReport & { readonly file?: Check })
   | {
@@ -82,7 +82,7 @@ const fixLines = ({ fix, commands = [] }: Check): readonly string[] => [
   ...commands.map((command) => `  ${command}`),
 ];
 
-/** The last result in one sentence, for `status`. */
+/** Summarises the most recent result in one sentence, for `status`. */
 export const lastDoctorLines = (last: DoctorReport, nowMs: number, flags: string): readonly string[] => {
   const command = `npx --no-install quorate doctor ${flags}`;
   const parts = (['failed', 'not-checked', 'ok'] as const).flatMap((status) => {

@@ -1,4 +1,7 @@
-/** `quorate doctor`: if an emergency happened now, would each capability work? The deployed doctor function answers. */
+/**
+ * `quorate doctor`: checks whether each capability would work in an emergency now. The deployed doctor function runs
+ * the checks.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { refusal } from '../../api/reply.ts';
 import { byHand } from '../../aws/sdk/failure.ts';
@@ -15,9 +18,9 @@ import { type Exit, exitOf, type Session, type Terminal } from '../shared/termin
 import { checkFile } from './doctor-file.ts';
 import { type DoctorResult, doctorLines } from './doctor-lines.ts';
 
-/** The function's checks end after 25 s, and it may start cold. */
+/** Covers the function's 25 s limit for its checks, plus a cold start. */
 const ANSWER_MS = 40_000;
-/** The function runs once at a time, so a second caller waits for up to a minute. */
+/** The function allows one invocation at a time, so a second caller retries for up to a minute. */
 const BUSY_TRIES = 30;
 const BUSY_WAIT_MS = 2_000;
 
@@ -37,7 +40,7 @@ export const doctor = async (options: GlobalOptions, terminal: Session): Promise
   return exitOf(verdict);
 };
 
-/** Never rejects for what AWS answers. */
+/** AWS errors are returned as results, never as a rejection. */
 export const examineFleets = async (
   options: GlobalOptions,
   fleets: readonly string[],
@@ -52,7 +55,7 @@ export const examineFleets = async (
   return results;
 };
 
-/** Never rejects for what AWS answers. */
+/** AWS errors are returned as a result, never as a rejection. */
 export const askDoctor = async (
   options: GlobalOptions,
   request: DoctorRequest,
@@ -77,7 +80,7 @@ const invoke = async (stage: string, request: DoctorRequest, signal: AbortSignal
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS });
   const name = `quorate-${stage}-doctor`;
-  // A dry run may be part of an emergency, and must not wait.
+  // A dry run may be used during an emergency, so it must not wait for retries.
   const tries = request.trigger === 'dry-run' ? 1 : BUSY_TRIES;
   const attempt = async (left: number): Promise<unknown> =>
     await caller.invoke(name, request, signal).catch(async (error: unknown) => {

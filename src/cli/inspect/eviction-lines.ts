@@ -1,4 +1,4 @@
-/** An eviction that is not ordered: what would be said to an order, read from what `explain` tells of the node. */
+/** Formats `evict --dry-run`. Whether the command would be accepted is derived from the member's `explain` report. */
 import * as v from 'valibot';
 import { ExplainReport } from '../../views/explain.ts';
 import type { Verdict } from '../../views/verdict.ts';
@@ -6,7 +6,7 @@ import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { headLines, heldLines } from './report-lines.ts';
 
-/** Exit code 1 where a rail would hold it, as with `failover --dry-run`. */
+/** The exit code is 1 if a safety rule would block the eviction, as with `failover --dry-run`. */
 export const EvictionReport = v.pipe(
   ExplainReport,
   v.transform((report) => {
@@ -20,7 +20,7 @@ export const EvictionReport = v.pipe(
   }),
 );
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the flags that make a printed command target this fleet */
 export const evictionLines = (
   { nodes, atMs, ...head }: v.InferOutput<typeof EvictionReport>,
   terminal: Terminal,

@@ -1,4 +1,4 @@
-/** Why a node is what it is, for people: everything that the decision rests on, in the order in which one asks. */
+/** Formats `explain`: all the evidence behind a member's condition, in the order in which an operator needs it. */
 import type { Evidence } from '../../views/evidence.ts';
 import type { ExplainReport, NodeReport } from '../../views/explain.ts';
 import { labelled, span } from '../shared/layout.ts';
@@ -6,10 +6,10 @@ import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
 import { caveatLines, headLines, heldLines, NEVER_EVICTED } from './report-lines.ts';
 
-/** Without a majority nothing that is done to one node helps. */
+/** Without quorum, no action on a single member helps. */
 const LOST: readonly string[] = ['QuorumLost', 'Down'];
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the flags that make a printed command target this fleet */
 export const explainLines = (report: ExplainReport, terminal: Terminal, flags: string): readonly string[] => [
   ...headLines(report, terminal),
   ...(LOST.includes(report.cluster.condition)
@@ -38,7 +38,7 @@ const nodeLines = (node: NodeReport, nowMs: number, terminal: Terminal): readonl
   ];
 };
 
-/** One observer's round; the same for `probe`. */
+/** Formats one prober's results for a round. */
 export const evidenceLines = ({ observer, says, answers }: Evidence): readonly string[] => {
   const words = answers.map(({ probe, answer }) => `${probe} ${answer}`).join('; ');
   return labelled('seen by', `${observer}: ${says}${words === '' ? '' : `; ${words}`}`);

@@ -1,4 +1,4 @@
-/** A failover that is not done, for people: which way, what would happen, and what would be lost. */
+/** Formats `failover --dry-run`: the failover path, its steps and the expected loss. */
 
 import { describeMapSize, type MapSize } from '../../core/model/map-sizes.ts';
 import type { FailoverReport } from '../../views/failover.ts';
@@ -11,7 +11,7 @@ const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
   rebuild: 'rebuilt in place',
 };
 
-/** Nothing was ordered: what would be said to an order, and how one is given. */
+/** Describes whether the command would be accepted, and how to run it. */
 const answerWords = ({ kind, answer }: FailoverReport, terminal: Terminal, flags: string): string => {
   switch (answer.status) {
     case 'accepted': {
@@ -38,7 +38,7 @@ const mapLines = (maps: readonly MapSize[]): readonly string[] => {
   ];
 };
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the flags that make a printed command target this fleet */
 export const failoverLines = (report: FailoverReport, terminal: Terminal, flags: string): readonly string[] => {
   const { atMs, path, because, expected, steps, against, caveats } = report;
   return [
@@ -46,7 +46,7 @@ export const failoverLines = (report: FailoverReport, terminal: Terminal, flags:
     ...labelled('command', answerWords(report, terminal, flags)),
     '',
     ...labelled('way', PATHS[path]),
-    // A command needs no reason to fail over or to rebuild.
+    // A failover or rebuild requested by an operator needs no reason.
     ...(path === 'move' || path === 'rebuild' ? [] : labelled('because', because)),
     ...(against.length === 0 ? [] : heldLines('no standby', against, atMs)),
     ...listed('would do', steps),

@@ -1,4 +1,4 @@
-/** Incidents for people: when, how long, whether users felt it; then each member, and what became of it. */
+/** Formats incidents: start time, duration and request impact, then each affected member and its outcome. */
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
 import { describeImpact, describeLoss } from '../../text/impact.ts';
@@ -11,7 +11,7 @@ export interface Past {
   readonly sinceMs: number;
   /** Oldest first. */
   readonly incidents: readonly Incident[];
-  /** What happened later than this is not known; `null`: it is watched. */
+  /** When monitoring stopped; later incidents are unknown. `null` while the fleet is monitored. */
   readonly unwatchedSinceMs: number | null;
 }
 
@@ -36,7 +36,7 @@ export const historyLines = (past: Past, nowMs: number, terminal: Terminal): rea
   ];
 };
 
-/** As wide as a time, and two spaces. */
+/** The width of a timestamp plus two spaces. */
 const INDENT = 21;
 
 const incidentLines = (
@@ -108,7 +108,7 @@ const failoverWords = ({ path, to, because, end }: NonNullable<Incident['failove
   return `Quorate ${what} (${because}): ${end}`;
 };
 
-/** In the time of this machine: last night is a person's. */
+/** Uses this machine's time zone, because operators remember incidents in local time. */
 const timeOf = (ms: number): string =>
   new Intl.DateTimeFormat('sv-SE', { dateStyle: 'short', timeStyle: 'medium' }).format(ms);
 

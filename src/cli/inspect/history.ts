@@ -1,4 +1,6 @@
-/** `quorate history`: what happened, incident by incident. It needs the table alone, so it works while everything else is down. */
+/**
+ * `quorate history`: lists past incidents. It reads only the state table, so it works while everything else is down.
+ */
 
 import { refusal } from '../../api/reply.ts';
 import { parseDuration } from '../../config/duration.ts';
@@ -17,7 +19,7 @@ export interface HistoryOptions extends GlobalOptions {
 }
 
 const DAY_MS = 86_400_000;
-/** As long as incidents are kept. */
+/** The retention period of incidents. */
 const DAYS_MAX = 90;
 
 export const history = async (options: HistoryOptions, terminal: Terminal): Promise<Exit> => {

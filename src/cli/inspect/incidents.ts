@@ -1,4 +1,4 @@
-/** Incidents of a fleet: those that were written down, and the one that is under way as the last tick knew it. */
+/** Reads a fleet's incidents: those in the history, and the ongoing incident as of the last tick. */
 
 import type { Row, StateStore } from '../../controller/ports.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
@@ -7,7 +7,10 @@ import type { Status } from '../../views/status.ts';
 
 const DAY_MS = 86_400_000;
 
-/** @returns those that ended at or after `sinceMs`, or have not, oldest first. @throws StoreUnavailable */
+/**
+ * @returns the incidents that are ongoing or ended at or after `sinceMs`, oldest first
+ * @throws StoreUnavailable
+ */
 export const readIncidents = async (
   { history }: Pick<StateStore, 'history'>,
   { fleet, state }: { readonly fleet: string } & Pick<Row, 'state'>,
@@ -20,24 +23,27 @@ export const readIncidents = async (
   return [...others, ...(last === undefined ? [] : [last])].filter(({ endedMs }) => (endedMs ?? nowMs) >= sinceMs);
 };
 
-/** What became of members that would have been evicted, had the fleet not been in shadow mode. */
+/** The outcomes of members that would have been evicted if the fleet had not been in shadow mode. */
 export interface Score {
   readonly recovered: number;
   readonly stayedSick: number;
   readonly replaced: number;
-  /** It may still recover. */
+  /** Members that are unhealthy now and may still recover. */
   readonly sickNow: number;
 }
 
-/** A status with that score. */
+/** A status with the shadow mode score and the last doctor result. */
 export interface Told extends Status {
-  /** Of 30 days, or why there is none. Absent: the fleet is not in shadow mode. */
+  /** The score for the last 30 days, or the reason why there is none. Absent unless the fleet is in shadow mode. */
   readonly shadow?: Score | string;
-  /** The last result of doctor. Absent: there is none, or it cannot be read. */
+  /** The last doctor result. Absent if there is none or it cannot be read. */
   readonly doctor?: DoctorReport;
 }
 
-/** Who comes back later than this was sick for its users all the while. */
+/**
+ * A member that takes longer than this to recover counts as having stayed unhealthy: its users were affected
+ * throughout.
+ */
 const SOON_MS = 600_000;
 
 export const scoreOf = (incidents: readonly Incident[], nowMs: number): Score => {

@@ -1,4 +1,7 @@
-/** The commands of shadow mode, as one block to paste. They are not indented, because a here-document must end in column 1. */
+/**
+ * Formats the manual remediation commands of shadow mode as one block to paste. The block is not indented, because a
+ * here-document must end in column 1.
+ */
 import type { ManualPlan } from '../../views/manual.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
 
@@ -25,7 +28,7 @@ export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly 
 
 /** Leaves room for the backslash in 80 columns. */
 const WIDTH = 78;
-/** A word with its quoted parts, which must never be broken. */
+/** Matches a shell word including its quoted parts, which must never be split. */
 const WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g;
 
 /** Breaks a command before its flags. */

@@ -1,4 +1,4 @@
-/** The plan for people: what would be done, what holds it back, which nodes misbehave. */
+/** Formats `plan`: the planned actions, what blocks them, and the unhealthy members. */
 
 import type { PlanReport, Step } from '../../views/plan.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
@@ -21,7 +21,7 @@ export const planLines = (report: PlanReport, terminal: Terminal): readonly stri
   ];
 };
 
-/** What holds it is told only when it does not stand above, where it holds the next step. */
+/** Omits blocks that were already printed for the next step. */
 const troubleLines = (
   { instanceId, address, condition, because, suspected, holds }: PlanReport['troubles'][number],
   { next, atMs }: PlanReport,
@@ -54,7 +54,10 @@ const stepWords = ({ kind, instanceId, address, side, ifSilentAtMs }: Step['acts
   return `${kind} ${what}${ifSilentAtMs === undefined ? '' : ' if it stays silent'}`.trim();
 };
 
-/** New fleets are in shadow so that people can compare. */
+/**
+ * Shows the plan as it would be in act mode or without the pause. New fleets run in shadow mode so that operators can
+ * compare.
+ */
 const unheldLines = ({ acts, holds }: Step, mode: PlanReport['mode'], nowMs: number): readonly string[] => {
   const label = mode === 'shadow' ? 'act mode' : 'unpaused';
   if (acts.length === 0) {

@@ -1,4 +1,4 @@
-/** One round of probes for people: what each node was asked, by which way, and what came back. */
+/** Formats one probe round: each member's probes, their protocols and the responses. */
 import type { Evidence } from '../../views/evidence.ts';
 import type { ProbeReport } from '../../views/probe.ts';
 import { labelled } from '../shared/layout.ts';
@@ -22,7 +22,7 @@ export const probeLines = ({ fleet, nodes, blind }: ProbeReport, terminal: Termi
   ...(blind.length === 0 ? [] : ['', ...labelled('note', `${blind.join(' and ')} saw nothing`)]),
 ];
 
-/** A node that answered and could not be read was seen. */
+/** A member whose response could not be parsed was still reached, so it is not labelled `unseen`. */
 const wordOf = (round: Round, evidence: readonly Evidence[]): string =>
   round === 'unseen' && evidence.some(({ answers }) => answers.length > 0) ? UNREAD : round;
 
@@ -35,7 +35,7 @@ const observerLines = ({ observer, says, answers }: Evidence): readonly string[]
 
 const INDENT = 26;
 
-/** What was asked, and by which way. */
+/** The display label of each probe: its protocol and what it requests. */
 const ASKED: Readonly<Record<string, string>> = {
   tcp: 'TCP connection',
   health: 'REST API: health',

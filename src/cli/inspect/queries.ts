@@ -1,4 +1,4 @@
-/** `quorate plan`, `explain`, `probe` and `failover --dry-run`: one look, of which nothing is stored. */
+/** `quorate plan`, `explain`, `probe` and `failover --dry-run`. Each runs one probe round and stores nothing. */
 import type * as v from 'valibot';
 import type { Query } from '../../api/query.ts';
 import { ExplainReport } from '../../views/explain.ts';
@@ -21,15 +21,15 @@ import { restartLines } from './restart-lines.ts';
 export const plan = async (options: BackendOptions, terminal: Terminal): Promise<Exit> =>
   await show(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
 
-/** @param instanceId absent: all nodes */
+/** @param instanceId omit for all members */
 export const explain = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'explain', instanceId }, [ExplainReport, explainLines]);
 
-/** @param instanceId absent: all nodes */
+/** @param instanceId omit for all members */
 export const probe = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
 
-/** Shows what a failover would do, and doctor's checks of it; nothing is ordered. */
+/** Dry run: shows what a failover would do, with doctor's checks of it. */
 export const failover = async (
   options: BackendOptions & { readonly allowEmptyMaps?: true },
   terminal: Terminal,
@@ -46,15 +46,14 @@ export const failover = async (
   ]);
 };
 
-/** Shows what would be said to an order to evict this node; nothing is ordered. */
+/** Dry run: shows whether a command to evict this member would be accepted. */
 export const eviction = async (options: BackendOptions, terminal: Terminal, instanceId: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
 
-/** Shows what would be said to a command to restart this member; nothing is ordered. */
+/** Dry run: shows whether a command to restart this member would be accepted. */
 export const restart = async (options: BackendOptions, terminal: Terminal, instanceId: string): Promise<Exit> =>
   await show(options, terminal, { kind: 'restart', instanceId }, [RestartReport, restartLines]);
 
-/** A query, before its fleet is known. */
 type Asked = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'> : never) : never;
 
 type Shown<T> = readonly [

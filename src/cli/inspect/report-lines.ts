@@ -1,4 +1,7 @@
-/** Lines that all reports share: the head, the rails that hold something back, and what a single look cannot know. */
+/**
+ * Output shared by all reports: the heading, the safety rules that block an action, and caveats about what a single
+ * probe round cannot establish.
+ */
 
 import type { SafetyBlock } from '../../core/model/actions.ts';
 import { ruleName } from '../../core/safety/names.ts';
@@ -14,19 +17,19 @@ interface Head {
 export const headLines = ({ fleet, cluster }: Head, terminal: Terminal): readonly string[] =>
   wrapped(`${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.condition)}: ${cluster.because}`);
 
-/** Conditions of nodes that are left alone, whatever any rail says. */
+/** Members in these conditions are never evicted, regardless of the safety rules. */
 export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unknown'];
 
 type Held = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
 
-/** One below the other; the label stands beside the first. */
+/** Lists the blocks one below the other, with the label beside the first. */
 export const heldLines = (label: string, holds: readonly Held[], nowMs: number): readonly string[] => {
   const words = holds.map(({ rail, reason, untilMs }) => {
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
     return `${ruleName(rail)}: ${reason}${left}`;
   });
   if (words.length === 0) return labelled(label, 'no safety rule');
-  // What holds several nodes in the same way is told once.
+  // A block that applies to several members in the same way is printed once.
   return listed(label, [...new Set(words)]);
 };
 

@@ -1,10 +1,10 @@
-/** `restart --dry-run` for people. */
+/** Formats `restart --dry-run`. */
 import type { RestartReport } from '../../views/restart.ts';
 import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { headLines } from './report-lines.ts';
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the flags that make a printed command target this fleet */
 export const restartLines = (
   { instanceId, answer, plan, ...head }: RestartReport,
   terminal: Terminal,

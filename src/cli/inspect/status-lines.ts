@@ -1,4 +1,4 @@
-/** The status for people: at most 80 columns, worst nodes first. */
+/** Formats `status` in at most 80 columns, with the least healthy members first. */
 
 import { pausesInForce } from '../../api/pause-list.ts';
 import { mainBlock } from '../../core/alerting/alerts.ts';
@@ -28,7 +28,7 @@ import { lastDoctorLines } from './doctor-lines.ts';
 import type { Told } from './incidents.ts';
 import { caveatLines, heldLines } from './report-lines.ts';
 
-/** What a person should see first. */
+/** The display order of member conditions. */
 const WORST_FIRST: readonly NodeCondition[] = [
   'Zombie',
   'Stuck',
@@ -44,7 +44,7 @@ const WORST_FIRST: readonly NodeCondition[] = [
   'Healthy',
 ];
 
-/** @param flags what a command needs to mean this fleet */
+/** @param flags the flags that make a printed command target this fleet */
 export const statusLines = (told: Told, flags: string, terminal: Terminal): readonly string[] => {
   const { state, fleet, nowMs } = told;
   if (state === null) {
@@ -81,7 +81,7 @@ export const statusLines = (told: Told, flags: string, terminal: Terminal): read
   ];
 };
 
-/** How it is, what Quorate does, and what to do: a person who is paged needs no more. */
+/** The fleet's health, what Quorate is doing and what the operator should do: all that a paged operator needs. */
 const firstLines = (told: Status & { readonly state: State }, flags: string, terminal: Terminal): readonly string[] => {
   const { state, fleet, nowMs } = told;
   const situation = advisoryOf(told);
@@ -105,7 +105,7 @@ const optional = (label: string, text: string | null): readonly string[] =>
 const dataWords = ({ incident, summary }: State): string | null =>
   incident?.loss === undefined ? describeDepartures(summary) : describeLoss(incident.loss);
 
-/** A fleet whose condition never changed has been like that since before the first tick. */
+/** No duration is shown if the condition has never changed, because it began before the first tick. */
 const lasting = ({ state, nowMs }: Status): string =>
   state !== null && activeGroupState(state).clusterSinceMs > 0
     ? ` for ${span(nowMs - activeGroupState(state).clusterSinceMs)}`
@@ -130,7 +130,7 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
   ];
 };
 
-/** Of several fleets one line each. */
+/** One line per fleet. */
 export const overviewLines = (fleets: readonly (Status | Unreadable)[], terminal: Terminal): readonly string[] => {
   const width = Math.max(...fleets.map(({ fleet }) => fleet.length)) + 2;
   return fleets.flatMap((told) => {
@@ -144,7 +144,7 @@ export const overviewLines = (fleets: readonly (Status | Unreadable)[], terminal
   });
 };
 
-/** A row that this version cannot understand. */
+/** A state row that this version cannot parse. */
 export interface Unreadable {
   readonly fleet: string;
   readonly error: string;
@@ -233,7 +233,7 @@ const vaultLines = ({ vault }: State, nowMs: number): readonly string[] => {
   return told === null ? [] : labelled('snapshot', told);
 };
 
-/** Whether it would have been right to act. */
+/** Shows whether the evictions that shadow mode withheld would have been justified. */
 const shadowLines = (score: Told['shadow']): readonly string[] => {
   if (score === undefined) return [];
   if (typeof score === 'string') return labelled('shadow', score);
@@ -245,7 +245,7 @@ const shadowLines = (score: Told['shadow']): readonly string[] => {
   return labelled('shadow', `in 30 days it would have evicted ${members}: ${fates}`);
 };
 
-/** What stands on other hosts and must be taken back. */
+/** A fence is applied on other hosts and must be removed from them later. */
 const fenceLines = ({ fence, instanceId, hosts }: Fence): readonly string[] => {
   const words = hosts.map((host) => `${host.instanceId} ${host.wanted} ${host.status}`).join(', ');
   return labelled('fenced', `${instanceId} by number ${fence}: ${words || 'no peer yet'}`);
@@ -270,7 +270,7 @@ const pauseLines = (pause: Pause | null, nowMs: number): readonly string[] => {
   });
 };
 
-/** Waiting orders, and the recent results of others. */
+/** Lists waiting commands and the results of recent ones. */
 const orderLines = (orders: readonly OrderStory[], nowMs: number): readonly string[] =>
   orders
     .filter(({ status, atMs }) => status === 'waiting' || nowMs - atMs < ORDER_SHOWN_MS)

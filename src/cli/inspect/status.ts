@@ -1,4 +1,7 @@
-/** `quorate status`: what the last tick knew. Reads the table alone, so it works while everything else is down. */
+/**
+ * `quorate status`: shows the state as of the last tick. It reads only the state table, so it works while everything
+ * else is down.
+ */
 import { byHand } from '../../aws/sdk/failure.ts';
 import { describeTarget } from '../../config/target.ts';
 import { StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
@@ -60,7 +63,7 @@ const withScore = async (told: Status, store: OpenStore['store']): Promise<Told>
   }
 };
 
-/** For programs that page people: what these would read first, too. */
+/** The JSON report includes the advisory, so that paging integrations can show what an operator would read first. */
 const reportOf = (told: Told) => ({
   ...statusReport(told),
   situation: advisoryOf(told),
@@ -68,7 +71,7 @@ const reportOf = (told: Told) => ({
   ...(told.doctor !== undefined && { doctor: told.doctor }),
 });
 
-/** One line for each, the worst first. */
+/** Prints one line per fleet, least healthy first. */
 const all = async (names: readonly string[], options: GlobalOptions, terminal: Terminal): Promise<Exit> => {
   const told = await load(names, options, terminal);
   const fleets = told.toSorted((a, b) => rankOf(a) - rankOf(b));
@@ -84,7 +87,7 @@ const all = async (names: readonly string[], options: GlobalOptions, terminal: T
   return exitOf(verdict);
 };
 
-/** A result that cannot be read is left out, because the status itself matters more. */
+/** An unreadable doctor result is omitted, because the status itself matters more. */
 const withDoctor = async (told: Told, store: OpenStore['store']): Promise<Told> => {
   try {
     const record = await readRecord(store, told.fleet);
@@ -99,7 +102,10 @@ const verdictOf = (told: Status | Unreadable): Verdict => ('error' in told ? 'un
 
 const rankOf = (told: Status | Unreadable): number => severityOf('error' in told ? null : told);
 
-/** The table outlives its stack, and would go on describing a controller that no longer exists. @throws StoreUnavailable */
+/**
+ * The state table outlives its stack, and would otherwise keep describing a controller that no longer exists.
+ * @throws StoreUnavailable
+ */
 const assertDeployed = async (fleets: readonly (Status | Unreadable)[], options: GlobalOptions): Promise<void> => {
   const stack = `quorate-${options.stage}`;
   const isRunning = fleets.some((each) => 'lease' in each && isLive(each.lease, each.nowMs));

@@ -1,4 +1,4 @@
-/** Commands that ask the loop to act. */
+/** Commands that request an action from the controller. */
 import type { Command } from 'commander';
 import { eviction, failover, restart } from '../inspect/queries.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
@@ -11,13 +11,13 @@ export const LOCAL = ['--local', 'run on this machine instead of in Lambda; it m
 export interface Run {
   readonly terminal: Session;
   readonly setExit: (exit: Exit) => void;
-  /** The global options, once the command line is parsed. Credentials of another account are refused here, for every command. */
+  /** Resolves the global options after parsing. Credentials of another account are rejected here, for every command. */
   readonly optionsOf: (access?: Access) => Promise<GlobalOptions>;
-  /** The same for a command that does not call AWS. */
+  /** Resolves the global options for a command that does not call AWS. */
   readonly offlineOptionsOf: () => GlobalOptions;
 }
 
-/** What all orders have in common. */
+/** Adds a command with the options that all action commands share. */
 const orderCommand = (program: Command, name: string, description: string): Command =>
   program
     .command(name)

@@ -1,4 +1,7 @@
-/** What `evict`, `restart` or `failover` would lose. These commands can override the gate, so the operator reads this before confirming. */
+/**
+ * Estimates what `evict`, `restart` or `failover` would lose. These commands can override the gate, so the operator
+ * sees the estimate before confirming.
+ */
 
 import { printable } from '../../text/printable.ts';
 import { ExplainReport } from '../../views/explain.ts';

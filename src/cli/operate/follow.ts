@@ -1,4 +1,4 @@
-/** Watches an accepted order from outside until it is over. Progress goes to stderr, one line for each thing that changed. */
+/** Polls an accepted command until it completes. Progress goes to stderr, one line per change. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Refusal, refusal } from '../../api/reply.ts';
 import { RETAINED_GROUP } from '../../core/model/observed/commands.ts';
@@ -23,9 +23,9 @@ export type Ended =
   | Refusal;
 
 const POLL_MS = 2_000;
-/** A minute of silence: three invocations would have answered. */
+/** One minute of failed polls, in which three invocations would have responded. */
 const FAILURES_MAX = 30;
-/** Two scheduled invocations were lost: no function continues the order. */
+/** After this long, two scheduled invocations have been missed, so no function is executing the command. */
 const STALE_MS = 150_000;
 
 export const follow = async (
@@ -49,7 +49,7 @@ export const follow = async (
   return refusal('unknown', 'stopped waiting: the action continues, see npx --no-install quorate status');
 };
 
-/** A function of an earlier version names the newest eviction only. */
+/** A function of an earlier version reports only the newest eviction. */
 const evictionsIn = ({ inFlight, evictions }: OrdersReport): readonly Flight[] =>
   evictions.length > 0 || inFlight === null ? evictions : [inFlight];
 

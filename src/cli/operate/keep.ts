@@ -1,4 +1,7 @@
-/** `quorate keep`: one instance is left alone for a time, whatever its member does. It is a tag, so that other tools can do the same. */
+/**
+ * `quorate keep`: protects one instance from eviction for a time, whatever its member's health. The protection is a
+ * tag, so that other tools can set it too.
+ */
 import { EC2Client } from '@aws-sdk/client-ec2';
 import * as v from 'valibot';
 import { type Refusal, refusal } from '../../api/reply.ts';
@@ -19,11 +22,11 @@ import { reasonOf } from './pausing.ts';
 export interface KeepOptions extends GlobalOptions {
   readonly for: string;
   readonly reason?: string;
-  /** No longer. */
+  /** Ends the protection. */
   readonly end?: boolean;
 }
 
-/** A sick member that is kept hurts the others for as long as that lasts. */
+/** The duration is capped, because an unhealthy member harms the others for as long as it is protected. */
 const LONGEST = '168h';
 
 interface Wanted {
@@ -56,7 +59,7 @@ export const keep = async (instanceId: string, options: KeepOptions, terminal: T
   }
 };
 
-/** In capitals and first: people rely on it. */
+/** The outcome is printed first and in capitals, because operators rely on the protection. */
 const refuse = (reply: Refusal, lead: string, terminal: Terminal): Exit =>
   tellRefusal({ ...reply, message: `${lead}: ${reply.message}` }, terminal, '');
 
@@ -77,9 +80,10 @@ const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal):
 };
 
 /**
- * @param fleet if one was named. The instance says itself which one it is of, so no fleets file is needed.
- * @param wanted `null`: it is no longer kept.
- * @returns how it was. @throws CallFailed
+ * @param fleet the fleet, if one was specified. The instance's tag identifies its fleet, so no fleets file is needed.
+ * @param wanted `null` ends the protection
+ * @returns the instance as it was before the change
+ * @throws CallFailed
  */
 const change = async (
   instanceId: string,

@@ -1,4 +1,7 @@
-/** `quorate notify --test`: a message that people get as they get those about incidents, so that they know before one that it arrives. */
+/**
+ * `quorate notify --test`: sends a test message through the incident notification channels, so that delivery is
+ * verified before an incident.
+ */
 import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
 import { tellAnswer } from '../shared/answer.ts';
@@ -10,7 +13,7 @@ import { tellRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import { LOCAL, type Run } from './action-commands.ts';
 
-/** As long as a function has for its answer. */
+/** Matches the time that the deployed function has to respond. */
 const ANSWER_MS = 25_000;
 
 const MISSING = 'Nothing came? docs/troubleshooting.md, "Notifications", lists what to check.';

@@ -1,6 +1,6 @@
 /**
- * Who pauses: the function of the deployment, which may do nothing else; the row itself when it does not answer, and where
- * another store is named. Both are asked the same.
+ * Sends pause requests to the deployment's pause function, which has no other permissions. The state row is written
+ * directly if the function does not respond, or if another store is specified. Both paths handle the same requests.
  */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
@@ -38,7 +38,10 @@ const Reply: v.GenericSchema<unknown, PauseReply> = v.union([
 export interface PauseClient {
   readonly change: (asked: Changing) => Promise<Paused | Refusal>;
   readonly fleets: () => Promise<Fleets | Refusal>;
-  /** Why the function did not do it, in a line; `null`: it did, or was not to be asked. */
+  /**
+   * A one-line reason why the function was bypassed. `null` if the function handled the request or was not meant to be
+   * called.
+   */
   readonly detour: () => string | null;
 }
 
@@ -72,9 +75,9 @@ export const createPauseClient = (options: GlobalOptions, terminal: Terminal): P
 
 const NONSENSE = refusal('unknown', 'unexpected response from the function');
 
-/** @returns a `detour`, with its reason, if the function failed and the row may be written all the same */
+/** @returns a `detour` with its reason if the function failed and the row may be written directly instead */
 const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply | { readonly detour: string }> => {
-  // Loading takes half a second, which other commands need not wait for.
+  // Imported lazily: loading takes half a second, which would slow down other commands.
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const { invoke, close } = createFunctionCaller(PATIENCE);
   try {
@@ -83,7 +86,7 @@ const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply 
     return !reply.ok && reply.why === 'unknown' ? { detour: reply.message } : reply;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    // Without credentials the table is out of reach too.
+    // Without credentials the table is inaccessible too.
     if (isKeptOut(error)) return refusal('unknown', error.message);
     return { detour: isAbsent(error) ? `there is no function ${name}` : error.message };
   } finally {

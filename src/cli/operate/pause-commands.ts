@@ -1,4 +1,4 @@
-/** Commands that stop Quorate, or keep it from one instance, and let it go on. */
+/** Commands that pause and resume Quorate, or protect one instance from it. */
 import type { Command, OutputConfiguration } from 'commander';
 import { NO_REASON } from '../../api/pause-list.ts';
 import type { GlobalOptions } from '../shared/options.ts';
@@ -9,7 +9,7 @@ import { type ResumeOptions, resume } from './resume.ts';
 
 const ALL = ['--all', 'every fleet; needs no fleets file'] as const;
 
-/** An option that is misspelt keeps it from being done, too. */
+/** Usage errors get the same prefix as other failures, because a misspelt option also means that nothing was done. */
 const beginningWith = (words: string): OutputConfiguration => ({
   outputError: (text, write) => write(`${words}: ${text.replace(/^error: /, '')}`),
 });
@@ -45,7 +45,7 @@ export const addKeep = (program: Command, { terminal, setExit, optionsOf }: Run)
     .option('--end', 'end the protection now')
     .configureOutput(beginningWith('NOT KEPT'))
     .action(async (node: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {
-      // Loading the client of EC2 takes half a second, which other commands need not wait for.
+      // Imported lazily: loading the EC2 client takes half a second, which would slow down other commands.
       const { keep } = await import('./keep.ts');
       setExit(await keep(node, { ...(await optionsOf()), ...own }, terminal));
     });

@@ -18,7 +18,9 @@ export const elbWarning = (fleet: string, side: GroupColor, options: GlobalOptio
   ];
 };
 
-/** A pause works without a readable fleets file, and only that file has the group's name. */
+/**
+ * Falls back to a placeholder: a pause works without a readable fleets file, and only that file has the group's name.
+ */
 const groupOf = (fleet: string, side: GroupColor, options: GlobalOptions): string => {
   try {
     const { group, standby } = chooseFleet({ ...options, fleet });

@@ -1,4 +1,4 @@
-/** `quorate pause`: a person stops every act. */
+/** `quorate pause`: an operator stops all actions. */
 
 import { ownerOf, pausesInForce } from '../../api/pause-list.ts';
 import type { Paused } from '../../api/pauses.ts';
@@ -24,7 +24,7 @@ export interface PauseOptions extends Which {
 
 type Wanted = Pick<Pause, 'by' | 'reason' | 'untilMs'>;
 
-/** @param optionsOf is called here, so that a wrong fleets file is also reported as NOT PAUSED */
+/** @param optionsOf is called here, so that an invalid fleets file is also reported as NOT PAUSED */
 export const pause = async (
   optionsOf: Run['optionsOf'],
   own: Omit<PauseOptions, keyof GlobalOptions>,
@@ -70,7 +70,7 @@ const wantedBy = ({ reason: given, for: text }: PauseOptions, terminal: Terminal
   };
 };
 
-/** Whatever went wrong, the reader must learn that the fleet is not paused. */
+/** Converts any error, because the operator must always learn that the fleet is not paused. */
 const refusalOf = (error: unknown): Refusal =>
   error instanceof WrongUsage
     ? refusal('wrong', error.message)
@@ -78,7 +78,7 @@ const refusalOf = (error: unknown): Refusal =>
 
 const NO_FILE = 'NOT PAUSED: to pause without a fleets file, pass --stage, --region, and --fleet or --all';
 
-/** Which fleet is meant stands in a file that is wrong. */
+/** Reports that the fleet cannot be determined, because the fleets file is invalid. */
 const notRead = (error: ConfigInvalid, terminal: Terminal): Exit => {
   if (terminal.isJson === true) {
     const { message, problems } = error;
@@ -90,10 +90,10 @@ const notRead = (error: ConfigInvalid, terminal: Terminal): Exit => {
   return EXIT.usage;
 };
 
-/** When nothing answers here. */
+/** The fallback for when neither the function nor the store responds. */
 const BY_HAND = 'Without this command: docs/runbook.md, "Pause with the AWS CLI"';
 
-/** In capitals and first: people rely on it. */
+/** The outcome is printed first and in capitals, because operators rely on the pause. */
 const notPaused = (reply: Refusal, terminal: Terminal): Exit => {
   const message = `NOT PAUSED: ${reply.message}`;
   if (terminal.isJson === true) return tellRefusal({ ...reply, message }, terminal, '');

@@ -1,4 +1,4 @@
-/** What `pause` and `resume` have in common: which fleets are meant, and a pause in a line. */
+/** Shared by `pause` and `resume`: fleet selection and the one-line description of a pause. */
 import * as v from 'valibot';
 import { CI_MARK, NO_REASON } from '../../api/pause-list.ts';
 import type { Fleets } from '../../api/pauses.ts';
@@ -13,11 +13,14 @@ import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import type { PauseClient } from './pause-client.ts';
 
 export interface Which extends GlobalOptions {
-  /** Every fleet that there is. */
+  /** Selects every fleet. */
   readonly all?: boolean;
 }
 
-/** A fleet that is named needs no fleets file: a mistake in it must not prevent a pause. @throws WrongUsage, ConfigInvalid */
+/**
+ * A fleet given by `--fleet` needs no fleets file, because an error in that file must not prevent a pause.
+ * @throws WrongUsage, ConfigInvalid
+ */
 export const fleetsOf = async (options: Which, desk: PauseClient): Promise<Fleets | Refusal> => {
   if (options.all !== true) {
     return { ok: true, fleets: [options.fleet ?? chooseFleet(options).name] };
@@ -29,7 +32,7 @@ export const fleetsOf = async (options: Which, desk: PauseClient): Promise<Fleet
     : known;
 };
 
-/** Where all fleets are meant, a call that failed says of itself nothing of the one that it was for. */
+/** With `--all`, adds the fleet's name to the message, because a failed call does not identify its fleet. */
 export const refusedFor = (reply: Refusal, fleet: string, { all }: Which): Refusal =>
   all === true && reply.why === 'unknown' ? { ...reply, message: `fleet ${fleet}: ${reply.message}` } : reply;
 
@@ -42,13 +45,13 @@ export const reasonOf = (given: string): string => {
   return [reason, printable(reason, REASON_MAX)].find((each) => v.is(Reason, each)) ?? NO_REASON;
 };
 
-/** The caller as a request names it. CI jobs run on changing hosts, so their pauses are marked as those of CI. */
+/** The caller's name in a pause request. CI jobs run on changing hosts, so their pauses are marked as CI pauses. */
 export const pauser = ({ isCi }: Terminal): string =>
   isCi === true ? `${printable(caller(), BY_MAX - CI_MARK.length)}${CI_MARK}` : caller();
 
 export const endOf = ({ untilMs }: Pause, nowMs: number): string =>
   untilMs === null ? 'until resumed' : `for ${span(untilMs - nowMs)} more`;
 
-/** Whose it is, for how long, and why. */
+/** Describes a pause's owner, duration and reason. */
 export const describe = (pause: Pause, nowMs: number): string =>
   `by ${quoted(pause.by)}${pause.isCi === true ? CI_MARK : ''} ${endOf(pause, nowMs)}: ${quoted(pause.reason)}`;

@@ -1,4 +1,7 @@
-/** What a rehearsal measures in this account, beside what the lab assumes for production (lab/run/conditions.ts). */
+/**
+ * The timings that a rehearsal measures in this account, compared with the lab's assumptions for production
+ * (lab/run/conditions.ts).
+ */
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { readTargetHealth } from '../../aws/inventory/target-health.ts';
 import { readingOf, within } from '../../aws/sdk/call.ts';
@@ -7,7 +10,10 @@ import { activeGroupState, evictionsOf, type State } from '../../core/model/stat
 import { type EvictionStepName, evictionStepOf } from '../../core/model/stored/eviction.ts';
 import { seconds } from '../../core/seconds.ts';
 
-/** Each is `null` if it was not measured. The state and the load balancer are read once a second, which limits the precision. */
+/**
+ * A timing is `null` if it was not measured. The state and the load balancer are polled once a second, which limits the
+ * precision.
+ */
 export interface Times {
   /** From sending a command until SSM reports its result. */
   readonly ssmMs: number | null;
@@ -38,7 +44,7 @@ interface Watched {
 }
 
 export interface Stopwatch {
-  /** Never rejects for what AWS answers. */
+  /** AWS errors never cause a rejection. */
   readonly note: (state: State) => Promise<void>;
   readonly times: () => Times;
 }

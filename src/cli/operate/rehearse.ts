@@ -1,4 +1,7 @@
-/** `quorate rehearse hung-member`: a member of a staging fleet hangs, Quorate cures it, and people read in seconds what users felt. */
+/**
+ * `quorate rehearse hung-member`: hangs a member of a staging fleet, waits for Quorate to remediate it, and reports the
+ * request impact in seconds.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateTagsCommand, type EC2Client } from '@aws-sdk/client-ec2';
 import { type Refusal, refusal } from '../../api/reply.ts';
@@ -30,17 +33,20 @@ import { confirm } from './send-command.ts';
 
 export interface RehearseOptions extends GlobalOptions {
   readonly for: string;
-  /** The member that hangs; absent: one that works. */
+  /** The member to hang. Defaults to a healthy member. */
   readonly node?: string | undefined;
   readonly yes?: boolean;
 }
 
-/** A staging fleet has it, on its group and on each instance: a person who rehearses needs rights on those alone (docs/security.md). */
+/**
+ * A staging fleet has this tag on its group and on each instance. An operator who rehearses needs IAM permissions only
+ * on those resources (docs/security.md).
+ */
 const TAG = 'quorate:rehearsal';
-/** As the host has it, too (infra/host/hang-member.sh). */
+/** The host enforces the same limit (infra/host/hang-member.sh). */
 const LONGEST_MS = 600_000;
 const LOOK_MS = 1_000;
-/** With slow boots: then the newcomer has its seat, or something is wrong with the group. */
+/** Allows for slow boots: by then the replacement has joined, or the group has a problem. */
 const PATIENCE_MS = 1_200_000;
 const READ_MS = 15_000;
 
@@ -72,12 +78,12 @@ interface Cured {
   readonly ok: true;
   readonly fleet: string;
   readonly instanceId: InstanceId;
-  /** Since the probers noticed that it hangs. */
+  /** Measured from when the probers detected the hang. */
   readonly evictedAfterMs: number;
   readonly wholeAfterMs: number;
-  /** The member came back on its host. Absent: its instance was replaced. */
+  /** The member restarted on its host. Absent if its instance was replaced. */
   readonly isRestarted?: true;
-  /** As the probers saw it: calls waited for the member. */
+  /** How long requests waited for the member, as observed by the probers. */
   readonly feltMs: number;
   readonly measured: Times;
   readonly assumedInLab: Times;
@@ -140,11 +146,11 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
   }
 };
 
-/** A member is restarted once an hour. */
+/** A member is restarted at most once an hour. */
 const remedyFor = ({ policy }: Fleet, { state }: Status, victim: InstanceId): string =>
   policy.restart === true && restartOf(state ?? {}, victim) === undefined ? 'restart' : 'replace';
 
-/** The label is worth less than the rehearsal, so a caller who may not set the tag goes on without it. */
+/** The tag only labels the incident, so the rehearsal continues if the caller is not permitted to set it. */
 const markRehearsed = async (ec2: EC2Client, victim: InstanceId, seconds: number, terminal: Session): Promise<void> => {
   const Value = new Date(terminal.nowMs() + (DELIVERY_S + seconds) * 1_000).toISOString();
   const command = new CreateTagsCommand({
@@ -155,11 +161,11 @@ const markRehearsed = async (ec2: EC2Client, victim: InstanceId, seconds: number
   if (!tagged.ok) terminal.error(`warning: the incident will not be labelled as a rehearsal: ${byHand(tagged.error)}`);
 };
 
-/** The fleet with the group that is monitored now, which is another one after a failover or a deployment. */
+/** Returns the fleet with its currently monitored group, which changes after a failover or a deployment. */
 const activeFleet = (fleet: Fleet, { state }: Status): Fleet =>
   fleetOn(withFollowed(fleet, state?.following?.group), state?.active ?? 'blue') ?? fleet;
 
-/** Whether Quorate would cure it now; else the rehearsal would only hurt. */
+/** Returns why Quorate would not remediate the fault now, in which case a rehearsal would only cause harm. */
 const whyNot = (status: Status): string | null => {
   const { state, pause } = status;
   if (state === null || isStale(status)) return 'the fleet is not monitored, so nothing would remediate the fault';
@@ -175,7 +181,7 @@ const whyNot = (status: Status): string | null => {
   return activeGroupState(state).seats.length < 3 ? 'at least three members are required' : null;
 };
 
-/** Members that AWS lists as well. */
+/** Returns the healthy members that AWS also lists. */
 const workingIn = ({ state }: Status, listed: ReadonlySet<InstanceId>): readonly InstanceId[] =>
   Object.entries(state === null ? {} : activeGroupState(state).nodes)
     .filter(([id, { condition }]) => condition === 'Healthy' && listed.has(id))
@@ -239,7 +245,7 @@ const stateOf = async ({ store, fleet }: Stand): Promise<State | null> => {
   try {
     return (await store.load(fleet.name)).state;
   } catch (error) {
-    // It is asked again in a second.
+    // The next poll retries in a second.
     if (error instanceof StoreUnavailable) return null;
     throw error;
   }

@@ -1,4 +1,4 @@
-/** `quorate resume`: lifts the caller's pause, and others once the caller has read whose they are. */
+/** `quorate resume`: lifts the caller's pause. Other pauses are lifted only after the caller has seen who owns them. */
 
 import { pausesInForce } from '../../api/pause-list.ts';
 import type { Paused } from '../../api/pauses.ts';
@@ -13,9 +13,9 @@ import { createPauseClient, type PauseClient } from './pause-client.ts';
 import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
 
 export interface ResumeOptions extends Which {
-  /** Lift all without asking. */
+  /** Lifts all pauses without confirmation. */
   readonly yes?: boolean;
-  /** Of the one that is meant. */
+  /** Lifts only the pause with this reason. */
   readonly reason?: string;
 }
 
@@ -32,7 +32,7 @@ export const resume = async (options: ResumeOptions, terminal: Session): Promise
 
 const notResumed = (reply: Refusal, terminal: Terminal): Exit => tellRefusal(reply, terminal, 'not resumed: ');
 
-/** Lifts the caller's own pause, and in CI those of CI. Any other pause needs a confirmation. */
+/** Lifts the caller's own pause and, when run in CI, all CI pauses. Any other pause needs confirmation. */
 const resumeOne = async (
   fleet: string,
   desk: PauseClient,
@@ -45,7 +45,7 @@ const resumeOne = async (
   if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
   const isMeant = ({ reason }: Pause): boolean => (which.reason ?? reason) === reason;
   const lifted = [...reply.lifted];
-  // An earlier function does not recognise the caller's own pause from CI.
+  // A function of an earlier version does not recognise the caller's own CI pause.
   const ofCi = pausesInForce(reply.pause, terminal.nowMs())
     .filter(isMeant)
     .filter((each) => each.isCi === true && (terminal.isCi === true || each.by === by));
@@ -74,7 +74,7 @@ const resumeOne = async (
   return EXIT.fine;
 };
 
-/** @returns `yes`, or why not */
+/** @returns `yes`, or the reason for refusing */
 const mayLift = async (fleet: string, { yes }: ResumeOptions, terminal: Session): Promise<string> => {
   if (yes === true) return 'yes';
   if (terminal.ask === null || terminal.isJson === true) {

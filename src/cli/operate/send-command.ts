@@ -1,4 +1,7 @@
-/** `quorate evict`, `replace`, `restart`, `failover`, `abort` and `retire`: asked of the loop, answered when it has decided, followed until it is over. */
+/**
+ * `quorate evict`, `replace`, `restart`, `failover`, `abort` and `retire`: sends the command to the controller, waits
+ * for its decision, and follows the action to completion.
+ */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import type { Command } from '../../api/command.ts';
@@ -17,18 +20,18 @@ import { follow } from './follow.ts';
 export interface OrderOptions extends BackendOptions {
   readonly reason: string;
   readonly requestId?: string;
-  /** Do not ask the person again. */
+  /** Skips the confirmation. */
   readonly yes?: boolean;
-  /** Of `failover`: the named session maps may be empty while others are not. */
+  /** For `failover`: allows the configured session maps to be empty while other maps are not. */
   readonly allowEmptyMaps?: true;
-  /** Follow it until it is over. */
+  /** Waits until the action completes. */
   readonly wait: boolean;
 }
 
-/** As long as a function has for its answer. */
+/** Matches the time that the deployed function has to respond. */
 const DECIDE_MS = 25_000;
 
-/** The order, and the instance that it is about; `null`: the whole fleet. */
+/** The command and its target instance. `instanceId` is `null` if the command applies to the whole fleet. */
 export type Asked =
   | { readonly kind: 'evict' | 'replace' | 'restart'; readonly instanceId: string }
   | { readonly kind: 'failover' | 'move' | 'abort' | 'retire'; readonly instanceId: null };
@@ -80,7 +83,7 @@ export const order = async (asked: Asked, options: OrderOptions, terminal: Sessi
       ...commandOf(asked, { fleet, reason, by: caller(), requestId }),
       ...(allowEmptyMaps && { allowEmptyMaps }),
     };
-    // A loop on this machine runs until the eviction is over, because no function may be there to finish it.
+    // A local controller runs until the eviction completes, because there may be no deployed function to finish it.
     const isOurs = options.local === true && options.wait;
     const untilMs = isOurs ? Number.MAX_SAFE_INTEGER : Date.now() + DECIDE_MS;
     const reply = commandReplyIn(await backend.order(command, { untilMs, signal: terminal.signal }));
@@ -111,13 +114,13 @@ const check = (schema: v.GenericSchema<string, string>, value: string): void => 
 };
 
 export interface Confirming {
-  /** What has to be typed. */
+  /** The text that the operator must type to confirm. */
   readonly name: string;
   readonly options: Pick<OrderOptions, 'yes'>;
   readonly terminal: Session;
 }
 
-/** @throws WrongUsage without a terminal to ask on */
+/** @throws WrongUsage if there is no terminal to prompt on */
 export const confirm = async (
   what: string,
   means: string,

@@ -1,4 +1,7 @@
-/** `quorate watch`: the loop as a process, on a machine that reaches the nodes and may act on AWS. Each tick is a line of JSON. */
+/**
+ * `quorate watch`: runs the controller as a process, on a machine that can reach the members and has the IAM
+ * permissions to act. Each tick is logged as a line of JSON.
+ */
 
 import { refusal } from '../../api/reply.ts';
 import { isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
@@ -24,7 +27,7 @@ const NOT_WATCHING = 'not watching: ';
 
 export const watch = async (options: WatchOptions, terminal: Session): Promise<Exit> => {
   const fleet = chooseFleet(options);
-  // It ends after the tick that is under way.
+  // On a signal, the process finishes the current tick before it exits.
   const { signal } = terminal;
   const clients = createClients();
   const unable = await whyNoAws(clients);
@@ -35,7 +38,7 @@ export const watch = async (options: WatchOptions, terminal: Session): Promise<E
   const { store, close } = await openStore(options.store, true);
   try {
     const trouble = await troubleWith({ store }, fleet.name);
-    // No later tick would mend these.
+    // These errors are permanent: no later tick would succeed.
     if (trouble !== null && (isKeptOut(trouble) || isAbsent(trouble))) {
       return tellRefusal(refusal('unknown', trouble.message), terminal, NOT_WATCHING);
     }
@@ -61,7 +64,7 @@ export const watch = async (options: WatchOptions, terminal: Session): Promise<E
         terminal.error(`another watcher took over fleet ${fleet.name}`);
         return EXIT.unhealthy;
       }
-      // A fleet that ticks once a minute or more rarely comes back after each tick.
+      // If the tick interval is a minute or longer, the loop returns after each tick.
       await deps.clock.sleep(fleet.policy.tickEveryMs, signal);
     }
     return EXIT.fine;

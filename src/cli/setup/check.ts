@@ -1,4 +1,4 @@
-/** `quorate check [FILE]`: is the fleets file right, and what does it mean? */
+/** `quorate check [FILE]`: validates the fleets file and summarises its effective settings. */
 
 import type { Deployment } from '../../config/deploy-field.ts';
 import { formatDuration } from '../../config/duration.ts';
@@ -73,10 +73,12 @@ const remedyWords = ({ deregisterAfterMs, restart }: Policy): string =>
     restart === true ? 'restart, and replace if that fails' : 'replace',
   ].join(', ');
 
-/** Those of the example, which deploying refuses. */
+/** Matches the example file's placeholder ids, which `deploy` rejects. */
 const PLACEHOLDER = /-0{7}/;
 
-/** Nothing where the file says nothing of it: Quorate may run on a machine, or be told by `--param`. */
+/**
+ * Prints nothing if the file has no `deploy` settings: Quorate may run as a process, or be configured with `--param`.
+ */
 const deployLines = (deploy: Deployment, fleets: readonly Fleet[], terminal: Terminal): readonly string[] => {
   const { region, stage = 'prod', subnets = [], securityGroup, vpc, email = [] } = deploy;
   if (Object.keys(deploy).length === 0) return [];
@@ -99,7 +101,7 @@ const actsWords = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
   return none === null ? 'acts' : `never evicts a member: mode is act, but policy.${none} is 0`;
 };
 
-/** What is carried over when users are moved, and who is told. */
+/** Describes what is replicated for a failover, and the notification webhook. */
 const besideWords = ({ standby, sessions, announce }: Fleet): readonly string[] => {
   const vault = sessions?.vault ?? null;
   const left = standby === null ? 'there is no standby' : 'users who are moved to the standby are logged out';
@@ -110,7 +112,7 @@ const besideWords = ({ standby, sessions, announce }: Fleet): readonly string[] 
   ];
 };
 
-/** Whether stuck members can be named, and what that needs. */
+/** Describes whether stuck members can be identified, and what that requires. */
 const canaryWords = ({ canary, version, cluster }: Fleet['member']): string => {
   if (version === '3.x') return 'none: no probe names a stuck member of 3.x';
   if (canary === null) return 'off: stuck members cannot be named';

@@ -1,4 +1,4 @@
-/** `quorate check --cost`: what each fleet of a fleets file costs in a month, line by line. */
+/** `quorate check --cost`: itemises the monthly cost of each fleet in a fleets file. */
 import { readFleetsFile } from '../../config/read-fleets.ts';
 import { ConfigInvalid, fileInvalid } from '../../controller/errors.ts';
 import { type CostLine, fleetCost, isFrugal, sharedCost, sumOf } from '../../deploy/cost/cost.ts';
@@ -9,14 +9,17 @@ import { WrongUsage } from '../shared/options.ts';
 import { tellInvalid } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 
-/** The largest fleet: a prober looks at 50 nodes at a time, and has room for four such looks (infra/stack/fleets.cjs). */
+/**
+ * The largest supported fleet: a prober handles 50 members at a time, and has capacity for four such batches
+ * (infra/stack/fleets.cjs).
+ */
 const NODES_MAX = 200;
 
 export interface CostOptions {
-  /** As packaging leaves it. */
+  /** The path of the packaged template. */
   readonly template: string;
   readonly region: string;
-  /** In each fleet. */
+  /** The number of members per fleet. */
   readonly nodes: string;
 }
 
@@ -26,7 +29,7 @@ export const cost = (file: string, options: CostOptions, terminal: Terminal): Ex
     return reckon(file, options, terminal);
   } catch (error) {
     if (!(error instanceof ConfigInvalid)) throw error;
-    // As in any check: the answer is that something is not as it should be.
+    // As with plain `check`, an invalid file is a negative result and not a usage error.
     tellInvalid(error, terminal);
     return EXIT.unhealthy;
   }
@@ -73,7 +76,7 @@ interface Answer {
     readonly usd: number;
   }[];
   readonly deployment: { readonly lines: readonly CostLine[]; readonly usd: number };
-  /** All fleets and the deployment. */
+  /** The total for all fleets and the deployment. */
   readonly usd: number;
 }
 

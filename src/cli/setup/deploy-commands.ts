@@ -1,4 +1,4 @@
-/** Commands that package Quorate, deploy it and take it away again. */
+/** Commands that package, deploy and remove Quorate. */
 import { type Command, InvalidArgumentError } from 'commander';
 import { ConfigInvalid, QuorateError } from '../../controller/errors.ts';
 import type { Run } from '../operate/action-commands.ts';
@@ -9,7 +9,7 @@ import type { RemoveOptions } from './deploying.ts';
 /** Ignored by git. */
 const FOLDER = '.quorate';
 
-/** Those of serverless.yml, with an example of each. */
+/** The parameters of serverless.yml, each with an example. */
 const PARAMS: Readonly<Record<string, readonly [shape: RegExp, example: string]>> = {
   subnetA: [/^subnet-[0-9a-f]+$/, 'subnet-0123456789abcdef0'],
   subnetB: [/^subnet-[0-9a-f]+$/, 'subnet-0123456789abcdef1'],
@@ -19,7 +19,7 @@ const PARAMS: Readonly<Record<string, readonly [shape: RegExp, example: string]>
   watcherMemory: [/^[1-9]\d{2,4}$/, '320'],
 };
 
-/** Serverless ignores what it does not know, a typing mistake too. */
+/** Parameters are validated here, because Serverless silently ignores unknown ones, including typos. */
 const readParam = (pair: string, before: readonly string[] = []): readonly string[] => {
   const [name = '', ...value] = pair.split('=');
   const [shape, example] = PARAMS[name] ?? [];
@@ -37,11 +37,14 @@ const withPackage = (command: Command): Command =>
 export const addDeploying = (program: Command, run: Run): void => {
   const { terminal, setExit, optionsOf, offlineOptionsOf } = run;
   type Doing = 'packageFleets' | 'deploy' | 'remove';
-  /** What fails begins with what did not happen; mistakes in a file say where they are. */
+  /**
+   * An error message starts with what did not happen. Errors in a file are rethrown, because they report their own
+   * location.
+   */
   const begin =
     (doing: Doing, lead: string) =>
     async (own: Omit<RemoveOptions, keyof GlobalOptions | 'param'>): Promise<void> => {
-      // Loading them takes longer than the answer of most commands.
+      // Imported lazily: loading this module takes longer than most commands run.
       const commands = await import('./deploying.ts');
       try {
         const options = doing === 'packageFleets' ? offlineOptionsOf() : await optionsOf();

@@ -40,7 +40,7 @@ interface PackageOptions extends GlobalOptions {
 
 export interface RemoveOptions extends PackageOptions {
   readonly state?: boolean;
-  /** Do not ask the person again. */
+  /** Skips the confirmation. */
   readonly yes?: boolean;
 }
 
@@ -89,12 +89,12 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
 
 const LABEL_WIDTH = 10;
 
-/** As the Serverless Framework prints it: when it deploys something, or is asked. */
+/** Matches the stack output, which the Serverless Framework prints when it deploys a change, or for `info`. */
 const TOPIC = /\bPeopleTopic: (arn:\S+)/;
 
 export const deploy = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
   const clients = createTableClients();
-  // Packaging takes longer than a person who has forgotten to sign in should wait.
+  // Credentials are checked first, so that a user who forgot to sign in does not wait for packaging.
   const unable = await whyNoAws(clients);
   clients.destroy();
   if (unable !== null) {
@@ -135,8 +135,9 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
 };
 
 /**
- * A running controller keeps the previous code and fleets file until a successor takes over, and the schedule sends that only once a
- * minute. @returns whether all successors were started now
+ * A running controller keeps the previous code and fleets file until a successor takes over, and the schedule starts a
+ * successor only once a minute.
+ * @returns whether all successors were started now
  */
 const startControllers = async (stage: string, fleets: readonly string[], nowMs: number): Promise<boolean> => {
   const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: START_MS });
@@ -156,7 +157,7 @@ const subscriberLines = ({ email = [] }: Deployment, topic: string | null): read
   return topic === null ? [] : [`people    set deploy.email, or: ${subscribe}`];
 };
 
-/** Never in the middle of an act: nobody would end it, or undo it. */
+/** Refuses while an action is in progress, because nothing would complete it or roll it back. */
 export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
   const name = `quorate-${options.stage}`;
   assertSameRegion(options, readDeployment(options.fleets));
@@ -174,7 +175,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   try {
     await withProgress('CloudFormation', removing, terminal);
   } catch (error) {
-    // The table may be all that is left.
+    // The stack may already be gone, leaving only the table.
     const isGone = error instanceof QuorateError && /does not exist/.test(error.message);
     if (!isGone || options.state !== true) throw error;
   }
@@ -195,7 +196,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   return EXIT.fine;
 };
 
-/** The bucket goes first, because only the table knows its name. */
+/** The bucket is deleted first, because its name is stored only in the table. */
 const deleteState = async (table: string): Promise<void> => {
   const buckets = openBuckets();
   const { retried, destroy } = createTableClients();
@@ -212,7 +213,7 @@ const deleteState = async (table: string): Promise<void> => {
   }
 };
 
-/** Empty if there is no table any more. */
+/** Returns an empty list if the table no longer exists. */
 const readStatuses = async (
   options: RemoveOptions,
   nowMs: number,

@@ -1,4 +1,4 @@
-/** The result of `deploy --dry-run` for people: modes and permissions first, because they decide what Quorate may destroy. */
+/** Formats `deploy --dry-run`. Modes and permissions come first, because they determine what Quorate may destroy. */
 import type { DryRun } from '../../deploy/dry-run.ts';
 import type { SettingChange } from '../../deploy/stack-changes.ts';
 

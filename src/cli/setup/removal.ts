@@ -1,4 +1,7 @@
-/** What a fleet's state means for `quorate remove`: an action to wait for, or changes that nobody will undo afterwards. */
+/**
+ * Checks a fleet's state for `quorate remove`: an action to wait for, or changes that nothing will roll back after the
+ * removal.
+ */
 
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { confirmedImpacts } from '../../core/alerting/impact.ts';
@@ -11,7 +14,10 @@ import { OPERATION_NAMES } from '../../text/operations.ts';
 import { isStale, type Status } from '../../views/status.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
 
-/** The action to wait for, and how; `null`: there is none that would ever end. */
+/**
+ * Describes the action to wait for, and how to wait. Returns `null` if no action is in progress that could ever
+ * complete.
+ */
 export const reasonToWait = (status: Status, options: GlobalOptions): string | null => {
   const { fleet, state, pause } = status;
   const [operation] = state === null ? [] : operationsOf(state);
@@ -20,13 +26,16 @@ export const reasonToWait = (status: Status, options: GlobalOptions): string | n
   // The group may have been deleted already, or replaced by several others.
   const isBlind = confirmedImpacts(state.summary?.impacts ?? [], status.nowMs)[0]?.kind === 'blind';
   if (isBlind || state.following?.doubt != null) return null;
-  // A pause stops the action, so waiting alone would never end.
+  // A pause stops the action, so it would never complete without a resume.
   const resume = pause === null ? '' : `run ${commandLine(`resume --fleet ${fleet}`, options)}, `;
   const wait = `wait until ${commandLine('status', options)} shows none (it names what blocks one), then run ${commandLine('pause --all', options)}`;
   return `${OPERATION_NAMES[operation.kind]} of fleet ${fleet} is under way: ${resume}${wait}`;
 };
 
-/** The stack includes the role of the schedule that resumes Auto Scaling's processes, so that schedule does not help either. */
+/**
+ * Lists the changes that remain after the removal. The schedule that resumes Auto Scaling processes cannot undo them
+ * either, because its role is deleted with the stack.
+ */
 export const leftovers = (fleet: Fleet, state: State | null): readonly string[] => {
   if (state === null) return [];
   const { retained, aside, following } = state;

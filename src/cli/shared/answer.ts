@@ -1,8 +1,11 @@
-/** How every command answers. What others wrote is in the answer, and is made printable here and nowhere else. */
+/**
+ * Prints the result of every command. Results contain text from other sources, which is sanitised here and nowhere
+ * else.
+ */
 import { printable, printableIn, printableJson } from '../../text/printable.ts';
 import type { Terminal } from './terminal.ts';
 
-/** @param linesOf for people; it is given the answer with all its texts printable */
+/** @param linesOf formats the human-readable output; it receives the result with all text sanitised */
 export const tellAnswer = <T>(
   answer: T,
   terminal: Terminal,
@@ -13,20 +16,20 @@ export const tellAnswer = <T>(
 };
 
 const ESCAPE = '\u001b';
-/** Those that `paint` uses. */
+/** The escape sequences that `paint` uses. */
 const OUR_COLOURS = `(${ESCAPE}\\[(?:1|2|22|31|32|33|39)m)`;
 const SOMEWHERE = new RegExp(OUR_COLOURS);
-/** Of a line that is painted as a whole. */
+/** Matches a line that is coloured as a whole. */
 const AROUND = new RegExp(`^${OUR_COLOURS}(.*)${OUR_COLOURS}$`, 's');
 
-/** Each call writes one line, and nothing but our own colours reaches the terminal as it is. */
+/** Wraps a terminal so that each call writes one line, and only Quorate's own colour codes pass through unsanitised. */
 export const guarded = (terminal: Terminal): Terminal => ({
   ...terminal,
   out: (line) => {
     const parts = terminal.colours ? line.split(SOMEWHERE) : [line];
     terminal.out(parts.map((part, index) => (index % 2 === 1 ? part : printable(part))).join(''));
   },
-  // Errors quote others without ado: in the middle of one no colour is ours.
+  // Errors quote external text verbatim, so a colour code in the middle of an error is never Quorate's own.
   error: (line) => {
     const [, open = '', text = line, close = ''] = AROUND.exec(line) ?? [];
     terminal.error(terminal.colours ? `${open}${printable(text)}${close}` : printable(line));

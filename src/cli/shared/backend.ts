@@ -1,4 +1,7 @@
-/** Where commands are answered: by the deployed functions, or by this machine with `--local`. Both give the same replies. */
+/**
+ * Selects where commands run: in the deployed functions, or on this machine with `--local`. Both return the same
+ * responses.
+ */
 import * as v from 'valibot';
 import { CommandReply, Refusal, refusal } from '../../api/reply.ts';
 import { type Backend, deployed } from './deployed.ts';
@@ -7,7 +10,7 @@ import type { GlobalOptions } from './options.ts';
 import { withProgress } from './progress.ts';
 import type { Terminal } from './terminal.ts';
 
-/** What a command line may say about it. */
+/** The command line options that select the backend. */
 export interface BackendOptions extends GlobalOptions {
   readonly local?: boolean;
 }
@@ -25,7 +28,10 @@ export const openBackend = async (options: BackendOptions, terminal: Terminal): 
 
 const NONSENSE = 'unexpected response: does the deployed version differ from this CLI?';
 
-/** The report in a reply, or why there is none. A function of another version is not believed. */
+/**
+ * Extracts the report from a response, or returns a refusal. The response is validated, because the function may be of
+ * another version.
+ */
 export const reportIn = <T>(
   reply: unknown,
   schema: v.GenericSchema<unknown, T>,

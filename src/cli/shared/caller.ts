@@ -2,5 +2,5 @@ import { hostname, userInfo } from 'node:os';
 import { BY_MAX } from '../../api/text-fields.ts';
 import { printable } from '../../text/printable.ts';
 
-/** The name under which others see this person's orders: a claim, not a proof. */
+/** The name that other operators see on this user's commands. It is self-reported, not authenticated. */
 export const caller = (): string => printable(`${userInfo().username}@${hostname()}`, BY_MAX);

@@ -1,4 +1,7 @@
-/** Asks the functions of a deployment. What cannot be reached is an answer, and says what to do about it. */
+/**
+ * Invokes the functions of a deployment. An unreachable function produces a refusal that includes advice, not an
+ * exception.
+ */
 
 import type { Command } from '../../api/command.ts';
 import type { DecideContext } from '../../api/decide.ts';
@@ -10,19 +13,22 @@ import { QuorateError } from '../../controller/errors.ts';
 
 export interface Backend {
   readonly ask: (query: Query) => Promise<unknown>;
-  /** @param context used when this machine carries the order out; a function has its own. */
+  /** @param context used only when this machine executes the command; a function has its own */
   readonly order: (command: Command, context: Omit<DecideContext, 'id'>) => Promise<unknown>;
   readonly close: () => void;
 }
 
-/** From a person's computer, over a VPN. */
+/** Allows for a connection from a workstation over a VPN. */
 export const CONNECT_MS = 5_000;
-/** A slow look takes 13 s, an order 25 s and the act under way then (serverless.yml); and both may start cold. */
+/**
+ * A slow probe round takes 13 s. A command takes 25 s plus the action then in progress (serverless.yml). Both may have
+ * a cold start.
+ */
 const ANSWER_MS = { look: 20_000, order: 45_000 } as const;
 
 /** @param stage of `quorate-STAGE-query` and `quorate-STAGE-command` */
 export const deployed = async (stage: string): Promise<Backend> => {
-  // Loading takes half a second, which other commands need not wait for.
+  // Imported lazily: loading takes half a second, which would slow down other commands.
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const callers = {
     look: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.look }),
@@ -52,7 +58,7 @@ export const deployed = async (stage: string): Promise<Backend> => {
   };
 };
 
-/** @throws whatever is a fault of the program */
+/** @throws any error that indicates a bug */
 export const unreached = async (name: string, error: unknown): Promise<Refusal> => {
   if (!(error instanceof QuorateError)) throw error;
   const { message } = error;
@@ -69,7 +75,10 @@ export const unreached = async (name: string, error: unknown): Promise<Refusal> 
 export const isThrottled = (error: unknown): boolean =>
   error instanceof CallFailed && error.failure.code === 'TooManyRequestsException';
 
-/** Lambda throttles a function that is switched off just as one that is busy. `null`: it is not known to be off. */
+/**
+ * Lambda throttles a disabled function in the same way as a busy one. Returns `null` unless the function is known to be
+ * disabled.
+ */
 export const refusalIfDisabled = async (name: string): Promise<Refusal | null> => {
   const { readFunctionState } = await import('../../aws/lambda/concurrency.ts');
   const message = `function ${name} has a reserved concurrency of 0, which switches it off. Turn it on: aws lambda delete-function-concurrency --function-name ${name}`;
@@ -78,7 +87,7 @@ export const refusalIfDisabled = async (name: string): Promise<Refusal | null> =
 
 const isSilent = (error: unknown): boolean => error instanceof CallFailed && isLate(error.failure);
 
-/** What became of an order whose answer did not come. */
+/** Describes the outcome of a command that received no response. */
 const unordered = (told: Refusal, error: unknown, command: Command): Refusal => {
   const { message } = told;
   const isCertain = error instanceof CallFailed && error.failure.kind !== 'lost';

@@ -1,23 +1,23 @@
-/** How text is laid out for people: at most 80 columns, and durations in two units. */
+/** Text layout for the terminal: at most 80 columns, and durations in two units. */
 import { stripVTControlCharacters } from 'node:util';
 
 const COLUMNS = 80;
 
-/** Of East Asia, and emoji: a terminal gives them two columns. */
+/** East Asian wide characters and emoji, which occupy two terminal columns. */
 const WIDE =
   /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6\u{20000}-\u{3fffd}]|\p{Emoji_Presentation}/u;
 
-/** In columns; colours take none. */
+/** The width in columns, ignoring colour codes. */
 const widthOf = (text: string): number =>
   Array.from(stripVTControlCharacters(text)).reduce((sum, each) => sum + (WIDE.test(each) ? 2 : 1), 0);
 
-/** `label      text that goes on for more than a line`, its further lines below the text. */
+/** Prints a label and its text, with continuation lines aligned under the text. */
 export const labelled = (label: string, text: string, indent = 11): readonly string[] =>
   wrapped(text, COLUMNS - indent).map((line, index) =>
     index === 0 ? `${label.padEnd(indent)}${line}` : `${' '.repeat(indent)}${line}`,
   );
 
-/** One text below the other; the label stands beside the first. */
+/** Lists the texts one below the other, with the label beside the first. */
 export const listed = (label: string, texts: readonly string[]): readonly string[] =>
   texts.flatMap((text, index) => labelled(index === 0 ? label : '', text));
 
@@ -92,7 +92,7 @@ const piecesOf = (text: string, width: number): readonly string[] => {
   return pieces;
 };
 
-/** How long, in the two largest units: `12s`, `3m 05s`, `2h 10m`, `5d 3h`. */
+/** Formats a duration in its two largest units: `12s`, `3m 05s`, `2h 10m`, `5d 3h`. */
 export const span = (ms: number): string => {
   const seconds = Math.max(0, Math.round(ms / 1000));
   const two = (value: number): string => String(value).padStart(2, '0');

@@ -1,4 +1,7 @@
-/** This machine as the controller: its own eyes, AWS asked directly. For a machine that reaches the nodes, as `watch` is. */
+/**
+ * Runs the controller on this machine, with a local prober and direct AWS calls. As with `watch`, the machine must be
+ * able to reach the members.
+ */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { carryOut } from '../../api/command.ts';
@@ -12,7 +15,7 @@ import type { Backend } from './deployed.ts';
 import { chooseFleet, type GlobalOptions, openStore } from './options.ts';
 import type { Terminal } from './terminal.ts';
 
-/** Unique for each process that may hold the lease, and readable for people. */
+/** A human-readable id that is unique to each process that may hold the lease. */
 export const watcherId = (): string => `${hostname()}-${process.pid}-${randomUUID().slice(0, 8)}`;
 
 interface LocalParts {
@@ -21,13 +24,13 @@ interface LocalParts {
   readonly log: Log;
   readonly eventBus: string;
   readonly documents: string;
-  /** Of the deployment: its courier and the table that it tells in. */
+  /** The deployment's session replication function. It reports its progress in `table`. */
   readonly courier: string;
   readonly table: string;
   readonly target?: Target;
 }
 
-/** A courier runs in the VPC, also for local commands. A local state store holds no courier rows. */
+/** Session replication runs in the VPC, even for local commands. A local state store holds no replication rows. */
 export const deployedParts = (options: GlobalOptions): Pick<LocalParts, 'courier' | 'table' | 'target'> => {
   const { stage, store, target } = options;
   return {
@@ -37,7 +40,7 @@ export const deployedParts = (options: GlobalOptions): Pick<LocalParts, 'courier
   };
 };
 
-/** Everything that the loop needs, with this machine as its only observer. */
+/** Builds the controller's dependencies, with this machine as the only prober. */
 export const localDeps = async (fleet: Fleet, parts: LocalParts): Promise<Deps> => {
   const { localObserver } = await import('../../prober/local-prober.ts');
   const { withToken } = await import('../../aws/routing/with-token.ts');
@@ -77,7 +80,7 @@ export const local = async (options: GlobalOptions, terminal: Terminal): Promise
   };
 };
 
-/** The sentence of each tick of ours, when it says something new. */
+/** Prints each local tick's message, unless it repeats the previous one. */
 const progress = ({ error }: Terminal): Log => {
   let last = '';
   const tell = (message: string): void => {

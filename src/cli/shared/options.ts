@@ -23,34 +23,41 @@ export interface GlobalOptions extends GivenOptions {
   readonly store: string;
   /** Part of the name of every deployed resource. */
   readonly stage: string;
-  /** The account that `--account` names, or the fleets file if it describes this deployment. */
+  /** The account from `--account`, or from the fleets file if that file describes this deployment. */
   readonly account?: string;
   readonly given: GivenOptions;
   /** Both `--stage` and `--region` were given, so the deployment does not depend on a fleets file. */
   readonly isPinned: boolean;
-  /** There is a fleets file, and its stage and region are the command's. */
+  /** A fleets file exists, and its stage and region match the command's. */
   readonly isOfFile: boolean;
-  /** Where the credentials lead. `null`: the command uses a local state store, or does not call AWS. */
+  /**
+   * The deployment that the credentials resolve to. `null` if the command uses a local state store or does not call
+   * AWS.
+   */
   readonly target: Target | null;
 }
 
 export const DEFAULT_FLEETS = 'fleets.yml';
 
-/** The command line is wrong. The message is for people. */
+/** The command line is invalid. The message is shown to the user. */
 export class WrongUsage extends Error {
   override readonly name = 'WrongUsage';
 }
 
 export interface OpenStore {
   readonly store: StateStore;
-  /** All fleets that it has a row of, by name. @throws StoreUnavailable */
+  /**
+   * Lists the names of all fleets that have a row in the store.
+   * @throws StoreUnavailable
+   */
   readonly fleets: () => Promise<readonly string[]>;
   readonly close: () => void;
 }
 
 /**
  * @param text `file:PATH` or `dynamodb:TABLE`
- * @param mayCreate whether a file that is not there is made; a reader would only make itself believe an empty one.
+ * @param mayCreate whether a missing file is created. Read-only commands pass false, because a new empty store would
+ * mislead them.
  * @throws WrongUsage, StoreUnavailable
  */
 export const openStore = async (text: string, mayCreate: boolean): Promise<OpenStore> => {
@@ -61,7 +68,7 @@ export const openStore = async (text: string, mayCreate: boolean): Promise<OpenS
     return { store, fleets: async () => await store.fleets(), close: () => store.close() };
   }
   if (kind === 'dynamodb') {
-    // Loading takes longer than the answer, and other commands do not need it.
+    // Imported lazily: loading takes longer than the request itself, and other commands do not need it.
     const { createTableClients } = await import('../../aws/sdk/connections.ts');
     const { createDynamoStore } = await import('../../aws/store/dynamo-store.ts');
     const { readFleetNames } = await import('../../aws/store/state-table.ts');
@@ -79,7 +86,7 @@ export const openStore = async (text: string, mayCreate: boolean): Promise<OpenS
 export const recordingsFolder = ({ store }: Pick<GlobalOptions, 'store'>): string =>
   store.startsWith('file:') ? `${store.slice('file:'.length)}.recordings` : '.quorate-recordings';
 
-/** Why the row of a fleet cannot be read; `null`: it can be. */
+/** Returns the error that prevents reading a fleet's row, or `null` if the row is readable. */
 export const troubleWith = async ({ store }: Pick<OpenStore, 'store'>, fleet: string): Promise<Error | null> => {
   try {
     await store.load(fleet);
@@ -110,7 +117,7 @@ const shellWord = (text: string): string =>
 export const readAllFleets = (file: string): readonly Fleet[] => readFleetsFile(file, { anyNumber: true });
 
 /**
- * The fleet meant by `--fleet`, or the only one in the fleets file.
+ * Returns the fleet selected by `--fleet`, or the only one in the fleets file.
  * @throws WrongUsage, ConfigInvalid
  */
 export const chooseFleet = ({ fleet, fleets }: GlobalOptions): Fleet => {
@@ -122,7 +129,7 @@ export const chooseFleet = ({ fleet, fleets }: GlobalOptions): Fleet => {
   return first;
 };
 
-/** The name alone is enough where only the store is asked: then no fleets file is needed. */
+/** Commands that only read the store need just the fleet's name, and therefore no fleets file. */
 export const chooseFleetName = (options: GlobalOptions): string =>
   options.fleet !== undefined && (options.isPinned || !existsSync(options.fleets))
     ? options.fleet

@@ -1,11 +1,11 @@
-/** Shows that a command is still at work. */
+/** Shows that a command is still running. */
 import { span } from './layout.ts';
 import type { Terminal } from './terminal.ts';
 
 const FIRST_MS = 2_000;
 const EVERY_MS = 10_000;
 
-/** Says on stderr what is waited for, once it takes long. Programs that read JSON are spared that. */
+/** Prints to stderr what the command is waiting for, once the wait gets long. Prints nothing with `--json`. */
 export const withProgress = async <T>(
   what: string,
   answer: Promise<T>,

@@ -1,4 +1,4 @@
-/** Prints a refused request, and gives its exit code. */
+/** Prints a refused request, and returns its exit code. */
 
 import { type Refusal, refusal } from '../../api/reply.ts';
 import { byHand } from '../../aws/sdk/failure.ts';
@@ -16,7 +16,7 @@ import { EXIT, type Exit, type Terminal } from './terminal.ts';
 const EXITS = { wrong: EXIT.usage, refused: EXIT.unhealthy, unknown: EXIT.unknown } as const;
 const WORDS = { wrong: 'wrong', refused: 'refused', unknown: 'cannot tell' } as const;
 
-/** @param lead what people read before the message; with JSON the field `why` says it */
+/** @param prefix printed before the message; in JSON the field `why` takes its place */
 export const tellRefusal = (
   { statesOutcome, ...reply }: Refusal,
   terminal: Terminal,
@@ -28,7 +28,7 @@ export const tellRefusal = (
   return EXITS[reply.why];
 };
 
-/** An error that leaves the answer open gives exit code 3. */
+/** An error that leaves the result unknown maps to exit code 3. */
 export const refusalOfError = (error: QuorateError): Refusal =>
   refusal(
     [StoreUnavailable, StateUnreadable, AccountUnconfirmed].some((kind) => error instanceof kind)
@@ -37,7 +37,7 @@ export const refusalOfError = (error: QuorateError): Refusal =>
     error.message,
   );
 
-/** A file that is wrong: with JSON each problem by its file, line and field. */
+/** Prints the problems of an invalid file. JSON output includes each problem's file, line and field. */
 export const tellInvalid = ({ message, problems }: ConfigInvalid, terminal: Terminal): void => {
   if (terminal.isJson === true) {
     tellAnswer({ ...refusal('wrong', message), problems }, terminal);

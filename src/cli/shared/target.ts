@@ -1,4 +1,7 @@
-/** Decides which deployment a command goes to. In doubt the command is refused: it never falls back to another one. */
+/**
+ * Determines which deployment a command targets. If that is uncertain, the command is refused: it never falls back to
+ * another deployment.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { misnamed, readFleetsText } from '../../config/fleets-text.ts';
@@ -13,12 +16,12 @@ export type { GivenOptions };
 /** As the value of `--account`, this skips the check. */
 const ANY_ACCOUNT = 'any';
 
-/** STS did not say which account the credentials belong to, and the command must reach a certain one. */
+/** STS did not identify the credentials' account, and the command must target a specific account. */
 export class AccountUnconfirmed extends QuorateError {
   override readonly name = 'AccountUnconfirmed';
 }
 
-/** How a command uses AWS, where that differs from calling it in any case. */
+/** How a command uses AWS. By default, a command is assumed to always call AWS. */
 export interface Access {
   /** The command calls AWS only for the state store, so not at all with a local one. */
   readonly isStoreOnly?: boolean;
@@ -35,7 +38,7 @@ export const resolveTarget = async (given: GivenOptions, access: Access = {}): P
   return { ...options, target: await identifyTarget(options, access) };
 };
 
-/** The nearest fleets file in this folder or above it, as npx finds the package. */
+/** Finds the nearest fleets file in this folder or a parent folder, as npx does for the package. */
 export const findFleetsFile = (folder: string = process.cwd()): string => {
   const file = join(folder, DEFAULT_FLEETS);
   if (existsSync(file) || misnamed(file) !== undefined) return relative(process.cwd(), file);
@@ -43,7 +46,7 @@ export const findFleetsFile = (folder: string = process.cwd()): string => {
 };
 
 /**
- * Completes the options from the fleets file, and points the AWS SDK at the deployment's region. It calls nothing.
+ * Completes the options from the fleets file, and points the AWS SDK at the deployment's region. Makes no AWS calls.
  * @throws ConfigInvalid, WrongUsage
  */
 export const resolveOptions = (given: GivenOptions): GlobalOptions => {
@@ -76,7 +79,10 @@ const accountIn = ({ account }: GivenOptions): string | undefined => {
   throw new WrongUsage(`--account is an account id of 12 digits, or any, not ${account}`);
 };
 
-/** `null`: there is no file, or it is broken and the command does not depend on it. @throws ConfigInvalid */
+/**
+ * Returns `null` if there is no file, or if the file is invalid and the command does not depend on it.
+ * @throws ConfigInvalid
+ */
 const placeOf = (file: string, isPinned: boolean): Place | null => {
   if (!existsSync(file) && misnamed(file) === undefined) return null;
   try {
@@ -89,11 +95,14 @@ const placeOf = (file: string, isPinned: boolean): Place | null => {
   }
 };
 
-/** STS answers in about 100 ms, but a sign-in by SSO or a credential helper comes first. A pause must not wait long for either. */
+/**
+ * STS responds in about 100 ms, but an SSO sign-in or a credential helper runs first. A pause must not wait long for
+ * either.
+ */
 const IDENTITY_MS = { pause: 1_500, other: 10_000 } as const;
 
 /**
- * Asks AWS where the command goes.
+ * Queries AWS for the account and region that the command targets.
  * @returns `null` for a local file store, which belongs to no deployment
  * @throws WrongUsage when the credentials belong to another account, AccountUnconfirmed
  */

@@ -1,4 +1,4 @@
-/** Where a command writes, and what its end means. */
+/** A command's output streams and exit codes. */
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
 import { isCi } from '../../config/settings.ts';
@@ -6,10 +6,10 @@ import type { Verdict } from '../../views/verdict.ts';
 
 export const EXIT = {
   fine: 0,
-  /** The fleet is not well, or what was asked is refused. */
+  /** The fleet is unhealthy, or the request was refused. */
   unhealthy: 1,
   usage: 2,
-  /** It cannot be told: the store is out of reach, nothing is known, or no function watches. */
+  /** The result is unknown: the store is unreachable, there is no data, or no function monitors the fleet. */
   unknown: 3,
 } as const;
 export type Exit = (typeof EXIT)[keyof typeof EXIT];
@@ -20,23 +20,23 @@ export interface Terminal {
   readonly out: (line: string) => void;
   readonly error: (line: string) => void;
   readonly colours: boolean;
-  /** Programs read it, and no person. */
+  /** The output is JSON, for programs to read. */
   readonly isJson?: boolean;
   /** The command runs in a CI job. */
   readonly isCi?: boolean;
   readonly nowMs: () => number;
-  /** Asks the person and returns the typed answer; `null` without a terminal, as in a pipe. */
+  /** Prompts the user and returns the typed answer. `null` without a terminal, as in a pipe. */
   readonly ask: ((question: string, signal: AbortSignal) => Promise<string>) | null;
 }
 
 /** A terminal while a command runs. */
 export interface Session extends Terminal {
-  /** The person has seen enough: it ends the waiting, not what was begun. */
+  /** Aborted when the user interrupts the command. This stops the waiting, not an action that has already started. */
   readonly signal: AbortSignal;
 }
 
 const ask = async (question: string, signal: AbortSignal): Promise<string> => {
-  // Not on stdout: that is for the answer.
+  // The prompt goes to stderr, because stdout is reserved for the result.
   const lines = createInterface({ input: process.stdin, output: process.stderr });
   try {
     return await lines.question(question, { signal });
@@ -57,6 +57,6 @@ export const processTerminal: Terminal = {
 
 export type Colour = 'green' | 'yellow' | 'red' | 'bold' | 'dim';
 
-/** Colour says nothing that the words do not say. */
+/** Colour must never convey information that the text does not. */
 export const paint = ({ colours }: Terminal, colour: Colour, text: string): string =>
   colours ? styleText(colour, text, { validateStream: false }) : text;

@@ -1,6 +1,6 @@
 /**
- * The names inside an alarm: dimensions of its metrics, of the metrics of its expression, of its contributor; and the
- * alarms that a composite one is made of. The forms differ with the way an alarm comes, so they are looked for.
+ * Extracts names from an alarm: the dimensions of its metrics, metric expressions and contributor, and the children of
+ * a composite alarm. The format depends on how the alarm is delivered, so the payload is searched recursively.
  */
 import * as v from 'valibot';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
@@ -47,7 +47,7 @@ const pairsIn = (part: unknown, depth: number): readonly Pair[] => {
 };
 
 /**
- * Children of a composite alarm: those that triggered it if it names them, else all alarms of its rule.
+ * The children of a composite alarm: the triggering alarms if the payload lists them, otherwise all alarms in its rule.
  *
  * @param triggers JSON text with `triggeringAlarms`, or SNS's list of children
  */

@@ -1,7 +1,7 @@
 /**
- * What may wake the loop, read from the payload that Lambda is given: a CloudWatch alarm (direct, through SNS, through
- * EventBridge) or a notice of EC2. Parsed loosely: only what is needed is looked at, and what is optional and wrong is
- * left out, because AWS adds fields and contributor alarms have a form that is documented nowhere.
+ * Parses the Lambda payloads that may start the loop: a CloudWatch alarm (direct, through SNS or through EventBridge)
+ * or an EC2 notification. Parsing is lenient: only the required fields are read, and invalid optional fields are
+ * dropped, because AWS adds fields and the format of contributor alarms is undocumented.
  */
 import * as v from 'valibot';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
@@ -12,23 +12,23 @@ import { alarmsIn, dimensionsIn } from './dimensions.ts';
 
 /** Names in the event that may identify a fleet. They are hints: the decision comes from a fresh observation. */
 export interface Signs {
-  /** Of the dimension `Fleet`. */
+  /** The values of the dimension `Fleet`. */
   readonly fleets: readonly string[];
-  /** Of the dimension `AutoScalingGroupName`. */
+  /** The values of the dimension `AutoScalingGroupName`. */
   readonly groups: readonly string[];
   readonly instanceIds: readonly InstanceId[];
-  /** The alarm's own name and, of a composite one, those of its children. */
+  /** The alarm's own name and, for a composite alarm, the names of its children. */
   readonly alarms: readonly string[];
 }
 
 export interface WakeUp {
-  /** For people: which alarm, or which notice. */
+  /** A human-readable description of the alarm or notification. */
   readonly what: string;
-  /** Why the loop is not woken; `null`: it is. */
+  /** Why the event does not start the loop. `null`: it does. */
   readonly quiet: string | null;
   /** When the event happened, on AWS's clock. */
   readonly atMs: number;
-  /** Every account and region that it names. */
+  /** Every account and region that the event names. */
   readonly accounts: readonly string[];
   readonly regions: readonly string[];
   readonly signs: Signs;
@@ -52,12 +52,12 @@ const AlarmArn = v.pipe(
   }),
 );
 
-/** EventBridge always sets it; a test event may not. */
+/** EventBridge always sets the account; a test event may not. */
 const Account = v.optional(v.string());
 
 const given = (name: string | undefined): readonly string[] => (name === undefined ? [] : [name]);
 
-/** The same inside a direct action and inside an EventBridge event. */
+/** A direct alarm action and an EventBridge event share this structure. */
 const AlarmData = v.object({
   alarmName: Words,
   state: v.object({ value: Words, timestamp: Time, reasonData: v.optional(v.unknown()) }),
@@ -84,7 +84,7 @@ const alarmOf = (
 const quietState = (state: string): string | null =>
   state === 'ALARM' ? null : `its state is ${quoted(state)}, and only ALARM wakes`;
 
-/** Lambda is the alarm's own action. */
+/** The payload of an alarm that invokes Lambda directly as its action. */
 const DirectAlarm = v.pipe(
   v.object({
     source: v.literal('aws.cloudwatch'),
@@ -173,7 +173,7 @@ const COMING: readonly string[] = ['pending', 'running'];
 
 const Message = v.pipe(v.string(), v.transform(parseJson), v.union([TopicAlarm, BusAlarm, Notice]));
 
-/** Lambda gets one record of a topic at a time. An alarm only uses topics of its own region. */
+/** Lambda receives one SNS record at a time. An alarm only uses topics in its own region. */
 const Topic = v.pipe(
   v.object({
     Records: v.strictTuple([
@@ -191,7 +191,7 @@ const Topic = v.pipe(
 
 const Any = v.union([DirectAlarm, BusAlarm, Notice, Topic]);
 
-/** @returns an error in words for what is none of them */
+/** @returns an error message if the event has none of the known formats */
 export const readWakeUp = (event: unknown): Fallible<WakeUp> => {
   const parsed = v.safeParse(Any, event);
   return parsed.success

@@ -1,6 +1,6 @@
 /**
- * An alarm wakes the loop and has no other effect: a fresh observation decides what is done, as in any minute. It does not replace
- * an invocation that already watches, so a repeated or forged alarm can at most make the loop look.
+ * An alarm only starts the loop: a fresh observation decides what is done, as in a scheduled invocation. An alarm never
+ * replaces an invocation that is already watching, so a repeated or forged alarm can at most cause probes.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
@@ -23,28 +23,33 @@ interface WakeContext {
   /** Where this function runs. Alarms of other accounts and regions are refused. */
   readonly account: string;
   readonly region: string;
-  /** The first part of all names in this deployment. */
+  /** The prefix of all resource names in this deployment. */
   readonly prefix: string;
   /** Unique for each invocation. */
   readonly id: string;
-  /** When to stop watching although no successor came. */
+  /** When to stop watching if no successor has registered. */
   readonly untilMs: number;
-  /** Called as soon as it is decided, because watching takes minutes. */
+  /** Reports the decision as soon as it is made, because watching takes minutes. */
   readonly tell: (sentence: string) => void;
 }
 
 interface Woken {
   readonly answer: 'refused' | 'ignored' | 'woken';
-  /** Why, and for which fleets. For people. */
+  /** A human-readable reason, with the affected fleets. */
   readonly sentence: string;
-  /** By fleet: how the watch ended, or why there was none. */
+  /** For each fleet: how the loop ended, or why it was not started. */
   readonly fleets: Readonly<Record<string, Watched | string>>;
 }
 
-/** An alarm is sent once, on its transition. After two minutes the scheduled invocations have looked twice. */
+/**
+ * An alarm is sent once, on its transition. After two minutes the scheduled invocations have observed the fleet twice.
+ */
 const STALE_MS = 120_000;
 
-/** Never rejects because of an alarm's content: an alarm that is not for us is logged. An error would only make Lambda retry. */
+/**
+ * Never rejects because of an alarm's content, since an error would only make Lambda retry. An unrelated alarm is
+ * logged.
+ */
 export const wake = async (event: unknown, context: WakeContext): Promise<Woken> => {
   const end = (answer: Woken['answer'], sentence: string): Woken => {
     context.tell(`${answer}: ${sentence}`);
@@ -99,7 +104,7 @@ const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found>
   };
 };
 
-/** Asks the state rows, which is cheap: an account may send notices of hundreds of other instances. */
+/** Searches the state rows, which is cheap: an account may send notifications about hundreds of unrelated instances. */
 const fleetsThatKnow = async (
   { instanceIds, groups }: Signs,
   fleets: readonly Alarmable[],
@@ -122,7 +127,7 @@ const watchUnlessWatched = async (fleet: Alarmable, { id, untilMs, clock }: Wake
     const { lease } = await loadRow(fleet);
     if (isLive(lease, clock.nowMs())) return `already watching: ${lease.holder}`;
   } catch (error) {
-    // Without the store nothing could be done either (I6), and a watching invocation might be replaced.
+    // Without the store no action is possible (I6), and a new loop might replace an invocation that is watching.
     return `not begun: ${storeError(error)}`;
   }
   const { deps, policy, name } = fleet;
@@ -136,14 +141,14 @@ const storeError = (error: unknown): string => {
 };
 
 /**
- * Which fleets an alarm is about. Each of these names a fleet, and an alarm may name several:
+ * An alarm may refer to several fleets. Each of the following identifies a fleet:
  * - a metric's dimension `Fleet`;
- * - a metric's dimension `AutoScalingGroupName` that is a fleet's group or its standby;
- * - an instance that the fleet knows, or the group that it follows (asked of the state rows, by trigger.ts);
- * - the alarm's own name, or that of a composite alarm's child: `quorate-STAGE-FLEET`, or that and `-ANYTHING`.
+ * - a metric's dimension `AutoScalingGroupName` that is a fleet's group or its standby group;
+ * - an instance in the fleet's state, or the group that it follows (see `fleetsMatchingState`);
+ * - the name of the alarm or of a composite alarm's child: `quorate-STAGE-FLEET`, optionally followed by `-ANYTHING`.
  */
 
-/** @param prefix what the deployment's names begin with, for example `quorate-prod` */
+/** @param prefix the prefix of the deployment's resource names, for example `quorate-prod` */
 const fleetsNamed = (
   { fleets, groups, alarms }: Signs,
   known: readonly Alarmable[],
@@ -159,7 +164,10 @@ const fleetsNamed = (
   );
 };
 
-/** The longest name that fits: `quorate-prod-api-1-silent` is about `api-1` if there is one, else about `api`. */
+/**
+ * The longest matching name wins: `quorate-prod-api-1-silent` refers to `api-1` if that fleet exists, otherwise to
+ * `api`.
+ */
 const fleetOfAlarm = (alarm: string, known: readonly Alarmable[], prefix: string): string | null => {
   const [longest] = known
     .map(({ name }) => name)

@@ -1,4 +1,4 @@
-/** The whole audit of one fleet: read, judged, and told in one report. */
+/** Evaluates the facts read about one fleet and builds the audit report. */
 import type { Verdict } from '../../views/verdict.ts';
 import { type Cost, type Finding, type Judgement, judge } from './evaluate.ts';
 import type { Facts } from './facts.ts';
@@ -12,7 +12,10 @@ export interface AuditReport extends Judgement {
   /** Options worth turning on. They do not change the verdict. */
   readonly recommendations: readonly Finding[];
   readonly unread: readonly Unread[];
-  /** Without the group nothing that was read is about this fleet, and findings and worst cases mean nothing. */
+  /**
+   * If the group could not be read, no fact is specific to this fleet, and the findings and worst cases are
+   * meaningless.
+   */
   readonly isGroupRead: boolean;
 }
 
@@ -37,7 +40,7 @@ export const auditOf = (facts: Facts): AuditReport => {
 /** Whether something that exists could not be read. */
 export const hasGaps = (unread: readonly Unread[]): boolean => unread.some(({ isYetToCome }) => isYetToCome !== true);
 
-/** @param span writes ms */
+/** @param span formats a duration in ms */
 export const costWords = ({ seconds, until, sessions, effect, when }: Cost, span: (ms: number) => string): string => {
   if (effect !== undefined) return `when ${when}, ${effect}`;
   if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions when ${when}`;

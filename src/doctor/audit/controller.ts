@@ -1,4 +1,4 @@
-/** What Quorate itself is and remembers: its functions, and the fleet's row. */
+/** Reads Quorate's own status for the audit: its functions and the fleet's state row. */
 
 import { pausesInForce } from '../../api/pause-list.ts';
 import { readConcurrency } from '../../aws/lambda/concurrency.ts';

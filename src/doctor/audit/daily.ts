@@ -1,4 +1,4 @@
-/** The audit that runs once a day: people hear of what is new, and of nothing twice. */
+/** The daily audit. Operators are notified of each new finding once. */
 import * as v from 'valibot';
 import type { Advice } from '../../controller/ports.ts';
 import { seconds } from '../../core/seconds.ts';
@@ -8,10 +8,14 @@ import type { Finding } from './evaluate.ts';
 import type { Sources } from './facts.ts';
 import { readFacts } from './read.ts';
 
-/** Names of the findings that people know. */
+/** Names of the findings that were already notified. */
 const Known = v.array(v.string());
 
-/** @param advise tells people. @returns what came of it, for the log. @throws QuorateError when nobody could be told */
+/**
+ * @param advise notifies the operators
+ * @returns a summary for the log
+ * @throws QuorateError when the notification fails
+ */
 export const auditDaily = async (sources: Sources, advise: (advice: Advice) => Promise<void>): Promise<string> => {
   const { name } = sources.fleet;
   const report = auditOf(await readFacts(sources));
@@ -21,7 +25,7 @@ export const auditDaily = async (sources: Sources, advise: (advice: Advice) => P
   const all = [...report.findings, ...report.recommendations];
   const fresh = all.filter((finding) => !known.includes(finding.name));
   if (fresh.length > 0) await advise(adviceOf(report, fresh));
-  // What could not be read today may stand as it was.
+  // Keep earlier findings if some reads failed, because they may still apply.
   const kept = hasGaps(report.unread) ? known : [];
   const names = new Set([...kept, ...all.map((finding) => finding.name)]);
   await notes?.write(name, 'audit', JSON.stringify([...names]));

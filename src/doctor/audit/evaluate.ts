@@ -1,4 +1,7 @@
-/** From settings to findings: pure. A finding costs what the worst cases lose once its setting is right. */
+/**
+ * Derives findings from settings, without side effects. A finding's cost is how much the worst cases improve once its
+ * setting is fixed.
+ */
 
 import { RULES, type Rule, withRemedy } from './findings.ts';
 import type { Names, Told } from './part.ts';
@@ -7,9 +10,9 @@ import { lossesOf } from './sessions.ts';
 import { FAULTS, type Fault, type WorstCase, withoutQuorate, worstCase } from './worst-cases.ts';
 
 export interface Cost {
-  /** How much longer it lasts; `null`: for ever. */
+  /** Additional duration; `null`: indefinite. */
   readonly seconds?: number | null;
-  /** Until users' calls succeed again, or until another member works in its place. */
+  /** `relief`: until requests succeed again. `whole`: until a replacement member is healthy. */
   readonly until?: 'relief' | 'whole';
   /** Share of the sessions that is lost, from 0 to 1. */
   readonly sessions?: number;
@@ -20,32 +23,32 @@ export interface Cost {
 
 export interface Finding {
   readonly name: string;
-  /** `high`: as things are; `medium`: whenever Quorate cannot act; `low`: some seconds. */
+  /** `high`: costly now; `medium`: costly whenever Quorate cannot act; `low`: costs only some seconds. */
   readonly severity: 'high' | 'medium' | 'low';
   readonly read: string;
   readonly costs: readonly Cost[];
   readonly remedy: string;
-  /** Which do it, where a command can. */
+  /** Commands that apply the fix, if there are any. */
   readonly commands: readonly string[];
-  /** Of the JVM, which do it. */
+  /** JVM flags that apply the fix. */
   readonly flags: readonly string[];
   readonly source: string;
 }
 
 export interface Case extends WorstCase {
   readonly fault: string;
-  /** Until relief while Quorate cannot act; `null`: never. */
+  /** Time to mitigation when Quorate cannot act; `null`: never. */
   readonly aloneS: number | null;
 }
 
 export interface Judgement {
   readonly cases: readonly Case[];
-  /** The worst first: its remedy helps most. */
+  /** Sorted worst first, so that the first fix helps most. */
   readonly findings: readonly Finding[];
 }
 
 const FAULT_NAMES = Object.keys(FAULTS).filter((name): name is Fault => name in FAULTS);
-/** Below that no change is worth its trouble. */
+/** A smaller gain does not justify a change. */
 const LEAST_S = 5;
 const MUCH_S = 30;
 const ALONE = ' while Quorate cannot act';
@@ -72,7 +75,7 @@ interface Subject {
 }
 
 interface Context extends Subject {
-  /** With everything put right. */
+  /** The settings with every fix applied. */
   readonly best: RecoverySettings;
 }
 
@@ -81,7 +84,8 @@ const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly 
   const read = told[of];
   const remedied = withRemedy(rule, chain);
   if (read === undefined || isSame(remedied[of], chain[of])) return [];
-  // Where two settings each keep users waiting, neither helps alone: so each is tried in a chain that is right otherwise, too.
+  // If two settings each delay recovery, fixing only one does not help. Each is therefore also evaluated with all other
+  // settings fixed.
   const onlyThisWrong = { ...best, [of]: chain[of] };
   const now = rule.effect ? [rule.effect] : worstOf([...costsOf(chain, remedied), ...costsOf(onlyThisWrong, best)]);
   const alone = worstOf([
@@ -109,7 +113,7 @@ const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) ==
 
 const isOver = (seconds: number | null, leastS: number): boolean => seconds === null || seconds >= leastS;
 
-/** What the one chain costs more than the better one. */
+/** The additional costs of `chain` compared with `better`. */
 const costsOf = (chain: RecoverySettings, better: RecoverySettings): readonly Cost[] => {
   const waits = FAULT_NAMES.flatMap((fault): readonly Cost[] => {
     const [now, then] = [worstCase(chain, fault), worstCase(better, fault)];
@@ -136,7 +140,7 @@ const longer = (
   return isOver(seconds, LEAST_S) ? [{ seconds, until, when }] : [];
 };
 
-/** The longest wait that ends, the first one that does not, and the largest loss. */
+/** Selects the first indefinite delay, the longest finite delay and the largest session loss. */
 const worstOf = (costs: readonly Cost[]): readonly Cost[] => {
   const largest = (of: (cost: Cost) => number | null | undefined): readonly Cost[] =>
     costs
@@ -152,7 +156,10 @@ const worstOf = (costs: readonly Cost[]): readonly Cost[] => {
 
 const SEVERITIES = { high: 2, medium: 1, low: 0 } as const;
 
-/** Severity first, then what never ends, then sessions and seconds: a tenth of the sessions weighs as much as 100 s. */
+/**
+ * Orders by severity, then indefinite delays, then sessions and seconds. A tenth of the sessions weighs as much as 100
+ * s.
+ */
 const weightOf = ({ severity, costs }: Finding): number =>
   costs.reduce(
     (sum, { seconds, sessions = 0 }) => sum + (seconds === null ? 10_000 : (seconds ?? 0)) + 1_000 * sessions,

@@ -1,4 +1,7 @@
-/** What was read of a fleet. Each part stands alone: one that could not be read says why, and the rest goes on. */
+/**
+ * The facts that the audit reads about a fleet. Each part is read independently: a failed read records its error, and
+ * the others continue.
+ */
 import type { AwsClients } from '../../aws/sdk/clients.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { StateStore } from '../../controller/ports.ts';
@@ -6,12 +9,12 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { Check } from './recovery-settings.ts';
 
-/** Where it is read from. */
+/** Dependencies for reading the facts. */
 export interface Sources {
   readonly fleet: Fleet;
   readonly clients: AwsClients;
   readonly store: StateStore;
-  /** Of the deployment: part of the names of its functions and documents. */
+  /** The deployment's stage, which is part of its function and document names. */
   readonly stage: string;
   readonly nowMs: number;
 }
@@ -38,7 +41,7 @@ export interface GroupFacts {
     readonly zone: string;
     readonly isProtected: boolean;
   }[];
-  /** Its `quorate:fleet`. */
+  /** Value of the group's `quorate:fleet` tag. */
   readonly tag: string | null;
   readonly desired: number;
   readonly min: number;
@@ -57,10 +60,10 @@ export interface TargetGroupFacts {
   readonly arn: string;
   readonly name: string;
   readonly check: Check;
-  /** `null`: it asks no page. */
+  /** `null`: the health check requests no path. */
   readonly path: string | null;
   readonly deregistrationS: number;
-  /** Minimum of healthy targets, as a number and as a share of 100. */
+  /** Minimum healthy targets, as a count and as a percentage. */
   readonly healthyCount: number;
   readonly healthyPercent: number;
 }
@@ -69,14 +72,14 @@ export interface TargetGroupFacts {
 export interface HostFacts {
   readonly instanceId: InstanceId;
   readonly settings: Readonly<Record<string, string>>;
-  /** Names of those that Hazelcast's own configuration has: it goes before the JVM's flags. */
+  /** Names of the settings in Hazelcast's own configuration, which takes precedence over JVM flags. */
   readonly configured: readonly string[];
   readonly maps: readonly MapFacts[];
   /** Some map may have a configuration that is not among `maps`: the output was cut, or an entry could not be read. */
   readonly hasUnreadMaps: boolean;
   /** The split-brain protection rules that are enabled and in use. */
   readonly protections: readonly ProtectionFacts[];
-  /** The output ends before the member's settings do, so a missing setting says nothing. */
+  /** The output was truncated within the member's settings, so a missing setting proves nothing. */
   readonly isCutShort: boolean;
   /** Why the member's process was not found; `null`: it was. */
   readonly failure: string | null;
@@ -94,21 +97,21 @@ export interface ProtectionFacts {
   readonly members: number | null;
 }
 
-/** What Quorate itself remembers and is. */
+/** Quorate's own status and recorded history. */
 export interface ControllerFacts {
   readonly isDeployed: boolean;
   /** The mode of the last tick, which may differ from the fleets file. Absent: unknown. */
   readonly mode?: string;
-  /** Why it does not watch; `null`: it does. */
+  /** Why the controller is not watching the fleet; `null` if it is. */
   readonly idleFor: string | null;
   /** The canary gets no connection to any member. */
   readonly isMute: boolean;
   readonly bootsS: readonly number[];
-  /** Of silences that ended by themselves. Absent: there is no current record. */
+  /** Statistics on unresponsive periods that ended by themselves. Absent: there is no current record. */
   readonly silences?: {
-    /** The longest of 30 days; 0: there was none. */
+    /** The longest period in 30 days; 0 if there was none. */
     readonly longestMs: number;
-    /** For how long the fleet has been watched without one. */
+    /** How long the fleet has been watched without such a period. */
     readonly quietMs: number;
   };
 }

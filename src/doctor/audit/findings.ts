@@ -1,6 +1,6 @@
 /**
- * Everything that an audit can find, an entry each: the settings as they should be, and how a person gets there. What a finding costs is the
- * difference between the worst case with the setting as it is and as it should be, so an entry says nothing about seconds.
+ * The audit rules: one for each possible finding, with the recommended setting and its fix. Rules specify no durations,
+ * because a finding's cost is the difference between the worst cases with the current and the recommended setting.
  */
 
 import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
@@ -9,18 +9,21 @@ import type { Names } from './part.ts';
 import type { Check, RecoverySettings } from './recovery-settings.ts';
 
 export interface Rule {
-  /** Its row in docs/audit.md. */
+  /** The rule's row in docs/audit.md. */
   readonly name: string;
-  /** Whose value was read and is told. */
+  /** The setting that the rule checks and reports. */
   readonly of: keyof RecoverySettings;
-  /** What is right here; the same as it is where nothing is wrong. Without it: that it holds. */
+  /**
+   * Returns the recommended settings, which equal the current ones if nothing is wrong. If absent, the setting should
+   * be `true`.
+   */
   readonly right?: (chain: RecoverySettings) => Partial<RecoverySettings>;
   /** The cost of a setting that the worst cases do not model. */
   readonly effect?: { readonly effect: string; readonly when: string };
   readonly remedy: string | ((right: RecoverySettings, names: Names) => string);
-  /** Of the JVM. */
+  /** JVM flags that apply the fix. */
   readonly flags?: (names: Names) => readonly string[];
-  /** Of the AWS CLI, ready to run. */
+  /** Ready-to-run AWS CLI commands that apply the fix. */
   readonly commands?: (right: RecoverySettings, names: Names) => readonly string[];
   readonly source: string;
 }
@@ -61,7 +64,7 @@ const setAttributes = (arn: string, ...attributes: readonly string[]): string =>
 const scaling = (command: string, { group }: Names, options: string): string =>
   `aws autoscaling ${command} --auto-scaling-group-name ${shellWord(group)} ${options}`;
 
-/** A property of Hazelcast's. Where its configuration has it, a flag changes nothing. */
+/** The fix for a Hazelcast property. A JVM flag has no effect if Hazelcast's configuration sets the property. */
 const property = (name: string, value: number | string, caution = ''): Pick<Rule, 'remedy' | 'flags'> => ({
   remedy: (_, { configured }) =>
     (configured.includes(name)

@@ -5,7 +5,7 @@ import type { HostFacts, MapFacts } from './facts.ts';
 import { flag, listed, type Names, NOTHING, type Part, together, type Unread } from './part.ts';
 
 const HEARTBEAT = 'hazelcast.max.no.heartbeat.seconds';
-/** Where no member sets it. 3.x has both, by its minor version. */
+/** Default heartbeat timeout by version. In 3.x it is either value, depending on the minor version. */
 const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> = {
   '2.x': 300,
   '3.x': null,
@@ -13,7 +13,7 @@ const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> =
   '5.x': 60,
 };
 
-/** @param isMute members let no client in */
+/** @param isMute the members accept no client connections */
 export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): Part => {
   const seen = hosts.filter(isRead);
   const failed = hosts.filter(({ failure }) => failure !== null);
@@ -49,17 +49,17 @@ const unitProblemOf = (host: HostFacts): string | null => {
   return owner === 'unit' ? null : 'is not the unit of the member alone';
 };
 
-/** Its configuration was read as a whole, so that what is not in it has its default. */
+/** The member's whole configuration was read, so any absent setting has its default. */
 const isTold = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
 
 // ---------------------------------------------------------------------------------------------------- the JVM
 
-/** A gp3 volume without more throughput than it comes with. */
+/** Baseline throughput of a gp3 volume. */
 const DISK_BYTES_PER_S = 125 * 1024 ** 2;
 /** The JVM's default: a quarter of the memory. */
 const HEAP_PERCENT = 25;
 
-/** Options in files of their own are not followed. */
+/** JVM options in separate files are not read. */
 const hasOptionsFile = ({ settings }: HostFacts): boolean => settings['options'] === 'elsewhere';
 
 const has = (host: HostFacts, ...names: readonly string[]): boolean =>
@@ -69,7 +69,7 @@ const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
 
 const jvmSettings = (all: readonly HostFacts[]): Part => {
   const hosts = all.filter((host) => !hasOptionsFile(host));
-  // PermGen, before Java 8, always has a limit. A later JVM does not heed the flag for it.
+  // PermGen, before Java 8, always has a limit. Later JVMs ignore `MaxPermSize`.
   const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
     java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
   const free = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
@@ -91,7 +91,7 @@ const jvmSettings = (all: readonly HostFacts[]): Part => {
   );
 };
 
-/** `ExitOnOutOfMemoryError` came with Java 8u92: an older JVM does not start with a flag that it does not know. */
+/** `ExitOnOutOfMemoryError` was added in Java 8u92. An older JVM refuses to start with an unknown flag. */
 const knowsNoExit = ({ settings }: HostFacts): boolean =>
   /^1\.([1-7]\b|8\.0(_(\d|[1-8]\d|9[01]))?$)/.test(settings['java'] ?? '');
 const KILL = "'-XX:OnOutOfMemoryError=kill -9 %p'";
@@ -99,7 +99,10 @@ const KILL = "'-XX:OnOutOfMemoryError=kill -9 %p'";
 const STEP_BYTES = 64 * 1024 ** 2;
 const LEAST_BYTES = 512 * 1024 ** 2;
 
-/** Twice what is used, in whole steps; no less than is proposed unread, because members may have started just now. */
+/**
+ * Recommends twice the current usage, rounded up to a step. Never below the default recommendation, because the members
+ * may have only just started.
+ */
 const limitOf = (hosts: readonly HostFacts[]): Partial<Names> => {
   const used = Math.max(0, ...hosts.map(({ settings }) => bytesOf(settings['metaspace']) ?? 0));
   if (2 * used <= LEAST_BYTES) return {};
@@ -122,7 +125,7 @@ const bytesOf = (text = ''): number | null => {
 
 const SPANS = { h: 3_600, min: 60, s: 1, ms: 0.001 } as const;
 
-/** As systemd writes it: `1min 30s`. `null`: not told, or without end. */
+/** Parses a systemd duration such as `1min 30s`. `null`: not reported, or infinite. */
 const secondsOf = (text = ''): number | null => {
   const parts = [...text.matchAll(/(\d+)(h|min|ms|s)\b/g)];
   const sum = parts.reduce((all, [, amount, unit]) => {
@@ -138,7 +141,7 @@ const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): Part => {
   const known = hosts.flatMap(({ instanceId, settings }) => {
     const set = settings[HEARTBEAT];
     if (set !== undefined && /^\d+$/.test(set)) return [{ instanceId, s: Number(set) }];
-    // 2.x does not tell what it has: its default is likelier than any other value.
+    // 2.x does not report its configuration, so its default is assumed.
     const isKnown = settings['configuration'] !== undefined || member.version === '2.x';
     const s = HEARTBEAT_S[member.version];
     return isKnown && s !== null ? [{ instanceId, s }] : [];
@@ -153,7 +156,9 @@ const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): Part => {
       };
 };
 
-/** Groups that keep an entry's copies in different zones: Hazelcast's own, what plug-ins for discovery offer, and a team's own. */
+/**
+ * Partition group types that keep an entry's copies in different zones: built-in, from discovery plugins, and custom.
+ */
 const BY_ZONE = ['ZONE_AWARE', 'PLACEMENT_AWARE', 'SPI', 'CUSTOM'];
 
 const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet): Part => {
@@ -170,7 +175,7 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   const mixed = hosts.filter(({ settings }) => !BY_ZONE.includes(settings['zones'] ?? ''));
   const hasty = hosts.filter(
     ({ settings }) =>
-      // 2.x knows no such policy: a flag would only hide it.
+      // 2.x has no shutdown policy, so recommending the flag would only hide the problem.
       member.version !== '2.x' &&
       !hasOwnShutdown(settings) &&
       settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
@@ -192,7 +197,7 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
 const hasOwnShutdown = (settings: HostFacts['settings']): boolean =>
   settings['hazelcast.shutdownhook.enabled']?.toLowerCase() === 'false';
 
-/** While some entries are unread, only an entry of the map's own name is certain to be the one that counts. */
+/** If some map entries are unread, only an entry with the map's exact name is certain to apply. */
 const isMapRead = ({ hasUnreadMaps, maps }: HostFacts, map: string): boolean =>
   !hasUnreadMaps || maps.some(({ name }) => name === map);
 
@@ -208,7 +213,7 @@ const protection = (hosts: readonly HostFacts[]): Part => {
   };
 };
 
-/** As Hazelcast chooses: the entry of that name, else the longest one with a `*` that fits, else `default`. */
+/** Selects as Hazelcast does: the exact name, else the longest matching wildcard, else `default`. */
 const entryFor = (map: string, entries: readonly MapFacts[]): MapFacts | undefined => {
   const fits = ({ name }: MapFacts): boolean => {
     const at = name.indexOf('*');
@@ -223,14 +228,17 @@ const entryFor = (map: string, entries: readonly MapFacts[]): MapFacts | undefin
 
 const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [...new Set(maps.map(({ name }) => name))];
 
-/** Members of 4.x and 5.x let Quorate in as a client. Others, and those that do not, are read by their REST API alone. */
+/**
+ * Members of 4.x and 5.x accept Quorate as a client. Other versions, and members that reject it, can be read only
+ * through their REST API.
+ */
 const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): Part => {
   const isClient = HAS_CLIENTS.includes(member.version) && member.canary !== null && !isMute;
   const closed = isClient ? [] : hosts.filter((host) => isRestOff(host, member));
   return flag('isReadable', closed, `rest-api is off on ${namesOf(closed)}`);
 };
 
-/** Before 4.0 a property switches it, too. In 3.x it is off unless something switches it on. */
+/** Before 4.0 a property can also enable the REST API. In 3.x it is disabled by default. */
 const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
   const { rest, 'hazelcast.rest.enabled': property } = host.settings;
   if (HAS_CLIENTS.includes(version)) return rest === 'false';
@@ -245,7 +253,7 @@ const HAS_CLIENTS: readonly Fleet['member']['version'][] = ['4.x', '5.x'];
 const UNTOLD =
   'members before 4.0, and those with a password, TLS or another cluster name, do not tell it, and there is no hazelcast.xml where they run';
 
-/** Hosts that gave no answer, and settings that stay unknown. */
+/** Lists the hosts that did not respond, and the settings that remain unknown. */
 export const unreadHosts = (
   hosts: readonly HostFacts[],
   asked: readonly InstanceId[],

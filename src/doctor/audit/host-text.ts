@@ -1,9 +1,9 @@
-/** What the document on a host prints, a setting a line. */
+/** Parses the output of the host document, which has one setting per line. */
 import { unescape as percentDecoded } from 'node:querystring';
 import type { HostFacts, MapFacts, ProtectionFacts } from './facts.ts';
 
 const MAP = /^([^\s?]+) (\d+) (\d+)(?: ([^\s?]+))?$/;
-/** These are lists. */
+/** Settings that may occur on several lines. */
 const REPEATED = ['map', 'protection'];
 
 /** Whether the script ran to its end, and SSM kept all that it printed. */
@@ -26,7 +26,7 @@ export const readHostText = (instanceId: string, output: string): HostFacts => {
   return {
     instanceId,
     configured: configuration < 0 ? [] : pairs.slice(configuration + 1).map(([name]) => name),
-    // The last one counts, as for the JVM.
+    // The last occurrence wins, as with JVM flags.
     settings: Object.fromEntries(pairs.filter(([name]) => !REPEATED.includes(name))),
     maps,
     hasUnreadMaps: isCut || maps.length < mapLines.length || valuesOf('imports').length > 0,

@@ -1,4 +1,4 @@
-/** Asks hosts how their members are set up, by the document that only reads. */
+/** Reads the members' configuration from their hosts, with a read-only SSM document. */
 import type { CommandInvocation, SSMClient } from '@aws-sdk/client-ssm';
 import { AnswerUnusable } from '../../aws/inventory/group.ts';
 import { createOutputReader } from '../../aws/recording/command-output.ts';
@@ -15,10 +15,10 @@ interface Asked {
   readonly stage: string;
 }
 
-/** Most instances that one command may name. */
+/** Maximum instances per SSM command. */
 const HOSTS_AT_ONCE = 50;
 
-/** @returns nothing of a host that has said nothing. @throws QuorateError */
+/** Omits hosts that returned no output. @throws QuorateError */
 export const readHosts = async (
   client: SSMClient,
   ids: readonly InstanceId[],
@@ -43,7 +43,10 @@ export const readHosts = async (
   return hosts;
 };
 
-/** SSM's list has the first 2,500 characters, about 40 maps. Where the first 24,000 cannot be had, the audit says that maps are unread. */
+/**
+ * SSM's listing has only the first 2,500 characters, about 40 maps. If the first 24,000 cannot be fetched, the audit
+ * reports the maps as unread.
+ */
 const wholeOutputOf = async (client: SSMClient, invocation: CommandInvocation): Promise<string> => {
   const { CommandId: commandId = '', InstanceId: instanceId = '', Status } = invocation;
   const listed = outputOf(invocation);

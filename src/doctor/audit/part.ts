@@ -1,40 +1,46 @@
-/** What one reading says of the chain. */
+/** The contribution of one read to the recovery settings. */
 import type { RecoverySettings } from './recovery-settings.ts';
 
 export interface Unread {
   readonly what: string;
   readonly why: string;
-  /** No reading failed: it has not happened yet. */
+  /** No read failed: the event to measure has not happened yet. */
   readonly isYetToCome?: true;
 }
 
-/** What the commands of a remedy name. */
+/** Names and values for the commands of a fix. */
 export interface Names {
   readonly fleet: string;
   readonly group: string;
-  /** The fleet's: the AWS CLI of who pastes a command may have another one. */
+  /** The fleet's region. The operator's AWS CLI may default to another. */
   readonly region: string;
   /** Instances without the fleet's tag. */
   readonly untagged: readonly string[];
   /** Processes of the group that must not be suspended, and are. */
   readonly suspended: readonly string[];
-  /** Properties that Hazelcast's own configuration sets: a flag of the JVM changes nothing there. */
+  /** Properties that Hazelcast's own configuration sets, on which a JVM flag has no effect. */
   readonly configured: readonly string[];
-  /** A limit with room, as the JVM writes it. */
+  /** The recommended Metaspace limit, with headroom, in JVM notation. */
   readonly metaspace: string;
-  /** The flag by which a JVM without memory ends. */
+  /** The flag that makes the JVM exit on an OutOfMemoryError. */
   readonly exit: string;
-  /** ARNs of the target groups whose check counts, and of those that ask the cluster. */
+  /**
+   * ARN of the target group whose health check is evaluated. `asking` has the ARNs of those whose check depends on the
+   * whole cluster.
+   */
   readonly checked: string;
   readonly asking: readonly string[];
   /** The deregistration delay and the minimum of healthy targets of each target group, by ARN. */
   readonly draining: Readonly<Record<string, number>>;
   readonly opening: Readonly<Record<string, number>>;
-  /** A page of Hazelcast's that depends on the member alone, and is on wherever `/hazelcast/health` is. `null`: there is none. */
+  /**
+   * A Hazelcast endpoint that depends only on the member, and is enabled wherever `/hazelcast/health` is. `null`: there
+   * is none.
+   */
   readonly ownPage: string | null;
 }
 
-/** What was read of each setting, in words. What is not here was not read, and is not judged. */
+/** A description of each setting as it was read. A setting without an entry was not read and is not evaluated. */
 export type Told = Partial<Readonly<Record<keyof RecoverySettings, string>>>;
 
 export interface Part {
@@ -45,16 +51,16 @@ export interface Part {
 
 export const NOTHING: Part = { chain: {}, told: {} };
 
-/** The names of settings that are right or not. */
+/** The names of the boolean settings. */
 type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never }[keyof RecoverySettings];
 
-/** A setting that is right unless there is something that speaks against it. */
+/** A boolean setting that is `true` unless `against` has entries. */
 export const flag = (name: Flag, against: readonly unknown[], words: string): Part =>
   against.length === 0 ? { chain: { [name]: true }, told: {} } : { chain: { [name]: false }, told: { [name]: words } };
 
 const MOST = 5;
 
-/** Of many, a few stand for all. */
+/** Lists the first few names and counts the rest. */
 export const listed = (names: readonly string[]): string => {
   const others = names.length - MOST;
   return `${names.slice(0, MOST).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;

@@ -1,4 +1,7 @@
-/** Reads a fleet's whole chain with the rights of the person who asks. What cannot be read says why, and the rest goes on. */
+/**
+ * Reads all facts about a fleet with the operator's IAM permissions. A failed read records its error, and the others
+ * continue.
+ */
 
 import {
   type AutoScalingGroup,
@@ -27,7 +30,7 @@ import { readController } from './controller.ts';
 import type { Facts, GroupFacts, HookFacts, Sources, TargetGroupFacts } from './facts.ts';
 import { readHosts } from './hosts.ts';
 
-/** Of everything but the hosts. */
+/** Deadline for all reads except those from the hosts. */
 const DEADLINE_MS = 15_000;
 
 export const readFacts = async (given: Sources): Promise<Facts> => {
@@ -87,7 +90,7 @@ const UNREAD = {
   hosts: unknown,
 };
 
-/** A refusal is an answer: it names the right that is missing. */
+/** Converts a failure to a value, because a denial is useful output: it names the missing IAM permission. */
 const reading = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
   try {
     return { ok: true, value: await answer };
@@ -142,7 +145,7 @@ const readUntagged = async (
   const found = await instancesById(client, ids, signal);
   return (
     [...found.values()]
-      // EC2 takes the tags of a terminated one off.
+      // EC2 removes the tags of a terminated instance.
       .filter(({ State }) => State?.Name !== 'terminated')
       .filter(({ Tags = [] }) => Tags.every(({ Key, Value }) => Key !== FLEET_TAG || Value !== fleet.name))
       .map(({ InstanceId: id = '' }) => id)
@@ -174,9 +177,9 @@ const readChecks = async (
 
 const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
 
-/** What is missing has ELBv2's default. */
+/** Missing values get ELBv2's defaults. */
 const checkOf = (group: TargetGroup, attributes: ReadonlyMap<string, string>): TargetGroupFacts => {
-  // `off` is no number.
+  // The value `off` counts as 0.
   const number = (name: string, standard: number): number => {
     const value = Number(attributes.get(name) ?? standard);
     return Number.isNaN(value) ? 0 : value;

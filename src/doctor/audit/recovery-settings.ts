@@ -1,17 +1,17 @@
 /**
- * The settings that decide how long a fault hurts and how many sessions it costs, from Hazelcast to the fleets file, each as the worst
- * member, host or target group has it. Times are in seconds.
+ * The settings, from Hazelcast to the fleets file, that determine how long a fault affects users and how many sessions
+ * it costs. Each has the value of the worst member, host or target group. Times are in seconds.
  */
 import { DEFAULT_POLICY, type Policy } from '../../core/policy.ts';
 
 export interface RecoverySettings {
   // The fleet.
   readonly members: number;
-  /** The most members that stand in one zone. */
+  /** The largest number of members in one zone. */
   readonly zoneMembers: number;
   /** How many members a scale-in may take at once: the desired capacity above the minimum, unless they are protected. */
   readonly surplus: number;
-  /** From launch until a newcomer works, as the slow ones of this fleet do; `null`: none was seen. */
+  /** Time from launch until a new member is healthy, for this fleet's slow boots; `null`: no boot was observed. */
   readonly bootS: number | null;
 
   // Quorate.
@@ -23,23 +23,26 @@ export interface RecoverySettings {
   /** `mode: act`. */
   readonly acts: boolean;
   readonly isTagged: boolean;
-  /** Its functions run, and no pause is in force. */
+  /** Quorate's functions run, and the fleet is not paused. */
   readonly isWatching: boolean;
-  /** Stuck members are named: the canary gets its connections. */
+  /** Stuck members can be identified, because the canary can connect. */
   readonly namesStuck: boolean;
-  /** Members tell whether they reach a host that our probers do not reach; before 4.0 only the load balancer does. */
+  /**
+   * Members report whether they reach a host that the probers cannot reach. Before 4.0 only the load balancer can
+   * confirm that.
+   */
   readonly asksPeers: boolean;
 
   // Hazelcast.
   readonly isReadable: boolean;
   readonly heartbeatS: number;
-  /** Copies of an entry beside the first one: the least of all maps. */
+  /** The lowest backup count of all maps. */
   readonly backups: number;
-  /** An entry's copies stand in different zones. */
+  /** An entry's copies are in different zones. */
   readonly spreadsCopies: boolean;
-  /** After a split, what was written on the smaller side is merged. */
+  /** After a split-brain, writes to the minority partition are merged. */
   readonly mergesWrites: boolean;
-  /** A member that is stopped moves its data away first. */
+  /** A member migrates its data before it stops. */
   readonly stopsGracefully: boolean;
   /** Split-brain protection rejects operations while the cluster has fewer members; 0: there is none. */
   readonly protectedMembers: number;
@@ -48,7 +51,7 @@ export interface RecoverySettings {
   readonly limitsMetaspace: boolean;
   /** An OutOfMemoryError ends the process. */
   readonly endsOutOfMemory: boolean;
-  /** How long the dump of a full heap takes before that; 0: there is none. */
+  /** Time to write the dump of a full heap before the process ends; 0: there is no dump. */
   readonly heapDumpS: number;
 
   // The hosts.
@@ -57,24 +60,24 @@ export interface RecoverySettings {
   readonly showsProcess: boolean;
   /** `member.service` is the systemd unit that runs the member. */
   readonly hasUnit: boolean;
-  /** The host has a way to refuse a peer. */
+  /** The host can fence a peer. */
   readonly canRefuse: boolean;
-  /** systemd's `TimeoutStopSec`: how long a member that hangs outlives the order to stop. */
+  /** systemd's `TimeoutStopSec`: how long a hung member survives a stop command. */
   readonly stopS: number;
 
   // The load balancer.
   readonly check: Check;
-  /** The check's answer depends on the whole cluster. */
+  /** The health check's result depends on the whole cluster. */
   readonly asksCluster: boolean;
   readonly deregistrationS: number;
-  /** Below this many healthy targets it sends users to the unhealthy ones, too. */
+  /** With fewer healthy targets, the load balancer also routes to unhealthy ones. */
   readonly healthyLeast: number;
 
   // Auto Scaling.
   /** Health check type `ELB`. */
   readonly believesBalancer: boolean;
   readonly graceS: number;
-  /** Nothing that replaces instances is suspended. */
+  /** No process that replaces instances is suspended. */
   readonly replaces: boolean;
   /** How long a termination hook may hold an instance. */
   readonly hookS: number;
@@ -88,11 +91,17 @@ export interface Check {
   readonly timeoutS: number;
   /** Failures in a row until a target is unhealthy. */
   readonly failures: number;
-  /** Good answers in a row until an unhealthy one gets users: one that starts is unhealthy by then. */
+  /**
+   * Consecutive successes until an unhealthy target receives traffic. A booting instance is unhealthy by the time its
+   * member starts.
+   */
   readonly successes: number;
 }
 
-/** What is not read costs nothing, so that no finding rests on a guess. The report lists it, and its verdict is then never `fine`. */
+/**
+ * Assumed for settings that were not read. These values cost nothing, so that no finding rests on a guess. The report
+ * lists unread settings, and its verdict is then never `fine`.
+ */
 export const WELL_SET: RecoverySettings = {
   members: 3,
   zoneMembers: 1,

@@ -1,4 +1,4 @@
-/** Advice on the restart and the profile, from the fleets file and the fleet's own record of silences. */
+/** Advice on restarts and the profile, based on the fleets file and the fleet's recorded unresponsive periods. */
 import { formatDuration } from '../../config/duration.ts';
 import { FAST, PROFILES } from '../../core/policy.ts';
 import { seconds } from '../../core/seconds.ts';
@@ -16,7 +16,7 @@ const DAY_MS = 86_400_000;
 const QUIET_DAYS = 14;
 const NO_COMMANDS = { commands: [], flags: [] } as const;
 
-/** The tolerance is below a silence that ended by itself. */
+/** Reports a tolerance that is shorter than an unresponsive period that ended by itself. */
 export const toleranceFindings = ({ fleet: { policy }, controller }: Facts): readonly Finding[] => {
   const longestMs = (controller.ok ? controller.value.silences?.longestMs : undefined) ?? 0;
   const { silenceToleranceMs, witnessedToleranceMs = Infinity } = policy;
@@ -40,7 +40,7 @@ export const toleranceFindings = ({ fleet: { policy }, controller }: Facts): rea
   ];
 };
 
-/** These are choices and no mistakes, so they do not change the verdict. */
+/** Recommendations are choices, not mistakes, so they do not change the verdict. */
 export const recommendationsOf = (facts: Facts): readonly Finding[] => [
   ...(facts.fleet.policy.restart === true ? [] : [restart(facts)]),
   ...fast(facts),

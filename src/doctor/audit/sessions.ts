@@ -1,8 +1,11 @@
-/** Which share of the sessions is lost, and when: those whose copies all stood on members that went together. */
+/**
+ * Estimates the share of sessions lost in each scenario. A session is lost if all members that hold a copy fail
+ * together.
+ */
 import type { RecoverySettings } from './recovery-settings.ts';
 import { isAtWork } from './worst-cases.ts';
 
-/** Of entries spread evenly over `members`, the share that has all of its copies on `gone` of them. */
+/** The share of entries, spread evenly over `members`, whose copies are all on the `gone` lost members. */
 export const lostShare = (members: number, copies: number, gone: number): number => {
   let share = 1;
   for (let copy = 0; copy < copies; copy += 1) {
@@ -20,7 +23,7 @@ export const lossesOf = (chain: RecoverySettings): readonly Loss[] => {
   const { members, backups, zoneMembers, surplus, pooled } = chain;
   const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
   const isSpread = chain.spreadsCopies && zoneMembers < members && backups > 0;
-  // The sick one, and a healthy one that Auto Scaling takes beside it. Quorate keeps it from that.
+  // Auto Scaling terminates a healthy member along with the unhealthy one, unless Quorate is active and prevents that.
   const isCulled = chain.asksCluster && chain.believesBalancer && chain.replaces && !isAtWork(chain);
   return [
     { when: 'a member is lost', share: lost(1) },

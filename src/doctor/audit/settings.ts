@@ -1,4 +1,7 @@
-/** From what was read to the settings that count, each as the worst host or target group has it, with words for what was read. */
+/**
+ * Derives the recovery settings and their descriptions from the facts. Each setting has the value of the worst host or
+ * target group.
+ */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import type { ControllerFacts, Facts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
@@ -78,7 +81,7 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part =
   const mode = (controller.ok ? controller.value.mode : undefined) ?? policy.mode;
   const drift = mode === policy.mode ? '' : ` as deployed, and ${policy.mode} in the fleets file`;
   const acts = flag('acts', mode === 'act' ? [] : [mode], `mode is ${mode}${drift}`);
-  // Of 3.x no person can change that.
+  // On 3.x the operator cannot enable a canary, so its absence is not a finding.
   const hasNone = member.version === '3.x';
   const asksPeers = !hasNone && member.version !== '2.x';
   const isOff = member.canary === null && !hasNone;
@@ -88,7 +91,7 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part =
       told: {
         policy: `a look every ${seconds(policy.tickEveryMs)}, silence is endured for ${seconds(policy.silenceToleranceMs)}, a wrong answer for ${seconds(policy.faultToleranceMs)}`,
       },
-      // Members up to 3.9 answer 400 to `node-state`, and those up to 4.0 ask the cluster for it, too.
+      // Members up to 3.9 respond to `node-state` with 400, and up to 4.0 that endpoint also depends on the cluster.
       ...(member.version !== '5.x' && { names: { ownPage: null } }),
     },
     acts,
@@ -106,10 +109,10 @@ const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerF
   );
 };
 
-/** Nine of ten boots take no longer, as for the start-up grace (core/diagnosis/timers.ts). */
+/** The 90th percentile of boot times, as for the startup grace period (core/diagnosis/timers.ts). */
 const SLOW = 0.9;
 
-/** Without these no newcomer takes a member's place, or none gets users. */
+/** Without these processes a member is not replaced, or its replacement receives no traffic. */
 const NEEDED = ['Launch', 'Terminate', 'AddToLoadBalancer'];
 
 const groupSettings = (group: GroupFacts, name: string): Part => {
@@ -144,11 +147,11 @@ const hookSettings = (hooks: readonly HookFacts[]): Part => {
   return { chain: { hookS: Math.max(0, ...timeouts) }, told: {} };
 };
 
-/** Hazelcast's pages that wait for other members. */
+/** Hazelcast endpoints that wait for other members. */
 const CLUSTER_PAGES = /^\/hazelcast\/health(\/cluster-safe)?\/?$/;
 
 const checkSettings = (groups: readonly TargetGroupFacts[], members: number): Part => {
-  // The first one that fails makes the instance unhealthy.
+  // The health check that fails first makes the instance unhealthy.
   const [first] = groups.toSorted((a, b) => lengthOf(a) - lengthOf(b));
   if (first === undefined) return NOTHING;
   const { intervalS, timeoutS, failures, successes } = first.check;

@@ -1,7 +1,8 @@
 /**
- * The worst case of each fault, in seconds from its beginning: until it is noticed, until users' calls succeed again, and until the fleet is
- * whole. It begins at the unlucky moment, when a look has just ended. Every way out is a list of stretches that follow each other, and the
- * quickest way counts. `test/unit/doctor/audit/worst-cases.test.ts` holds the sums to what the lab measured, within a fifth.
+ * Computes the worst case of each fault, in seconds from its start until it is detected, mitigated (requests succeed
+ * again) and recovered. The fault is assumed to start just after a probe round. Each recovery path is a sequence of
+ * stages, and the fastest path counts. `test/unit/doctor/audit/worst-cases.test.ts` checks that the totals are within
+ * 20% of the lab's measurements.
  */
 import type { Check, RecoverySettings } from './recovery-settings.ts';
 
@@ -15,7 +16,7 @@ export const FAULTS = {
 } as const;
 export type Fault = keyof typeof FAULTS;
 
-/** One stretch of the way from a fault to its end. */
+/** One stage of a recovery path. */
 export interface Stretch {
   readonly what: string;
   readonly s: number;
@@ -23,30 +24,33 @@ export interface Stretch {
 type Way = readonly Stretch[];
 
 export interface WorstCase {
-  /** Until it is decided what to do; `null`: never. */
+  /** Time until a decision is made; `null`: never. */
   readonly noticedS: number | null;
-  /** Until users' calls succeed again; `null`: it does not end by itself. */
+  /** Time until requests succeed again; `null`: the fault does not end by itself. */
   readonly relievedS: number | null;
-  /** Until a newcomer works in the member's place, without its boot where none was seen; `null`: never. */
+  /** Time until a replacement is healthy, excluding its boot if no boot was observed; `null`: never. */
   readonly wholeS: number | null;
-  /** The longest stretch until relief. */
+  /** The longest stage before mitigation. */
   readonly weakest: Stretch | null;
 }
 
-/** SSM takes as long to hand a command to its host in the lab (docs/benchmarks.md). */
+/** SSM's delivery time for a command, as measured in the lab (docs/benchmarks.md). */
 const DISPATCH_S = 1.5;
-/** From the end of a process, or a refusal by its peers, until no member waits for it any more (measured: 0.35 to 0.42 s). */
+/** Time from the end of a process, or its fencing, until no member waits for it (measured: 0.35 to 0.42 s). */
 const DROPPED_S = 0.4;
-/** SSM asks a host and reports (as long again), the host counts for a second, and the next look is a second later. */
+/**
+ * SSM delivers the query and takes as long to return the result. The host samples for a second, and the next tick is a
+ * second later.
+ */
 const HOSTS_WORD_S = 2 * DISPATCH_S + 2;
-/** Hazelcast compares heart-beats every 5 s (`hazelcast.heartbeat.interval.seconds`, 3.6 and later). */
+/** Hazelcast checks heartbeats every 5 s (`hazelcast.heartbeat.interval.seconds`, 3.6 and later). */
 const BEAT_S = 5;
-/** The inventory is read this often while a load balancer's word is waited for. */
+/** Interval between inventory reads while Quorate waits for the load balancer's confirmation. */
 const REREAD_S = 3;
-/** From an instance that leaves until Auto Scaling launches the next one: hjacobs/kube-aws-autoscaler issue 7. */
+/** Time from an instance leaving until Auto Scaling launches the next: hjacobs/kube-aws-autoscaler issue 7. */
 const LAUNCH_S = 12;
 
-/** Until a target that fails is unhealthy: it may have passed a check a moment ago. */
+/** Longest time until a failing target is marked unhealthy. The target may have just passed a check. */
 const slowest = ({ intervalS, timeoutS, failures }: Check): number => intervalS * failures + timeoutS;
 const lengthOf = (way: Way): number => way.reduce((sum, { s }) => sum + s, 0);
 
@@ -55,9 +59,9 @@ const shortest = (ways: readonly (Way | null)[]): Way | null =>
 
 const stretch = (what: string, s: number): Stretch => ({ what, s });
 
-// ------------------------------------------------------------------------------------------------ Quorate's way
+// Recovery by Quorate
 
-/** Until a member is past its tolerance. */
+/** The stages until a member's tolerance has ended. */
 const judged = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): Way => {
   const look = stretch("Quorate's next look", policy.tickEveryMs / 1000);
   const unanswered = stretch('a probe without an answer', policy.probeDeadlineMs / 1000);
@@ -69,7 +73,7 @@ const judged = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fa
   return [look, unanswered, isTold ? stretch("its host's word", HOSTS_WORD_S) : silence];
 };
 
-/** The same, and the last look; peers or the load balancer must agree about a host that does not answer. */
+/** Adds the final check to `untilToleranceEnds`. Peers or the load balancer must confirm that a host is unreachable. */
 const decided = (chain: RecoverySettings, fault: Fault): Way => {
   const own = judged(chain, fault);
   const told = [
@@ -94,13 +98,13 @@ const byQuorate = (chain: RecoverySettings, fault: Fault): Way | null => {
   ];
   const canKill = fault !== 'vanishes' && chain.hasAgents && chain.showsProcess;
   if (canKill) return [...order, stretch('evidence', chain.policy.captureMs / 1000)];
-  // Hosts refuse no peer of a fleet of two: it would be half of it.
+  // Hosts do not fence a peer in a fleet of two, because that peer is half of the fleet.
   return chain.hasAgents && chain.canRefuse && chain.members > 2 ? order : null;
 };
 
-// --------------------------------------------------------------------------------------------- the ways without it
+// Recovery without Quorate
 
-/** A member that hangs is thrown out by the others in the end. One that only fails goes on sending heart-beats. */
+/** The other members eventually remove a hung member. A member that only fails requests keeps sending heartbeats. */
 const byHazelcast = ({ heartbeatS }: RecoverySettings): Way => [
   stretch("Hazelcast's heart-beat time-out", heartbeatS),
   stretch('its next comparison', BEAT_S),
@@ -110,7 +114,7 @@ const byAutoScaling = (chain: RecoverySettings): Way | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS } = chain;
   if (!chain.believesBalancer || !chain.replaces) return null;
   const noticed = slowest(check);
-  // All targets fail such a check together, and Auto Scaling takes one after the other.
+  // All targets fail a cluster-wide check together, and Auto Scaling replaces them one by one.
   const healthyFirst = chain.asksCluster ? members - 1 : 0;
   const each = noticed + deregistrationS + LAUNCH_S + (bootS ?? 0);
   return [
@@ -122,14 +126,14 @@ const byAutoScaling = (chain: RecoverySettings): Way | null => {
   ];
 };
 
-/** Auto Scaling replaces a member whose process is only starting again, unless Quorate holds its checks still. */
+/** Auto Scaling replaces a member whose process is only restarting, unless Quorate suspends its health checks. */
 const isRestartCutShort = (chain: RecoverySettings): boolean => {
   const { believesBalancer, replaces, bootS, check } = chain;
   if (!believesBalancer || !replaces || bootS === null) return false;
   return bootS > check.intervalS * check.failures && !isAtWork(chain);
 };
 
-/** Users of the member itself are led to others. */
+/** The load balancer routes the failed member's requests to other members. */
 const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): Way | null =>
   healthyLeast > members - 1 ? null : [stretch("the load balancer's check", slowest(check))];
 
@@ -143,14 +147,17 @@ const wayOut = (chain: RecoverySettings, fault: Fault): Way | null => {
     case 'hangs':
       return shortest([byQuorate(chain, fault), byAutoScaling(chain), byHazelcast(chain)]);
     case 'vanishes':
-      // No connection breaks when its power is cut, so that Auto Scaling does not help the others.
+      // Terminating an unreachable host closes no connections, so Auto Scaling does not help the other members.
       return shortest([byQuorate(chain, fault), byHazelcast(chain)]);
     case 'metaspace':
       return outOfMetaspace(chain);
   }
 };
 
-/** Without a limit the host runs out of memory, and answers nothing. With one the JVM ends, or goes on failing for ever. */
+/**
+ * Without a Metaspace limit the host runs out of memory and stops responding. With a limit the JVM either exits or
+ * fails indefinitely.
+ */
 const outOfMetaspace = (chain: RecoverySettings): Way | null => {
   if (!chain.limitsMetaspace) return wayOut(chain, 'vanishes');
   const endures = shortest([byQuorate(chain, 'metaspace'), byAutoScaling(chain)]);
@@ -179,12 +186,12 @@ const wholeAfter = (chain: RecoverySettings, fault: Fault, relievedS: number): n
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
   const isBack = fault === 'restarts' && !isRestartCutShort(chain);
   if (isBack) return Math.max(relievedS, startedS);
-  // A newcomer that is taken for unhealthy before it has started is replaced by the next one, which fares no better.
+  // A new instance that is marked unhealthy before it has started is replaced, and so is every successor.
   const neverStarts = believesBalancer && bootS !== null && graceS < bootS;
   if (neverStarts || !replaces) return null;
   const goneS = fault === 'restarts' ? slowest(check) + deregistrationS + hookS : relievedS;
   return goneS + LAUNCH_S + startedS;
 };
 
-/** Quorate is paused, in shadow mode, or broken itself. */
+/** The settings when Quorate is paused, in shadow mode or broken. */
 export const withoutQuorate = (chain: RecoverySettings): RecoverySettings => ({ ...chain, isWatching: false });

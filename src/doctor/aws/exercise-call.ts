@@ -14,10 +14,13 @@ const Reply = v.object({ checks: v.array(Check) });
 /** The caller's signal ends the wait. */
 const NO_TIMEOUT = 0;
 
-/** The command function has two executions. Exercises wait for each other, so that one is always free for an operator. */
+/**
+ * The command function's concurrency is 2. Exercises are serialized so that one execution is always free for an
+ * operator.
+ */
 let queue: Promise<unknown> = Promise.resolve();
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const requestExercise = async (
   { options }: FleetParts['clients'],
   FunctionName: string,

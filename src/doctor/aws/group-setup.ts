@@ -28,7 +28,7 @@ export interface GroupSetup {
 
 interface TemplateUse {
   readonly template: LaunchTemplateSpecification;
-  /** Those of the overrides. Absent: the template's own. */
+  /** The overrides' instance types. Absent: the template's own type applies. */
   readonly instanceTypes?: readonly string[];
 }
 
@@ -87,7 +87,10 @@ export const readGroupSetup = async (
   };
 };
 
-/** Each template once. The group's own is launched only by overrides that have none, or where there are no overrides. */
+/**
+ * Returns each template once. The group's own template is used only if there are no overrides, or by overrides without
+ * a template.
+ */
 const templatesOf = (group: AutoScalingGroup): readonly TemplateUse[] => {
   const { LaunchTemplateSpecification, Overrides = [] } = group.MixedInstancesPolicy?.LaunchTemplate ?? {};
   const base = group.LaunchTemplate ?? LaunchTemplateSpecification;

@@ -11,13 +11,13 @@ export interface HostReply {
   readonly instanceId: InstanceId;
   /** Empty if the script has not ended. */
   readonly output: string;
-  /** SSM's word for the state of the command on this host. */
+  /** SSM's status of the command on this host. */
   readonly status: string;
   readonly sentAtMs: number;
   readonly repliedAtMs: number;
 }
 
-/** SSM takes no more instances in one command. */
+/** SSM's limit of instances per command. */
 const HOSTS_AT_ONCE = 50;
 
 /**

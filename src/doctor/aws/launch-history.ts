@@ -1,4 +1,4 @@
-/** What stands between a launch and service, and how the last launch ended. Each function throws CallFailed. */
+/** Reads a group's launch lifecycle hooks and the result of its last launch. Each function throws CallFailed. */
 import { DescribeLifecycleHooksCommand, DescribeScalingActivitiesCommand } from '@aws-sdk/client-auto-scaling';
 import { call } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';

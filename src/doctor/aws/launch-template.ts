@@ -14,9 +14,9 @@ type Clients = FleetParts['clients'];
 
 /** One launch template version or launch configuration of a group. */
 export interface Launch {
-  /** For people. */
+  /** Description for operators. */
   readonly source: string;
-  /** `null`: it does not exist. */
+  /** `null`: the template version or launch configuration does not exist. */
   readonly settings: LaunchSettings | null;
 }
 

@@ -1,4 +1,7 @@
-/** Security groups. For running members they only make a fix exact, because a probe decides; the next instance cannot be probed. */
+/**
+ * Reads security groups. For running members a probe decides, and the groups only make the fix precise. The next
+ * instance cannot be probed, so its groups are evaluated.
+ */
 import { BlockList, isIPv4 } from 'node:net';
 import {
   type SecurityGroup as Described,
@@ -17,7 +20,10 @@ import { readProberPlaces } from './subnets.ts';
 
 type Allows = (peers: readonly SecurityGroup[], port: number, addresses?: readonly string[]) => boolean;
 
-/** A rule for a narrower range than all addresses counts only where the peer's addresses are given: a rule beside it does no harm. */
+/**
+ * A rule for a specific address range counts only if the peer's addresses are given. Recommending a redundant rule does
+ * no harm.
+ */
 export interface SecurityGroup {
   readonly id: string;
   readonly name: string;
@@ -35,7 +41,7 @@ export interface Network {
   readonly prefixLists: ReadonlyMap<string, string>;
 }
 
-/** Never rejects. `null`: it cannot be read. */
+/** Never rejects. Returns `null` if the network cannot be read. */
 export const readNetwork = async (
   parts: FleetParts,
   members: readonly InstanceRef[],
@@ -61,7 +67,7 @@ const readAll = async (
     readPrefixLists(parts, abortSignal),
   ]);
   const probers = places[0]?.securityGroups ?? [];
-  // Only a group that every node has opens the port for all of them.
+  // Only a security group that every member has opens the port for all of them.
   const [first = [], ...others] = [...instances.values()].map(({ SecurityGroups = [] }) =>
     SecurityGroups.flatMap(({ GroupId }) => GroupId ?? []),
   );

@@ -22,7 +22,7 @@ export interface StackResource {
   readonly fleet?: string;
 }
 
-/** @throws CallFailed, AnswerUnusable */
+/** @throws CallFailed, UnusableResponse */
 export const readStack = async (
   { options }: FleetParts['clients'],
   StackName: string,

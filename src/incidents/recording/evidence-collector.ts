@@ -1,4 +1,7 @@
-/** Fetches the output of kill commands in the background. The loop stops asking for it as soon as the member has left the cluster. */
+/**
+ * Fetches the output of kill commands in the background. The loop stops polling for it as soon as the member has left
+ * the cluster.
+ */
 
 import type { Clock, TickRecord } from '../../controller/ports.ts';
 import { evictionsOf } from '../../core/model/state.ts';
@@ -15,7 +18,7 @@ export interface KillCommand {
 export type ReadOutput = (command: KillCommand) => Promise<{ readonly output: string } | { readonly waiting: string }>;
 
 export interface EvidenceCollector {
-  /** Notes the tick's kill commands, and asks once more for those that have not ended. Returns at once. */
+  /** Tracks the tick's kill commands, and polls those that have not ended. Returns at once. */
   follow(tick: TickRecord): void;
   /** Waits a few seconds for commands that have not ended, and records the others as missing. */
   finish(): Promise<void>;

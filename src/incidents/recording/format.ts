@@ -71,7 +71,10 @@ const Outcome = v.object({
   ),
 });
 
-/** What the recording version concluded. Reports show this, so that they never depend on the installed decision code. */
+/**
+ * The conclusions of the version that made the recording. Reports show these, so that they never depend on the
+ * installed decision code.
+ */
 const Verdict = v.object({
   cluster: v.string(),
   because: v.string(),
@@ -116,7 +119,10 @@ export const Evidence = v.object({
 });
 export type Evidence = v.InferOutput<typeof Evidence>;
 
-/** What the report is about. `quorate report --format recording` and the lab write it; the last one counts. */
+/**
+ * The period and incident of the report. `quorate report --format recording` and the lab write this line; the last one
+ * wins.
+ */
 export const Scope = v.object({
   type: v.literal('scope'),
   fromMs: Time,

@@ -1,4 +1,7 @@
-/** Reads a recording line by line in bounded memory. Damage costs the lines it touches, never the whole recording. */
+/**
+ * Reads a recording line by line in bounded memory. Corruption loses only the affected lines, never the whole
+ * recording.
+ */
 import { pipeline, Readable } from 'node:stream';
 import { StringDecoder } from 'node:string_decoder';
 import { constants, createGunzip } from 'node:zlib';
@@ -7,7 +10,7 @@ import { QuorateError } from '../../controller/errors.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { FORMAT_NAME, FORMAT_VERSION, Line } from './format.ts';
 
-/** The input is no recording, is of a newer format, or is too large. The message is one line with the remedy. */
+/** The input is not a recording, has a newer format, or is too large. The message is one line and includes the fix. */
 export class RecordingRefused extends QuorateError {
   override readonly name = 'RecordingRefused';
 }

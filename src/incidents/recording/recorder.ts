@@ -1,8 +1,9 @@
 /**
  * The flight recorder: buffers the ticks of one fleet and stores them in segments.
  *
- * A Lambda watcher lives for a minute and cannot know whether an incident follows, so it stores every tick: one segment per
- * invocation while the fleet is calm. A long-lived process keeps calm ticks in memory and stores them only as an incident's lead-up.
+ * A Lambda invocation lives for a minute and cannot know whether an incident follows, so it stores every tick: one
+ * segment per invocation while the fleet is healthy. A long-lived process keeps healthy ticks in memory and stores them
+ * only as an incident's lead-up.
  */
 import { randomUUID } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -21,18 +22,21 @@ export interface RecorderParts {
   readonly fleet: string;
   readonly clock: Clock;
   readonly writer: SegmentWriter;
-  /** `lead-up`: calm ticks are stored only when trouble follows them. */
+  /** `lead-up`: healthy ticks are stored only if a suspect member or an incident follows them. */
   readonly calmTicks: 'all' | 'lead-up';
   /** Absent: no host evidence is collected. */
   readonly readOutput?: ReadOutput;
   readonly warn: (message: string) => void;
 }
 
-/** Longer than the minute of an invocation, so that a calm fleet costs one write per invocation. */
+/** Longer than the minute of an invocation, so that a healthy fleet costs one write per invocation. */
 const CALM_SEGMENT_MS = 75_000;
-/** The most that a crash during an incident loses. */
+/** The most recording time that a crash during an incident can lose. */
 const TROUBLED_SEGMENT_MS = 15_000;
-/** A calm segment stays in memory this long: the minute of lead-up, and the longest tolerance before an incident opens. */
+/**
+ * A healthy segment stays in memory this long: the minute of lead-up, and the longest tolerance before an incident
+ * opens.
+ */
 const LEAD_UP_MS = 120_000;
 /** Buffered text is compressed at this size, so that a fleet of 50 (0.5 MB a tick) fits the watcher's memory. */
 const COMPRESS_AT_CHARS = 1_000_000;
@@ -56,7 +60,7 @@ interface OpenSegment {
   readonly fromMs: number;
   toMs: number;
   isTroubled: boolean;
-  /** Troubled, or part of the quiet minutes at the end of an incident. */
+  /** The segment has a suspect member or is part of an incident, including the quiet minutes at its end. */
   isWanted: boolean;
   text: string;
   readonly parts: Promise<Uint8Array>[];

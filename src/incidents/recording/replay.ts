@@ -50,7 +50,10 @@ const RecordedState = v.looseObject({
   evictions: v.array(Eviction),
 });
 
-/** @param profile to try in place of the recorded one. @throws RecordingRefused */
+/**
+ * @param profile a profile to try instead of the recorded one
+ * @throws RecordingRefused
+ */
 export const replay = async (entries: AsyncIterable<Entry>, profile?: ProfileName): Promise<Replay> => {
   const counts = { ticks: 0, identical: 0, unreadable: 0, gaps: 0 };
   let header: Header | null = null;
@@ -81,7 +84,10 @@ export const replay = async (entries: AsyncIterable<Entry>, profile?: ProfileNam
   return { fleet: header?.fleet ?? '', recordedBy: header?.quorate ?? null, ...counts, difference };
 };
 
-/** Only `fast` adds a remedy. Otherwise an early drain would hide what the tolerances change in a recording without one. */
+/**
+ * Only `fast` adds a remediation. Otherwise early deregistration would hide the effect of the tolerances in a recording
+ * made without it.
+ */
 const withProfile = (recorded: Policy, profile: ProfileName): Policy => {
   if (profile === 'fast') return { ...recorded, ...PROFILES.balanced, ...FAST };
   const { witnessedToleranceMs, deregisterAfterMs, ...rest } = recorded;
@@ -103,8 +109,9 @@ const stepOver = (policy: Policy, tick: Tick, carried: State | null): StepResult
 };
 
 /**
- * The replay carries its own state from tick to tick, so that timers run under the tried policy and a newer version keeps the fields
- * that it added. Only what the loop changed between two ticks (results of actions, notifications) comes from the recording.
+ * The replay keeps its own state from tick to tick, so that timers run under the tried policy and a newer version keeps
+ * the fields that it added. Only what the loop changed between two ticks (results of actions, notifications) comes from
+ * the recording.
  */
 const stateBefore = (tick: Tick, carried: State | null): State => {
   const { state, changed } = withEvictions(tick);

@@ -6,7 +6,7 @@ export interface SegmentWriter {
 }
 
 export interface SegmentReader {
-  /** For messages. */
+  /** The bucket or folder, for display in messages. */
   readonly location: string;
   /** The names of all segments in one `dayFolder`. @throws StoreUnavailable */
   list(folder: string): Promise<readonly string[]>;
@@ -26,7 +26,7 @@ export const RETENTION_DAYS = 90;
 export const dayFolder = (fleet: string, atMs: number): string =>
   `${fleet}/${new Date(atMs).toISOString().slice(0, 10)}`;
 
-/** Names sort by time, and say which period a segment covers, so that a reader downloads only what it needs. */
+/** Names sort by time and contain the segment's period, so that a reader downloads only what it needs. */
 export const segmentName = (fleet: string, { fromMs, toMs }: Period, unique: string): string =>
   `${dayFolder(fleet, fromMs)}/${Math.floor(fromMs)}-${Math.ceil(toMs)}-${unique}.jsonl.gz`;
 
@@ -35,7 +35,7 @@ const periodOf = (name: string): Period | null => {
   return from === undefined ? null : { fromMs: Number(from), toMs: Number(to) };
 };
 
-/** No segment is longer, so one that overlaps a period starts at most this long before it. */
+/** The maximum length of a segment, and so the earliest that an overlapping segment can start before a period. */
 const SEGMENT_MAX_MS = 600_000;
 /** Downloads that run ahead of the reader. An incident has a few dozen segments of some KB, so latency dominates. */
 const READ_AHEAD = 8;

@@ -24,7 +24,7 @@ export const tickLine = (tick: TickRecord, previous: State | null): Tick => {
   };
 };
 
-/** The state is immutable, so identity tells what changed. */
+/** The state is immutable, so comparing references shows what changed. */
 const changedFields = (previous: State, next: State): string[] => {
   const [was, is] = [new Map(Object.entries(previous)), new Map(Object.entries(next))];
   return [...new Set([...was.keys(), ...is.keys()])].filter((key) => was.get(key) !== is.get(key));

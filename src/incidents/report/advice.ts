@@ -1,4 +1,7 @@
-/** What to change after an incident: the fix for each cause, then whatever kept Quorate from acting or from knowing. */
+/**
+ * What to change after an incident: the fix for each cause, then anything that blocked Quorate's actions or limited its
+ * visibility.
+ */
 import { isRuleBlock } from './events.ts';
 import type { Cause, Timeline } from './model.ts';
 

@@ -19,7 +19,10 @@ interface Facts {
 const EXHAUSTED = 0.9;
 /** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (diagnosis/forecast/memory.ts). */
 const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;
-/** A memory reading that is older than this at the time of the failure says nothing about it. Metrics are read once a minute. */
+/**
+ * A memory reading older than this at the time of the failure is no evidence of its cause. Metrics are read once a
+ * minute.
+ */
 const READING_AGE_MS = 70_000;
 
 export const causesOf = (timeline: Timeline): readonly Cause[] => {
@@ -121,7 +124,10 @@ const ownFrame = (frames: readonly string[]): string | undefined =>
 
 export const isIdle = (frames: readonly string[]): boolean => IDLE_FRAME.test(ownFrame(frames) ?? '');
 
-/** One dump cannot tell a busy thread from a stuck one, so the canary must have found the member stuck, or the JVM a deadlock. */
+/**
+ * One dump cannot distinguish a busy thread from a stuck one, so the canary must have found the member stuck, or the
+ * JVM a deadlock.
+ */
 const stuckThreads = ({ host, affected, member, missing }: Facts): Finding | null => {
   const wasStuck = [affected, ...(member?.statuses ?? [])].some((s) => s.condition === 'Stuck');
   const deadlocks = host?.deadlocks ?? 0;

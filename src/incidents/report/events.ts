@@ -134,7 +134,7 @@ const Answer = v.object({
   detail: v.string(),
 });
 
-/** The host's answer to a kill that it decides on. */
+/** The host's response to a conditional kill, which the host decides on. */
 const witnessEvents = ({ atMs, state, observation }: Tick): readonly TimelineEvent[] => {
   const asked = state['witnessedKill'];
   if (!v.is(Asked, asked)) return [];

@@ -20,7 +20,7 @@ export interface Moment extends Period {
 export interface ProberView {
   readonly prober: string;
   readonly verdict: string;
-  /** Each probe with its answer. Latencies under 100 ms are left out. */
+  /** Each probe with its response. Latencies under 100 ms are omitted. */
   readonly answers: string;
 }
 
@@ -43,7 +43,7 @@ export interface Member {
   readonly instanceId: string;
   readonly address: string;
   readonly group: string;
-  /** What EC2 reported against the instance. */
+  /** The impairments that EC2 reported for the instance. */
   readonly impairments: readonly string[];
   /** Consecutive ticks with the same values are one entry. */
   readonly statuses: readonly (MemberStatus & Period)[];
@@ -56,7 +56,7 @@ export interface TimelineEvent {
   /** The condition, action kind, safety rule or phase. */
   readonly name: string;
   readonly instanceId: string | null;
-  /** Of an action: `done`, `failed`, `deferred`, `unknown` or `skipped`. */
+  /** For an action: `done`, `failed`, `deferred`, `unknown` or `skipped`. */
   readonly outcome?: string;
   readonly text: string;
 }
@@ -91,7 +91,7 @@ export interface Cause {
   readonly title: string;
   /** The measurements that support the title. */
   readonly evidence: readonly string[];
-  /** The stack frame in which the partition threads stand. */
+  /** The stack frame in which the partition threads are stuck. */
   readonly frame?: string;
 }
 

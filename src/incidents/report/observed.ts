@@ -1,4 +1,7 @@
-/** Reads what a report shows of a recorded observation. A part that has another shape in another version is left out. */
+/**
+ * Extracts the parts of a recorded observation that a report shows. A part whose shape differs in another version is
+ * omitted.
+ */
 import * as v from 'valibot';
 import type { MemoryUse, ProberView, Timeline } from './model.ts';
 
@@ -10,7 +13,9 @@ interface Told {
   readonly answer: string;
 }
 
-/** Checked in place, because a schema would copy each answer, and ten minutes of 20 members have 150,000 of them. */
+/**
+ * Validates in place, because a schema would copy each response, and ten minutes of 20 members have 150,000 of them.
+ */
 const isToldList = (value: unknown): boolean =>
   Array.isArray(value) &&
   value.every((each: Partial<Told> | null) => typeof each?.probe === 'string' && typeof each.answer === 'string');
@@ -107,5 +112,8 @@ const viewOf = (round: v.InferOutput<typeof Round>, instanceId: string): ProberV
   };
 };
 
-/** Drops what differs in every healthy answer, so that equal ticks merge: a short latency, and the partition that the canary read. */
+/**
+ * Drops what differs in every healthy response, so that equal ticks merge: a short latency, and the partition that the
+ * canary read.
+ */
 const steady = (answer: string): string => answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');

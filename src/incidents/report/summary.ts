@@ -209,7 +209,7 @@ const requestTotals = ({ requests }: Timeline): { total: number; failed: number 
 /** Below this, a single slow tick explains the time (the same threshold as in `quorate history`). */
 const FELT_MIN_MS = 500;
 
-/** The probers date the start, and users may have felt the fault before them. */
+/** The start of an incident is the first failed probe, and requests may have failed before that. */
 const earlyFailures = ({ requests, incident }: Timeline): string => {
   const first = requests?.seconds.find(({ failed }) => failed > 0);
   return incident === null || first === undefined || first.atMs + 1_000 > incident.sinceMs
@@ -232,7 +232,7 @@ const impactOf = (timeline: Timeline): readonly string[] => {
     const { failingChecks, members } = worst;
     lines.push(`Application checks failed on up to ${failingChecks} of ${members} members.`);
   }
-  // The controller's own account of a loss names the copied sessions already.
+  // The controller's own description of a loss already includes the copied sessions.
   if (replication !== null && incident?.loss === undefined) {
     const { moved, unreachable } = replication;
     const unread = unreachable > 0 ? `; ${count(unreachable)} could not be read` : '';

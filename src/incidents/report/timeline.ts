@@ -37,7 +37,7 @@ export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timelin
   let scope: Scope | undefined;
   let requests: Requests | undefined;
   let damagedLines = 0;
-  // A tick is added when the next one is known, because that one ends it.
+  // A tick is added only when the next tick is known, which determines its end.
   let waiting: Tick | null = null;
   for await (const entry of entries) {
     if (entry.type === 'header' && header?.policy === undefined) header = entry;
@@ -120,7 +120,7 @@ const addTick = (draft: Draft, tick: Tick, next: Tick | null): void => {
     failoverPhase,
   });
   draft.events.push(...eventsOf(tick, draft.last?.verdict ?? null));
-  // Outside a failover the report in the table belongs to an earlier one.
+  // Outside a failover, the replication report in the table belongs to an earlier failover.
   if (failoverPhase !== null) draft.replication = observed.replication ?? draft.replication;
   const { incident } = verdict;
   if (incident && incident.sinceMs === (draft.incident ?? incident).sinceMs) {
@@ -137,7 +137,7 @@ export const extend = <Span extends Period>(spans: Span[], span: Span): void => 
   } else spans.push(span);
 };
 
-/** Whether two spans, or two of their parts, are equal but for their times. Both have the same shape. */
+/** Whether two spans, or two of their parts, are equal except for their times. Both have the same shape. */
 const isAlike = (a: unknown, b: unknown): boolean => {
   if (typeof a !== 'object' || typeof b !== 'object' || a === null || b === null) return a === b;
   const keys = Object.keys(a);
@@ -161,7 +161,10 @@ const edgeGaps = (moments: readonly Moment[], { fromMs, toMs }: Period): readonl
   return edges.filter((edge) => edge.toMs - edge.fromMs > LATE_MS).map((edge) => ({ ...edge, reason: 'not recorded' }));
 };
 
-/** An incident stays open for five quiet minutes, in case a member fails again. Users have it behind them when those start. */
+/**
+ * An incident stays open for five quiet minutes, in case a member fails again. For users it ends when that period
+ * starts.
+ */
 export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null => endedMs ?? quietSinceMs;
 
 const incidentEvent = (atMs: number, name: string, text: string): TimelineEvent => ({

@@ -1,9 +1,9 @@
 /**
- * A line: one member, asked as by a client, through one connection that is never replaced.
+ * A client-protocol connection to one member. It never reconnects.
  *
- * A client for the whole cluster would connect to every address that a member lists, ask other members when a connection breaks, and
- * take its table of partition owners from one member, which may be the one that hangs. A line connects only to the given member, and
- * uses that member's own list and table.
+ * A cluster-wide client would connect to every address that a member lists, fall back to other members when a
+ * connection breaks, and take its partition table from one member, which may be the hung one. This connection reaches
+ * only the given member, and uses that member's own member list and partition table.
  */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
@@ -33,24 +33,24 @@ import { onceAtATime } from './once-at-a-time.ts';
 import { connectPeer, type Peer } from './peer.ts';
 import { startStopwatch } from './stopwatch.ts';
 
-/** What is to be known of a fleet. */
+/** The fleet's settings that a client connection needs. */
 export interface ClientSettings {
   readonly cluster: string;
   readonly map: string;
 }
 
-/** How a question that was sent ended. */
+/** The result of a read that was sent. */
 export type Outcome =
-  /** The member said something: a value, or an error other than that it is out of memory. */
+  /** The member replied with a value, or with any error other than out of memory. */
   | { readonly outcome: 'replied'; readonly tookMs: number }
   | { readonly outcome: 'outOfMemory'; readonly detail: string }
   /** The connection closed, or the partition changed its owner, before an answer came. */
   | { readonly outcome: 'lost' };
 
-/** What a member says of itself when it is asked. */
+/** A member's response to the cluster state request. */
 export type StateReply =
   | { readonly says: 'state'; readonly clusterState: string }
-  /** An answer all the same: it does not tell, has not started yet, or is out of memory. */
+  /** An error is still a response: the member withholds the state, has not started yet, or is out of memory. */
   | { readonly says: 'error'; readonly error: string }
   | { readonly says: 'lost' };
 
@@ -63,17 +63,20 @@ export interface Layout {
 }
 
 export interface MemberConnection {
-  /** The member's own name in lists. */
+  /** The member's UUID, as it appears in member lists. */
   readonly uuid: string;
   /** Why the connection ended; `null`: it is open. */
   readonly failure: () => Failure | null;
-  /** Never rejects. Asks at most once at a time: what is not answered is waited for. */
+  /** Never rejects. At most one request is pending: later callers wait for the same response. */
   readonly state: () => Promise<StateReply>;
-  /** For how long that has not been answered. */
+  /** How long the pending state request has been unanswered. */
   readonly silentMs: () => number;
-  /** The members that it listed last, oldest first. Pushed: it counts beside an answer over the same line. */
+  /**
+   * The latest member list, oldest member first. The list is pushed, so it counts only with a response on the same
+   * connection.
+   */
   readonly members: () => Promise<readonly Listed[]>;
-  /** What the member measured last. Never rejects. */
+  /** The member's latest metrics. Never rejects. */
   readonly measured: () => Promise<Measured | null>;
   /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
   readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
@@ -87,19 +90,24 @@ export interface MemberConnection {
   readonly close: () => void;
 }
 
-/** Why there is no line. */
+/** Why a connection could not be opened. */
 export type ConnectFailure = Failure | { readonly answer: 'unwelcome'; readonly why: Unwelcome };
 
 export const isLine = (opened: MemberConnection | ConnectFailure): opened is MemberConnection => 'read' in opened;
 
-/** A shorter wait is not silence: connecting may leave little of a round. A healthy member replies within 10 ms (measured). */
+/**
+ * A shorter wait does not count as a timeout, because connecting may use up most of a round. A healthy member replies
+ * within 10 ms (measured).
+ */
 export const PATIENCE_MS = 300;
-/** A member answers within 100 ms (measured); one that hangs accepts and says nothing. */
+/** A member responds within 100 ms (measured). A hung member accepts the connection and never responds. */
 const CONNECT_MS = 3_000;
-/** List and table follow the connection within 100 ms (measured); an unused cluster has no table. */
+/**
+ * The member list and partition table arrive within 100 ms of connecting (measured). An unused cluster has no table.
+ */
 const PUSHED_MS = 300;
 
-/** Never rejects. Where members speak TLS, a plain connection ends without an answer. */
+/** Never rejects. A member that uses TLS closes a plain connection without a response, so TLS is tried next. */
 export const openConnection = async (
   settings: ClientSettings,
   endpoint: Endpoint,
@@ -127,7 +135,7 @@ const openOver = async (
   peer.close();
   if (welcome !== null) return { answer: 'unwelcome', why: welcome };
   if (answer === 'late') return failure ?? { answer: 'silent', cause: 'answerTimeout' };
-  // Until it has joined it answers with an error.
+  // A member responds with an error until it has joined the cluster.
   return failure ?? { answer: 'wrong', cause: 'status', detail: 'lets no client in yet' };
 };
 
@@ -192,7 +200,7 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: 
     partitionsOf: async (owner) => {
       const owners = await pushed.owners();
       if (owners.size === 0) {
-        // The first operation of an unused cluster makes its members share out the partitions.
+        // The first operation on an unused cluster makes its members assign the partitions.
         if (!isAwakened) void read(0);
         isAwakened = true;
         return [];

@@ -1,23 +1,23 @@
 /**
- * Frames of Hazelcast's client protocol 2.x, which members of 4.x and 5.x speak. What comes from a node is read as the bytes of a
- * stranger: every length is checked before anything is waited for or kept.
+ * Frames of Hazelcast's client protocol 2.x, which 4.x and 5.x members use. Input from a member is untrusted: every
+ * length is checked before any data is awaited or buffered.
  */
 
-/** Of a frame: its length with these bytes, and its flags. */
+/** A frame header holds the frame's length, including the header, and its flags. */
 const HEAD_BYTES = 6;
-/** A list of 1,000 members, the longest that is read, has 300 KB in 30,000 frames. */
+/** The longest member list that is read, 1,000 members, takes 300 KB in 30,000 frames. */
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 const FRAMES_MAX = 100_000;
 
 const FLAGS = { whole: 0xc000, last: 0x2000, begin: 0x1000, end: 0x0800, null: 0x0400 } as const;
 
-/** A message is a list of values. A value is bytes, or a list of values; a missing one is no bytes. */
+/** A message is a list of values. A value is a buffer or a list of values; a null value is an empty buffer. */
 export type Value = Buffer | readonly Value[];
 export type Message = readonly [head: Buffer, ...values: Value[]];
 
 /** Offsets in a message's head. */
 const AT = { type: 0, correlation: 4, partition: 12 };
-/** Where an answer's own fields begin, and an event's. */
+/** The offsets at which the fields of a response and of an event begin. */
 export const FIELDS = { answer: 13, event: 16 };
 
 export const typeOf = ([head]: Message): number => head.readInt32LE(AT.type);
@@ -25,7 +25,7 @@ export const correlationOf = ([head]: Message): number => head.readInt32LE(AT.co
 
 export interface Request {
   readonly type: number;
-  /** `-1`: it needs no partition. */
+  /** `-1` if the request needs no partition. */
   readonly partition?: number;
   /** Fields of fixed size. */
   readonly fields?: Buffer;
@@ -63,14 +63,15 @@ const framesOf = (value: Value): readonly Frame[] => {
   return [{ flags: FLAGS.begin, content: EMPTY }, ...value.flatMap(framesOf), { flags: FLAGS.end, content: EMPTY }];
 };
 
-/** Why a peer is not listened to any longer. */
+/** Why the peer's input is rejected and no longer read. */
 export type Nonsense = 'garbage' | 'tooLarge';
 
-/** @returns a function that takes what has arrived, and gives the messages that are complete with it. */
+/** @returns a function that takes a received chunk and returns the messages that the chunk completes. */
 export const createReader = (): ((chunk: Buffer) => readonly Message[] | Nonsense) => {
   let chunks: Buffer[] = [];
   let arrived = 0;
-  // Chunks are put together only once there is enough: a node that sends byte by byte must not cost a copy for each.
+  // Chunks are concatenated only when enough bytes have arrived, so that a peer that sends byte by byte does not cost a
+  // copy per byte.
   let needed = HEAD_BYTES;
   let frames: Frame[] = [];
   let bytes = 0;
@@ -106,7 +107,7 @@ export const createReader = (): ((chunk: Buffer) => readonly Message[] | Nonsens
   };
 };
 
-/** `null`: its lists do not close, or its head is too short. */
+/** Returns `null` if the message's lists are unbalanced or its head is too short. */
 const messageOf = ([first, ...others]: readonly Frame[]): Message | null => {
   if (first === undefined || first.content.length < FIELDS.answer) return null;
   const open: Value[][] = [[]];

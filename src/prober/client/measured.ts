@@ -1,4 +1,4 @@
-/** Reads a member's migration queue from its metrics, which tell a client whether backups are in sync. */
+/** Reads a member's migration queue from its metrics, which show a client whether backups are in sync. */
 import { errorIn, metricsIn, readMetrics } from './messages.ts';
 import { metricIn } from './metrics.ts';
 import { onceAtATime } from './once-at-a-time.ts';
@@ -6,7 +6,7 @@ import type { Peer } from './peer.ts';
 import { startStopwatch } from './stopwatch.ts';
 
 export interface Measured {
-  /** Partitions and backups that this member has yet to move or create. `null`: the member does not tell. */
+  /** Partitions and backups that this member has yet to move or create. `null`: the member does not report them. */
   readonly migrations: number | null;
   /** An upper bound of the measurement's age. */
   readonly ageMs: number;
@@ -52,7 +52,7 @@ export const createMeasured = (peer: Pick<Peer, 'ask'>, uuid: string): (() => Pr
     const sinceAnswerMs = performance.now() - (last?.answeredAtMs ?? -Infinity);
     if (last?.isError !== true || sinceAnswerMs >= PAUSE_AFTER_ERROR_MS) {
       const renewal = renewed.ask();
-      // After a pause in the questions the member has a newer measurement, and answers at once.
+      // After a gap in the requests the member has a newer measurement, and responds at once.
       if (sinceAnswerMs > 2 * MEASURED_EVERY_MS) await renewal;
     }
     if (last === null) return null;

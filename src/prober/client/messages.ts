@@ -1,9 +1,12 @@
-/** The few messages of the client protocol that members are asked with. `test/e2e/hazelcast` sends them to real members of 4.2, 5.0 and 5.7. */
+/**
+ * The client protocol messages that the prober uses. `test/e2e/hazelcast` sends them to real members of 4.2, 5.0 and
+ * 5.7.
+ */
 import { randomUUID } from 'node:crypto';
 import { FIELDS, type Message, type Request, typeOf, type Value } from './frames.ts';
 
 const NOTHING = Buffer.alloc(0);
-/** Of a uuid in a field: whether it is missing, and two numbers of 64 bits. */
+/** A UUID field is a null flag followed by two 64-bit numbers. */
 const UUID_BYTES = 17;
 
 const uuidAt = (bytes: Buffer, at: number): string => {
@@ -14,12 +17,12 @@ const uuidAt = (bytes: Buffer, at: number): string => {
 
 const uuidBytes = (uuid: string): Buffer => {
   const bytes = Buffer.from(`00${uuid.replaceAll('-', '')}`, 'hex');
-  // Java's two numbers, the other way round.
+  // The protocol sends the two longs of a Java UUID in little-endian order.
   bytes.subarray(1).swap64();
   return bytes;
 };
 
-/** The version of the protocol's client that this is written after; members tell it to people. */
+/** The client version that this implementation follows. Members show it to operators. */
 const CLIENT = { type: 'NJS', version: '5.7.0', name: 'quorate', serialization: 1 };
 
 export const authenticate = (cluster: string): Request => {
@@ -28,16 +31,18 @@ export const authenticate = (cluster: string): Request => {
   return {
     type: 0x00_01_00,
     fields: Buffer.concat([Buffer.from([0]), own, Buffer.from([CLIENT.serialization])]),
-    // Without user name and password, and without labels.
+    // No user name, password or labels.
     values: [Buffer.from(cluster), NOTHING, NOTHING, ...texts, []],
   };
 };
 
-/** Why a member lets no client in: it has another cluster name or asks for a password, or its people keep clients out. */
+/**
+ * Why a member rejects the client: it has another cluster name or requires a password, or its operators block clients.
+ */
 export type Unwelcome = 'credentials' | 'notAllowed';
 
 export interface Welcome {
-  /** Its own name in lists. */
+  /** The member's UUID, as it appears in member lists. */
   readonly uuid: string;
   readonly partitions: number;
 }
@@ -45,7 +50,7 @@ export interface Welcome {
 const STATUS = { welcome: 0, notAllowed: 3 };
 const PARTITIONS_MAX = 65_536;
 
-/** @returns `null`: the answer is none of a member */
+/** @returns `null` if the message is not a valid authentication response */
 export const welcomeIn = (answer: Message): Welcome | Unwelcome | null => {
   const [head] = answer;
   if (typeOf(answer) !== 0x00_01_01 || head.length < FIELDS.answer + 2 * UUID_BYTES) return null;
@@ -57,16 +62,16 @@ export const welcomeIn = (answer: Message): Welcome | Unwelcome | null => {
   return uuid === '' || partitions < 1 || partitions > PARTITIONS_MAX ? null : { uuid, partitions };
 };
 
-/** From then on the member pushes its list of members and its table of partitions, and each change of them. */
+/** Subscribes to the member list and the partition table. The member pushes both, and every later change. */
 export const FOLLOW: Request = { type: 0x00_03_00 };
 
-/** As in the member's own JSON: `[10.0.0.1]:5701`. */
+/** A member list entry. The address has the format of the member's own JSON: `[10.0.0.1]:5701`. */
 export interface Listed {
   readonly address: string;
   readonly uuid: string;
 }
 
-/** `null`: the event is about something else. */
+/** Returns `null` for any other type of event. */
 export const membersIn = (event: Message): readonly Listed[] | null => {
   if (typeOf(event) !== 0x00_03_02) return null;
   const [, members] = event;
@@ -78,7 +83,7 @@ export const membersIn = (event: Message): readonly Listed[] | null => {
   });
 };
 
-/** Owners by partition. `null`: the event is about something else. */
+/** Returns the owners by partition, or `null` for any other type of event. */
 export const ownersIn = (event: Message): ReadonlyMap<number, string> | null => {
   if (typeOf(event) !== 0x00_03_03) return null;
   const [, partitions, owners] = event;
@@ -98,7 +103,7 @@ const listOf = (value: Value | undefined): readonly Value[] =>
   value === undefined || Buffer.isBuffer(value) ? [] : value;
 const bytesOf = (value: Value | undefined): Buffer => (Buffer.isBuffer(value) ? value : NOTHING);
 
-/** Of `java.lang.String`, as bytes of Hazelcast's serialization. */
+/** The type ID of `java.lang.String` in Hazelcast's serialization. */
 const STRING = -11;
 const KEY = Buffer.from('quorate-canary');
 
@@ -107,7 +112,7 @@ const KEY = Buffer.from('quorate-canary');
  * loads the key on each call and `Map.GetEntryView` starts the map's initial load (measured on 4.2, 5.0 and 5.7).
  */
 export const readIn = (map: string, partition: number): Request => {
-  // The partition's own hash is left to the member.
+  // The partition hash is left at 0, for the member to compute.
   const front = Buffer.alloc(12);
   front.writeInt32BE(STRING, 4);
   front.writeInt32BE(KEY.length, 8);
@@ -122,7 +127,7 @@ export const readIn = (map: string, partition: number): Request => {
 export const LIST_OBJECTS: Request = { type: 0x00_08_00 };
 const MAP_SERVICE = 'hz:impl:mapService';
 
-/** The names of the maps among the objects; none if the answer is another one. */
+/** Returns the names of the maps among the objects, or an empty list for any other type of response. */
 export const mapsIn = (answer: Message): readonly string[] =>
   (typeOf(answer) === 0x00_08_01 ? listOf(answer[1]) : []).flatMap((object) => {
     const [service, name] = listOf(object);
@@ -133,13 +138,14 @@ export const mapsIn = (answer: Message): readonly string[] =>
 export const ASK_STATE: Request = { type: 0x20_0e_00 };
 const STATES = ['ACTIVE', 'NO_MIGRATION', 'FROZEN', 'PASSIVE', 'IN_TRANSITION'];
 
-/** The cluster state; `null`: the answer is another one. */
+/** Returns the cluster state, or `null` for any other type of response. */
 export const stateIn = (answer: Message): string | null =>
   typeOf(answer) === 0x20_0e_01 ? (STATES[answer[0][FIELDS.answer] ?? -1] ?? null) : null;
 
 /**
- * `MC.ReadMetrics`: what a member has measured of itself. It answers when there is something newer than what it gave before.
- * @param from what the last answer said to go on with
+ * `MC.ReadMetrics`: the member's own metrics. The member responds once it has a measurement newer than the last one
+ * returned.
+ * @param from the `next` value of the previous response
  */
 export const readMetrics = (uuid: string, from: bigint): Request => {
   const next = Buffer.alloc(8);
@@ -147,7 +153,10 @@ export const readMetrics = (uuid: string, from: bigint): Request => {
   return { type: 0x20_01_00, fields: Buffer.concat([uuidBytes(uuid), next]) };
 };
 
-/** The newest, packed (`metrics.ts`), and what to go on with. `null`: the answer is another one. */
+/**
+ * Returns the newest metrics, compressed (`metrics.ts`), and the next sequence number, or `null` for any other type of
+ * response.
+ */
 export const metricsIn = (answer: Message): { readonly packed: Buffer; readonly next: bigint } | null => {
   const [head, measured] = answer;
   return typeOf(answer) === 0x20_01_01 && head.length >= FIELDS.answer + 8
@@ -156,10 +165,12 @@ export const metricsIn = (answer: Message): { readonly packed: Buffer; readonly 
 };
 
 const ERROR = 0;
-/** With which memory it is about: the JVM's own words are ASCII, and so is what a prober may answer. */
+/**
+ * Also captures which memory is exhausted. The JVM's message is ASCII, which is all that a prober's reply may contain.
+ */
 const OUT_OF_MEMORY = /OutOfMemoryError[ -~]{0,100}/;
 
-/** An error with all its causes, in the member's words; `null`: the answer is no error. */
+/** Returns the member's error text with all its causes, or `null` if the response is not an error. */
 export const errorIn = (answer: Message): string | null =>
   typeOf(answer) === ERROR ? textsOf(answer.slice(1)).join(' ') : null;
 
@@ -170,7 +181,10 @@ const REFUSED = /SplitBrainProtectionException/;
 const UNREACHABLE =
   /(NoDataMemberInCluster|WrongTarget|TargetNotMember|MemberLeft|OperationTimeout)Exception|OutOfMemoryError/;
 
-/** How the cluster dealt with a read. `refused`: by split-brain protection. `unknown`: the read says nothing about the data. */
+/**
+ * How the cluster handled a read. `refused`: by split-brain protection. `unknown`: the read is no evidence about the
+ * data.
+ */
 export type Service = 'served' | 'refused' | 'unreachable' | 'unknown';
 
 export const serviceIn = (answer: Message): Service => {

@@ -1,16 +1,17 @@
 /**
- * What a member measures of itself every five seconds, as it packs that for the Management Center: a dictionary, and metrics which leave out
- * what the one before them has as well. Both are deflated, and all numbers are big-endian.
+ * Decodes the metrics that a member collects every five seconds, in its format for Management Center: a dictionary,
+ * then metrics that omit the fields they share with the previous metric. Both parts are deflated, and all numbers are
+ * big-endian.
  */
 import { inflateSync } from 'node:zlib';
 
-/** A member with 1,000 maps measures 2 MB; more is no news of a member. */
+/** A member with 1,000 maps produces 2 MB. Anything above this limit is not plausible. */
 const BYTES_MAX = 8 * 1024 * 1024;
 const VERSION = 1;
 
 const inflated = (bytes: Buffer): Buffer => inflateSync(bytes, { maxOutputLength: BYTES_MAX });
 
-/** @returns a metric of the member itself; `null`: it has none of that name, or these bytes are something else. */
+/** @returns a member-level metric, or `null` if there is none of that name or the bytes have another format. */
 export const metricIn = (packed: Buffer, prefix: string, name: string): number | null => {
   try {
     if (packed.readUInt16BE(0) !== VERSION) return null;
@@ -20,13 +21,13 @@ export const metricIn = (packed: Buffer, prefix: string, name: string): number |
     const count = packed.readUInt32BE(middle);
     return find(inflated(packed.subarray(middle + 4)), count, wanted);
   } catch (error) {
-    // Of zlib, or of a buffer that ends too soon.
+    // The error comes from zlib, or from a truncated buffer.
     if (error instanceof RangeError || (error instanceof Error && 'code' in error)) return null;
     throw error;
   }
 };
 
-/** Sorted: each leaves out the letters that it shares with the one before. */
+/** The dictionary is sorted, and each word omits the prefix that it shares with the previous word. */
 const wordsIn = (bytes: Buffer): readonly string[] => {
   const words: string[] = [];
   let last = '';
@@ -42,7 +43,10 @@ const wordsIn = (bytes: Buffer): readonly string[] => {
   return words;
 };
 
-/** What a metric has as the one before it: a bit each, and how many bytes it takes otherwise. */
+/**
+ * One bit per field marks it as equal to that of the previous metric. `REST` pairs each bit with the field's size in
+ * bytes when present.
+ */
 const PREFIX = 1;
 const NAME = 2;
 const TAGS = 64;

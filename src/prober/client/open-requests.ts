@@ -1,15 +1,15 @@
 /**
  * Peer checks that may stay unanswered for longer than a round.
  *
- * One that a member does not answer stays queued on it, so while one is open no other is sent: but one
- * more every 30 s. Whatever answer comes later is the next look's answer.
+ * An unanswered request stays queued on the member, so while one is pending it is repeated only every 30 s. The next
+ * round reports a late response.
  */
 import type { CanaryAbsence } from '../evaluate/responses.ts';
 import { within } from '../within.ts';
 import { type Outcome, PATIENCE_MS } from './connection.ts';
 import type { Asker, Asking, ClientQuestion } from './requester.ts';
 
-/** What a look may say of a question. */
+/** The state of a request, as a round reports it. */
 export type Told =
   | { readonly says: 'absent'; readonly why: CanaryAbsence }
   | {
@@ -27,14 +27,14 @@ export interface OpenQuestions {
 }
 
 const REPEAT_MS = 30_000;
-/** Nodes that are gone leave their questions behind. */
+/** The requests of members that are gone are dropped after this long. */
 const FORGET_MS = 600_000;
 
 interface Open {
   readonly partition: number;
   readonly askedAtMs: number;
   lastAskedAtMs: number;
-  /** How many of the same question were sent and have not ended. */
+  /** How many copies of the request are in flight. */
   underWay: number;
   outcome: Outcome | null;
   readonly ended: PromiseWithResolvers<void>;
@@ -67,7 +67,7 @@ export const createOpenQuestions = (asker: Pick<Asker, 'ask'>, nowMs: () => numb
     note(key, sent);
     return sent;
   };
-  /** The present state of a question; an end is reported once. */
+  /** Returns the current state of a request. A completed request is reported once. */
   const tell = (key: string): Told | null => {
     const open = opens.get(key);
     if (open === undefined) return null;

@@ -1,4 +1,6 @@
-/** The canary reads of one member that are unanswered or not yet reported, and what they say about the member. */
+/**
+ * Tracks one member's canary reads that are unanswered or not yet reported, and derives the canary result from them.
+ */
 import { SLOW_FROM_MS } from '../evaluate/latency.ts';
 import type { Canary } from '../evaluate/responses.ts';
 import { type MemberConnection, type Outcome, PATIENCE_MS } from './connection.ts';

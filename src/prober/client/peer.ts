@@ -1,4 +1,4 @@
-/** One connection to a member, in the client protocol. What goes wrong on it ends it, and nothing else. */
+/** One client-protocol socket to a member. An error closes this connection and affects nothing else. */
 import { connect, type Socket } from 'node:net';
 import { connect as secure } from 'node:tls';
 import type { Endpoint } from '../attempt.ts';
@@ -8,14 +8,14 @@ import { correlationOf, createReader, encode, type Message, type Request, typeOf
 export interface Peer {
   /** Never rejects. `null`: the connection ended before an answer came. */
   readonly ask: (request: Request) => Promise<Message | null>;
-  /** Why it ended; `null`: it is open. */
+  /** Why the connection ended, or `null` while it is open. */
   readonly failure: () => Failure | null;
   readonly close: () => void;
 }
 
 /** Version 2 of the protocol. */
 const HELLO = 'CP2';
-/** What a web server or a proxy answers to that. */
+/** How a web server or a proxy responds to `HELLO`. */
 const HTTP = /^HTTP\//;
 
 interface Question {
@@ -23,17 +23,18 @@ interface Question {
   readonly resolve: (answer: Message | null) => void;
 }
 
-/** An error has no type of its own. */
+/** A response has the request's type plus 1. An error has type 0, whatever the request. */
 const isAnswer = (message: Message, { type }: Question): boolean =>
   typeOf(message) === type + 1 || typeOf(message) === 0;
 
 /**
- * What is asked waits until the connection is there.
- * @param hear gets what the member tells by itself.
+ * Requests are buffered until the connection is established.
+ * @param onEvent receives the events that the member pushes.
  */
 export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear: (event: Message) => void): Peer => {
   const to = { host: address, port };
-  // The certificate is for a name, and an address is called; nothing secret is sent.
+  // The certificate is not verified: it is issued for a name, and the prober connects by address. Nothing secret is
+  // sent.
   const socket: Socket = isSecure ? secure({ ...to, rejectUnauthorized: false }) : connect(to);
   const open = new Map<number, Question>();
   const read = createReader();
@@ -47,7 +48,7 @@ export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear
     for (const { resolve } of open.values()) resolve(null);
     open.clear();
   };
-  // What is not answered must not keep a process alive.
+  // An unanswered request must not keep the process alive.
   socket.unref();
   socket.setNoDelay(true);
   socket.once('connect', () => {
@@ -65,7 +66,8 @@ export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear
     }
     for (const message of messages) {
       const question = open.get(correlationOf(message));
-      // What it tells by itself has the number of the question that it began with, and may come before the answer.
+      // An event carries the correlation ID of the request that subscribed to it, and may arrive before that request's
+      // response.
       if (question === undefined || !isAnswer(message, question)) hear(message);
       else {
         open.delete(correlationOf(message));

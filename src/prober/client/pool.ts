@@ -1,15 +1,18 @@
-/** The lines of one observer: which are kept, which are fresh, and when there is none. */
+/** One prober's connection pool: long-lived connections, their candidate replacements, and backoff after failures. */
 import { type ConnectFailure, isLine, type MemberConnection } from './connection.ts';
 
-/** Twice the longest pause between two rounds of a fleet; a member hangs up after 300 s. */
+/** Twice the longest interval between two rounds of a fleet. A member closes an idle connection after 300 s. */
 const IDLE_MS = 120_000;
-/** Looking through all of them for each question would cost more than the questions. */
+/** Sweeping the pool on every request would cost more than the requests themselves. */
 const SWEEP_MS = 1_000;
-/** Far below what a process may have open beside its probes. */
+/** Far below the file descriptors that a process has left beside its probes. */
 const LINES_MAX = 400;
-/** After a failure, doubled with each further one. A member that has just started lets clients in some seconds later. */
+/**
+ * The backoff after a failure, doubled with each further failure. A member that has just started accepts clients a few
+ * seconds later.
+ */
 const PAUSE_MS = { min: 1_000, max: 2_000 };
-/** A member that lets no client in will go on with that. */
+/** A longer maximum backoff, because a member that rejects clients will keep doing so. */
 const UNWELCOME_MS = 30_000;
 
 /** Address and port. */
@@ -27,11 +30,11 @@ interface Pause {
 }
 
 export interface ConnectionPool {
-  /** The line that is kept, opened if there is none; or why it could not be had when that was last tried. */
+  /** Returns the pooled connection, opening one if necessary, or the reason why the last attempt failed. */
   readonly kept: (place: Place) => Promise<MemberConnection | ConnectFailure>;
-  /** A line over a new connection. An earlier fresh one is closed. */
+  /** Opens a new connection as a candidate replacement. An earlier candidate is closed. */
   readonly fresh: (place: Place) => Promise<MemberConnection | ConnectFailure>;
-  /** A fresh line over which the member answered is the better one: it is kept instead. */
+  /** Replaces the pooled connection with a candidate on which the member has responded. */
   readonly promote: (place: Place, line: MemberConnection) => void;
   readonly close: () => void;
 }
@@ -41,7 +44,7 @@ export const createPool = (
   open: (place: Place) => Promise<MemberConnection | ConnectFailure>,
   nowMs: () => number,
 ): ConnectionPool => {
-  // In the order of their last use.
+  // Entries are in the order of their last use.
   const kept = new Map<Place, Kept>();
   const fresh = new Map<Place, Kept>();
   const opening = new Map<string, Promise<MemberConnection | ConnectFailure>>();

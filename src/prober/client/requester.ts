@@ -1,4 +1,4 @@
-/** Puts questions to members, each through a connection to it alone. */
+/** Sends peer checks to members, each over a connection to that member alone. */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { CanaryAbsence } from '../evaluate/responses.ts';
 import { type ClientSettings, isLine, type Outcome, openConnection } from './connection.ts';
@@ -6,18 +6,18 @@ import { type ConnectionPool, createPool } from './pool.ts';
 
 /** A peer check: one read of a key that another member owns. */
 export interface ClientQuestion {
-  /** The member that is connected to. */
+  /** The member to connect to. */
   readonly address: Address;
   readonly port: number;
   /** The member that owns the key. */
   readonly owner: Address;
-  /** Asked for if the owner still owns it. */
+  /** The preferred partition, used if the owner still owns it. */
   readonly partition: number | null;
-  /** Chooses among the owner's partitions otherwise. */
+  /** Selects one of the owner's partitions when the preferred one is not used. */
   readonly turn: number;
 }
 
-/** The question was sent and may end some time, or could not be sent. */
+/** Either a request that was sent and may complete later, or the reason why it could not be sent. */
 export type Asking =
   | { readonly partition: number; readonly ended: Promise<Outcome> }
   | { readonly absent: CanaryAbsence };
@@ -45,7 +45,8 @@ export const createAsker = (lines: ConnectionPool): Asker => ({
     if (partition === undefined) return { absent: 'noPartition' };
     const read = async (): Promise<Outcome> => {
       const outcome = await line.read(partition);
-      // When the cluster drops a silent owner, its backup answers the waiting read. That says nothing about the owner.
+      // When the cluster drops an unresponsive owner, its backup answers the waiting read. That is no evidence about
+      // the owner.
       return (await line.partitionsOf(owner)).includes(partition) ? outcome : { outcome: 'lost' };
     };
     return { partition, ended: read() };

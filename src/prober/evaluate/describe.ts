@@ -1,8 +1,8 @@
-/** What a node was asked and what came back, in words: for people. */
+/** Describes a member's probes and their results for operators. */
 import type { Memory, Pool, Probe, ProbeResult } from '../../core/model/observed/probes.ts';
 import type { Canary, ClientSight, ProbeResponses } from './responses.ts';
 
-/** One clause for each thing that was asked, in the order of asking. */
+/** Returns one entry per probe, in the order of probing. */
 export const toldBy = (sight: ProbeResponses): ProbeResult['told'] => {
   const { tcp, port, health, view, client, canary, application, memory, safe } = sight;
   const said = [

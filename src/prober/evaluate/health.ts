@@ -1,14 +1,14 @@
 /**
- * Does a member work, judged by its own answers alone?
+ * Decides whether a member is healthy, from its own responses alone.
  *
- * The judgement rests on two requests that a member answers from its own memory in 1-4 ms and never
- * waits for others with: `HEAD /hazelcast/health` and `GET /hazelcast/rest/cluster`; and on the canary,
- * a read that its own partition threads must do. `GET /hazelcast/health` and the application check can be
- * failed on every node by one sick member, so they are no evidence here.
+ * The verdict rests on two requests that a member serves from its own memory in 1-4 ms without waiting for other
+ * members, `HEAD /hazelcast/health` and `GET /hazelcast/rest/cluster`, and on the canary, a read that its own partition
+ * threads must serve. One unhealthy member can make `GET /hazelcast/health` and the application check fail on every
+ * member, so neither is evidence here.
  *
- * An answer that cannot be read (a connection that is closed, another format, a list that is too long)
- * speaks against a process only when that process has answered the same probe well before (probe-kinds.ts). A
- * refused connection and silence need no such proof, unless others tell that the node is there (closed-port.ts).
+ * An unreadable response (a closed connection, another format, a list that is too long) counts against a process only
+ * if that process has passed the same probe before (probe-kinds.ts). A refused connection or a timeout needs no such
+ * history, unless other evidence shows that the member is running (closed-port.ts).
  */
 import { REPLY_MAX_MS } from '../../core/diagnosis/round.ts';
 import {
@@ -21,12 +21,12 @@ import {
 import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
 import type { Canary, MemberHealth, ProbeResponses, View } from './responses.ts';
 
-/** Node states in which a member does its work; `PASSIVE` is a person's choice for the whole cluster. */
+/** Node states in which a member is healthy. `PASSIVE` is an operator's choice for the whole cluster. */
 const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
 
 /**
- * @param answered what the process that is there has answered well before this round
- * @param hasWorked any process of the node has ever worked
+ * @param answered the probes that the current process passed before this round
+ * @param hasWorked whether any process on the instance has ever been healthy
  * @param version selects the advice for an unreadable member
  */
 export const judge = (
@@ -52,7 +52,9 @@ export const judge = (
     : unread(sight, cause, remedyOf(sight, SWITCH_ON[version]));
 };
 
-/** That it cannot be read is our trouble. Its application may fail by its own doing. */
+/**
+ * An unreadable member is a probing problem and not the member's fault. A failing application still counts against it.
+ */
 const unread = ({ application }: ProbeResponses, cause: string, remedy: string): ProbeVerdict => {
   if (application.answer === 'ok') return { says: 'unreadable', cause, remedy };
   const evidence = application.answer === 'silent' ? 'silence' : 'fault';
@@ -60,7 +62,7 @@ const unread = ({ application }: ProbeResponses, cause: string, remedy: string):
   return { says: 'fails', evidence, cause: more, isUnread: true, remedy };
 };
 
-/** Nothing, the kernel's handshake included, came back. */
+/** Nothing came back, not even the TCP handshake. */
 const isUnreached = (probe: Probe<unknown>): boolean => probe.answer === 'silent' && probe.cause === 'connectTimeout';
 
 const failureOf = (probe: Probe<MemberHealth | View>): Failure | null => {
@@ -88,7 +90,7 @@ const stateFailure = (health: Probe<MemberHealth>): Failure | null =>
       }
     : null;
 
-/** Counts only beside good answers to everything else: in a long pause the canary is as silent as the rest. */
+/** Counts only if all other probes passed, because in a long pause the canary times out like the rest. */
 const canaryFailure = (canary: Canary): Failure | null => {
   switch (canary.answer) {
     case 'silent':
@@ -118,7 +120,7 @@ const WRONG_WORDS = {
 const wrongWords = (probe: Probe<unknown>): string | null =>
   probe.answer === 'wrong' ? WRONG_WORDS[probe.cause] : null;
 
-/** How a person makes a member readable that never answered. It follows on the cause. */
+/** Tells an operator how to make a member readable that has never responded. The text is appended to the cause. */
 const remedyOf = ({ client }: ProbeResponses, switchOn: string): string =>
   client === undefined
     ? ` and never answered before; is HEALTH_CHECK on? If not, ${switchOn}`
@@ -140,7 +142,7 @@ const SWITCH_ON = {
 
 export type MemberVersion = keyof typeof SWITCH_ON;
 
-/** Why the list of a member cannot be read; `null`: it can, or there was no answer at all. */
+/** Returns why a member's list is unreadable, or `null` if it is readable or there was no response at all. */
 export const noListWords = (sight: ProbeResponses): string | null => {
   const view = viewOf(sight);
   return isUnreadable(view) ? `it ${wrongWords(view)}; is CLUSTER_READ on? It may hold 1,000 members at most` : null;

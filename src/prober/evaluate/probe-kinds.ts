@@ -1,6 +1,7 @@
 /**
- * A member can be read in two ways: by its REST API, which is off by default, and as a client of Hazelcast is told. What REST tells comes
- * first. Each way speaks against a process only after that process has answered it well.
+ * A member can be probed through its REST API, which is off by default, or through the client protocol. REST takes
+ * precedence. A failure on either protocol counts against a process only after that process has responded correctly on
+ * it.
  */
 import type { Answered, Probe, ViewMember } from '../../core/model/observed/probes.ts';
 import type { MemberHealth, Names, ProbeResponses, View } from './responses.ts';
@@ -12,7 +13,7 @@ export const viewOf = ({ view, client }: ProbeResponses): Probe<View> => readabl
 export const namesOf = (sight: ProbeResponses): Names | undefined =>
   sight.names ?? (isUnreadable(sight.view) ? sight.client?.names : undefined);
 
-/** Where members go by names, the list is a good answer, whatever addresses it has. */
+/** If members are matched by UUID, the list is a valid response whatever addresses it contains. */
 export const withNamedView = (sight: ProbeResponses): ProbeResponses => {
   const names = namesOf(sight);
   if (names === undefined) return sight;
@@ -27,7 +28,7 @@ export const withNamedView = (sight: ProbeResponses): ProbeResponses => {
     : { ...sight, view };
 };
 
-/** A member without an address that could be read stands in the list by its uuid: without it, it would seem gone. */
+/** A member without a readable address is listed by its UUID. Otherwise it would appear to have left. */
 const namedMembers = (view: Probe<View>, { members, neighbours = [] }: Names): readonly ViewMember[] => {
   const given = view.answer === 'ok' ? view.value.members : [];
   const known = new Map(given.map(({ uuid, address }) => [uuid, address]));
@@ -42,10 +43,12 @@ const namedMembers = (view: Probe<View>, { members, neighbours = [] }: Names): r
 const readable = <T>(rest: Probe<T>, client: Probe<T> | undefined): Probe<T> =>
   client?.answer === 'ok' && isUnreadable(rest) ? client : rest;
 
-/** Something came back, and not what was asked for: that may be no fault of the process. */
+/** The response is not in the expected format, which may not be the process's fault. */
 export const isUnreadable = (probe: Probe<unknown>): boolean => probe.answer === 'wrong' && probe.cause !== 'refused';
 
-/** What speaks for or against a process; `null`: what came back cannot be read, and says nothing of it. */
+/**
+ * Returns the responses that count for or against a process. `null` marks an unreadable response that is no evidence.
+ */
 export const evidenceIn = (
   { health, view, client }: ProbeResponses,
   answered: Answered,
@@ -67,19 +70,19 @@ const counted = <T>(
   return client?.answer === 'ok' || (client !== undefined && isHeard && !isOurs(client)) ? client : null;
 };
 
-/** What is wrong with a list that has nothing but host names, and no uuids to match them by. */
+/** The failure detail for a list that has only host names, and no UUIDs to match them by. */
 export const HOST_NAMES = 'lists no member by an IPv4 address';
 
-/** Part of the probers' wire format, like `HOST_NAMES`: its list of causes is closed for earlier versions. */
+/** Part of the probers' wire format, like `HOST_NAMES`, because earlier versions accept only a fixed list of causes. */
 export const NEEDS_LOGIN = 'asks for a login';
 
 export const needsLogin = (probe: Probe<unknown> | null): boolean =>
   probe?.answer === 'wrong' && probe.detail.includes(NEEDS_LOGIN);
 
-/** How long a list may be, and what it must tell, are our own limits: a cluster beyond them has done nothing wrong. */
+/** The limits on a list's size and content are Quorate's own, so a cluster that exceeds them is not unhealthy. */
 const isBeyondUs = (probe: Probe<unknown>): boolean =>
   probe.answer === 'wrong' && (probe.cause === 'tooLarge' || probe.detail === HOST_NAMES);
 
-/** REST got through to the host in the same look, so a connection that was not made is our trouble. */
+/** REST reached the host in the same round, so a failed client connection is the prober's problem. */
 const isOurs = (probe: Probe<unknown>): boolean =>
   isBeyondUs(probe) || (probe.answer === 'silent' && probe.cause === 'connectTimeout');

@@ -1,10 +1,15 @@
-/** What one observer was answered by one node in one round, before it is judged; and how that is checked when a prober sends it. */
+/**
+ * The raw responses of one member to one prober in one round, and the schemas that validate them when a prober sends
+ * them.
+ */
 import * as v from 'valibot';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { PeerCheck, UnservedData } from '../../core/model/observed/probes.ts';
 import type { DataOf } from '../../core/model/stored/fields.ts';
 
-/** Far above any real cluster (the largest known have some hundreds), far below what would hurt us. */
+/**
+ * Far above any real cluster (the largest known have a few hundred members), and far below what would overload Quorate.
+ */
 export const MEMBERS_MAX = 1_000;
 
 export const Address = v.pipe(v.string(), v.ipv4());
@@ -14,7 +19,7 @@ export const Count = v.pipe(v.number(), v.integer(), v.minValue(0));
 export const Partition = v.pipe(Count, v.maxValue(65_535));
 const Port = v.pipe(Count, v.maxValue(65_535));
 
-/** A `Probe` of the core. */
+/** The schema of the core's `Probe`. */
 export const probeOf = <T>(value: v.GenericSchema<unknown, T>) =>
   v.variant('answer', [
     v.object({ answer: v.literal('ok'), value, tookMs: Milliseconds }),
@@ -51,25 +56,27 @@ const View = v.object({
     v.array(v.object({ address: Address, uuid: Uuid, hasNeighbour: v.exactOptional(v.literal(true)) })),
     v.maxLength(MEMBERS_MAX),
   ),
-  /** Ports of those among them that are on another one than the member that lists them, by their addresses. */
+  /** By address, the ports of listed members that use another port than the listing member. */
   ports: v.exactOptional(v.record(Address, Port)),
 });
 export type View = DataOf<typeof View>;
 
-/** By which lists have a member: a host name, or another address than EC2 gives first. */
+/** How a member appears in member lists: a host name, or an address other than its primary EC2 address. */
 export const Host = v.pipe(v.string(), v.regex(/^[\x21-\x7e]{1,253}$/));
 
 const NamesOf = v.pipe(v.array(v.pipe(v.string(), v.uuid())), v.maxLength(MEMBERS_MAX));
 
-/** The names in a member's list, oldest first, and its own name: for lists with other addresses than those that EC2 gives. */
+/**
+ * The UUIDs in a member's list, oldest first, and its own UUID. Used when lists have other addresses than EC2 reports.
+ */
 const Names = v.object({
   self: v.pipe(v.string(), v.uuid()),
   members: NamesOf,
-  /** Those that are not alone at their address. */
+  /** Members that share their address with another member. */
   neighbours: v.exactOptional(NamesOf),
-  /** Where the list has the member itself. */
+  /** The host under which the member lists itself. */
   host: v.exactOptional(Host),
-  /** Those on another port than the member itself. */
+  /** Members on another port than the listing member. */
   moved: v.exactOptional(
     v.pipe(v.array(v.object({ host: Host, port: Port, uuid: v.pipe(v.string(), v.uuid()) })), v.maxLength(MEMBERS_MAX)),
   ),
@@ -77,9 +84,9 @@ const Names = v.object({
 export type Names = DataOf<typeof Names>;
 
 /**
- * One read of a key that the member itself owns, through its partition threads: the only probe that can name a member
- * whose threads are stuck while it answers everything else (facts: measured on 5.7). Any reply of the member, an error
- * included, proves that it works; only an OutOfMemoryError does not.
+ * One read of a key that the member itself owns, through its partition threads. This is the only probe that can
+ * identify a member whose threads are stuck while it responds to everything else (measured on 5.7). Any reply, even an
+ * error, proves that the member is healthy, except an OutOfMemoryError.
  */
 const Canary = v.variant('answer', [
   v.object({
@@ -90,7 +97,7 @@ const Canary = v.variant('answer', [
     fastestMs: v.exactOptional(Milliseconds),
   }),
   v.object({ answer: v.literal('outOfMemory'), partition: Partition, detail: Words }),
-  /** Asked `forMs` ago and not answered yet. */
+  /** The read was sent `forMs` ago and is still unanswered. */
   v.object({
     answer: v.literal('silent'),
     partition: Partition,
@@ -99,11 +106,11 @@ const Canary = v.variant('answer', [
     fastestMs: v.exactOptional(Milliseconds),
   }),
   /**
-   * It says nothing of the member:
-   * - off: the fleets file switches it off, or the member's line of Hazelcast has none
-   * - notConnected: the observer is not connected to the cluster (yet)
-   * - noPartition: the member owns none: a lite member, one that just joined, an unused cluster
-   * - resting: not asked again, for one that was not answered is still queued on the member
+   * No evidence about the member:
+   * - off: the fleets file disables the canary, or the Hazelcast version has none
+   * - notConnected: the prober is not connected to the cluster (yet)
+   * - noPartition: the member owns none (a lite member, a member that just joined, an unused cluster)
+   * - resting: no read was sent, because an unanswered read is still queued on the member
    */
   v.object({
     answer: v.literal('none'),
@@ -116,17 +123,20 @@ export type CanaryAbsence = Extract<Canary, { answer: 'none' }>['why'];
 const Told = {
   health: probeOf(MemberHealth),
   view: probeOf(View),
-  /** Only where `view` cannot be matched by its addresses: the member has a host name, or another address than we called. */
+  /**
+   * Present only if `view` cannot be matched by address: the member has a host name, or another address than the probed
+   * one.
+   */
   names: v.exactOptional(Names),
 };
 
 /**
- * Health and list as a member tells them to a client of Hazelcast: asked for where its REST API does not tell them. When a health is
- * wrong, its `detail` has the remedy.
+ * Health and member list as read over the client protocol, which is used when the REST API does not provide them. If
+ * `health` is `wrong`, its `detail` holds the remedy.
  */
 const ClientSight = v.object({
   ...Told,
-  /** It answers, and lets no client in. */
+  /** The member responds, but rejects the client. */
   isUnwelcome: v.exactOptional(v.literal(true)),
 });
 export type ClientSight = DataOf<typeof ClientSight>;
@@ -142,31 +152,34 @@ export const Memory = v.object({
   g1Old: v.exactOptional(Pool),
 });
 
-/** What one observer saw of one node in one round. */
+/** One member's responses to one prober in one round. */
 export const ProbeResponses = v.object({
   tcp: probeOf(v.null()),
   ...Told,
-  /** Only where `health` or `view` cannot be read: what a client was told instead (probe-kinds.ts). */
+  /** The client probe's result. Present only if `health` or `view` is unreadable (probe-kinds.ts). */
   client: v.exactOptional(ClientSight),
-  /** Where the member answers, when that is not the port of the fleets file. */
+  /** The port on which the member responds, if it differs from the port in the fleets file. */
   port: v.exactOptional(Port),
-  /** Only where no answer came: a port that may let us in on nothing, for others tell that the node is there (closed-port.ts). */
+  /**
+   * Present only without a response: a port that may be closed to the probers, because other evidence shows that the
+   * member is running (closed-port.ts).
+   */
   shut: v.exactOptional(
     v.object({
       port: Port,
       by: v.picklist(['peers', 'application']),
-      /** Where its peers do not list it by the address that EC2 gives. */
+      /** Present if its peers do not list the member by its EC2 address. */
       uuid: v.exactOptional(Uuid),
     }),
   ),
   canary: Canary,
-  /** What users get. A symptom, never a verdict on the member. */
+  /** The application check, which shows what users experience. It is a symptom, never a verdict on the member. */
   application: probeOf(v.null()),
   /** `null`: the fleet has no metrics to read. */
   memory: v.nullable(probeOf(Memory)),
   /**
-   * `GET /hazelcast/health/cluster-safe`, which waits for other members: a gate before the next kill, never a verdict.
-   * `null`: not asked.
+   * `GET /hazelcast/health/cluster-safe`, which waits for other members. It gates the next kill, and never decides a
+   * member's health. `null`: not requested.
    */
   safe: v.nullable(probeOf(v.boolean())),
 });
@@ -174,7 +187,7 @@ export type ProbeResponses = DataOf<typeof ProbeResponses>;
 
 export type ResponsesByMember = Readonly<Record<InstanceId, ProbeResponses>>;
 
-/** The round of an observer that does not judge: an older prober, or a program of others. */
+/** The round of a prober that does not evaluate its responses: an older prober, or a third-party program. */
 export interface RawRound {
   readonly observer: string;
   readonly sighted: boolean;

@@ -1,4 +1,7 @@
-/** From the answers of one round to findings: all that the core is told of Hazelcast. Pure, so that the controller can do it for a prober that does not. */
+/**
+ * Turns one round's responses into probe results, which are all that the core knows about Hazelcast. Pure, so that the
+ * controller can evaluate for a prober that does not.
+ */
 
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type {
@@ -16,7 +19,7 @@ import type { Names, ProbeResponses, RawRound, ResponsesByMember } from './respo
 
 type KnownNodes = Readonly<Record<InstanceId, MemberProbeHistory>>;
 
-/** @param known what is remembered of the nodes; nothing of those that are new, or in a look without a memory */
+/** @param known each member's probe history; empty for new members, and in a round without stored state */
 export const findingsOf = (
   sights: ResponsesByMember,
   known: KnownNodes,
@@ -26,7 +29,7 @@ export const findingsOf = (
     Object.entries(sights).map(([id, sight]) => [id, findingOf(sight, withNamedView(sight), known[id], version)]),
   );
 
-/** A round as the core takes it, judged by its prober or by the controller. */
+/** Returns a round in the form that the core takes, evaluated by its prober or else here by the controller. */
 export const judgedRound = (round: Round | RawRound, known: KnownNodes): Round => {
   if (!('sights' in round)) return round;
   const { sights, ...rest } = round;
@@ -35,7 +38,7 @@ export const judgedRound = (round: Round | RawRound, known: KnownNodes): Round =
 
 const NOTHING: Answered = { health: false, view: false };
 
-/** @param given as it came, for people */
+/** @param given the unmodified responses, which are described to operators */
 const findingOf = (
   given: ProbeResponses,
   sight: ProbeResponses,
@@ -44,7 +47,7 @@ const findingOf = (
 ): ProbeResult => {
   const { canary, application, memory, safe, client } = sight;
   const answered = known?.answered ?? NOTHING;
-  // An older controller does not tell whether a node that it knows has worked.
+  // An older controller does not send whether a known member has ever been healthy.
   const hasWorked = known?.hasWorked ?? known !== undefined;
   const judgement = judge(sight, answered, hasWorked, version);
   const ifNew = judge(sight, NOTHING, hasWorked, version);
@@ -83,7 +86,7 @@ const findingOf = (
   };
 };
 
-/** Of a member that lets us in on nothing its peers tell it. */
+/** If the member's port is closed to the probers, its UUID comes from its peers' lists. */
 const selfIn = ({ shut }: ProbeResponses, names: Names | undefined): Pick<ProbeResult, 'self' | 'listedAs'> => {
   const self = names?.self ?? shut?.uuid ?? '';
   return {
@@ -94,7 +97,7 @@ const selfIn = ({ shut }: ProbeResponses, names: Names | undefined): Pick<ProbeR
 
 const NAMELESS = 'it has host names: set hazelcast.network.public-address to the private address of each instance';
 
-/** Where to ask its process from now on. Told only where that is or was another port than the usual one, which is 0 here. */
+/** The port to probe from now on. Reported only if it is or was different from the configured port, which is 0 here. */
 const portAnswered = (
   { port = 0, health, client }: ProbeResponses,
   { port: before = 0 }: Answered,
@@ -113,7 +116,7 @@ const copiesOf = (safe: NonNullable<ProbeResponses['safe']>): NonNullable<ProbeR
     ? { areMade: safe.value, ageMs: safe.tookMs }
     : { areMade: false, ageMs: safe.tookMs, isUntold: true };
 
-/** A missing connection says nothing where the member does not answer either. */
+/** A missing client connection is no evidence if the member does not respond to the health probe either. */
 const workIn = (sight: ProbeResponses): 'done' | 'barred' | null => {
   const { canary } = sight;
   if (canary.answer === 'ok') return 'done';
@@ -122,15 +125,15 @@ const workIn = (sight: ProbeResponses): 'done' | 'barred' | null => {
 };
 
 /**
- * The states in which people put a cluster. In all but `ACTIVE` partitions stay where they are: stopping a member then means to bring it
- * back, its data waits for it, and a newcomer in its place is refused or gets none. `IN_TRANSITION` lasts for seconds, and a sick
- * member can make it last: no person has chosen it.
+ * The cluster states that an operator sets. In every state but `ACTIVE`, partitions do not migrate: a stopped member is
+ * expected to return, its data waits for it, and a replacement is refused or gets no data. `IN_TRANSITION` is not an
+ * operator's choice: it lasts for seconds, and an unhealthy member can prolong it.
  */
 const CHOSEN: readonly string[] = ['FROZEN', 'PASSIVE', 'NO_MIGRATION'];
 
 const chosenIn = (clusterState: string): string | null => (CHOSEN.includes(clusterState) ? clusterState : null);
 
-/** It answers a client's question for the cluster state with an error (client-probe.ts). */
+/** The member responds to a client's cluster state request with an error (client-probe.ts). */
 const hidesState = (sight: ProbeResponses): boolean => {
   const health = healthOf(sight);
   return health.answer === 'ok' && health.value.clusterState === 'UNKNOWN';

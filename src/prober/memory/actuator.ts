@@ -1,4 +1,4 @@
-/** Spring Boot Actuator: one gauge an answer, `{"measurements":[{"statistic":"VALUE","value":1.2E8}]}`. */
+/** Spring Boot Actuator returns one gauge per response: `{"measurements":[{"statistic":"VALUE","value":1.2E8}]}`. */
 import * as v from 'valibot';
 import { parseJson } from '../../text/parse-json.ts';
 import type { Verdict } from '../attempt.ts';
@@ -13,7 +13,9 @@ const Gauge = v.object({
   ),
 });
 
-/** Below the base path of metrics. An embedding application runs on Java 8 at least, so there is no PermGen. */
+/**
+ * Paths relative to the metrics base path. An embedding application runs on Java 8 or later, so there is no PermGen.
+ */
 export const GAUGES = {
   metaspaceUsed: '/jvm.memory.used?tag=area:nonheap&tag=id:Metaspace',
   metaspaceMax: '/jvm.memory.max?tag=area:nonheap&tag=id:Metaspace',
@@ -21,11 +23,11 @@ export const GAUGES = {
   unloaded: '/jvm.classes.unloaded',
   liveData: '/jvm.gc.live.data.size',
   liveDataMax: '/jvm.gc.max.data.size',
-  /** Only G1 has it. */
+  /** This pool exists only with G1. */
   g1Used: `/jvm.memory.used?tag=area:heap&tag=id:${encodeURIComponent(G1_OLD)}`,
 } as const;
 
-/** Bytes; `null` for a gauge that says that there is no limit. */
+/** Returns bytes, or `null` for a gauge that reports no limit. */
 export const readGauge = (body: string): Verdict<number | null> => {
   const gauge = v.safeParse(Gauge, parseJson(body), { abortEarly: true });
   const value = gauge.success

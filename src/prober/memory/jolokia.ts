@@ -1,4 +1,7 @@
-/** Jolokia: all memory pools by one GET. Its HTTP status is 200 also for an error; its own status is in the body. */
+/**
+ * Jolokia returns all memory pools in one GET. The HTTP status is 200 even for an error; the real status is in the
+ * body.
+ */
 import * as v from 'valibot';
 import type { Memory } from '../../core/model/observed/probes.ts';
 import { parseJson } from '../../text/parse-json.ts';
@@ -6,10 +9,10 @@ import type { Verdict } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import { bytesOf, type Classes, memoryOf, type PoolUsage } from './pools.ts';
 
-/** Below Jolokia's base path. A pattern, because PermGen has four names. */
+/** Relative to Jolokia's base path. The name is a pattern, because PermGen has four names. */
 export const POOLS = '/read/java.lang:type=MemoryPool,name=*/Usage,CollectionUsage';
 
-/** The classes, by another GET. */
+/** The class counts need a second GET. */
 export const CLASSES = '/read/java.lang:type=ClassLoading/LoadedClassCount,UnloadedClassCount';
 const ClassAnswer = v.object({
   value: v.object({ LoadedClassCount: v.number(), UnloadedClassCount: v.number() }),

@@ -1,4 +1,4 @@
-/** How full a node's JVM is, by its own metrics. A forecast, never a verdict. */
+/** Reads a member's JVM memory usage from its own metrics. The result feeds the forecast, never a health verdict. */
 import type { Fleet } from '../../config/fleet.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Memory, Probe } from '../../core/model/observed/probes.ts';
@@ -37,7 +37,7 @@ export const askMemory = async (source: Source, address: Address, bounds: Bounds
   }
 };
 
-/** Several questions, one after the other, all within the one deadline. */
+/** Sends several requests in sequence under one shared deadline. */
 const asker = ({ port, path }: Source, address: Address, bounds: Bounds) => {
   const begunMs = performance.now();
   const tookMs = (): number => Math.round(performance.now() - begunMs);
@@ -58,7 +58,7 @@ const askJolokia = async (source: Source, address: Address, bounds: Bounds): Pro
     : memory;
 };
 
-/** What comes after the first gauge is missing where a JVM has none. */
+/** Only the first gauge is required. The others are omitted if the JVM lacks them. */
 const askActuator = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
   const { next, tookMs } = asker(source, address, bounds);
   const gauge = async (name: string): Promise<Probe<number | null>> => await next(name, readGauge);
@@ -67,7 +67,7 @@ const askActuator = async (source: Source, address: Address, bounds: Bounds): Pr
   const max = amountOf(await gauge(GAUGES.metaspaceMax));
   const unloaded = amountOf(await gauge(GAUGES.unloaded)) ?? 0;
   const loaded = amountOf(await gauge(GAUGES.loaded)) ?? 0;
-  // 0 until the first collection.
+  // The gauge is 0 until the first collection.
   const live = amountOf(await gauge(GAUGES.liveData)) || null;
   const g1Used = amountOf(await gauge(GAUGES.g1Used));
   const liveMax = (live ?? g1Used) === null ? null : amountOf(await gauge(GAUGES.liveDataMax));

@@ -1,7 +1,7 @@
-/** A JVM's memory pools by what they are for, whatever the JVM and its collector call them. */
+/** Classifies a JVM's memory pools by purpose, whatever the JVM and its collector call them. */
 import type { Memory, Pool } from '../../core/model/observed/probes.ts';
 
-/** One pool as a source tells it, in bytes. `null`: not told, or no limit (JVMs say -1). */
+/** One pool as a metrics source reports it, in bytes. `null`: not reported, or no limit (JVMs report -1). */
 export interface PoolUsage {
   readonly name: string;
   readonly used: number | null;
@@ -12,20 +12,23 @@ export interface PoolUsage {
 
 /** Classes: Metaspace since Java 8, before it PermGen under four names. */
 const CLASSES = /^(?:Metaspace|(?:PS |CMS |G1 )?Perm Gen)$/;
-/** What outlives collections: serial, parallel, CMS and G1; ZGC and Shenandoah have one pool, ZGC two since Java 21. */
+/**
+ * The old generation of the serial, parallel, CMS and G1 collectors. ZGC and Shenandoah have one pool; ZGC has two
+ * since Java 21.
+ */
 const KEPT = /^(?:Tenured Gen|(?:PS|CMS|G1) Old Gen|ZHeap|ZGC Old Generation|Shenandoah(?: Old Gen)?)$/;
 
 /**
- * Micrometer reads its size also after collections of the young part that free some large object of the old one. Measured: 42 to 74 % in a
- * steady rise, again and again, where 42 % were kept.
+ * Micrometer also samples this pool after young collections that free a large object in the old generation. Measured:
+ * it repeatedly rose from 42 to 74 % while the live data was 42 %.
  */
 export const G1_OLD = 'G1 Old Gen';
 
-/** Bytes as a source tells them. `null` for what is no amount: -1, NaN, infinity, nothing. */
+/** Returns a reported value as bytes, or `null` if it is not an amount: -1, NaN, infinite or missing. */
 export const bytesOf = (value: unknown): number | null =>
   typeof value === 'number' && Number.isSafeInteger(Math.round(value)) && value >= 0 ? Math.round(value) : null;
 
-/** `null` when the pools tell neither of classes nor of the heap. */
+/** Returns `null` if the pools include neither class metadata nor the heap. */
 export const memoryOf = (pools: readonly PoolUsage[]): Memory | null => {
   const classes = pools.find(({ name, used }) => CLASSES.test(name) && used !== null);
   const kept = pools.find(({ name, used }) => KEPT.test(name) && used !== null);
@@ -38,7 +41,7 @@ export const memoryOf = (pools: readonly PoolUsage[]): Memory | null => {
   };
 };
 
-/** Before the first collection all that is known is what is used, garbage included. */
+/** Before the first collection only the current usage is known, which includes garbage. */
 const keptOf = ({ used, usedAfterGc, max }: PoolUsage): Pool | null => {
   const pool = poolOf(usedAfterGc || used, max);
   return pool === null || usedAfterGc ? pool : { ...pool, hasGarbage: true };
@@ -47,18 +50,18 @@ const keptOf = ({ used, usedAfterGc, max }: PoolUsage): Pool | null => {
 export const poolOf = (usedBytes: number | null, maxBytes: number | null): Pool | null =>
   usedBytes === null ? null : { usedBytes, maxBytes: maxBytes === 0 ? null : maxBytes };
 
-/** Classes that are there now, and how many have gone. */
+/** The number of classes currently loaded, and the number unloaded so far. */
 export interface Classes {
   readonly loaded: number;
   readonly unloaded: number;
 }
 
-/** Part of all classes that there were. Every process drops some: accessors, lambdas. */
+/** A fraction of all classes ever loaded. Every process unloads a few, such as accessors and lambdas. */
 const MANY = 0.05;
 
 /**
- * Scripts and templates make classes and drop them. Those fill Metaspace up to its limit before a collection takes them. Measured: from 31 to
- * 97 %, again and again.
+ * Scripts and templates generate and discard classes, which fill Metaspace up to its limit before a collection frees
+ * them. Measured: usage repeatedly rose from 31 to 97 %.
  */
 export const withClasses = (memory: Memory, { loaded, unloaded }: Classes): Memory =>
   memory.metaspace === null || unloaded <= MANY * (loaded + unloaded)

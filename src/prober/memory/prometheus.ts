@@ -1,8 +1,8 @@
 /**
- * A page in Prometheus' text format, as Micrometer, the JMX exporter and OpenTelemetry write it.
+ * Parses the Prometheus text format, as written by Micrometer, the JMX exporter and OpenTelemetry.
  *
- * Totals of an area (`jvm_memory_bytes_used{area="nonheap"}`) are left alone: they add the code cache to
- * the classes and garbage to the heap, so neither can be told from them.
+ * Totals per area (`jvm_memory_bytes_used{area="nonheap"}`) are ignored: they add the code cache to class metadata and
+ * garbage to the heap, so neither value can be derived from them.
  */
 import type { Memory } from '../../core/model/observed/probes.ts';
 import type { Verdict } from '../attempt.ts';
@@ -23,14 +23,19 @@ const SAMPLES: ReadonlyMap<string, Told> = new Map([
   ['jvm_memory_limit_bytes', 'max'],
   ['jvm_memory_used_after_last_gc_bytes', 'usedAfterGc'],
 ]);
-/** Micrometer's own word for the heap after a collection, without a pool's name; 0 until there was one. For G1 see `pools.ts`. */
+/**
+ * Micrometer's metric for the heap after a collection. It has no pool name, and is 0 until the first collection. For G1
+ * see `pools.ts`.
+ */
 const LIVE_DATA = 'jvm_gc_live_data_size_bytes';
 const LIVE_DATA_MAX = 'jvm_gc_max_data_size_bytes';
-/** Classes that are there now, and those that have gone: Micrometer, both lines of the JMX exporter, and OpenTelemetry. */
+/**
+ * Loaded and unloaded class counts, as named by Micrometer, both major versions of the JMX exporter, and OpenTelemetry.
+ */
 const LOADED = /^jvm_(?:classes_(?:loaded_classes|currently_loaded|loaded)|class_count)$/;
 const UNLOADED = /^jvm_class(?:es)?_unloaded(?:_classes)?_total$/;
 
-/** `name{label="value",...} 1.2E8`, perhaps with a comma too many (old Micrometer) and a time after it. */
+/** `name{label="value",...} 1.2E8`, optionally with a trailing comma (old Micrometer) and a timestamp. */
 const SAMPLE = /^(\w+)(?:\{((?:\w+="(?:[^"\\]|\\.)*",? *)*)\})? +(\S+)/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
 

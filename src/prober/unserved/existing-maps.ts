@@ -18,7 +18,8 @@ export const createExistingMaps = (settings: ClientSettings, named: readonly str
   let cluster = { found: new Set<string>(), listedAtMs: -Infinity };
   let uuids: ReadonlySet<string> = new Set();
 
-  // A list that is too long ends its connection, which therefore must not be the one by which the member is judged.
+  // An oversized list closes its connection, so the listing must not use the connection that the member's health
+  // depends on.
   const list = async (member: Endpoint, found: Set<string>): Promise<void> => {
     const line = await openConnection(settings, member);
     if (!isLine(line)) return;

@@ -18,7 +18,7 @@ export interface PortionReads {
   readonly isUnserved: () => boolean;
 }
 
-/** Two reads, so that one busy partition does not stand for its owner. A refusal is the same on every partition. */
+/** Two reads, so that one busy partition is not taken for a failed owner. A refusal is the same on every partition. */
 const READS: Readonly<Record<Portion['cause'], number>> = {
   noOwner: 2,
   outsideOwner: 2,
@@ -47,7 +47,7 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
   };
   const read = async (line: MemberConnection, map: string, partition: number): Promise<void> => {
     const sentAtMs = nowMs();
-    // A timeout says nothing about the map: it indicates a fault of the partition's owner.
+    // A timeout is no evidence about the map: it indicates a fault of the partition's owner.
     if (!isOfMap) silentSinceMs ??= sentAtMs;
     waiting.add(partition);
     const service = await line.serviceOf(map, partition);
@@ -59,7 +59,7 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
     isSuspect: () => isConfirmed || silentSinceMs !== null || failedSinceMs !== null,
     send: async (line, { map, partitions }) => {
       if (line !== current) {
-        // The member that was asked before may itself be the cause of the silence.
+        // The previously used member may itself be the cause of the timeout.
         current = line;
         waiting = new Set();
         silentSinceMs = null;

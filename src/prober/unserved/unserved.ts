@@ -46,7 +46,7 @@ export const createUnserved = (
     if (line === 'late' || !isLine(line)) return undefined;
     const layout = line.layout();
     if (layout.members.length === 0) return undefined;
-    // Where the fleets file names no maps, the canary's map stands for those that have the configuration `default`.
+    // If the fleets file names no maps, the canary's map represents the maps that use the configuration `default`.
     const maps =
       sessions === null
         ? [{ map: settings.map, name: 'default' }]
@@ -65,7 +65,10 @@ export const createUnserved = (
   };
 };
 
-/** The first healthy member of the largest cluster. One that has not joined yet, or was split off, does not speak for the others. */
+/**
+ * The first healthy member of the largest cluster. A member that has not joined yet, or was split off, is not
+ * representative.
+ */
 const memberToAsk = ({ nodes, sights }: ProbedGroup, usualPort: number): Endpoint | undefined =>
   nodes
     .flatMap(({ instanceId, address }) => {
@@ -81,7 +84,10 @@ const memberToAsk = ({ nodes, sights }: ProbedGroup, usualPort: number): Endpoin
 const canForwardReads = ({ canary }: ProbeResponses): boolean =>
   canary.answer === 'ok' || (canary.answer === 'none' && canary.why === 'noPartition');
 
-/** A silent member that is not listed by its EC2 address is recognised by the host under which it was last listed. */
+/**
+ * An unresponsive member that is not listed by its EC2 address is recognised by the host under which it was last
+ * listed.
+ */
 const namesOfGroup = ({ nodes, sights, known = {} }: ProbedGroup): GroupNames => ({
   hosts: new Set(nodes.flatMap(({ instanceId, address }) => [address, known[instanceId]?.listedAs ?? address])),
   uuids: new Set(Object.values(sights).flatMap((sight) => namesOf(sight)?.self ?? [])),

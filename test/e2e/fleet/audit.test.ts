@@ -1,6 +1,6 @@
 /**
- * `quorate audit` for a fleet that nobody has tuned: from before the first deployment to no finding, by its own remedies as they are
- * printed. For `npm run test:versions`: test/integration/aws/audit.test.ts shows the same without members.
+ * `quorate audit` on an untuned fleet: from before the first deployment to no findings, by applying the printed
+ * remedies. Runs in `npm run test:versions`; test/integration/aws/audit.test.ts covers the same without members.
  */
 import type { ChildProcess } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,7 +21,7 @@ import { endRegion, startRegion, type Told, userEnvironment } from './region.ts'
 
 const QUORATE = resolve('bin/quorate.js');
 const PATIENCE = { timeout: 60_000, interval: 500 };
-/** By then Quorate has looked at the fleet since. */
+/** Long enough for Quorate to have probed the fleet again. */
 const LOOKED_MS = 5_000;
 
 describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real region', () => {
@@ -59,7 +59,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
     };
   };
 
-  /** As a deployment does it: one after the other, each when the last one is back. */
+  /** Restarts the members as a rolling deployment does: each one once the previous one is back. */
   const restartWith = async (flags: readonly string[]): Promise<void> => {
     const { autoScaling, ssm } = clients();
     const { AutoScalingGroups = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
@@ -92,7 +92,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
     }
   };
 
-  it('leads to no finding by its own remedies', async () => {
+  it('has no findings once its remedies are applied', async () => {
     const ownGroup = ['--security-group', told['securityGroup'] ?? ''];
     expect(await quorate('init', '--cluster', 'lab', ...ownGroup)).toMatchObject({ exitCode: 0 });
 

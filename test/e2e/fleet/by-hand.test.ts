@@ -53,7 +53,7 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
   };
   const hang = async (ids: readonly string[]): Promise<void> =>
     await onHosts(ids, `kill -STOP $(systemctl show -p MainPID ${SERVICE} | cut -d= -f2)`);
-  /** The text for people, once it has commands. */
+  /** Waits until the human-readable plan contains commands. */
   const planned = async (summary: RegExp): Promise<{ script: string; afterwards: string }> => {
     const manual = async () =>
       (JSON.parse((await quorate('plan', '--json')).stdout) as PlanReport).manual?.summary ?? '';

@@ -1,4 +1,7 @@
-/** Two sides with real members behind one listener: what a move does. For `npm run test:versions`: scenarios show it with Quorate. */
+/**
+ * A manual switchover between two groups of real members behind one listener. Runs in `npm run test:versions`; the
+ * scenarios cover it with Quorate.
+ */
 import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -19,7 +22,7 @@ const move = async (): Promise<MoveResult> => {
   return JSON.parse(await readFile(result, 'utf8')) as MoveResult;
 };
 
-describe.skipIf(!isThorough || missingTools().length > 0)('a move by hand', () => {
+describe.skipIf(!isThorough || missingTools().length > 0)('a manual switchover', () => {
   let found: MoveResult;
   beforeAll(async () => {
     found = await move();
@@ -31,29 +34,29 @@ describe.skipIf(!isThorough || missingTools().length > 0)('a move by hand', () =
     expect(Object.values(newLists)).toEqual([newAddresses, newAddresses, newAddresses]);
   });
 
-  it('is tested before by calls with the header', () => {
+  it('is verified beforehand by requests with the header', () => {
     expect(found.oldAddresses).toContain(found.servedBefore.users);
     expect(found.newAddresses).toContain(found.servedBefore.preview);
   });
 
-  it('takes all users at once, and none back', () => {
+  it('moves all traffic at once, and none back', () => {
     expect(found.flips).toBe(1);
     expect(found.leftovers).toEqual([]);
     expect(found.cluster).toHaveLength(3);
   });
 
-  it('logs all users out, because no sessions were carried', () => {
+  it('logs all users out, because no sessions were copied', () => {
     const { sessions, census } = found;
     expect(sessions.open).toBe(60);
     expect(sessions.held).toBe(60);
     const ends = census.sessions.map(({ end }) => end?.how ?? 'open');
     expect(ends.filter((how) => how === 'forced').length).toBeGreaterThanOrEqual(50);
-    // One log-out a user, and not one for each of its calls: they rest, and log in again once.
+    // One logout per user, not per request: users pause, and log in again once.
     expect(ends.filter((how) => how === 'forced').length).toBeLessThanOrEqual(60);
     expect(census.sessions.filter(({ end }) => end?.resurrected)).toEqual([]);
   });
 
-  it('leaves functions in the VPC a way to DynamoDB, and to no other service', () => {
+  it('lets functions in the VPC reach DynamoDB, and no other service', () => {
     expect(found.fromVpc.dynamodb).toBe(400);
     expect(found.fromVpc.others).toBeNull();
   });

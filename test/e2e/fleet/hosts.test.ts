@@ -17,7 +17,7 @@ const missing = missingTools();
 const reason = describeMissing(missing);
 if (missing.length > 0) console.warn(`lab tests are skipped:\n${reason}`);
 
-/** Runs a script of lab/checks inside the lab. @returns what it found */
+/** Runs a script of lab/checks inside the lab. @returns the script's result */
 const check = async <T>(name: string): Promise<T> => {
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, `check-${name}-`));
@@ -66,7 +66,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.formed).toEqual(Object.fromEntries(all.map((address) => [address, all])));
     });
 
-    it.runIf(existsSync('/proc/self/autogroup'))('give way while they boot, and not any more', () => {
+    it.runIf(existsSync('/proc/self/autogroup'))('run at low priority while they boot, and not afterwards', () => {
       const [third, whole] = ['5', '0'].map((share) => [share, share, share, share]);
       expect(found.shares).toEqual({ booting: third, serving: whole });
     });
@@ -77,7 +77,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(fence.whileHung).toEqual(others.map(() => expect.arrayContaining([hung.address])));
       expect(fence.order).toMatchObject({ exitCode: 0, stderr: '' });
       expect(fence.order.stdout).toMatch(new RegExp(`^fenced ${hung.address} .* by route\n$`));
-      // Also out of the lists of members that were told nothing.
+      // Members without a fence drop the hung member too.
       expect(fence.droppedAfterMs).not.toBeNull();
       expect(fence.afterwards).toEqual([others, others, others]);
     });
@@ -88,7 +88,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.isOn.afterKill).toBe(true);
     });
 
-    it('hear nothing from a host whose power is cut: it stays in the list', () => {
+    it('get no signal from a host whose power is cut: it stays in the list', () => {
       const { master, cut } = found;
       expect(found.afterCut).toEqual({
         [master.address]: [master.address, cut.address].toSorted(),
@@ -106,7 +106,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
     it('reach no AWS endpoint, whatever route they set; only the controller does', () => {
       expect(found.endpoint).toEqual({
         controller: 'connected',
-        // It has a route there, for DynamoDB alone.
+        // The prober has a route to the endpoint, for DynamoDB only.
         prober: 'silence',
         host: 'Network is unreachable',
         hostWithRoute: 'silence',
@@ -120,7 +120,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
     });
   });
 
-  it('plays systemd for the unit of the member', async () => {
+  it("emulates systemd for the member's unit", async () => {
     const found = await check<UnitResult>('unit');
     const always = (masked: string, refusal: readonly string[], restarts: number) => [
       'boot: active 0',

@@ -1,4 +1,7 @@
-/** An eviction on real Hazelcast. That a member is spared which only pauses is shown in test/integration/eviction/eviction.test.ts. */
+/**
+ * An eviction on real Hazelcast. test/integration/eviction/eviction.test.ts shows that a member that only pauses is
+ * spared.
+ */
 import { expect, it } from 'vitest';
 import { isReplacedAfterSlowKill } from '../../../lab/measure/verdict.ts';
 import { missing, played } from './played.ts';
@@ -21,7 +24,7 @@ it.skipIf(missing !== '')(
       evictedAtMs: expect.any(Number),
       mitigatedAtMs: expect.any(Number),
       recoveredAtMs: expect.any(Number),
-      // The ground truth allows acts on the victim only.
+      // The ground truth allows actions on the victim only.
       wronglyEvicted: 0,
       wronglyKilled: 0,
       railsBroken: [],

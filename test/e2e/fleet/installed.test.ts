@@ -1,4 +1,6 @@
-/** As a team has it: Quorate installed into an empty folder, and deployed from there into a region with real members. */
+/**
+ * Installs Quorate into an empty folder, as a team would, and deploys it from there into a region with real members.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,9 +20,12 @@ import { endRegion, startRegion, type Told, userEnvironment } from './region.ts'
 import { sameAsSourceCases } from './same-as-source.ts';
 
 const STEP_MS = 240_000;
-/** To see, to cure, to boot another instance; on a busy machine. Each look starts npm and a second Node. */
+/**
+ * Time to detect, remediate and boot another instance on a busy machine. Each poll starts npm and a second Node
+ * process.
+ */
 const CURED = { timeout: 120_000, interval: 3_000 };
-/** Less than is tolerated. */
+/** Shorter than the tolerance. */
 const HICCUP_MS = 6_000;
 
 const packed = async (folder: string): Promise<string> => {
@@ -30,8 +35,8 @@ const packed = async (folder: string): Promise<string> => {
 };
 
 /**
- * What is installed: what is here as a tarball, or what is committed. npm installs all development tools to build the latter, so
- * `npm run test:versions` alone tries it.
+ * The package to install: a tarball of the working tree, or the committed tree. npm installs all development tools to
+ * build the latter, so only `npm run test:versions` tries it.
  */
 const [source, packageIn] =
   process.env['INSTALL_FROM'] === 'git'
@@ -49,7 +54,7 @@ const parentOf = (pid: number): number => {
 const isWithin = (pid: number, ancestor: number): boolean =>
   pid === ancestor || (pid > 1 && isWithin(parentOf(pid), ancestor));
 
-/** The first of the members' processes, as the machine sees them from outside of the lab. */
+/** The first member process, as the machine sees it from outside the lab. */
 const memberOf = ({ pid: ancestor = 0 }: ChildProcess): number => {
   const member = readdirSync('/proc')
     .map(Number)
@@ -75,7 +80,7 @@ const typed = async (program: string, ...args: readonly string[]) => {
   return { exitCode: ended.exitCode, output: `${ended.stdout}${ended.stderr}` };
 };
 const quorate = async (...args: readonly string[]) => await typed('npx', 'quorate', ...args);
-/** What it said stands in the failure. */
+/** Includes the output, so that a failed assertion shows it. */
 const fine = { exitCode: 0, output: expect.any(String) as string };
 
 const install = async (): Promise<void> => {
@@ -86,7 +91,7 @@ const install = async (): Promise<void> => {
 beforeAll(install, 2 * STEP_MS);
 
 afterAll(() => {
-  // npm's twelve thousand files: nothing has to wait until they are gone.
+  // npm's twelve thousand files are deleted in the background.
   spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
 });
 
@@ -115,7 +120,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
     credentials: { accessKeyId: 'person', secretAccessKey: 'lab' },
   });
 
-  /** As docs/tuning.md advises: with AWS's 300 s a replacement lasts as long. */
+  /** Shortens the drain as docs/tuning.md advises: with AWS's default, a replacement takes 300 s. */
   const shortenDrain = async (): Promise<void> => {
     const client = new ElasticLoadBalancingV2Client(person());
     const { TargetGroups = [] } = await client.send(new DescribeTargetGroupsCommand({}));
@@ -165,7 +170,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
       expect(await quorate('init', '--yes')).toEqual(fine);
       const fleets = join(folder, 'fleets.yml');
       const first = readFileSync(fleets, 'utf8');
-      // What AWS and the host know is in it.
+      // The file contains what AWS and the host report.
       expect(first).toContain('group: api-servers');
       expect(first).toContain(told['subnetA']);
       expect(first).toContain('cluster: lab');

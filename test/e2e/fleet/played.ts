@@ -21,7 +21,7 @@ const OPTIONS: Omit<RunOptions, 'build'> = {
   ssmDelayMs: 1_500,
   seed: 1,
   offCapMs: 0,
-  // What waits for AWS alone is not what is asked here: `npm run lab` plays at its pace.
+  // Delays that only wait for AWS are not under test here. `npm run lab` uses AWS's pace.
   pace: { launchMs: 0, resizeMs: 0 },
 };
 
@@ -29,7 +29,7 @@ export const played = async (scenario: string): Promise<ScenarioResult> => {
   const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
   const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);
-  // The scenarios suspend members, which only the evidence from their hosts can tell.
+  // The scenarios suspend members, which only the evidence from their hosts can show.
   expect(readFileSync(report!, 'utf8')).toContain('The process was suspended');
   expect(await mustRun(process.execPath, [PATHS.cli, 'replay', recording])).toContain('No difference');
   return result;

@@ -1,15 +1,15 @@
-/** A region with real members, and the environment of a person who works in it from outside. */
+/** A region with real members, and the environment of an operator who works in it from outside. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { delimiter, dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 
-/** What the lab says once its members have formed: settings of the environment, and of the network. */
+/** The environment and network settings that the lab prints once its cluster has formed. */
 export type Told = Readonly<Record<string, string>>;
 
 export const startRegion = async (...options: readonly string[]): Promise<{ region: ChildProcess; told: Told }> => {
   const lab = [process.execPath, 'lab/cli/main.ts', 'cloud', '--port', '0', ...options];
-  // It ends with this process, however that ends; and as a group, as by Ctrl+C.
+  // The lab ends with this process, however that ends. It is stopped as a process group, as by Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {
     stdio: ['ignore', 'pipe', 'inherit'],
     detached: true,
@@ -23,14 +23,17 @@ export const startRegion = async (...options: readonly string[]): Promise<{ regi
   return { region, told };
 };
 
-/** With everything in it. */
+/** Stops the region and everything in it. */
 export const endRegion = async (region: ChildProcess | undefined): Promise<void> => {
   if (region?.pid === undefined || region.exitCode !== null) return;
   process.kill(-region.pid, 'SIGINT');
   await once(region, 'exit');
 };
 
-/** What the `npx` that runs this test tells programs about itself would lead the next one astray; where packages come from is the user's. */
+/**
+ * Removes the variables of the `npx` that runs this test, which would mislead the next `npx`. The user's registry
+ * settings stay.
+ */
 const withoutNpm = (environment: NodeJS.ProcessEnv): Record<string, string> =>
   Object.fromEntries(
     Object.entries(environment).flatMap(([name, value]) =>

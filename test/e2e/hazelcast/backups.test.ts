@@ -1,4 +1,4 @@
-/** The question whether backups are in sync, at startup and after a join. For `npm run test:versions`. */
+/** The check whether backups are in sync, at startup and after a join. For `npm run test:versions`. */
 import { describe, expect, it } from 'vitest';
 import { eventually, type Member } from './cluster.ts';
 import { healthOf, sightOf } from './observer.ts';
@@ -7,7 +7,7 @@ import { isMissing, isThorough } from './selection.ts';
 import { SOON_MS, type Stage, setStage } from './stage.ts';
 
 const newest = RELEASES.at(-1) as Release;
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const NET = 120;
 
 const askBackups = async ({ observer, all }: Stage) => {
@@ -30,12 +30,12 @@ describe.skipIf(isMissing || !isThorough).each([
     );
   };
 
-  it('say yes at startup, and log no error', async () => {
+  it('report them in sync at startup, and log no error', async () => {
     await untilInSync(performance.now());
     expect(stage.all().flatMap(severeIn)).toEqual([]);
   });
 
-  it('say yes after a join', async () => {
+  it('report them in sync after a join', async () => {
     await stage.first().tell('use', 'used');
     await stage.third().startAgain(release.config(stage.third().address, stage.addresses()));
     await untilInSync(performance.now());
@@ -45,7 +45,7 @@ describe.skipIf(isMissing || !isThorough).each([
   it('stay responsive beside a hung member, however often they are asked', async () => {
     const healthy = [stage.first(), stage.second()];
     stage.third().hang();
-    // A member has 16 HTTP threads, and each question would hold one.
+    // A member has 16 HTTP threads, and each request would hold one.
     await Promise.all(Array.from({ length: 20 }, async () => await stage.observer().see(healthy, { safety: true })));
     const seen = await stage.observer().see(healthy);
     stage.third().resume();
@@ -56,7 +56,7 @@ describe.skipIf(isMissing || !isThorough).each([
 describe.skipIf(isMissing || !isThorough)('members with REST and metrics off', () => {
   const stage = setStage(withElements(withoutRest(newest), '<metrics enabled="false"/>'), NET + 2);
 
-  it('do not tell whether backups are in sync, and log the question once', async () => {
+  it('do not report whether backups are in sync, and log the request once', async () => {
     await stage.untilCanaries(stage.all(), 'ok');
     for (let round = 0; round < 5; round += 1) {
       expect((await askBackups(stage)).map((safe) => safe?.answer)).toEqual(['wrong', 'wrong', 'wrong']);

@@ -1,4 +1,7 @@
-/** Members with their REST API off, as by default: what a client of Hazelcast is told, beside a member that hangs and after one was killed. */
+/**
+ * What a Hazelcast client reads from members with REST off, as by default: beside a hung member, and after one was
+ * killed.
+ */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { expectPartialStall } from './cases/stuck.ts';
@@ -8,7 +11,7 @@ import { RELEASES, withElements, withoutRest, withPartitionThreads } from './rel
 import { chosenWithClient, isMissing } from './selection.ts';
 import { SOON_MS, setStage } from './stage.ts';
 
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const FIRST_NET = 100;
 
 /** The maps that the members use themselves have no store. */
@@ -21,7 +24,7 @@ const STORE_ON_DEFAULT = `
 
 const releases = chosenWithClient(['5.7.0']);
 
-/** Health and list as a client is told them: `ACTIVE 3`, or what went wrong. */
+/** The state and member count that the client reads, such as `ACTIVE 3`, or the failure. */
 const toldBy = ({ health, client }: ProbeResponses): string => {
   if (client === undefined) return health.answer === 'ok' ? 'by REST' : health.answer;
   const { health: state, view } = client;
@@ -49,7 +52,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     });
   };
 
-  it('tells state, list, copies and canary', async () => {
+  it('reports state, member list, backups and canary', async () => {
     await first().tell('use', 'used');
     await until(all(), 'ACTIVE 3');
     const { client } = (await see([first()]))[0] as ProbeResponses;
@@ -65,7 +68,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     });
   });
 
-  it('tells the same beside a member that hangs, which is silent', async () => {
+  it('reports the same beside a hung member, which is silent', async () => {
     second().hang();
     const crossings = [crossingOf({ via: first(), to: second() })];
     const seen = await observer().see(all(), { crossings, safety: true });
@@ -89,7 +92,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     await expectPartialStall(release, third());
   });
 
-  it('has its stuck member named by the canary alone', async () => {
+  it('has its stuck member identified by the canary alone', async () => {
     await third().tell('stick', 'stuck');
     const seen = await observer().see(all());
     expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(all().map(() => 'ACTIVE 3'));

@@ -13,7 +13,10 @@ const FORM_MS = 120_000;
 const TELL_MS = 30_000;
 const LOOK_MS = 200;
 
-/** One thread takes the signal and stops the others: until it runs, on a busy machine, they go on. */
+/**
+ * One thread receives the signal and stops the others. On a busy machine they keep running until that thread is
+ * scheduled.
+ */
 const hang = (child: ChildProcess): void => {
   const untilMs = Date.now() + TELL_MS;
   child.kill('SIGSTOP');
@@ -21,7 +24,7 @@ const hang = (child: ChildProcess): void => {
   while (!isStopped()) if (Date.now() > untilMs) throw new Error(`${child.pid} does not stop`);
 };
 
-/** The class library's doors that Hazelcast documents for Java 17, and those that its old lines need. */
+/** The JDK packages to open: those that Hazelcast documents for Java 17, and those that its old release lines need. */
 const OPENS = ['java.lang', 'java.nio', 'java.util', 'sun.nio.ch', 'jdk.internal.ref'].map(
   (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
 );
@@ -32,20 +35,20 @@ const SHAPE = { size: 3, heapMb: 160 };
 export interface Member {
   readonly instanceId: string;
   readonly address: string;
-  /** SIGSTOP: it stops running and keeps its connections. */
+  /** Sends SIGSTOP: the process stops running and keeps its connections. */
   hang(): void;
   resume(): void;
-  /** Resolves when it is gone. */
+  /** Resolves when the process has ended. */
   kill(): Promise<void>;
-  /** Resolves when it has joined, with others or alone. */
+  /** Resolves when the member has joined, with others or alone. */
   joined(): Promise<void>;
-  /** In the same place, by another configuration; resolves when it has joined. */
+  /** Restarts the member at the same address with another configuration. Resolves when it has joined. */
   startAgain(config: string): Promise<void>;
   /** What the process has printed on its standard output. */
   output(): string;
   /** What the member has logged. */
   log(): string;
-  /** Tells it what to do, and waits for its word. */
+  /** Sends the member a command, and waits for its confirmation. */
   tell(
     order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
     word: 'stuck' | 'one thread blocked' | 'crawls' | 'used' | 'loaded' | 'left' | 'frozen' | 'opened' | 'listed',
@@ -63,7 +66,7 @@ export interface Cluster {
  */
 export const loopbackAddress = (net: number, host: number): string => `127.${net}.${process.pid % 256}.${host}`;
 
-/** By which only the members of one cluster find each other's hosts. */
+/** A host name that only the members of the same cluster can resolve. */
 export const hostNameOf = (address: string): string => `${address.replaceAll('.', '-')}.internal`;
 
 /** @param net second octet of the addresses, so that two clusters never meet. @throws Error when they do not find each other. */
@@ -158,7 +161,7 @@ const memberOf = (
   };
 };
 
-/** Every member lists all, in whatever words. */
+/** Waits until every member lists all members, in any release's format. */
 const formed = async (addresses: readonly string[]): Promise<void> => {
   const lists = async (address: string): Promise<boolean> => {
     const url = `http://${address}:${PORT}/hazelcast/rest/cluster`;

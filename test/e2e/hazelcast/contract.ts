@@ -1,4 +1,6 @@
-/** What the adapter promises of every line of Hazelcast, asked of three real members. The cases build on each other. */
+/**
+ * The prober's contract for every Hazelcast release line, tested on three real members. The cases build on each other.
+ */
 import { describe } from 'vitest';
 import type { HazelcastLine } from '../../../src/config/fleet.ts';
 import { clientCases } from './cases/client.ts';

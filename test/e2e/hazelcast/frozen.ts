@@ -1,4 +1,4 @@
-/** An observer in a process of its own, which can be frozen as Lambda freezes an environment between two looks. */
+/** A prober in its own process, which can be frozen as Lambda freezes an environment between rounds. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,7 @@ const LOOKER = fileURLToPath(new URL('./prober-process.ts', import.meta.url));
 const LOOK_MS = 30_000;
 
 export interface FrozenObserver {
-  /** One look: the canaries of all members, in their order. */
+  /** Runs one round, and returns the canary results of all members in order. */
   readonly look: () => Promise<string>;
   readonly freeze: (ms: number) => Promise<void>;
   readonly stop: () => void;
@@ -17,7 +17,7 @@ export interface FrozenObserver {
 export const startFrozen = async (version: string, members: readonly InstanceRef[]): Promise<FrozenObserver> => {
   const targets = members.map(({ instanceId, address }) => ({ instanceId, address }));
   const args = [LOOKER, version, JSON.stringify(targets)];
-  // Its standard input ends with this process, and with that it ends.
+  // The child exits when its standard input closes, which happens when this process ends.
   const child = spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'inherit'] });
   child.stdout.setEncoding('utf8');
   await once(child, 'spawn');

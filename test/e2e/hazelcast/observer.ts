@@ -1,4 +1,4 @@
-/** An observer of a cluster of real members: looks, and the few questions that the suite has about them. */
+/** A prober for a cluster of real members, and helpers that read its rounds. */
 
 import type { Fleet } from '../../../src/config/fleet.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
@@ -12,14 +12,17 @@ import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
-/** Long enough for a healthy member on a busy machine, short enough to wait for a sick one. */
+/** Long enough for a healthy member on a busy machine, short enough to wait for an unresponsive one. */
 export const DEADLINE_MS = 2_000;
 
 type Seen = Extract<ProbeReply, { sighted: boolean }>;
 
 export interface Observer {
   readonly fleet: Fleet;
-  /** One round over these members. @throws Error when it saw nothing, or the controller would not take its reply. */
+  /**
+   * Runs one round over these members. @throws Error when the prober was blind, or the controller would reject its
+   * reply.
+   */
   see(members: readonly InstanceRef[], questions?: Partial<ExtraProbes>, known?: ProbeRequest['known']): Promise<Seen>;
   close(): void;
 }
@@ -81,7 +84,7 @@ export const healthOf = (seen: Seen, member: InstanceRef): string => {
   return health.answer === 'ok' ? 'ok' : `${health.answer}/${health.cause}`;
 };
 
-/** Addresses that it lists, or why it lists none. */
+/** The addresses that the member lists, or why it lists none. */
 export const viewOf = (seen: Seen, member: InstanceRef): readonly string[] => {
   const { view } = sightOf(seen, member);
   return view.answer === 'ok' ? view.value.members.map(({ address }) => address) : [`${view.answer}/${view.cause}`];
@@ -93,7 +96,7 @@ export const canaryOf = (seen: Seen, member: InstanceRef): string => {
   return canary.answer === 'none' ? `none/${canary.why}` : canary.answer;
 };
 
-/** The partition that a canary was about. @throws Error when it was about none. */
+/** The partition that a canary read. @throws Error when there was no canary. */
 export const partitionOf = (canary: Canary): number => {
   if (canary.answer === 'none') throw new Error(`no canary: ${canary.why}`);
   return canary.partition;

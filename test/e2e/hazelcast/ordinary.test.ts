@@ -1,6 +1,6 @@
 /**
- * Clusters as teams run them, and not as Quorate would like them: no member that works may be touched, and the remedy is told.
- * For `npm run test:versions`.
+ * Clusters as teams really run them: no healthy member may be touched, and the remedy is reported. For `npm run
+ * test:versions`.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -12,7 +12,7 @@ import { isMissing, isThorough } from './selection.ts';
 import { actsIn, LONG, nodesAfter, startWatcher, type Watcher } from './watcher.ts';
 
 const newest = RELEASES.at(-1) as Release;
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const NET = 90;
 const REST_ON = '<rest-api enabled="true"/>';
 
@@ -36,20 +36,23 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
   };
 
   let deployed = REST_ON;
-  /** One member after the other gets another configuration, as a rolling deploy in place does it. */
+  /** Restarts each member in turn with another configuration, like an in-place rolling deploy. */
   const deploy = async (rest: string): Promise<void> => {
     if (rest === deployed) return;
     deployed = rest;
     for (const [n, member] of cluster.members.entries()) {
       await member.kill();
-      // A quick restart may fall between two looks: the second one does, and its name tells.
+      // A quick restart may fall between two rounds. The second member's does, and only its new name shows it.
       if (n !== 1) expect(actsIn(await watcher.watch(1))).toEqual([]);
       await member.startAgain(configOf(member, rest));
       expect(actsIn(await watcher.watch(12))).toEqual([]);
     }
   };
 
-  /** By a member that takes such orders; its answer tells whether the cluster has done it. */
+  /**
+   * Sets the cluster state through a member that accepts such requests. Its response shows whether the state has
+   * changed.
+   */
   const setState = async (state: string): Promise<void> => {
     const [first] = cluster.members;
     const url = `http://${first?.address}:${PORT}/hazelcast/rest/management/cluster/changeState`;
@@ -59,7 +62,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     });
   };
 
-  it('is cured when its members list each other by host names', async () => {
+  it('is remediated when its members list each other by host names', async () => {
     await deploy(`<public-address>OWN_NAME:${PORT}</public-address>${REST_ON}`);
     expect((await watcher.watch(40)).at(-1)?.cluster.condition).toBe('Quorate');
     const [, , third] = cluster.members as [Member, Member, Member];
@@ -70,7 +73,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     expect(nodesAfter(steps).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Zombie']);
   });
 
-  it('is left alone while people work on it in a cluster state of their choice', async () => {
+  it('is left alone while operators work on it in a cluster state of their choice', async () => {
     const rest = '<rest-api enabled="true"><endpoint-group name="CLUSTER_WRITE" enabled="true"/></rest-api>';
     await deploy(rest);
     const [, , third] = cluster.members as [Member, Member, Member];
@@ -99,7 +102,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     ],
   ] as const;
   it.each(settings)(
-    'is cured as ever, and a pause is no fault, when it is started again in place and %s',
+    'is remediated as usual, and a pause is no fault, when it is restarted in place and %s',
     async (_name, rest) => {
       await deploy(REST_ON);
       expect((await watcher.watch(40)).at(-1)?.cluster.condition).toBe('Quorate');
@@ -109,7 +112,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
       expect(actsIn(steps)).toEqual([]);
       expect(steps.at(-1)?.cluster.condition).toBe('Quorate');
       const [, , third] = cluster.members as [Member, Member, Member];
-      // Within its tolerance, as a long garbage collection.
+      // The pause stays within the tolerance, like a long garbage collection.
       third.hang();
       expect(actsIn(await watcher.watch(5))).toEqual([]);
       third.resume();
@@ -122,9 +125,9 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     },
   );
 
-  it('is left alone when it can be read in no way: no REST, and another cluster name in the fleets file', async () => {
+  it('is left alone when it cannot be read at all: no REST, and another cluster name in the fleets file', async () => {
     await deploy('');
-    // The applications that it starts take the place of the others.
+    // The new watcher's applications replace those of the old one.
     await watcher.close();
     watcher = await startWatcher(newest, cluster.members, { cluster: 'another' });
     const inPlace = await watcher.watch(LONG);
@@ -155,7 +158,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${oldest.version}, whose li
   it('is left alone when a member is started again in place with REST off, and its port was never seen closed', {
     timeout: 1_200_000,
   }, async () => {
-    // The master takes a newcomer in after that time: long enough for two looks at lists without it.
+    // The master admits a new member after that time, which is long enough for two rounds with lists that lack it.
     const config = (own: string, all: readonly string[]): string =>
       oldest.config(own, all).replace('before.join">0', 'before.join">5');
     const cluster = await startCluster({ ...oldest, config }, NET + 1);

@@ -5,7 +5,7 @@ import { RELEASES, type Release, withPartitionThreads } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
 import { setStage } from './stage.ts';
 
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const NET = 125;
 
 describe.skipIf(isMissing || !isThorough)('a member with 64 partition threads', () => {

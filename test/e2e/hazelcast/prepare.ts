@@ -12,7 +12,7 @@ const JAVA = join(import.meta.dirname, 'java');
 const FOLDER = join(PATHS.work, 'versions');
 const DOWNLOAD_MS = 300_000;
 const COMPILE_MS = 120_000;
-/** The same one as the lab's build. */
+/** The same plugin version as in the lab's build. */
 const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy';
 
 export interface Prepared {
@@ -22,7 +22,7 @@ export interface Prepared {
 
 const prepared = new Map<string, Promise<Prepared>>();
 
-/** Downloads and compiles what is missing, once for all times. @throws Error with the failing tool's own words. */
+/** Downloads and compiles what is missing, and caches it. @throws Error with the failing tool's output. */
 export const prepareRelease = async (release: Release): Promise<Prepared> => {
   // Two clusters may start at a time.
   const preparing = prepared.get(release.version) ?? prepare(release);
@@ -38,7 +38,7 @@ const prepare = async ({ version, stick }: Release): Promise<Prepared> => {
   return { java: join(jdk.home, 'bin/java'), classPath: `${own}:${jar}` };
 };
 
-/** Named by what it is made of. @returns our own classes in a jar */
+/** The jar's name is derived from its inputs. @returns our own classes in a jar */
 const compiled = async (
   jar: string,
   { version, stick, javaHome }: Pick<Release, 'version' | 'stick'> & { readonly javaHome: string },
@@ -72,7 +72,7 @@ const downloaded = async (version: string, javaHome: string): Promise<string> =>
     signal: AbortSignal.timeout(DOWNLOAD_MS),
     environment: { ...ownEnvironment(), JAVA_HOME: javaHome },
   });
-  // In one step: a download that was interrupted must not look like a jar.
+  // The rename is atomic, so that an interrupted download never looks like a jar.
   await rename(join(part, name), jar);
   await rm(part, { recursive: true });
   return jar;

@@ -1,4 +1,4 @@
-/** Looks once for each line on its standard input, and says what the canaries were. Arguments: release, members. */
+/** Runs one round for each line on standard input, and prints the canary results. Arguments: release, members. */
 import { createInterface } from 'node:readline';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import { canaryOf, createObserver } from './observer.ts';

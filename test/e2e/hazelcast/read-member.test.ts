@@ -1,4 +1,7 @@
-/** The document that reads a host's member, with real members: each since 4.0 tells its own configuration, however it was given. */
+/**
+ * The read-member document against real members. From 4.0 on, a member reports its own configuration, whatever its
+ * source.
+ */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
@@ -44,7 +47,7 @@ describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelc
     await cluster.stop();
   });
 
-  it('tells how it is set up, and no secret', async () => {
+  it('reports its configuration, and no secret', async () => {
     const output = await ask(CLUSTER);
     const { settings, maps, protections, failure } = readHostText('i-1', output);
 
@@ -66,11 +69,11 @@ describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelc
     expect(maps).toContainEqual(expect.objectContaining({ name: '_web_My Shop', backups: 0 }));
     expect(protections).toEqual([{ name: 'all', members: 3 }]);
     expect(output).not.toContain('hunter2');
-    // SSM keeps no more of it.
+    // SSM truncates longer output.
     expect(output.length).toBeLessThan(2_500);
   });
 
-  it('tells nothing to a client of another cluster', async () => {
+  it('reports nothing to a client of another cluster', async () => {
     const { settings, maps } = readHostText('i-1', await ask('other'));
     expect([settings['configuration'], maps]).toEqual([undefined, []]);
     expect(settings['MaxHeapSize']).toBe('160m');

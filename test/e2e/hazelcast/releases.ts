@@ -1,4 +1,4 @@
-/** The lines of Hazelcast that the adapter is tested with: the last release of each, and how it is set up. */
+/** The Hazelcast release lines under test: the last release of each, and its configuration. */
 import type { HazelcastLine } from '../../../src/config/fleet.ts';
 
 export interface Release {
@@ -6,11 +6,11 @@ export interface Release {
   readonly line: HazelcastLine;
   /** Folder in `java`: how partition threads are blocked in its API. */
   readonly stick: string;
-  /** Its REST API is on, which is not the default; absent: it is. */
+  /** Whether the REST API is on, which is not Hazelcast's default. Absent: on. */
   readonly hasRest?: false;
   /** The session maps that the fleets file names; absent: none. */
   readonly maps?: readonly string[];
-  /** Its configuration, one member of several. */
+  /** The configuration of one member of a cluster. */
   readonly config: (own: string, all: readonly string[]) => string;
 }
 
@@ -63,7 +63,7 @@ const since4 = (_own: string, all: readonly string[]): string => `
 
 const REST = '<rest-api enabled="true"><endpoint-group name="DATA" enabled="true"/></rest-api>';
 
-/** As Hazelcast comes since 3.6. */
+/** Turns REST off, which is Hazelcast's default since 3.6. */
 export const withoutRest = (release: Release): Release => ({
   ...release,
   hasRest: false,

@@ -76,7 +76,7 @@ const restart = async (given: Given = {}): Promise<boolean> => (await output('st
 
 const state = async (given: Given = {}): Promise<string | undefined> => (await send('ask-host', given)).split(' ')[1];
 
-/** What doctor is told, without the preconditions that hold. */
+/** The output for doctor, without the preconditions that hold. */
 const doctor = async (given: Given = {}): Promise<readonly string[]> =>
   (await output('check-host', { Port: '5701', ...given })).stdout
     .trim()

@@ -13,10 +13,10 @@ const named = process.env['VERSIONS']?.split(',');
 /** Whether all set-ups are played, in ten minutes and more: `npm run test:versions` does that. */
 export const isThorough = named !== undefined;
 
-/** Those that `npm run test:versions` names. @param everyday the versions that `test:full -- --fast` plays */
+/** The releases that `npm run test:versions` names. @param everyday the versions that `test:full -- --fast` plays */
 export const chosen = (everyday: readonly string[]): readonly Release[] =>
   RELEASES.filter(({ version }) => (named ?? everyday).includes(version));
 
-/** As above, of the lines with the client protocol that Quorate speaks. */
+/** Like `chosen`, but only the release lines whose client protocol Quorate supports. */
 export const chosenWithClient = (everyday: readonly string[]): readonly Release[] =>
   chosen(everyday).filter(({ line }) => line === '4.x' || line === '5.x');

@@ -1,4 +1,7 @@
-/** Members set up as teams set them up, with their REST API off: each is read as it is, left alone while it works, and cured when it does not. */
+/**
+ * Common member configurations with REST off. Each is probed as it is, left alone while healthy, and remediated when it
+ * fails.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createServer, type SecureContextOptions, type Server } from 'node:tls';
@@ -11,7 +14,7 @@ import { isMissing, isThorough } from './selection.ts';
 import { APPLICATION_PORT, actsIn, nodesAfter, startWatcher, type Watcher } from './watcher.ts';
 
 const newest = withoutRest(RELEASES.at(-1) as Release);
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const NET = 110;
 const CLIENT_PORT = 5711;
 const TLS_PORT = 5721;
@@ -25,10 +28,10 @@ const lite = changed((text, own) =>
   own.endsWith('.3') ? text.replace('<network>', '<lite-member enabled="true"/><network>') : text,
 );
 
-/** As many as the member that crawls keeps busy (java/processor-4). */
+/** As many partition threads as the slow member keeps busy (java/processor-4). */
 const twoThreads = withPartitionThreads(newest, 2);
 
-/** Members speak on one port, clients on another; nobody speaks HTTP. */
+/** Members use one port and clients another. No port serves HTTP. */
 const advanced = changed((text) => {
   const join = /<join>.*<\/join>/s.exec(text)?.[0] ?? '';
   return text.replace(
@@ -59,7 +62,7 @@ const within = async (
   }
 };
 
-/** It is well for a while; then one member hangs, and is killed for it. @returns what was decided meanwhile */
+/** The cluster is healthy for a while; then one member hangs and is killed. @returns the decisions made meanwhile */
 const isCured = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
   const well = await watcher.watch(40);
   expect(actsIn(well)).toEqual([]);
@@ -76,11 +79,11 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
   it.each([
     ['with a lite member', lite, PORT, 0],
     ['whose clients have a port of their own', advanced, CLIENT_PORT, 1],
-  ])('%s is quorate, and is cured', async (_name, release, port, nth) => {
+  ])('%s is quorate, and is remediated', async (_name, release, port, nth) => {
     await within(release, { net: NET + nth, port }, isCured);
   });
 
-  it('that speaks TLS alone is quorate, and is cured', async ({ skip }) => {
+  it('that accepts only TLS is quorate, and is remediated', async ({ skip }) => {
     const certificate = makeCertificate();
     if (certificate === null) return skip('openssl makes no certificate here');
     await within(newest, { net: NET + 2, port: TLS_PORT }, async (watcher, cluster) => {
@@ -91,7 +94,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members shuts down in good order is left alone until it is gone', async () => {
+  it('one of whose members shuts down gracefully is left alone until it is gone', async () => {
     await within(newest, { net: NET + 3 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
@@ -106,11 +109,11 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members had to take the next port, because its own was still held, is quorate, and is cured', async () => {
+  it('one of whose members had to take the next port, because its own was still held, is quorate, and is remediated', async () => {
     await within(newest, { net: NET + 5 }, async (watcher, cluster) => {
       const [, , third] = cluster.members as [Member, Member, Member];
       await third.kill();
-      // A connection from that port holds it, and lets none in.
+      // An outgoing connection holds that port, and accepts no connections.
       const own = { localAddress: third.address, localPort: PORT };
       const holder = connect({ host: third.address, port: APPLICATION_PORT, ...own });
       await once(holder, 'connect');
@@ -119,7 +122,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       await third.startAgain(config.replace('auto-increment="false"', 'auto-increment="true"'));
       const steps = await isCured(watcher, cluster);
       holder.destroy();
-      // A refused connection would have half the time.
+      // A refused connection would have half the tolerance.
       const evidence = steps.flatMap(({ nodes }) => nodes[2]?.suspicion?.evidence ?? []);
       expect(new Set(evidence)).toEqual(new Set(['silence']));
     });
@@ -159,7 +162,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
   });
 });
 
-/** The members' own port behind one that speaks TLS alone, as members of Enterprise do. */
+/** Puts a TLS-only port, like that of an Enterprise member, in front of the member's own port. */
 const openDoor = async (address: string, certificate: SecureContextOptions): Promise<Server> => {
   const server = createServer(certificate, (outer) => {
     const inner = connect(PORT, address);

@@ -1,29 +1,29 @@
-/** What the cases of one release share: three members, and one observer of them. */
+/** The fixture that the cases of one release share: three members and one prober. */
 import { afterAll, beforeAll } from 'vitest';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
 import { canaryOf, createObserver, type Observer } from './observer.ts';
 import type { Release } from './releases.ts';
 
-/** A member that comes back, or leaves, is seen at once; the machine may be busy. */
+/** A member that returns or leaves is detected at once, but the machine may be busy. */
 export const SOON_MS = 30_000;
 
 export interface Stage {
   readonly release: Release;
-  /** By the client of Hazelcast; 2.x is asked by REST, 3.x not at all. */
+  /** Whether the canary uses the Hazelcast client. 2.x uses REST, and 3.x has no canary. */
   readonly hasClient: boolean;
   readonly hasCanary: boolean;
   readonly observer: () => Observer;
   readonly all: () => readonly Member[];
   readonly addresses: () => readonly string[];
-  /** Any of the three; the oldest may be another one. */
+  /** Any of the three members, not necessarily the oldest. */
   readonly first: () => Member;
   readonly second: () => Member;
   readonly third: () => Member;
-  /** @throws Error that says what they were instead. */
+  /** @throws Error with the actual canary results. */
   readonly untilCanaries: (members: readonly Member[], answer: string) => Promise<void>;
 }
 
-/** Inside a `describe`. @param net second octet of the members' addresses. */
+/** Call this inside a `describe`. @param net second octet of the members' addresses. */
 export const setStage = (release: Release, net: number): Stage => {
   let cluster: Cluster | null = null;
   let observer: Observer | null = null;
@@ -66,5 +66,5 @@ const present = <T>(value: T | null | undefined): T => {
   return value;
 };
 
-/** What a canary that exists says, or that there is none. */
+/** The expected canary result: `answer`, or `none/off` for a release without a canary. */
 export const canaryIs = ({ hasCanary }: Stage, answer: string): string => (hasCanary ? answer : 'none/off');

@@ -10,7 +10,7 @@ import { chosen, chosenWithClient, isMissing } from './selection.ts';
 import { SOON_MS, setStage } from './stage.ts';
 import { startWatcher } from './watcher.ts';
 
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const NET = { lite: 130, protected: 140, unreadable: 150 };
 const ROUND_MS = 250;
 /** Twice the time for which reads must fail. */

@@ -1,10 +1,13 @@
-/** `npm run test:versions`: every line of Hazelcast; `test:full -- --fast`: the incident's, and the newest. */
+/**
+ * `npm run test:versions` tests every Hazelcast release line; `test:full -- --fast` tests the incident's and the
+ * newest.
+ */
 import { describe } from 'vitest';
 import { describeRelease } from './contract.ts';
 import { RELEASES } from './releases.ts';
 import { chosen, isMissing } from './selection.ts';
 
-/** Of 127.x.0.0/16. */
+/** The second octet of 127.x.0.0/16. */
 const FIRST_NET = 80;
 
 describe.skipIf(isMissing)('the adapter', () => {

@@ -1,4 +1,7 @@
-/** The project's own decision over real members: real probes, a made-up inventory, and a clock that moves a second a look. */
+/**
+ * Runs the decision code on real members: real probes, a fake inventory, and a clock that advances one second per
+ * round.
+ */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,30 +20,33 @@ import type { Member } from './cluster.ts';
 import { createObserver, type Observer } from './observer.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
-/** Everything that may act does, and a boot has a minute: these members are there in seconds. */
+/** All actions are enabled. The startup grace is a minute, because these members boot in seconds. */
 const POLICY: Policy = { ...w.POLICY, failover: 'act', startupGraceMs: 60_000 };
-/** So many looks cover that, two tolerances and the confirmation of a loss. */
+/** This many rounds cover the startup grace, two tolerances and the confirmation of a loss. */
 export const LONG = 100;
 export const APPLICATION_PORT = 8080;
 const LOOK_MS = 1_000;
 
 export interface Watcher {
-  /** So many looks, a second apart. @returns what was decided in each */
+  /** Runs that many rounds, a second apart. @returns the decision of each round */
   watch(looks: number): Promise<readonly StepResult[]>;
-  /** As a look at them is. */
+  /** The prober that the watcher uses. */
   readonly observer: Observer;
-  /** The same members on instances of other names, as after a deploy; the first is unhealthy to the load balancer. */
+  /**
+   * Moves the same members to instances with other ids, as after a deploy. The load balancer finds the first one
+   * unhealthy.
+   */
   replaceInstances(): void;
   close(): Promise<void>;
 }
 
-/** What the fleets file says of the members. */
+/** The member settings of the fleets file. */
 interface Said {
   readonly cluster?: string;
   readonly port?: number;
 }
 
-/** Beside each member an application that answers 200. */
+/** Starts an application that answers 200 beside each member. */
 export const startWatcher = async (
   release: Release,
   members: readonly Member[],
@@ -64,7 +70,8 @@ export const startWatcher = async (
     const observation = w.observationAt(nowMs, { sights: {}, instances, more: { rounds } });
     const stepped = step(POLICY, state, observation);
     state = stepped.state;
-    // Members need real time to tell each other of a change: while a tolerance runs or backups are made, a second here is one of theirs.
+    // Members need real time to propagate a change, so the clock runs in real time while a tolerance runs or backups
+    // re-replicate.
     const isSuspecting = stepped.nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
     const isReplicating = Object.values(sights).some(({ safe }) => safe?.answer === 'ok' && !safe.value);
     if (isSuspecting || isReplicating) await sleep(Math.max(0, begunMs + LOOK_MS - performance.now()));
@@ -104,7 +111,7 @@ const serve = async (address: string): Promise<Server> => {
   return server;
 };
 
-/** What was done in these looks, in order. */
+/** The actions of these rounds, in order. */
 export const actsIn = (steps: readonly StepResult[]): readonly string[] => steps.flatMap(({ plan }) => w.actsOf(plan));
 
 export const nodesAfter = (steps: readonly StepResult[]): readonly Diagnosis[] => steps.at(-1)?.nodes ?? [];

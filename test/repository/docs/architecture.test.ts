@@ -1,4 +1,4 @@
-/** The map shows the tree as it is: no name that the code has lost, and no folder left out. */
+/** Checks that the architecture page matches the source tree: no stale names and no missing folders. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -22,7 +22,7 @@ describe('docs/ARCHITECTURE.md', () => {
     expect(folders.filter((folder) => !text.includes(folder))).toEqual([]);
   });
 
-  it('names no path that is not there', () => {
+  it('names only paths that exist', () => {
     const paths = quotedIn(text).filter((quoted) => /^[\w.-]+\/[\w./-]*$|^[\w-]+\.ts$/.test(quoted));
     const isThere = (path: string): boolean =>
       TREE.some((name) => `/${name}/`.includes(`/${path.replace(/\/$/, '')}/`) || `/${name}`.endsWith(`/${path}.ts`));
@@ -30,7 +30,7 @@ describe('docs/ARCHITECTURE.md', () => {
     expect(paths.filter((path) => !isThere(path))).toEqual([]);
   });
 
-  it('has no other word in code type that the code has not', () => {
+  it('uses only identifiers that exist in the code', () => {
     const files = TREE.filter((name) => /^(src|handlers|infra|lab).*\.(ts|cjs|yml|sh)$/.test(name));
     const code = ['package.json', 'docs/fleets.schema.json', ...files]
       .map((name) => readFileSync(name, 'utf8'))

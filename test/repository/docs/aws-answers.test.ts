@@ -1,4 +1,6 @@
-/** The table of what AWS may answer has a row for each call that the code makes, and names only tests that are there. */
+/**
+ * Checks that the table of AWS responses has a row for each call that the code makes, and names only tests that exist.
+ */
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 
@@ -8,7 +10,7 @@ const rows = readFileSync('src/aws/README.md', 'utf8')
   .map((line) => line.split('|').map((cell) => cell.trim()))
   .slice(2);
 
-/** Unproven ways to lead users, which the table leaves aside. */
+/** Experimental routing types, which the table omits. */
 const ASIDE = /(classic-routing|record-routing|route-53)\.ts$/;
 
 const called = globSync('src/**/*.ts')
@@ -26,7 +28,7 @@ it('has a row for each call', () => {
   expect([...new Set(called)].filter((call) => !told.has(call))).toEqual([]);
 });
 
-it('names a test in each row, and it is there', () => {
+it('names an existing test in each row', () => {
   const tests = rows.map(([, call, , , , test = '']) => [call, test.split(', ')] as const);
   const missing = tests.flatMap(([, names]) =>
     names.filter(

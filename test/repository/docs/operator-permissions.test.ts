@@ -1,4 +1,7 @@
-/** The policies for people that docs/security.md prints, judged as AWS would judge them: who may pause can order nothing. */
+/**
+ * Evaluates the operator policies in docs/security.md as AWS would. Permission to pause must not allow any other
+ * command.
+ */
 import { readFileSync } from 'node:fs';
 import type { UpdateItemCommandInput } from '@aws-sdk/client-dynamodb';
 import { describe, expect, it } from 'vitest';
@@ -53,7 +56,7 @@ const may = async (
 const invoke = async (who: readonly Statement[], name: string): Promise<boolean> =>
   await may(who, 'lambda', 'Invoke', { FunctionName: `quorate-prod-${name}` });
 
-/** What the store sends for that. */
+/** The requests that the store sends for `write`. */
 const sentBy = async (
   write: (store: StateStore) => Promise<unknown>,
   TableName = 'quorate-prod-state',
@@ -73,7 +76,7 @@ const ana = { by: 'ana@desk', reason: 'why', atMs: 1 };
 const order = { ...ana, id: '1', kind: 'evict', instanceId: 'i-1' } as const;
 
 describe('the policies', () => {
-  it('mean on AWS what they say', async () => {
+  it('have the documented effect on AWS', async () => {
     for (const statement of [...ORDER, ...AUDIT, ...KEEP, ...REHEARSE])
       await expect(checkStatement(statement)).resolves.toBeUndefined();
   });
@@ -82,7 +85,7 @@ describe('the policies', () => {
     ['watch', WATCH, ['query']],
     ['pause', PAUSE, ['query', 'pause']],
     ['order', ORDER, ['query', 'pause', 'command']],
-  ])('let people who %s invoke what they need', async (_, who, expected) => {
+  ])('let operators who %s invoke the functions that they need', async (_, who, expected) => {
     const all = ['query', 'pause', 'command', 'schedule', 'alarm', 'probe-a', 'courier'];
     const allowed = [];
     for (const name of all) if (await invoke(who, name)) allowed.push(name);
@@ -90,14 +93,14 @@ describe('the policies', () => {
     expect(allowed).toEqual(expected);
   });
 
-  it('let who pauses write a pause into the row, and no order, no state and no lease', async () => {
+  it('let the pause role write a pause, but no command, state or lease', async () => {
     const update = async (who: readonly Statement[], parameters: Parameters) =>
       await may(who, 'dynamodb', 'UpdateItem', parameters);
     const pause = await sentBy(async (store) => await store.setPause('api', { ...ana, untilMs: null }, undefined, 7));
     const others = [
       await sentBy(async (store) => await store.addOrder('api', order)),
       await sentBy(async (store) => await store.register('api', { id: 'x', sinceMs: 1 })),
-      // Without stand-ins for the names.
+      // The same request without placeholders for the attribute names.
       {
         ...pause,
         UpdateExpression: 'SET orders = :pause ADD version :one',
@@ -112,7 +115,7 @@ describe('the policies', () => {
     expect(await may(ORDER, 'dynamodb', 'PutItem', put)).toBe(false);
   });
 
-  it('let who keeps an instance write two tags, on instances of fleets', async () => {
+  it('let the keep role write two tags, on fleet instances only', async () => {
     const tag = async (action: string, ResourceId: string, ...keys: readonly string[]) => {
       const Tag = keys.map((Key) => ({ Key, Value: 'x' }));
       return await may(KEEP, 'ec2', action, { ResourceId: [ResourceId], Tag });
@@ -123,11 +126,11 @@ describe('the policies', () => {
     expect(await tag('DeleteTags', 'i-1', ...own)).toBe(true);
     expect(await tag('CreateTags', 'i-1', 'quorate:fleet')).toBe(false);
     expect(await tag('CreateTags', 'i-2', ...own)).toBe(false);
-    // Without names all tags would go.
+    // Without tag keys, the call would delete all tags.
     expect(await tag('DeleteTags', 'i-1')).toBe(false);
   });
 
-  it('let who rehearses hold members of staging still, and do nothing else to them', async () => {
+  it('let the rehearsal role freeze staging members, and do nothing else to them', async () => {
     const send = async (document: string, instance: string) => {
       const DocumentName = `quorate-prod-${document}`;
       return await may(REHEARSE, 'ssm', 'SendCommand', { DocumentName, InstanceIds: [instance] });

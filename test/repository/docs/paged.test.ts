@@ -1,4 +1,4 @@
-/** What the manual shows of messages and commands is what is sent and printed. `WRITE=1` writes it anew. */
+/** Checks that the messages and command output in the manual match the real ones. `WRITE=1` regenerates them. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
@@ -11,7 +11,7 @@ const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 
 const TELL = { ...POLICY, failover: 'tell' } as const;
 const MINUTE_MS = 60_000;
 
-/** With names as long as those of AWS. */
+/** Substitutes names of the length that AWS uses. */
 const asOnAws = <T>(data: T): T =>
   JSON.parse(
     JSON.stringify(data)

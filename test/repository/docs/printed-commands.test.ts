@@ -1,4 +1,4 @@
-/** The name quorate is not ours in the public registry, so no command that Quorate prints may let npx fetch it. */
+/** This project does not own the name quorate in the public registry, so no printed command may let npx download it. */
 import { globSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 

@@ -4,7 +4,7 @@ import { pageOf } from '../../../tools/bench/page.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
 import { cured, MACHINE, report, untouched } from './results.ts';
 
-/** Cells by the column's head, of each row that begins with this cell. */
+/** The rows whose first cell is `name`, each keyed by column heading. */
 const rows = (page: string, name: string): readonly Record<string, string>[] => {
   const cells = (line: string): string[] => line.split(' | ').map((cell) => cell.replace(/^\| | \|$/g, ''));
   let head: string[] = [];
@@ -65,7 +65,7 @@ describe('a scenario outside the table', () => {
     expect(unmet(only)).toEqual([]);
   });
 
-  it('counts a run that came to no result against the goal, and names it', () => {
+  it('counts a run without a result against the goal, and names it', () => {
     const whole = report([untouched(), cured(13_000), cured(13_000)]);
     const broken = report([], {
       sessions: whole.sessions.map((session) => ({
@@ -96,7 +96,7 @@ describe('a lost quorum', () => {
   it.each([
     ['yes', 72_000],
     ['**no**', 72_001],
-  ])('is whole in time or not, above the boot of a newcomer: %s', (met, recoveredAtMs) => {
+  ])('reports whether recovery met the goal, excluding the boot time: %s', (met, recoveredAtMs) => {
     const page = pageOf(report([cured(30_000, { scenario: 'quorum-loss', recoveredAtMs })]));
     expect(row(page, 'quorum-loss')).toMatchObject({ 'goal met': met });
   });
@@ -122,7 +122,7 @@ describe('scenarios without a goal', () => {
     expect(unmet(odd)).toEqual(['late-ssm']);
   });
 
-  it('count acts where no member may be touched', () => {
+  it('count actions where none is allowed', () => {
     const act = { tMs: 30_000, kind: 'kill', target: 'i-1', outcome: 'done' };
     const meddled = report([cured(0, { scenario: 'severed-link', acts: [act] })]);
     expect(row(pageOf(meddled), 'severed-link')).toMatchObject({

@@ -12,21 +12,21 @@ import { cured, MACHINE, report, untouched } from './results.ts';
 const file = (): string => join(mkdtempSync(join(tmpdir(), 'bench-')), 'report.json');
 
 describe('the report', () => {
-  it('gives back from its file what was written', async () => {
+  it('survives a round trip through its file', async () => {
     const written = report([untouched(), cured(13_000)]);
     const path = file();
     await writeReport(path, written);
     expect(await readReport(path)).toEqual(written);
   });
 
-  it('is refused when a result in it is none', async () => {
+  it('is refused when it contains an invalid result', async () => {
     const path = file();
     await writeReport(path, report([{ ...cured(13_000), toleranceMs: -1 }]));
     await expect(readReport(path)).rejects.toThrow(/not a scenario result:\ntoleranceMs/);
   });
 });
 
-describe('a part of a benchmark that is published', () => {
+describe('a published partial benchmark', () => {
   it('is kept for the next part', async () => {
     const checkout = mkdtempSync(join(tmpdir(), 'bench-'));
     for (const folder of ['docs/images', 'tools/bench']) {
@@ -53,7 +53,7 @@ describe('merging', () => {
     startup: { ...again.startup, machine: later },
   };
 
-  it('takes the newer of two runs of the same, and leaves every other where it was measured', () => {
+  it('takes the newer of two equivalent runs, and keeps the origin of all others', () => {
     const merged = merge([first], second);
     expect(
       merged.sessions.map(({ machine, runs }) => [
@@ -68,7 +68,7 @@ describe('merging', () => {
     expect(newer?.result?.mitigatedAtMs).toBe(32_000);
   });
 
-  it('keeps the newest start-up, and commands that were not timed again', () => {
+  it('keeps the newest startup time, and commands that were not timed again', () => {
     const merged = merge([first], second);
     expect(merged.startup.machine.commit).toBe('def5678');
     const unmeasured = report([], { startup: { machine: MACHINE, proberImportMs: [] } });
@@ -76,7 +76,7 @@ describe('merging', () => {
     expect(merged.commands.map(({ command }) => command)).toEqual(['npm start']);
   });
 
-  it('forgets a session of which nothing is left', () => {
+  it('drops a session that has no runs left', () => {
     expect(merge([first], first).sessions).toHaveLength(1);
     const untimed = report([]);
     expect(merge([first], untimed).sessions).toEqual(first.sessions);
@@ -115,7 +115,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('waits longer than the heart-beat time-out of the incident without a controller', () => {
+  it("waits longer than the incident's heartbeat timeout when there is no controller", () => {
     expect(told({ runs: 1, only: ['the-incident'], sections: [], controllers: [] })).toEqual([
       'the-incident on balanced 1 0',
       'the-incident off balanced 1 360',
@@ -129,7 +129,7 @@ describe('the plan', () => {
     expect(told(off)).toEqual(['no-ssm off balanced 1 360']);
   });
 
-  it('leaves out what was played to a result, and watched as long', () => {
+  it('skips runs that already have a result for the same watch duration', () => {
     const chosen = { runs: 2, only: ['hung-member'], controllers: ['off', 'on'] } as const;
     const plan = planRuns({ ...chosen, sections: ['goal'] });
     const played = runsOf(report([untouched(), cured(13_000), cured(13_000)])).map((run) =>

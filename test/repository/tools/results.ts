@@ -1,10 +1,13 @@
-/** Results and reports as a benchmark leaves them. */
+/** Sample benchmark results and reports. */
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import type { Machine, PlayedRun, Report } from '../../../tools/bench/report.ts';
 
 const FAULT_AT_MS = 20_000;
 
-/** A run with Quorate that went as it should. @param mitigatedMs from the fault */
+/**
+ * A successful run with Quorate.
+ * @param mitigatedMs the time from the fault to mitigation
+ */
 export const cured = (mitigatedMs: number, other: Partial<ScenarioResult> = {}): ScenarioResult => ({
   scenario: 'hung-member',
   controller: 'on',
@@ -39,7 +42,7 @@ export const cured = (mitigatedMs: number, other: Partial<ScenarioResult> = {}):
   ...other,
 });
 
-/** A run without Quorate in which nothing came back. */
+/** A run without Quorate that never recovered. */
 export const untouched = (other: Partial<ScenarioResult> = {}): ScenarioResult =>
   cured(0, {
     controller: 'off',

@@ -15,7 +15,7 @@ const passed: JobResult = {
   seconds: 1,
 };
 
-it('tells every state of the source apart', () => {
+it('distinguishes every state of the source', () => {
   const folder = newFolder();
   const author = ['-c', 'user.name=a', '-c', 'user.email=a@example.com', '-c', 'commit.gpgsign=false'];
   const git = (...args: string[]) => execFileSync('git', [...author, ...args], { cwd: folder, encoding: 'utf8' });

@@ -1,4 +1,4 @@
-/** A person's `abort`, in every step: users are where they were when it is over, and nothing is left. */
+/** An operator's `abort` in every phase: traffic ends up on the original group, and no change is left behind. */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -21,14 +21,14 @@ const abortedIn = async (phase: FailoverPhase, story: Partial<Script> = {}): Pro
     },
   });
 
-describe('before users have moved', () => {
+describe('before the traffic switch', () => {
   it.each<[FailoverPhase, Partial<Script>]>([
     ['launch', {}],
     ['form', {}],
     ['copy', {}],
     ['level', { policy: { lagMaxMs: 0 } }],
     ['verify', { isMute: true }],
-  ])('stays where it is when it is aborted in %s', async (phase, story) => {
+  ])('keeps traffic on the active group when aborted in %s', async (phase, story) => {
     const played = await abortedIn(phase, story);
     expect(undoneFor(played)).toEqual(['aborted by ana: a test']);
     expect(played.world.acts.some(({ act }) => act.kind === 'switch')).toBe(false);
@@ -38,7 +38,7 @@ describe('before users have moved', () => {
   it.each<[FailoverPhase, Script['happens'], Script['policy']]>([
     ['isolate', strike(2, 'hung'), { prefer: 'data' }],
     ['restore', strike(3, 'dead'), { vault: { everyMs: 60_000, maxAgeMs: 600_000 } }],
-  ])('leaves a rescue that is aborted in %s for a while', async (phase, happens, policy = {}) => {
+  ])('does not retry an emergency failover for a while after an abort in %s', async (phase, happens, policy = {}) => {
     const played = await abortedIn(phase, { happens, policy, untilMs: T0 + 5 * 60_000 });
     expect(undoneFor(played)).toEqual(['aborted by ana: a test']);
     expect(played.state).toMatchObject({ active: 'blue', failover: null });
@@ -46,7 +46,7 @@ describe('before users have moved', () => {
   });
 });
 
-it('rescues a majority that is lost right after a planned move was aborted, on the standby: nothing was wrong with it', async () => {
+it('fails over to the standby when quorum is lost right after an aborted switchover, because the standby was not at fault', async () => {
   const { reports, ...played } = await abortedIn('form', {
     happens: (world, store) => {
       ordered(world, store);
@@ -62,18 +62,18 @@ it('rescues a majority that is lost right after a planned move was aborted, on t
   expect(ended({ reports, ...played })).toEqual({ ...BACK, active: 'green' });
 });
 
-/** The load balancer says that users were sent to the other side, and leaves them where they are. @returns what does send them */
+/** The load balancer accepts the switch but does not apply it. @returns the function that really switches traffic */
 const withoutSwitch = ({ balancer }: TwoSides): Balancer['lead'] => {
   const lead = balancer.lead.bind(balancer);
   balancer.lead = (routing, nowMs) => (routing.side === 'green' ? 'done' : lead(routing, nowMs));
   return lead;
 };
 
-describe('when users have moved', () => {
+describe('after the traffic switch', () => {
   const carriesOf = ({ world }: Played): readonly string[] =>
     world.acts.flatMap(({ act }) => (act.kind === 'carry' ? [act.side] : []));
 
-  it('moves back, sessions first, when it is aborted in drain', async () => {
+  it('fails back, sessions first, when aborted in drain', async () => {
     const played = await abortedIn('drain');
     expect(carriesOf(played)).toEqual(['green', 'blue']);
     expect(played.state.orders[0]).toMatchObject({ kind: 'move', status: 'refused' });
@@ -83,12 +83,12 @@ describe('when users have moved', () => {
   it.each([
     ['is asked for', 1_000],
     ['has been given up', 45_000],
-  ])('moves back when it is aborted while the switch %s and was made', async (_name, afterMs) => {
+  ])('fails back when aborted while the switch %s and was applied', async (_name, afterMs) => {
     const played = await play({
       happens: (world, store) => {
         ordered(world, store);
         onceThere(world, () => {
-          // It cannot be known yet that they have.
+          // The controller cannot know yet that traffic has switched.
           world.hidesRoutingUntilMs = world.nowMs + 60_000;
           world.at(world.nowMs + afterMs, () => {
             asks(world, store, 'abort');
@@ -102,7 +102,7 @@ describe('when users have moved', () => {
     expect(ended(played)).toEqual(BACK);
   });
 
-  it('carries the sessions of users who logged in after a total loss', async () => {
+  it('copies the sessions of users who logged in after a total loss', async () => {
     const played = await play({
       happens: (world, store) => {
         strike(3, 'hung')(world);
@@ -120,7 +120,7 @@ describe('when users have moved', () => {
     ['before', 0, 'green'],
     ['after', 1_300, 'blue'],
   ] as const)(
-    'serves them all the same when they move late, %s the new side is sent home',
+    'still serves users when the switch takes effect late, %s the new group is scaled in',
     async (_name, lateMs, active) => {
       const played = await play({
         happens: (world, store) => {
@@ -135,7 +135,7 @@ describe('when users have moved', () => {
     },
   );
 
-  it('stays when the load balancer says that they had not', async () => {
+  it('does not fail back when the load balancer reports that traffic had not switched', async () => {
     const played = await play({
       happens: (world, store) => {
         ordered(world, store);

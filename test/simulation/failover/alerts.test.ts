@@ -1,4 +1,4 @@
-/** What people hear of failovers that fail, lose sessions or are reverted from outside. */
+/** Alerts for failovers that fail, lose sessions or are reverted from outside. */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import { toldIn } from '../../support/messages.ts';
@@ -32,7 +32,7 @@ it('an automatic rebuild pages, and the closing message says that every session 
   expect(told.at(-1)?.subject).toBe('api: recovered, but all sessions were lost');
 });
 
-it('an ordered failover that copies no sessions pages for their loss', async () => {
+it("an operator's failover that copies no sessions pages for their loss", async () => {
   const told = await toldOf(4, {
     policy: { sessions: false },
     happens: (world, store) => world.at(T0 + 30_000, () => asks(world, store, 'failover')),

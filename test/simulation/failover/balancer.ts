@@ -1,4 +1,4 @@
-/** The load balancer between two sides: where it leads calls, and what its health checks find. */
+/** The load balancer in front of two groups: where it routes requests, and what its health checks find. */
 
 import type { Routing } from '../../../src/core/model/observed/failover.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
@@ -6,7 +6,7 @@ import type { TargetState } from '../../../src/core/model/observed/inventory.ts'
 
 /** Two health checks: a target that fails both is unhealthy. */
 const FIRST_CHECKS_MS = 5_000;
-/** Who is unhealthy must pass five of them, by default 30 s apart. */
+/** An unhealthy target must pass five health checks, by default 30 s apart. */
 const RECHECK_MS = 150_000;
 
 export const REFUSAL = 'AWS denied the change (AccessDenied)';
@@ -20,7 +20,7 @@ export interface Checked {
 
 export class Balancer {
   routing: Routing = { side: 'blue', preview: null };
-  /** It finds all targets healthy. */
+  /** The load balancer reports all targets as healthy. */
   isBlind = false;
   /** The group whose targets fail every health check, as behind a wrong security group. */
   cutOff: GroupColor | null = null;
@@ -28,7 +28,7 @@ export class Balancer {
   status: number | null = null;
   /** The change that AWS refuses with `REFUSAL`. */
   refuses: 'preview' | 'switch' | null = null;
-  /** Since when a rule leads to a side: only then are its targets checked. */
+  /** Since when a rule forwards to each group. Only then are the group's targets checked. */
   readonly #usedSinceMs: Record<GroupColor, number> = { blue: -Infinity, green: Infinity };
 
   lead(routing: Partial<Routing>, nowMs: number): 'done' {

@@ -1,4 +1,6 @@
-/** Faults that look like a lost cluster and are none, with `failover: act`: the whole loop, Auto Scaling and the load balancer. */
+/**
+ * Faults that only resemble a lost cluster, with `failover: act`: the whole loop, Auto Scaling and the load balancer.
+ */
 import { describe, expect, it } from 'vitest';
 import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -47,7 +49,7 @@ describe('15 minutes under health checks of type ELB', () => {
   it.each([
     ['a stall of all members', strike(3, 'stalled')],
     ['a database that is down', databaseDown],
-  ])('of %s cost no member, and people are paged and reminded', async (_, happens) => {
+  ])('of %s cost no member, and operators are paged and reminded', async (_, happens) => {
     const played = await playFor(17, { happens, isCheckedByBalancer: true, policy: NO_STANDBY });
 
     expect(destroyed(played)).toEqual([]);
@@ -169,7 +171,7 @@ describe('the retained group', () => {
     expect(played.world.balancer.routing.side).toBe('green');
   });
 
-  it('is forgotten when people scale it to zero themselves', async () => {
+  it('is forgotten when an operator scales it to zero', async () => {
     const played = await retainedAnd((world) => Object.assign(world.groups.blue, { min: 0, desired: 0 }));
     expect([played.state.retained, played.world.groups.blue.suspended]).toEqual([undefined, []]);
   });

@@ -1,7 +1,8 @@
 /**
- * The controller dies after every call by which it changes the world or its row during a whole failover, and the next minute's
- * invocation goes on from the row. It must end as if there had been no crash. A crash before a call is the same as one after the call before it,
- * and so is one after a call that changed nothing but times and counts in the row.
+ * During a whole failover, the controller crashes after every call that changes the world or its row, and the next
+ * minute's invocation resumes from the row. The result must be the same as without a crash. A crash before a call is
+ * equivalent to a crash after the previous call, and so is a crash after a call that changed only times and counts in
+ * the row.
  */
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';

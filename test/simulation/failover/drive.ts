@@ -1,6 +1,6 @@
 /**
- * The whole controller (watch, tick, observe, core) in the world of two sides, one invocation after the other. It can be made
- * to die at any call that it makes of the world: before it, or after it, when its answer is lost.
+ * Runs the whole controller against two simulated groups, one invocation after the other. The controller can be made to
+ * crash at any external call: before the call, or after it, so that the response is lost.
  */
 
 import { runLoop } from '../../../src/controller/loop.ts';
@@ -18,16 +18,16 @@ import { TwoSides } from './two-groups.ts';
 export interface Script extends Story {
   readonly untilMs: number;
   readonly policy?: Partial<typeof POLICY>;
-  /** Faults and orders, by their time. */
+  /** Schedules the faults and operator commands. */
   readonly happens: (world: TwoSides, store: MemoryStore) => void;
-  /** Ends as soon as the failover is over and all is well. */
+  /** Ends the story as soon as the failover is over and the fleet is healthy. */
   readonly isBrief?: boolean;
   /**
-   * Dies at this writing call, counted from the failover's beginning; before or after it is made. Between two writes neither
-   * the row nor the world changes, so to die at a read is to die after the write before it.
+   * Crashes before or after this writing call, counted from the start of the failover. Neither the row nor the world
+   * changes between two writes, so a crash at a read is equivalent to a crash after the previous write.
    */
   readonly diesAt?: { readonly call: number; readonly when: 'before' | 'after' };
-  /** Another version watches first, or from the moment on that its predecessor ends: when the state is as `endsAt` says. */
+  /** Two controller versions run in turn. The second takes over once the state satisfies `endsAt`. */
   readonly relay?: {
     readonly watchers: readonly [Watch, Watch];
     readonly endsAt: (state: State) => boolean;
@@ -40,9 +40,12 @@ export interface Played {
   readonly world: TwoSides;
   readonly state: State;
   readonly reports: readonly TickReport[];
-  /** After each writing call since the failover began: how many acts there had been, and what the row said of the failover, without its times and counts. */
+  /**
+   * One entry for each writing call since the failover began: the number of actions so far, and the failover record
+   * without its times and counts.
+   */
   readonly moments: readonly string[];
-  /** The second version of a relay has watched. */
+  /** The second controller version of `relay` has run. */
   readonly isHandedOver: boolean;
 }
 
@@ -111,7 +114,7 @@ const play = async (script: Script): Promise<Played> => {
         untilMs,
         signal,
       });
-      // Who looks only once a minute is woken then.
+      // A controller that ticks once a minute is next invoked at that time.
       if (policy.tickEveryMs >= MINUTE_MS) world.advance(begunMs + MINUTE_MS);
     } catch (error) {
       if (!(error instanceof Died)) throw error;

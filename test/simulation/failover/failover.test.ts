@@ -1,4 +1,7 @@
-/** A majority that is lost, from the first sign to the last restored setting: the whole controller in a world of two sides. */
+/**
+ * A loss of quorum, from the first symptom to the last restored setting: the whole controller against two simulated
+ * groups.
+ */
 import { describe, expect, it } from 'vitest';
 import { idOf, POLICY, T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
@@ -6,14 +9,14 @@ import { ended, phasesOf } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, play, strike, undoneFor } from './play.ts';
 
 describe('when two of three hang', () => {
-  it('moves to the standby with the sessions, and lets go of everything', async () => {
+  it('fails over to the standby with the sessions, and reverts all temporary changes', async () => {
     const played = await play({ happens: strike(2, 'hung') });
-    // Who is sick was killed at the beginning, and all that is left to prove is there when the first pass is over.
+    // The unhealthy members were killed at the start, and verification is already complete when the first pass ends.
     expect(phasesOf(played)).toEqual(['launch', 'form', 'copy', 'switch', 'drain', 'retire']);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
-  it('tells how long it waits for the majority to come back, and what the courier has carried', async () => {
+  it('reports how long it waits for quorum to return, and what session replication has copied', async () => {
     const { reports } = await play({ happens: strike(2, 'hung') });
     const told = reports.map(({ sentence }) => sentence).join('\n');
     expect(told).toMatch(
@@ -22,7 +25,7 @@ describe('when two of three hang', () => {
     expect(told).toMatch(/draining the old group.*; session replication has copied \d+00 sessions\.\n/);
   });
 
-  it('does nothing on what we alone see', async () => {
+  it('takes no action on the evidence of its own probers alone', async () => {
     const played = await play({
       happens: (world) => {
         world.balancer.isBlind = true;
@@ -33,7 +36,7 @@ describe('when two of three hang', () => {
     expect(played.reports.at(-1)?.sentence).toMatch(/\(I2\): only the probers see the loss of quorum/);
   });
 
-  it('has the load balancer check the new side only when it can be well', async () => {
+  it('has the load balancer check the new group only once that can be healthy', async () => {
     const { world } = await play({ happens: strike(2, 'hung'), bootMs: 60_000 });
     const asked = world.acts.find(({ act }) => act.kind === 'preview')!;
     const up = world.staying('green').map(({ launchedAtMs, bootMs }) => launchedAtMs + bootMs);
@@ -49,16 +52,16 @@ describe('when two of three hang', () => {
     expect(reports.find(({ failover }) => failover !== null)?.plan.kind).toBe('act');
   });
 
-  it('sees what it has done, and asks for nothing twice', async () => {
+  it('observes its own changes, and requests none twice', async () => {
     const { world } = await play({ happens: strike(2, 'hung') });
-    // The courier is reminded until it says that it has ended.
+    // The request to end session replication is repeated until the worker reports that it has ended.
     const asked = world.acts.flatMap(({ act }) =>
       'side' in act && act.kind !== 'endCarry' ? [`${act.kind} ${act.side}`] : [],
     );
     expect(asked).toEqual([...new Set(asked)]);
   });
 
-  it('tells that users will go before they do', async () => {
+  it('announces the traffic switch beforehand', async () => {
     const { world, reports } = await play({ happens: strike(2, 'hung') });
     const told = reports.find(({ failover }) => failover?.phase === 'switch')!;
     const gone = world.acts.find(({ act }) => act.kind === 'switch')!;
@@ -66,7 +69,7 @@ describe('when two of three hang', () => {
     expect(gone.atMs).toBeGreaterThan(told.atMs);
   });
 
-  it('asks for the kill of the sick ones at once when mitigation is preferred, else after the first pass', async () => {
+  it('kills the unhealthy members at once when mitigation is preferred, otherwise after the first pass', async () => {
     const killedIn = async (prefer: 'data' | 'mitigation') => {
       const { reports } = await play({ happens: strike(2, 'hung'), policy: { prefer } });
       const killing = reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some(({ kind }) => kind === 'kill'));
@@ -76,7 +79,7 @@ describe('when two of three hang', () => {
     expect(await killedIn('data')).toBe('isolate');
   });
 
-  it('stays when they come back in time', async () => {
+  it('does not fail over when they recover in time', async () => {
     const played = await play({
       policy: { prefer: 'data' },
       happens: (world) => {
@@ -90,7 +93,7 @@ describe('when two of three hang', () => {
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
-  it('is rebuilt in place without a standby, and keeps the one that works', async () => {
+  it('is rebuilt in place without a standby, and keeps the healthy member', async () => {
     const policy = { standby: false };
     const played = await play({ happens: strike(2, 'hung'), policy });
     expect(phasesOf(played)).toEqual(['replace', 'form', 'settle']);
@@ -98,7 +101,7 @@ describe('when two of three hang', () => {
     expect(played.world.staying('blue').map(({ n }) => n)).toContain(1);
   });
 
-  it('only tells which way it would go when that is what the fleets file says', async () => {
+  it('only reports the failover that it would start, if the fleets file says so', async () => {
     const { world, reports } = await play({
       happens: strike(2, 'hung'),
       policy: { failover: 'tell' },
@@ -109,7 +112,7 @@ describe('when two of three hang', () => {
     );
   });
 
-  it('does nothing while paused or in shadow', async () => {
+  it('does nothing while paused or in shadow mode', async () => {
     const shadow = await play({ happens: strike(2, 'hung'), policy: { mode: 'shadow' } });
     expect(shadow.world.acts).toEqual([]);
     const paused = await play({
@@ -123,7 +126,7 @@ describe('when two of three hang', () => {
 });
 
 describe('when all are gone', () => {
-  it('moves to the standby without a courier', async () => {
+  it('fails over to the standby without session replication', async () => {
     const played = await play({ happens: strike(3, 'dead') });
     expect(phasesOf(played)).toEqual(['launch', 'form', 'switch', 'drain', 'retire']);
     expect(played.world.courier).toBeNull();
@@ -149,8 +152,8 @@ describe('when all are gone', () => {
   });
 });
 
-describe('once the switch was asked for', () => {
-  it('goes on to the new side when the load balancer took it and could not be read for a while', async () => {
+describe('once the switch was requested', () => {
+  it('continues with the new group when the load balancer accepted the switch and was unreadable for a while', async () => {
     const played = await play({
       happens: (world) => {
         strike(2, 'hung')(world);
@@ -167,7 +170,7 @@ describe('once the switch was asked for', () => {
   });
 });
 
-it('waits with a rebuilding while the standby or the routing cannot be read for a moment', async () => {
+it('delays a rebuild while the standby or the routing is briefly unreadable', async () => {
   const played = await play({
     happens: (world) => {
       strike(3, 'dead')(world);
@@ -180,7 +183,7 @@ it('waits with a rebuilding while the standby or the routing cannot be read for 
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('holds a rebuilding still while it is paused', async () => {
+it('suspends a rebuild while paused', async () => {
   const played = await play({
     policy: { standby: false },
     happens: (world, store) => {
@@ -202,8 +205,8 @@ it('replaces lost members one by one while the remaining ones serve', async () =
   expect(ended(played)).toEqual({ active: 'blue', serving: 5, left: [] });
 });
 
-describe('asked for by a person', () => {
-  it('moves a cluster that works, isolates no member, and is answered', async () => {
+describe('requested by an operator', () => {
+  it('switches a healthy cluster over, isolates no member, and answers the command', async () => {
     const played = await play({
       happens: (world, store) => {
         world.at(T0 + 40_000, () => {

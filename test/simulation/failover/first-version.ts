@@ -1,4 +1,7 @@
-/** The controllers of earlier versions, built from the project's history: what they make of today's rows is played, not supposed. */
+/**
+ * Builds the controllers of earlier versions from the git history, so that their handling of current rows is tested
+ * rather than assumed.
+ */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -29,7 +32,7 @@ type Read = (fleet: string, columns: typeof COLUMNS & { readonly state: string }
 
 const reread = (read: Read, text: string): Row['state'] => read('api', { ...COLUMNS, state: text }).state;
 
-/** All that one version gets of the other is the text of the row. */
+/** The versions share only the serialized row. */
 const asText = (store: StateStore, readFirst: Read, writeFirst: typeof textOfState): StateStore => ({
   ...store,
   load: async (fleet) => {
@@ -39,7 +42,7 @@ const asText = (store: StateStore, readFirst: Read, writeFirst: typeof textOfSta
   save: async (fleet, write) => await store.save(fleet, { ...write, state: reread(rowOf, writeFirst(write.state))! }),
 });
 
-/** @param contents what is exported of its sources */
+/** @param contents the export statements of the bundle's entry point */
 const buildFirst = async (folder: string, contents: string, commit = COMMIT): Promise<string> => {
   mkdirSync(folder, { recursive: true });
   const archive = execFileSync('git', ['archive', commit, 'src'], { maxBuffer: 1e8 });
@@ -78,6 +81,6 @@ export const watchOfPreviousVersion = async (scratch: string): Promise<typeof ru
 
 type Wire = Pick<typeof import('../../../src/prober/protocol.ts'), 'readReply' | 'readRequest'>;
 
-/** How its controller and its prober read each other. */
+/** The functions with which the first version's controller and prober parse each other's messages. */
 export const wireOfFirstVersion = async (scratch: string): Promise<Wire> =>
   await import(await buildFirst(join(scratch, 'first-wire'), `export * from './src/observation-wire.ts';`));

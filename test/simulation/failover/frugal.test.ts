@@ -1,4 +1,7 @@
-/** A move where little is looked at, or written: no step is late before there was a look, and time alone is no news. */
+/**
+ * Failover with rare ticks and few writes: no step times out before it has been observed, and elapsed time alone causes
+ * no write.
+ */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
@@ -28,7 +31,7 @@ it.each<[string, Script['happens']]>([
       for (const member of world.staying('blue')) member.process = 'dead';
     },
   ],
-])('a fleet that is looked at once a minute brings %s to its end', async (_name, happens) => {
+])('a fleet that is probed once a minute completes %s', async (_name, happens) => {
   const played = await play({
     policy,
     untilMs: T0 + 60 * MINUTE_MS,
@@ -42,7 +45,7 @@ it.each<[string, Script['happens']]>([
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('writes the row of a failover that only waits only to keep its lease', async () => {
+it('writes the row of a waiting failover only to renew its lease', async () => {
   const writtenAtMs: number[] = [];
   await play({
     policy: { drainMs: 2 * MINUTE_MS },

@@ -1,4 +1,7 @@
-/** What Auto Scaling's health checks make of a cluster that took longer to boot than their grace, when they may go on: minutes after a failover. */
+/**
+ * How Auto Scaling's health checks, resumed minutes after a failover, treat a cluster that took longer to boot than
+ * their grace period.
+ */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import { ended } from './messages.ts';
@@ -10,7 +13,7 @@ const SLOW: Story = { isCheckedByBalancer: true, bootMs: 90_000 };
 const IN_PLACE = { failover: 'act', standby: false } as const;
 
 describe('a cluster that was rebuilt in place and booted slowly', () => {
-  it('stays when the health checks go on', async () => {
+  it('survives when the health checks resume', async () => {
     const played = await play({
       ...SLOW,
       untilMs: T0 + 30 * MINUTE_MS,
@@ -25,7 +28,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(played.world.acts.some(({ act }) => act.kind === 'markHealthy')).toBe(false);
   });
 
-  it('stays although its members were marked before the health checks were held', async () => {
+  it('survives although its members were marked before the health checks were suspended', async () => {
     const { world, ...played } = await play({
       ...SLOW,
       untilMs: T0 + 30 * MINUTE_MS,
@@ -44,7 +47,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(new Set(marked)).toEqual(new Set(world.serving().map(({ n }) => `i-${n}`)));
   });
 
-  it('stays although it cannot be read: the load balancer finds its members healthy', async () => {
+  it('survives although it cannot be read: the load balancer finds its members healthy', async () => {
     const { world, state } = await play({
       ...SLOW,
       cannotBeRead: 'blue',
@@ -65,7 +68,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
     expect(world.members).toHaveLength(6);
   });
 
-  it('stays although its marks cannot be taken back: replacing is left suspended, and that is said', async () => {
+  it('survives although its marks cannot be cleared: replacement stays suspended, and that is reported', async () => {
     const { world, state, reports } = await play({
       ...SLOW,
       isMarkingDenied: true,
@@ -90,7 +93,7 @@ describe('a cluster that was rebuilt in place and booted slowly', () => {
   });
 });
 
-it('spares members that were sick and recovered while a failover was under way that is aborted', async () => {
+it('spares members that failed and recovered during a failover that is aborted', async () => {
   const played = await play({
     untilMs: T0 + 20 * MINUTE_MS,
     isBrief: false,

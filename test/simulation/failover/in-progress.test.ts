@@ -1,4 +1,6 @@
-/** What was under way when a failover begins is not left as it was: not out of the load balancer, nor standing by for ever. */
+/**
+ * Operations in progress when a failover begins are cleaned up: no member stays deregistered or in Standby for ever.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
@@ -25,7 +27,7 @@ describe('an eviction that a failover takes over', () => {
       },
     });
 
-  it('is judged again when all of it is undone: a member that works again is back in the load balancer', async () => {
+  it('is evaluated again after a rollback: a recovered member is registered again', async () => {
     const played = await playOrdered({
       happens: (world, store) => {
         world.at(FAULT_MS + 20_000, () => {
@@ -47,14 +49,14 @@ describe('an eviction that a failover takes over', () => {
     expect(inFlightOf(state)).toBeNull();
   });
 
-  it('is over when users are on the other side', async () => {
+  it('ends when traffic is on the other group', async () => {
     const played = await playOrdered({ happens: () => undefined });
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
     expect(inFlightOf(played.state)).toBeNull();
   });
 });
 
-it('takes a member that stood by out of the group that users have left', async () => {
+it('removes a member in Standby from the old group', async () => {
   const retirement: GracefulReplacement = {
     fence: 1,
     instanceId: idOf(3),

@@ -1,4 +1,7 @@
-/** Two of three are sick, and one of them answers well now and then: what a JVM does that lives in full collections (ADR 0011). */
+/**
+ * Two of three members are unhealthy, and one of them responds intermittently, like a JVM in constant full collections
+ * (ADR 0011).
+ */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
@@ -6,7 +9,7 @@ import { ended } from './messages.ts';
 import { FAULT_MS, MINUTE_MS, play } from './play.ts';
 import type { TwoSides } from './two-groups.ts';
 
-/** One hangs; another one hangs and answers by turns, until it is killed or `untilMs`. */
+/** One member hangs. Another alternates between hanging and responding, until it is killed or `untilMs`. */
 const struck =
   (hungMs: number, wellMs: number, untilMs = Infinity) =>
   (world: TwoSides): void => {
@@ -24,17 +27,17 @@ const struck =
     });
   };
 
-describe('a majority of which one answers now and then', () => {
-  it('is lost all the same, and the move begins in a round that shows it', async () => {
+describe('a quorum that depends on an intermittent member', () => {
+  it('is lost nevertheless, and the failover begins in a round that shows the loss', async () => {
     const played = await play({ happens: struck(2_500, 1_700) });
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
     const begun = played.reports.find(({ failover }) => failover !== null)!;
-    // 10 s of failing, and 10 s of a lost majority to confirm, in six rounds of ten; and some rounds.
+    // 10 s of failing plus 10 s to confirm the loss of quorum, counted in six rounds of ten, plus a few rounds.
     expect(begun.atMs - FAULT_MS).toBeLessThan(50_000);
     expect(begun.cluster.condition).toBe('QuorumLost');
   });
 
-  it('comes back when it answers for long enough, and then the silent one is evicted', async () => {
+  it('returns when the member responds for long enough, and then the silent member is evicted', async () => {
     const healMs = FAULT_MS + 24_000;
     const played = await play({
       happens: struck(2_500, 1_700, healMs),
@@ -44,7 +47,7 @@ describe('a majority of which one answers now and then', () => {
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
-  it('never is when it pauses for less than half of the time: then the silent one is evicted', async () => {
+  it('is not lost when the member pauses less than half of the time, and the silent member is evicted', async () => {
     const played = await play({ happens: struck(1_200, 6_500), untilMs: T0 + 4 * MINUTE_MS });
     expect(played.reports.every(({ failover }) => failover === null)).toBe(true);
     expect(played.world.members[1]?.terminatedAtMs).toBe(Infinity);
@@ -52,8 +55,8 @@ describe('a majority of which one answers now and then', () => {
   });
 });
 
-describe('an old side that answers again at the last moment', () => {
-  /** All three hang; `count` of them work again right after the last look before the switch. */
+describe('an old group that recovers at the last moment', () => {
+  /** All three members hang; `count` of them recover right after the last probe round before the switch. */
   const healedLate = async (count: number, policy: NonNullable<Script['policy']>) => {
     const hang = (world: TwoSides): void => {
       world.at(FAULT_MS, () => {
@@ -75,13 +78,13 @@ describe('an old side that answers again at the last moment', () => {
     });
   };
 
-  it.each([{ prefer: 'mitigation' }, { prefer: 'data' }] as const)('keeps its users: %o', async (policy) => {
+  it.each([{ prefer: 'mitigation' }, { prefer: 'data' }] as const)('keeps its traffic: %o', async (policy) => {
     const played = await healedLate(3, policy);
     expect(played.world.acts.map(({ act }) => act.kind)).not.toContain('switch');
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
-  it('is read before users leave it where it is no majority', async () => {
+  it('has its sessions read before the switch if it has no quorum', async () => {
     const { world } = await healedLate(1, {});
     const kinds = world.acts.map(({ act }) => act.kind);
     expect(kinds).toContain('carry');

@@ -1,4 +1,7 @@
-/** What an undone move carried is not in the cluster of the next one: the members that hold it are gone. */
+/**
+ * Sessions that a rolled-back failover copied do not reach the cluster of the next failover, because the members that
+ * hold them are gone.
+ */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -7,7 +10,7 @@ import { ended } from './messages.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, undoneFor } from './play.ts';
 import { GOING_MS, type Member, type TwoSides } from './two-groups.ts';
 
-/** The members of the other side, by the order in which they came; those who came together are one generation. */
+/** The members of the standby group in launch order. Members launched together form one batch. */
 const generationsOf = ({ members }: TwoSides): readonly (readonly Member[])[] => {
   const green = members.filter(({ side }) => side === 'green');
   return [...new Set(green.map(({ launchedAtMs }) => launchedAtMs))].map((atMs) =>
@@ -15,7 +18,7 @@ const generationsOf = ({ members }: TwoSides): readonly (readonly Member[])[] =>
   );
 };
 
-/** None of the second one came before all of the first one were gone. */
+/** No member of the second batch was launched before all members of the first were gone. */
 const neverMet = (world: TwoSides): boolean => {
   const [first = [], second = []] = generationsOf(world);
   const goneAtMs = Math.max(...first.map(({ terminatedAtMs }) => terminatedAtMs));
@@ -23,11 +26,11 @@ const neverMet = (world: TwoSides): boolean => {
 };
 
 it.each<FailoverPhase>(['form', 'level'])(
-  'launches no instance before those of a move that was aborted in %s are gone',
+  'launches no instance until those of a failover that was aborted in %s are gone',
   async (phase) => {
     let isOver = false;
     const { world, ...played } = await play({
-      // Level at the second time only.
+      // Session replication catches up only in the second failover.
       happens: (there, store) => {
         ordered(there, store);
         const word = there.word.bind(there);
@@ -55,7 +58,7 @@ it.each<FailoverPhase>(['form', 'level'])(
   },
 );
 
-it('says that an instance has not left when that takes too long', async () => {
+it('reports an instance that takes too long to leave', async () => {
   const { world, ...played } = await play({
     policy: { launchDeadlineMs: 10_000 },
     happens: (there, store) => {
@@ -77,7 +80,7 @@ it('says that an instance has not left when that takes too long', async () => {
 it.each([
   ['carried to', 'level', 3],
   ['not carried to', 'form', 0],
-] as const)('puts a standby that stood there and was %s back as it was', async (_name, phase, count) => {
+] as const)('restores a running standby that was %s to its previous size', async (_name, phase, count) => {
   const { world, state } = await play({
     policy: { lagMaxMs: 0 },
     happens: (there, store) => {
@@ -104,13 +107,13 @@ describe('with scale-in protection', () => {
     else there.at(there.nowMs + 500, () => onceMoved(there, store, happen));
   };
 
-  it('the old side is taken out by name', async () => {
+  it("the old group's instances are terminated by id", async () => {
     const { world, ...played } = await play({ isProtected: true, happens: ordered });
     expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
     expect(world.staying('blue')).toEqual([]);
   });
 
-  it('a side that was left running is emptied before it is moved to', async () => {
+  it('a group that was left running is emptied before a failover to it', async () => {
     const { world, state } = await play({
       isProtected: true,
       untilMs: T0 + 20 * MINUTE_MS,
@@ -135,7 +138,7 @@ describe('with scale-in protection', () => {
   });
 });
 
-it('a move ends with the instances of the old side, although their group waits an hour for a hook', async () => {
+it('a failover ends once the old instances are gone, although their group waits an hour for a hook', async () => {
   const overAtMs: number[] = [];
   const { state } = await play({
     hasHook: true,

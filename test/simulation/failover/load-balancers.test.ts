@@ -128,7 +128,7 @@ describe('new targets that are unhealthy after the switch', () => {
     expect(ended(played)).toEqual(MOVED);
   });
 
-  it('leave the way back open', async () => {
+  it('still allow a failback', async () => {
     const played = await behind(UNREACHABLE, (world, store) => {
       ordered(world, store);
       world.at(LATER_MS, () => asks(world, store, 'abort'));

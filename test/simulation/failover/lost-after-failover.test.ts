@@ -1,4 +1,4 @@
-/** The new side loses its majority right after a planned move, and the old one, which still works, has not gone yet. */
+/** The new group loses quorum right after a planned switchover, while the healthy old group is still running. */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import type { Played } from './drive.ts';
@@ -24,8 +24,8 @@ const lost = async (thenMs: number, happen: 'abort' | 'recover' | null): Promise
 const retired = ({ world }: Played): readonly string[] =>
   world.acts.flatMap(({ act }) => (act.kind === 'scale' && act.desired === 0 ? [act.side] : []));
 
-describe('a new side that is lost', () => {
-  it('does not take the old one with it, and says how to lead users back', async () => {
+describe('a new group that loses quorum', () => {
+  it('keeps the old group running, and reports how to fail back', async () => {
     const played = await lost(0, null);
     expect(retired(played)).toEqual([]);
     expect(played.world.staying('blue')).toHaveLength(3);
@@ -33,14 +33,15 @@ describe('a new side that is lost', () => {
     expect(played.reports.at(-1)?.sentence).toContain('Abort to switch back: npx --no-install quorate abort');
   });
 
-  it('is left when a person says so', async () => {
+  it("fails back on an operator's command", async () => {
     const played = await lost(60_000, 'abort');
-    // It ends with its time, and no other courier is started: the side that it wrote to has no members any more.
+    // The replication worker ends at its time limit, and no other is started, because its target group has no members
+    // any more.
     const left = ['the courier goes on'];
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left });
   });
 
-  it('is whole again, and then the old one goes', async () => {
+  it('recovers, and then the old group is retired', async () => {
     const played = await lost(60_000, 'recover');
     expect(retired(played)).toEqual(['blue']);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });

@@ -1,16 +1,16 @@
-/** What came of a failover, in words that a test can compare. */
+/** Summarizes the result of a failover for assertions. */
 
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { Played } from './drive.ts';
 
-/** The phases that it went through, in order. */
+/** The phases that the failover went through, in order. */
 export const phasesOf = ({ reports }: Played): readonly string[] =>
   reports.flatMap(({ failover }) => failover?.phase ?? []).filter((phase, at, all) => phase !== all[at - 1]);
 
-/** A courier's last words. */
+/** The final phases of a replication worker. */
 const OVER: readonly string[] = ['ended', 'failed'];
 
-/** Where users are, which members serve them, and everything that is not as it should be. */
+/** The active group, the members that serve traffic, and every change that was left behind. */
 export const ended = ({ world, state }: Played) => {
   const other = state.active === 'blue' ? 'green' : 'blue';
   const problems: readonly (readonly [boolean, string])[] = [

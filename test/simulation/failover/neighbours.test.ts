@@ -1,6 +1,6 @@
 /**
- * A deploy replaces the controller in the middle of whatever it does, and a roll-back puts the first version in its place again:
- * each goes on from the other's row, in every phase, and ends as if there had been one version.
+ * A deploy replaces the controller in the middle of any operation, and a rollback restores the first version. Each
+ * version resumes from the other's row in every phase, with the same result as a single version.
  */
 import { beforeAll, describe, expect, inject, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
@@ -72,19 +72,19 @@ describe.skipIf(!hasFirstVersion)('this version and earlier ones', () => {
   };
   const well = { left: [], serving: 3, isHandedOver: true };
 
-  it.each(HANDOVERS)('end %s that the other one left in %s', async (_, phase, story) => {
+  it.each(HANDOVERS)('complete %s that the other version left in %s', async (_, phase, story) => {
     const ends = await relayed(story, ({ failover }) => failover?.phase === phase);
     expect(ends).toEqual([well, well]);
   });
 
-  it.each([0, 1, 2, 3])('end an eviction that the other one left after %i rungs', async (count) => {
+  it.each([0, 1, 2, 3])('complete an eviction that the other version left after %i steps', async (count) => {
     const isThere = ({ evictions }: State): boolean => (evictions[0]?.rungs.length ?? -1) >= count;
     const story = { happens: strike(1, 'hung') };
     expect(await relayed(story, isThere)).toEqual([well, well]);
     expect(await relayed(story, isThere, previous)).toEqual([well, well]);
   });
 
-  it('end an eviction that the other one left while it was finishing', async () => {
+  it('complete an eviction that the other version left while it was finishing', async () => {
     const isThere = ({ evictions }: State): boolean => evictions[0]?.isFinishing === true;
     expect(await relayed({ happens: strike(1, 'hung') }, isThere, previous)).toEqual([well, well]);
   });

@@ -1,4 +1,4 @@
-/** What happens to two sides in these tests, and what came of it. */
+/** Faults, commands and result helpers for the failover tests. */
 
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import { type FailoverPhase, reasonToUndo } from '../../../src/core/model/stored/failover.ts';
@@ -10,7 +10,7 @@ import type { Member, TwoSides } from './two-groups.ts';
 export const MINUTE_MS = 60_000;
 export const FAULT_MS = T0 + 30_000;
 
-/** The last members of the old side fall silent or die. */
+/** Makes the last members of the old group hang or die. */
 export const strike =
   (count: number, process: Member['process']) =>
   (world: TwoSides): void => {
@@ -25,7 +25,7 @@ export const asks = (world: TwoSides, store: MemoryStore, kind: OperatorCommand[
   store.put('api', { orders: [...orders, { ...about, atMs: world.nowMs }] });
 };
 
-/** As soon as the failover is in that phase. */
+/** Runs the callback as soon as the failover is in that phase. */
 export const onceIn = (
   phase: FailoverPhase,
   { world, store }: { readonly world: TwoSides; readonly store: MemoryStore },
@@ -38,14 +38,14 @@ export const onceIn = (
   world.at(FAULT_MS, look);
 };
 
-/** A planned move. */
+/** Schedules a planned switchover. */
 export const ordered = (world: TwoSides, store: MemoryStore): void => {
   world.at(FAULT_MS, () => {
     asks(world, store, 'move');
   });
 };
 
-/** As soon as users are on the new side. */
+/** Runs the callback as soon as traffic is on the new group. */
 export const onceThere = (world: TwoSides, happen: () => void): void => {
   const look = (): void => {
     if (world.balancer.routing.side === 'green') happen();
@@ -54,7 +54,9 @@ export const onceThere = (world: TwoSides, happen: () => void): void => {
   world.at(FAULT_MS, look);
 };
 
-/** Ends as soon as all is well again after a failover: minutes of a healthy cluster show nothing more. */
+/**
+ * Ends as soon as the fleet has recovered after a failover, because further minutes of a healthy cluster show nothing.
+ */
 export const play = async (script: Partial<Script>): Promise<Played> =>
   await drive({
     untilMs: T0 + 12 * MINUTE_MS,
@@ -63,7 +65,7 @@ export const play = async (script: Partial<Script>): Promise<Played> =>
     ...script,
   });
 
-/** Words of whatever came to nothing. */
+/** The reasons for all rollbacks. */
 export const undoneFor = ({ reports }: Played): readonly string[] => [
   ...new Set(reports.flatMap(({ failover }) => (failover && reasonToUndo(failover)) ?? [])),
 ];

@@ -1,4 +1,4 @@
-/** A courier that was sent, and what it says. */
+/** A simulated replication worker and its reports. */
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
 import type { Story } from './story.ts';
 
@@ -21,7 +21,7 @@ export const wordOf = (
   if (courierFails || (isRestoring && vault !== 'whole')) {
     const phase = vault === 'absent' ? ('ended' as const) : ('failed' as const);
     const none = { passes: 0, lagMs: null, moved: 0, expired: 0, unreachable: 0, conflicts: 0 };
-    // One word, and it is gone.
+    // The worker reports once and exits.
     return { job, beat: startedAtMs, phase, ...none, detail: `it is ${vault}` };
   }
   const isOver = nowMs >= endAtMs && diedAtMs > endAtMs;

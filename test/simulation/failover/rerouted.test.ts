@@ -21,7 +21,7 @@ it('the old group is retained when the listener is put back after the switch', a
   expect(played.state).toMatchObject({ failover: null, retained: { side: 'blue' } });
 });
 
-it('retire is refused while one tagged rule still leads to the old group', async () => {
+it('retire is refused while one tagged rule still forwards to the old group', async () => {
   const played = await play({
     untilMs,
     happens: (world, store) => {

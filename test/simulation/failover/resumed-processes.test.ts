@@ -1,9 +1,9 @@
-/** What may not be touched, or is not there any more, keeps nothing else from being let go. */
+/** A group that is deleted or no longer managed does not keep the other group's processes from being resumed. */
 import { expect, it } from 'vitest';
 import { ended } from './messages.ts';
 import { asks, onceIn, ordered, play } from './play.ts';
 
-it('lets go of the new side although the old one is deleted before it goes', async () => {
+it("resumes the new group's processes although the old group is deleted before it is retired", async () => {
   const played = await play({
     happens: (world, store) => {
       ordered(world, store);
@@ -17,7 +17,7 @@ it('lets go of the new side although the old one is deleted before it goes', asy
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('lets go of the side that users are on although the standby is not ours any more', async () => {
+it("resumes the active group's processes although the standby is no longer managed", async () => {
   const { world } = await play({
     happens: (there, store) => {
       ordered(there, store);

@@ -1,4 +1,4 @@
-/** Something else goes wrong while a fleet moves: its standby finds the wrong members, its courier dies. */
+/** A second fault during a failover: the standby discovers the wrong members, or the replication worker dies. */
 import { expect, it } from 'vitest';
 import { activeGroupState, withGroupState } from '../../../src/core/model/state.ts';
 import { idOf, POLICY, T0 } from '../../support/core/world.ts';
@@ -16,7 +16,7 @@ it('never lets a standby join the old cluster', async () => {
   expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
 });
 
-it('lets members that joined the old cluster go one by one, each when all copies are made', async () => {
+it('removes members that joined the old cluster one by one, each once backups are in sync', async () => {
   const untilMs = T0 + 6 * MINUTE_MS;
   const { world } = await play({ happens: strike(2, 'hung'), joinsOld: true, untilMs });
   const sizes = world.acts.flatMap(({ act, atMs }) =>
@@ -29,7 +29,7 @@ it('lets members that joined the old cluster go one by one, each when all copies
   expect(Math.min(second - first, third - second)).toBeGreaterThanOrEqual(COPIES_MS);
 });
 
-it('starts another courier when one dies', async () => {
+it('starts another replication worker when one dies', async () => {
   const played = await play({
     happens: (world) => {
       strike(2, 'hung')(world);
@@ -45,7 +45,7 @@ it('starts another courier when one dies', async () => {
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('starts a courier again at once when none was started', async () => {
+it('retries at once when no replication worker was started', async () => {
   const { world, ...played } = await play({ happens: strike(2, 'hung'), carriesRefused: 2 });
   const carries = world.acts.filter(({ act }) => act.kind === 'carry');
   expect(carries).toHaveLength(3);
@@ -53,7 +53,7 @@ it('starts a courier again at once when none was started', async () => {
   expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('says what a courier lacks that never says a word, and undoes a planned move without it', async () => {
+it('reports what a silent replication worker lacks, and rolls a planned switchover back', async () => {
   const { world, ...played } = await play({
     courierColdMs: 60 * MINUTE_MS,
     untilMs: T0 + 25 * MINUTE_MS,
@@ -65,7 +65,7 @@ it('says what a courier lacks that never says a word, and undoes a planned move 
   expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
 });
 
-it('sends another courier only to addresses that are still their own', async () => {
+it('gives the next replication worker only addresses that the members still have', async () => {
   const { world } = await play({
     happens: (there) => {
       strike(2, 'hung')(there);
@@ -87,7 +87,7 @@ it('sends another courier only to addresses that are still their own', async () 
   ]);
 });
 
-it('sends no users to a member of the new side that is alone there: it is replaced', async () => {
+it('replaces an isolated member of the new group instead of routing traffic to it', async () => {
   const played = await play({
     happens: (world) => {
       strike(2, 'hung')(world);
@@ -107,13 +107,13 @@ it('sends no users to a member of the new side that is alone there: it is replac
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('carries what a member has that comes back before users are sent to the new side', async () => {
+it('copies the sessions of a member that recovers before the traffic switch', async () => {
   const played = await play({
     happens: (world, store) => {
       strike(3, 'hung')(world);
       const lead = world.balancer.lead.bind(world.balancer);
       let isKnown = false;
-      // Until then it does not show the rule for verifying.
+      // Until then the load balancer does not show the verification rule.
       world.balancer.lead = (routing, nowMs) =>
         isKnown || routing.preview !== 'green' ? lead(routing, nowMs) : 'done';
       onceIn('verify', { world, store }, () => {
@@ -129,7 +129,7 @@ it('carries what a member has that comes back before users are sent to the new s
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('gives the standby the time that its own boots need, whatever the old side has taken', async () => {
+it("gives the standby the boot time that it needs, regardless of the old group's", async () => {
   const { world, ...played } = await play({
     bootMs: 100_000,
     happens: (there, store) => {
@@ -165,7 +165,7 @@ it('replaces a newcomer that never came up, although the two others are too few 
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 
-it('tells a courier that has yet to begin that it shall end', async () => {
+it('stops a replication worker that has not started yet', async () => {
   const played = await play({
     courierColdMs: 8_000,
     happens: (world, store) => {
@@ -182,7 +182,7 @@ it('tells a courier that has yet to begin that it shall end', async () => {
   expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
 });
 
-it('tells a courier that fell silent to end, although the next one was refused', async () => {
+it('stops a silent replication worker, although its successor was refused', async () => {
   const { world, ...played } = await play({
     happens: (there, store) => {
       there.at(FAULT_MS, () => asks(there, store, 'move'));

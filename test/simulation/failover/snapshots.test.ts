@@ -1,4 +1,7 @@
-/** A total loss of a fleet that has a vault: what is stored before, what is reported, and what comes back when no member is left. */
+/**
+ * A total loss of a fleet with session snapshots: what is stored before, what is reported, and what is restored when no
+ * member is left.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
@@ -29,14 +32,14 @@ const play = async (script: Partial<Script> = {}): Promise<Played> =>
 const timesOf = ({ world }: Played, kind: Action['kind']): readonly number[] =>
   world.acts.filter(({ act }) => act.kind === kind).map(({ atMs }) => atMs);
 
-/** What was said at the beginning, and at the end. */
+/** What the failover reported at its start and at its end. */
 const toldBy = ({ reports }: Played): { expected: string; because: string } => {
   const told = reports.flatMap(({ failover }) => failover ?? []);
   return { expected: told[0]?.expected ?? '', because: told.at(-1)?.because ?? '' };
 };
 
-describe('a fleet with a vault', () => {
-  it('takes generations while it is whole, and none from the fault on', async () => {
+describe('a fleet with snapshots', () => {
+  it('takes snapshots while it is healthy, and none after the fault', async () => {
     const played = await play();
     const times = timesOf(played, 'keep').filter((atMs) => atMs < FAULT_MS + MINUTE_MS);
     expect(times.length).toBeGreaterThanOrEqual(3);
@@ -46,7 +49,7 @@ describe('a fleet with a vault', () => {
     expect(Math.max(...gaps)).toBeLessThan(VAULT.everyMs + 5_000);
   });
 
-  it('takes none in shadow, while it is paused, or from what is not whole', async () => {
+  it('takes none in shadow mode, while paused, or from a degraded cluster', async () => {
     const quiet = { untilMs: T0 + 5 * MINUTE_MS, happens: () => undefined };
     expect(timesOf(await play({ ...quiet, policy: { mode: 'shadow' } }), 'keep')).toEqual([]);
     const pause = { by: 'ana', reason: 'a test', atMs: T0, untilMs: null };
@@ -59,7 +62,7 @@ describe('a fleet with a vault', () => {
     expect(timesOf(sick, 'keep')).toEqual([]);
   });
 
-  it('asks again in a minute when none was taken', async () => {
+  it('retries in a minute when none was taken', async () => {
     const played = await play({
       untilMs: T0 + 5 * MINUTE_MS,
       happens: (world) => {
@@ -71,9 +74,9 @@ describe('a fleet with a vault', () => {
     expect(timesOf(played, 'keep').length).toBeLessThanOrEqual(6);
   });
 
-  it('gets its last generation back when no member is left, and says how old it was', async () => {
+  it('restores its latest snapshot when no member is left, and reports its age', async () => {
     const played = await play();
-    // All that is left to prove is there when the generation is.
+    // Verification is already complete when the snapshot has been restored.
     const path = ['launch', 'form', 'restore', 'switch', 'drain', 'retire'];
     expect(phasesOf(played)).toEqual(path);
     expect(timesOf(played, 'restore')).toHaveLength(1);
@@ -86,13 +89,13 @@ describe('a fleet with a vault', () => {
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
-  it('asks for it again at once when no courier was started', async () => {
+  it('retries the restore at once when no worker was started', async () => {
     const asked = timesOf(await play({ carriesRefused: 2 }), 'restore');
     expect(asked).toHaveLength(3);
     expect(asked[2]! - asked[0]!).toBeLessThan(POLICY.courierSilenceMs);
   });
 
-  it('starts another courier that restores when the first one dies, because no member can be read', async () => {
+  it('starts another restore worker when the first one dies, because no member can be read', async () => {
     const played = await play({
       happens: (world, store) => {
         die(world, store);
@@ -119,7 +122,7 @@ describe('a fleet with a vault', () => {
     },
   );
 
-  it('undoes what was restored: users who logged out meanwhile are not logged in again on the old side', async () => {
+  it('discards the restored sessions on a rollback: users who logged out meanwhile are not logged in again on the old group', async () => {
     const played = await play({
       happens: (world, store) => {
         die(world, store);
@@ -139,7 +142,7 @@ describe('a fleet with a vault', () => {
   it.each([
     ['absent', /snapshot: 0 sessions restored, it is absent/, 3_000],
     ['unreadable', /snapshot: 0 sessions restored, it is unreadable/, 20_000],
-  ] as const)('goes on without what is %s, and says so', async (vault, told, withinMs) => {
+  ] as const)('continues without a snapshot that is %s, and reports it', async (vault, told, withinMs) => {
     const played = await play({ vault });
     expect(toldBy(played).because).toMatch(told);
     const inRestore = played.reports.filter(({ failover }) => failover?.phase === 'restore');
@@ -148,7 +151,7 @@ describe('a fleet with a vault', () => {
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
-  it('goes on without a courier that never says a word', async () => {
+  it('continues without a worker that never reports', async () => {
     const happens: Script['happens'] = (world, store) => {
       die(world, store);
       world.word = () => null;
@@ -159,7 +162,7 @@ describe('a fleet with a vault', () => {
     expect({ active, serving }).toEqual({ active: 'green', serving: 3 });
   });
 
-  it('says before it begins that what it has is too old', async () => {
+  it('reports beforehand that its snapshot is too old', async () => {
     const happens: Script['happens'] = (world, store) => {
       die(world, store);
       const word = { takenAtMs: T0 - 20 * MINUTE_MS, entries: 9, bytes: 9, tookMs: 1, error: null };
@@ -169,7 +172,7 @@ describe('a fleet with a vault', () => {
     expect(expected).toMatch(/^every session: .*latest snapshot is [\d.]+ min old: more than the 10 min/);
   });
 
-  it('moves the sessions of the readable members as always', async () => {
+  it('copies the sessions of the readable members as usual', async () => {
     const happens: Script['happens'] = (world) => {
       world.at(FAULT_MS, () => {
         for (const member of world.staying('blue').slice(-2)) member.process = 'hung';
@@ -181,7 +184,7 @@ describe('a fleet with a vault', () => {
   });
 });
 
-describe('a fleet without a vault', () => {
+describe('a fleet without snapshots', () => {
   it('takes none, and has nothing to restore', async () => {
     const played = await play({ policy: { vault: DEFAULT_POLICY.vault } });
     expect(DEFAULT_POLICY.vault).toBeNull();

@@ -1,4 +1,4 @@
-/** The standby's group is deleted, or cannot be read, while users are to be rescued to it: all the same they are rescued. */
+/** The standby group is deleted or unreadable during an emergency failover. Service must still be restored. */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -24,7 +24,7 @@ const hiddenIn = async (
     },
   });
 
-/** When the rebuilding in place began. */
+/** When the in-place rebuild began. */
 const rebuiltAtMs = ({ reports }: Played): number =>
   reports.find(({ failover }) => failover?.path === 'rebuild')?.atMs ?? Infinity;
 
@@ -37,7 +37,7 @@ describe('a standby that is deleted', () => {
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
-  it('does not keep an undoing that a person asked for from its end', async () => {
+  it("does not keep an operator's rollback from completing", async () => {
     const played = await hiddenIn('undo', 'deleted', (world, store) => {
       ordered(world, store);
       onceIn('form', { world, store }, () => {
@@ -53,7 +53,7 @@ describe('a standby that is deleted', () => {
 });
 
 describe('a standby that cannot be read', () => {
-  it('is called off at the deadline of its launch, and given up after a quarter of an hour', async () => {
+  it('is rolled back at its launch deadline, and abandoned after 15 min', async () => {
     const played = await hiddenIn('launch', 'unreadable');
     expect(undoneFor(played)[0]).toBe('the standby cannot be read: throttled');
     const tookMs = rebuiltAtMs(played) - FAULT_MS;

@@ -1,4 +1,4 @@
-/** What is unusual about a small world of two sides. */
+/** Options for the simulation of two groups. */
 
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
@@ -11,34 +11,34 @@ export interface Story {
   /** Members at the beginning; default 3. */
   readonly size?: number;
   readonly bootMs?: number;
-  /** How many instances AWS has for the other side; more are asked for in vain. */
+  /** How many instances AWS can launch for the standby group. Further launches fail. */
   readonly capacity?: number;
-  /** The other side's members find the old cluster. */
+  /** The standby's members join the old cluster. */
   readonly joinsOld?: boolean;
-  /** They never find each other. */
+  /** The standby's members never discover each other. */
   readonly cannotForm?: boolean;
-  /** They never come up. */
+  /** The standby's members never start. */
   readonly cannotStart?: boolean;
-  /** New members of that side close every connection of ours, and serve users. */
+  /** New members of this group close every prober connection, but serve users. */
   readonly cannotBeRead?: GroupColor;
   /** Groups wait for a lifecycle hook that is never completed, also for the dead. */
   readonly hasHook?: true;
   /** All instances are protected from scale-in: a smaller size takes none out. */
   readonly isProtected?: true;
-  /** The first couriers are refused, that many. */
+  /** How many of the first requests to start session replication are refused. */
   readonly carriesRefused?: number;
-  /** From asking for a courier until it takes its row; default 0. */
+  /** From the request for a replication worker until it claims its row; default 0. */
   readonly courierColdMs?: number;
-  /** What a courier finds that shall restore the vault; default `whole`. */
+  /** The state in which a restore worker finds the snapshot; default `whole`. */
   readonly vault?: 'whole' | 'absent' | 'unreadable';
-  /** No call is answered: through the load balancer, or of the other side's members. */
+  /** No verification request is answered, neither through the load balancer nor by the standby's members. */
   readonly isMute?: boolean;
-  /** Off one side first, then to the other: users reach neither in between. */
+  /** The switch detaches one group and then attaches the other. Neither receives traffic in between. */
   readonly switchesInTwo?: boolean;
   /** Auto Scaling replaces members that the load balancer finds unhealthy, once they are a minute old. */
   readonly isCheckedByBalancer?: true;
-  /** The right to take back Auto Scaling's marks is missing. */
+  /** The IAM permission to clear Auto Scaling's unhealthy marks is missing. */
   readonly isMarkingDenied?: true;
-  /** Sessions that no courier can read. */
+  /** Sessions that session replication cannot read. */
   readonly unreachable?: number;
 }

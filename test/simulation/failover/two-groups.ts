@@ -1,6 +1,6 @@
 /**
- * A small world of two Auto Scaling groups behind one load balancer, for the state machine of a failover: what it is, moment
- * by moment, and what it shows. Only what a failover touches; the lab has the real thing.
+ * Simulates two Auto Scaling groups behind one load balancer for the failover state machine: their real state at each
+ * moment, and what they report. Only what a failover touches is modelled; the lab has real members.
  */
 
 import type { Action, ActionResult } from '../../../src/core/model/actions.ts';
@@ -17,21 +17,24 @@ import type { Story } from './story.ts';
 
 export interface Member {
   readonly n: number;
-  /** As EC2 gives it. */
+  /** The address that EC2 reports. */
   address: string;
   readonly side: GroupColor;
   /** Hazelcast's cluster name. */
   cluster: string;
   readonly launchedAtMs: number;
   readonly bootMs: number;
-  /** `stalled`: it answers, and its partitions do not. `rebooting`: its host cannot be reached. `starting`: its port is closed. */
+  /**
+   * `stalled`: the member responds, but its partitions do not. `rebooting`: its host is unreachable. `starting`: its
+   * port is closed.
+   */
   process: 'good' | 'hung' | 'dead' | 'stalled' | 'rebooting' | 'starting';
   terminatedAtMs: number;
-  /** In the load balancer. */
+  /** Registered with the load balancer. */
   isRegistered: boolean;
-  /** Stands by: its group neither counts nor removes it. */
+  /** In Standby: the group neither counts nor removes the instance. */
   isSetAside: boolean;
-  /** By Auto Scaling, which never takes that back by itself. */
+  /** Set by Auto Scaling, which never clears the mark by itself. */
   isMarkedUnhealthy: boolean;
 }
 
@@ -48,7 +51,7 @@ const KILL_MS = 3_000;
 /** The fastest that a load balancer can be set to: two checks, 5 s apart. */
 const FAILED_CHECKS_MS = 10_000;
 const HEALTH_CHECK_GRACE_MS = 60_000;
-/** From asking a member to go until the others have made copies of what it had. */
+/** From the request to remove a member until the others have re-replicated its data. */
 export const COPIES_MS = 12_000;
 
 export class TwoSides {
@@ -61,16 +64,16 @@ export class TwoSides {
   readonly balancer = new Balancer();
   /** The application fails on every member of the blue side, as when its database is down. */
   isDatabaseDown = false;
-  /** Until then it cannot be read. */
+  /** The routing cannot be read until this time. */
   hidesRoutingUntilMs = 0;
   courier: SentCourier | null = null;
   vault: SnapshotReport | null = null;
-  /** How a side's group cannot be read. */
+  /** Why the `hidden` group cannot be read. */
   hides: 'no' | 'unreadable' | 'deleted' = 'no';
   hidden: GroupColor = 'green';
-  /** Carries the tag no more. */
+  /** The group that has lost its opt-in tag. */
   disowned: GroupColor | null = null;
-  /** The members have made all copies again by then. */
+  /** When backups are in sync again. */
   copiedAtMs = 0;
   readonly acts: { readonly atMs: number; readonly act: Action }[] = [];
   readonly #story: Story;
@@ -90,7 +93,7 @@ export class TwoSides {
     this.#later.push({ atMs, happen });
   }
 
-  /** More is to happen. */
+  /** Whether scheduled events remain. */
   get isDue(): boolean {
     return this.#later.length > 0;
   }
@@ -107,7 +110,7 @@ export class TwoSides {
     }
   }
 
-  /** In its group, and not on its way out. */
+  /** The group's members that are not leaving. */
   staying(side: GroupColor): readonly Member[] {
     return this.members.filter(
       (each) => each.side === side && each.terminatedAtMs > this.nowMs + GOING_MS && !each.isSetAside,
@@ -162,7 +165,7 @@ export class TwoSides {
     }
   }
 
-  /** What Auto Scaling does. */
+  /** Applies the desired capacity, as Auto Scaling does. */
   #size(side: GroupColor): void {
     const group = this.groups[side];
     const staying = this.staying(side);
@@ -240,7 +243,7 @@ export class TwoSides {
     if (member.process === 'hung') return w.hung;
     if (member.process === 'rebooting') return w.vanished;
     if (member.process === 'starting') return w.killed;
-    // A hung member stays in the lists: the heart-beat time-out is far away.
+    // A hung member stays in the lists, because the heartbeat timeout is long.
     const lists = this.members.filter(
       (each) =>
         each.cluster === member.cluster &&
@@ -263,7 +266,7 @@ export class TwoSides {
       : sight;
   }
 
-  /** What the member's host says about the service (infra/host/ask-host.sh). */
+  /** What the member's host reports about the service (infra/host/ask-host.sh). */
   serviceOf(instanceId: string): string {
     const member = this.members.find(({ n }) => w.idOf(n) === instanceId);
     if (member?.process === 'rebooting') return 'unknown';
@@ -275,9 +278,9 @@ export class TwoSides {
     return this.courier === null || !isThere ? null : wordOf(this.courier, this.#story, this.nowMs);
   }
 
-  /** Whether a call through the load balancer with our header is answered well. */
+  /** Whether a verification request through the load balancer succeeds. */
   answersPreview(): boolean {
-    // Where no rule leads a call with our header, it goes where users go.
+    // Without a verification rule, the request goes to the group that receives user traffic.
     const there = this.balancer.routing.preview ?? this.balancer.routing.side;
     const isGood = this.members.some((each) => each.side === there && this.isGood(each));
     return this.#story.isMute !== true && isGood;
@@ -361,7 +364,7 @@ export class TwoSides {
     return 'done';
   }
 
-  /** The side whose members users reach. */
+  /** The members that receive user traffic. */
   serving(): readonly Member[] {
     const { side } = this.balancer.routing;
     return this.members.filter((each) => each.side === side && this.isGood(each));

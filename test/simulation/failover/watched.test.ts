@@ -1,4 +1,4 @@
-/** Members fall sick while users move: on the side that users are on, before and after the switch. */
+/** Members of the group that receives traffic fail during a failover, before and after the switch. */
 import { describe, expect, it } from 'vitest';
 import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { idOf, POLICY } from '../../support/core/world.ts';
@@ -6,7 +6,7 @@ import type { Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
 import { FAULT_MS, MINUTE_MS, onceIn, onceThere, ordered, play, strike, undoneFor } from './play.ts';
 
-describe('while the calls of the old side end', () => {
+describe('while the old group drains', () => {
   const hangs = async () =>
     await play({
       untilMs: FAULT_MS + 15 * MINUTE_MS,
@@ -15,13 +15,13 @@ describe('while the calls of the old side end', () => {
         strike(2, 'hung')(world);
         onceThere(world, () => {
           world.staying('green')[0]!.process = 'hung';
-          // And the courier has died just then.
+          // The replication worker dies at the same moment.
           world.courier!.diedAtMs = world.nowMs;
         });
       },
     });
 
-  it('evicts a member of the new side that hangs', async () => {
+  it('evicts a hung member of the new group', async () => {
     const played = await hangs();
     const { reports, world } = played;
     const evicted = reports.find(({ inFlight }) => inFlight !== null);
@@ -34,13 +34,13 @@ describe('while the calls of the old side end', () => {
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
-  it('sends another courier beside the eviction', async () => {
+  it('starts another replication worker alongside the eviction', async () => {
     const { world } = await hangs();
     expect(world.acts.filter(({ act }) => act.kind === 'carry')).toHaveLength(2);
   });
 });
 
-describe('a planned move of a cluster that was whole', () => {
+describe('a planned switchover of a healthy cluster', () => {
   const falls = async (
     count: number,
     process: 'hung' | 'dead',
@@ -61,7 +61,7 @@ describe('a planned move of a cluster that was whole', () => {
     ['form', {}],
     ['level', { policy: { lagMaxMs: 0 } }],
     ['verify', { isMute: true }],
-  ])('is called off in %s when a member of it is sick, which is evicted at once', async (phase, story) => {
+  ])('is cancelled in %s when a member fails, which is evicted at once', async (phase, story) => {
     const played = await falls(1, 'hung', { ...story, phase });
     expect(undoneFor(played)).toEqual(['i-3 is Zombie and is evicted first: try again when the cluster has recovered']);
     const { acts } = played.world;
@@ -73,7 +73,7 @@ describe('a planned move of a cluster that was whole', () => {
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
-  it('becomes a rescue when the majority is lost', async () => {
+  it('becomes an emergency failover when quorum is lost', async () => {
     const played = await falls(2, 'hung', { phase: 'copy', unreachable: 5 });
     expect(undoneFor(played)).toEqual([]);
     expect(phasesOf(played)).toContain('isolate');
@@ -85,7 +85,7 @@ describe('a planned move of a cluster that was whole', () => {
     expect(played.state.retained?.side).toBe('blue');
   });
 
-  it('waits for no courier when no member can be read', async () => {
+  it('does not wait for session replication when no member can be read', async () => {
     const happens: Script['happens'] = (world) => {
       world.word = () => null;
     };

@@ -1,4 +1,4 @@
-/** A move behind what cannot lead single calls to the new side, or takes two steps to lead users there. */
+/** Failover behind routing that cannot send single requests to the new group, or that switches traffic in two steps. */
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -30,14 +30,14 @@ const planned = async (story: Partial<Script>, happens: (world: TwoSides) => voi
 
 const kindsOf = ({ world }: Played): ReadonlySet<string> => new Set(world.acts.map(({ act }) => act.kind));
 
-describe('a new side that is verified at its nodes', () => {
-  it('gets the users when they answer, and no rule is ever asked for', async () => {
+describe('a new group that is verified directly at its members', () => {
+  it('gets the traffic when they respond, and no rule is requested', async () => {
     const played = await planned({});
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
     expect([...kindsOf(played)].filter((kind) => /preview/i.test(kind))).toEqual([]);
   });
 
-  it('does not get them when the nodes answer badly', async () => {
+  it('gets no traffic when they respond with errors', async () => {
     const played = await planned({ isMute: true });
     expect(undoneFor(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
     expect(kindsOf(played)).not.toContain('switch');
@@ -54,14 +54,14 @@ describe('a switch in two steps', () => {
     world.at(T0, look);
   };
 
-  it('goes on from half way', async () => {
+  it('resumes after the first step', async () => {
     const played = await planned({ switchesInTwo: true });
     const switches = played.world.acts.filter(({ act }) => act.kind === 'switch');
     expect(switches).toHaveLength(2);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 
-  it('is led back when the new side does not answer any more', async () => {
+  it('is reverted when the new group stops responding', async () => {
     const played = await planned({ switchesInTwo: true }, (world) =>
       halfway(world, () => {
         for (const member of world.staying('green')) member.process = 'hung';

@@ -1,4 +1,7 @@
-/** The zone of one prober is cut off, and the other one is blind or reaches a sick member alone: the majority seems lost, and is well. */
+/**
+ * One prober's zone is cut off, and the other prober is blind or reaches only an unhealthy member. Quorum seems lost,
+ * but is not.
+ */
 import { expect, it } from 'vitest';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
@@ -9,7 +12,10 @@ import type { TwoSides } from './two-groups.ts';
 
 const HERE = w.idOf(1);
 
-/** As the second prober sees it from the first member's zone. The load balancer checks from there as well. */
+/**
+ * Shows the fleet as the second prober sees it from the first member's zone. The load balancer checks from there as
+ * well.
+ */
 const cutOff = (world: TwoSides, isBlind: boolean): void => {
   const round = world.round.bind(world);
   const inventory = world.inventory.bind(world);

@@ -43,7 +43,7 @@ const booting = (minute: number, ...all: number[]): Required<Pick<Scene, 'sights
 
 const EMPTY: Scene = { sights: {}, inventory: { desired: 0 } };
 
-/** `status` as it stood when a message was sent. */
+/** The output of `status` at the time a message was sent. */
 const statusAt = ({ message, atMs }: TickReport) => {
   const status = {
     fleet: 'api',

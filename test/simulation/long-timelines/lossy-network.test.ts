@@ -1,4 +1,4 @@
-/** Both observers lose packets to one healthy member at random: it must not be evicted. */
+/** Both probers lose packets to one healthy member at random. The member must not be evicted. */
 
 import { expect, it } from 'vitest';
 import type { PlanOutcome } from '../../../src/core/model/actions.ts';
@@ -25,7 +25,7 @@ const numbersOf = (seed: number) => {
   };
 };
 
-/** @returns whether the member is evicted within an hour of a look a second */
+/** @returns whether the member is evicted within an hour of one probe round a second */
 const isEvicted = (seed: number): boolean => {
   const random = numbersOf(seed);
   const look = (): readonly Round[] =>
@@ -50,7 +50,7 @@ const isEvicted = (seed: number): boolean => {
   return false;
 };
 
-it('evicts no member when each observer loses a quarter of its probes', () => {
+it('evicts no member when each prober loses a quarter of its probes', () => {
   const evicted = Array.from({ length: HOURS }, (_, n) => isEvicted((n + 1) * 7_919));
   expect(evicted.filter(Boolean)).toEqual([]);
 });

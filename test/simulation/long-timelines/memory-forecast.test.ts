@@ -1,4 +1,4 @@
-/** Members whose memory for classes fills are replaced in good order before it is full, and people are told in time. */
+/** Members whose Metaspace fills are replaced gracefully before it is full, and operators are notified in time. */
 import { describe, expect, it } from 'vitest';
 import { tellPeople } from '../../../src/core/alerting/notifications.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
@@ -24,7 +24,7 @@ const leaking = (ms: number, fullAfterMs: number): ProbeResponses => filled(0.3 
 
 type Sights = (ms: number) => w.Scene['sights'];
 
-/** Until the first act, or the end. */
+/** Runs until the first action, or until `untilMs`. */
 const watch = (sights: Sights, untilMs: number, policy: Policy = POLICY) => {
   let state = w.quorate();
   const told: { ms: number; because: string; instanceId: string }[] = [];
@@ -47,16 +47,16 @@ const watch = (sights: Sights, untilMs: number, policy: Policy = POLICY) => {
 };
 
 describe('a member whose Metaspace fills', () => {
-  it('is replaced in good order before it is full', () => {
+  it('is replaced gracefully before it is full', () => {
     const fullMs = 8 * MINUTE_MS;
     const { atMs, plan } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }), fullMs);
     expect(plan?.acts).toEqual([{ kind: 'enterStandby', target: { instanceId: 'i-3', address: w.addressOf(3) } }]);
     expect(plan?.reason).toMatch(/^replace i-3 gracefully \(runs out of Metaspace in /);
-    // An ordered replacement takes a minute and a half in the lab.
+    // A graceful replacement takes a minute and a half in the lab.
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(2 * MINUTE_MS);
   });
 
-  it('is told of once, long before it is replaced', () => {
+  it('is reported once, long before it is replaced', () => {
     const fullMs = 240 * MINUTE_MS;
     const { atMs, told, messages } = watch(
       (ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }),
@@ -105,7 +105,7 @@ describe('a member whose Metaspace fills', () => {
     expect(told.at(-1)?.because).toMatch(/look at the last release, and at what the cluster holds$/);
   });
 
-  it('is left alone when part of that is classes that were dropped', () => {
+  it('is left alone when part of the usage is unloaded classes', () => {
     const dropping = (ms: number): ProbeResponses => {
       const metaspace = {
         usedBytes: (0.3 + (0.5 * ms) / (8 * MINUTE_MS)) * LIMIT,
@@ -129,7 +129,7 @@ describe('a member whose Metaspace fills', () => {
     });
   });
 
-  it('is told of and left alone in shadow mode', () => {
+  it('is reported and left alone in shadow mode', () => {
     const fullMs = 8 * MINUTE_MS;
     const { plan, told } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: leaking(ms, fullMs) }), fullMs, {
       ...POLICY,
@@ -153,7 +153,7 @@ describe('a heap that fills', () => {
   const all = (sight: ProbeResponses) => ({ 1: sight, 2: sight, 3: sight });
   const leak = (ms: number): number => 0.3 + (0.6 * ms) / HOUR_MS;
 
-  it('while users log in, and levels off, has nobody replaced or told', () => {
+  it('while users log in, and levels off, causes no replacement or notification', () => {
     const morning = (ms: number): number => 0.475 - 0.225 * Math.cos((Math.PI * ms) / HOUR_MS);
     const { plan, messages } = watch((ms) => all(keeping(morning(ms))), HOUR_MS);
     expect([plan, messages]).toEqual([null, []]);

@@ -7,7 +7,7 @@ const { T0 } = w;
 const SERVES = { answer: 'ok', value: null, tookMs: 2 } as const;
 const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
-/** What a member tells whose list has these addresses, and the third one's process by this number. */
+/** A member's response with these addresses in its list, and this number for the third member's process. */
 const listing =
   (hostOf: (n: number) => string) =>
   (self: number, third: number): ProbeResponses => {
@@ -21,7 +21,7 @@ const listing =
 describe.each([
   ['addresses', listing(w.addressOf), {}],
   ['others', listing((n) => `54.0.0.${n}`), { uuid: uuidOf(4) }],
-])('a member that its peers list on a port that lets us in on nothing, by %s', (_name, tells, told) => {
+])('a member that its peers list on a port that probers cannot reach, by %s', (_name, tells, told) => {
   const whole = { sights: { 1: tells(1, 3), 2: tells(2, 3), 3: tells(3, 3) } };
   const { state } = w.play([{ fromMs: T0 - 20_000, scene: whole }], T0).at(-1)!;
 
@@ -30,7 +30,7 @@ describe.each([
     ['is filtered', { ...w.vanished, application: SERVES }],
     ['is held by a program that hangs', { ...w.hung, application: SERVES }],
     ['refuses, and its application fails', w.killed],
-  ])('is left alone, and people are told what to open, where its usual port %s', (_how, sight) => {
+  ])('is left alone, and operators are told which port to open, where its usual port %s', (_how, sight) => {
     const moved = { ...sight, shut: { port: 5702, by: 'peers', ...told } } as const;
     const scene = { sights: { 1: tells(1, 4), 2: tells(2, 4), 3: moved } };
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state });

@@ -1,4 +1,4 @@
-/** How often people are told, and when: by one invocation after the other, each of which knows only what stands in the row. */
+/** When and how often operators are notified, by successive invocations that share only the row. */
 import { describe, expect, it } from 'vitest';
 import {
   HEALTHY_THREE,
@@ -21,8 +21,8 @@ const replaced: typeof heals = (fleet) => {
   fleet.scene = REPLACED;
 };
 
-describe('people are told', () => {
-  it('of an eviction twice: when it begins, and when a newcomer has the place', async () => {
+describe('operators are notified', () => {
+  it('of an eviction twice: when it begins, and when the replacement has joined', async () => {
     const told = await toldOf({ scene: HUNG, onAct: obeys });
 
     expect(moments(told)).toEqual(['begun', 'over']);
@@ -31,7 +31,7 @@ describe('people are told', () => {
     expect(told[1]?.text).toContain('i-3 was replaced by a new instance.');
   });
 
-  it('that it is over when the history says so, whatever still drains', async () => {
+  it('of the end when the history records it, even if an instance still drains', async () => {
     const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
     const onAct: typeof obeys = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
@@ -48,13 +48,13 @@ describe('people are told', () => {
       cluster: { condition: 'Degraded' },
     });
     expect(over?.incident).toMatchObject({ quietSinceMs: expect.any(Number), endedMs: null });
-    // The status agrees with what they were told.
+    // The status agrees with the notification.
     expect((await toldOf({ scene: HUNG, onAct }))[1]?.text).toContain(
       'Still: i-3 (10.0.0.3) is leaving the group (Terminating, running).',
     );
   });
 
-  it('of an eviction that a person has ordered, also of a member that works', async () => {
+  it('of an eviction that an operator requested, also of a healthy member', async () => {
     const order = { id: 'order-1', kind: 'evict', instanceId: 'i-3', by: 'ana@desk' } as const;
     const asks = ({ store }: FakeFleet): void =>
       store.put('api', { orders: [{ ...order, reason: 'odd', atMs: T0 + MINUTE_MS }] });
@@ -65,7 +65,7 @@ describe('people are told', () => {
     expect(told[0]?.text).toContain('Why: ana@desk requested it.');
   });
 
-  it('of a lost majority that waits for them once, and again every 15 minutes', async () => {
+  it('of a quorum loss that needs them once, and again every 15 minutes', async () => {
     const policy = { failover: 'tell', tickEveryMs: 5_000, suspectTickEveryMs: 5_000 } as const;
     const told = await toldOf({ scene: LOST, policy, minutes: 40, later: { 36: heals } });
 
@@ -90,7 +90,7 @@ describe('people are told', () => {
     expect(told[2]?.text).toContain('i-3 has recovered.');
   });
 
-  it('in shadow mode of no pause: it holds nothing that the mode does not', async () => {
+  it('in shadow mode of no pause, which blocks nothing that the mode allows', async () => {
     const pause = { by: 'ana@desk', reason: 'looking', atMs: T0, untilMs: null };
     const policy = { mode: 'shadow' } as const;
     const pauses = (fleet: FakeFleet): void => fleet.store.put('api', { pause });
@@ -99,27 +99,27 @@ describe('people are told', () => {
     expect(moments(told)).toEqual(['begun', 'person']);
   });
 
-  it('in shadow mode of a lost majority once', async () => {
+  it('in shadow mode of a quorum loss once', async () => {
     const policy = { mode: 'shadow', failover: 'tell' } as const;
     const told = await toldOf({ scene: LOST, policy, minutes: 30 });
 
     expect(moments(told)).toEqual(['begun', 'person']);
   });
 
-  it('of a rail that keeps a sick member in the cluster, with what they can do', async () => {
+  it('of a safety rule that blocks an eviction, with what they can do', async () => {
     const scene = { ...HUNG, inventory: { groupTagged: false } };
     const told = await toldOf({ scene, minutes: 10 });
     const reports = await reportsOf({ scene, minutes: 10 });
 
     expect(moments(told)).toEqual(['begun', 'person']);
-    // Each of the ten invocations knows what the last one held.
+    // Each of the ten invocations knows the blocks of the previous one.
     const isHeld = reports.map(({ plan }) => plan.kind === 'hold' && plan.holds.length > 0);
     const unknown = reports.filter(({ heldBefore = [] }, n) => isHeld[n] && heldBefore.length === 0);
     expect(unknown).toHaveLength(1);
     expect(told[1]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
   });
 
-  it('of the fourth sick member within an hour, which only a person may have evicted', async () => {
+  it('of the fourth unhealthy member within an hour, which only an operator may evict', async () => {
     const hangs: typeof heals = (fleet) => {
       fleet.scene = { sights: { ...REPLACED.sights, 1: hung } };
     };
@@ -131,7 +131,7 @@ describe('people are told', () => {
     expect(told[3]?.text).toContain('You: npx --no-install quorate evict --fleet api i-1 --reason "..."');
   });
 
-  it('not that all is well while users fail everywhere', async () => {
+  it('of no recovery while requests fail everywhere', async () => {
     const application = zombie.application;
     const onAct: typeof obeys = (fleet) => (act) => {
       obeys(fleet)(act);
@@ -155,7 +155,7 @@ describe('people are told', () => {
     expect(told.map(({ subject }) => subject).join()).toContain('resumed Auto Scaling health checks');
   });
 
-  it('that it is over only when members reach each other', async () => {
+  it('of the end only when members reach each other', async () => {
     const cut: typeof heals = (fleet) => {
       fleet.scene = ways([2, 3], [3, 2]);
     };
@@ -193,7 +193,7 @@ describe('people are told', () => {
     expect(told[1]?.subject).toBe('api needs you: a member is missing');
   });
 
-  it('when users fail and no member is to blame, by an event of its own as well', async () => {
+  it('when requests fail although all members are healthy, also by a dedicated event', async () => {
     const application = zombie.application;
     const failing = { ...works(1, 2, 3), application };
     const scene = { sights: { 1: failing, 2: failing, 3: failing } };
@@ -206,7 +206,7 @@ describe('people are told', () => {
     expect(reports.filter(({ usersFail }) => usersFail?.isNew)).toHaveLength(1);
   });
 
-  it('twice when the application fails on several members, and users are led to the others', async () => {
+  it('twice when the application fails on several members, and traffic is routed to the others', async () => {
     const unserved = { ...works(1, 2, 3), application: zombie.application };
     const sights = { 1: works(1, 2, 3), 2: unserved, 3: unserved };
     const instances = [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' }));
@@ -228,7 +228,7 @@ describe('people are told', () => {
   });
 });
 
-it('nothing is told of a member that is silent for five seconds', async () => {
+it('nothing is reported for a member that is silent for five seconds', async () => {
   expect(await toldOf({ scene: HUNG, later: { 0.42: heals } })).toEqual([]);
   const hangs = (fleet: FakeFleet): void => {
     fleet.scene = HUNG;

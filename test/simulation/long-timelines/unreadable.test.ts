@@ -12,7 +12,7 @@ const { T0 } = w;
 const ACTS: Policy = { ...w.POLICY, failover: 'act' };
 const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 const REFUSED = w.killed;
-/** As probers tell it where the application of the node speaks. */
+/** The response as probers report it when the member's application responds. */
 const shut = (sight: ProbeResponses, application: ProbeResponses['application'] = OK): ProbeResponses => ({
   ...sight,
   application,
@@ -42,7 +42,7 @@ const playOn = (scene: w.Scene, untilS: number, state: State = w.quorate(), poli
 const actsIn = (steps: ReturnType<typeof w.play>) =>
   steps.filter(({ plan }) => plan.kind === 'act').map(({ plan }) => w.actsOf(plan));
 
-/** Longer than a start-up grace, two tolerances and the confirmation of a loss. */
+/** Longer than a startup grace, two tolerances and the confirmation of a loss. */
 const LONG_S = 400;
 
 describe('after a rolling deploy to members that cannot be read', () => {
@@ -51,7 +51,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
     ['lists are refused', unlisted('closed'), /is CLUSTER_READ on\?/],
     ['lists hold host names', unlisted('garbage'), /list of members cannot be read/],
     ['lists are too long', unlisted('tooLarge'), /list of members cannot be read/],
-  ])('nothing is touched, and the remedy is told: %s', (_name, sight, remedy) => {
+  ])('nothing is touched, and the remedy is reported: %s', (_name, sight, remedy) => {
     const steps = playOn(deployed(sight), LONG_S);
     expect(actsIn(steps)).toEqual([]);
     const last = steps.at(-1)!;
@@ -100,7 +100,7 @@ describe('a newcomer that never answered', () => {
       .at(-1)
       ?.nodes.find(({ instanceId }) => instanceId === 'i-4')?.condition;
 
-  it('is dead after its start-up grace when its application fails, too', () => {
+  it('is dead after its startup grace when its application fails, too', () => {
     const scene = beside(w.zombie);
     expect(conditionOf(scene, 290)).toBe('Starting');
     const first = playOn(scene, LONG_S).find(({ plan }) => plan.kind === 'act');
@@ -120,14 +120,14 @@ describe('a newcomer that never answered', () => {
     expect(actsIn(playOn(scene, LONG_S))).toEqual([]);
   });
 
-  it('that refuses connections is dead, unless its application tells that it is there', () => {
+  it('that refuses connections is dead, unless its application responds', () => {
     expect(conditionOf(beside(REFUSED), 301)).toBe('Dead');
     expect(conditionOf(beside(shut(REFUSED)), 301)).toBe('Unknown');
   });
 });
 
 describe('a member that worked', () => {
-  it('is dead when its port refuses us, whatever an application of its own process says', () => {
+  it('is dead when its port refuses connections, whatever an application in a separate process reports', () => {
     const steps = playOn({ sights: { ...w.HEALTHY_THREE.sights, 3: shut(REFUSED) } }, 30);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
@@ -161,7 +161,7 @@ describe('a member that is started again in place, now with REST off', () => {
     expect(actsIn(steps)).toEqual([]);
   });
 
-  it('is the same one under the same name: it ran out of memory, and goes within its tolerance', () => {
+  it('is the same process under the same name: it ran out of memory, and is evicted within its tolerance', () => {
     const steps = playOn(beside(closes(), 'uuid-3'), 30);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
@@ -197,12 +197,12 @@ describe('a member of Hazelcast 2.x, whose lists have no names, started again in
     expect(steps.at(-1)?.nodes[2]).toMatchObject({ condition: 'Unknown', suspicion: null });
   });
 
-  it('is the same one while they list it: it ran out of memory, and goes within its tolerance', () => {
+  it('is the same process while they list it: it ran out of memory, and is evicted within its tolerance', () => {
     const steps = playOn(beside(closes(), 1, 2, 3), 30, state);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
 
-  it('may be another one after half a minute without a look, as long as it serves users', () => {
+  it('may be another process after half a minute without a probe, as long as it serves users', () => {
     const fromMs = T0 + 30_000;
     const steps = w.play([{ fromMs, scene: beside(closes(), 1, 2, 3) }], T0 + LONG_S * 1_000, {
       policy: ACTS,
@@ -212,7 +212,7 @@ describe('a member of Hazelcast 2.x, whose lists have no names, started again in
   });
 });
 
-describe('a fleet that is looked at once a minute, whose members all close their connections from one look to the next', () => {
+describe('a fleet that is probed once a minute, whose members all close their connections from one round to the next', () => {
   const MINUTE_MS = 60_000;
   const policy: Policy = {
     ...ACTS,

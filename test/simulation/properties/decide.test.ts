@@ -1,4 +1,4 @@
-/** What holds for every decision, whatever was seen: properties of `step` and `settle` alone. */
+/** Properties of `step` and `settle` alone, which hold for every decision and any observation. */
 
 import { isDeepStrictEqual } from 'node:util';
 import fc from 'fast-check';
@@ -18,7 +18,7 @@ const { EVICTIONS_ONLY: POLICY, T0 } = w;
 const NUMBERS = [1, 2, 3, 4, 5];
 const NUM_RUNS = 40;
 
-/** Mostly the usual, so that stories get somewhere. */
+/** Mostly generates the usual value, so that stories make progress. */
 const mostly = <T>(usual: T, rare: fc.Arbitrary<T>, weight = 12): fc.Arbitrary<T> =>
   fc.oneof({ weight, arbitrary: fc.constant(usual) }, { weight: 1, arbitrary: rare });
 
@@ -35,7 +35,9 @@ const instance = (n: number): fc.Arbitrary<Instance> =>
     })
     .map((more) => w.instance(n, more));
 
-/** One moment: for some nodes something that lasts, for others the usual; and how the controller is. */
+/**
+ * One moment: lasting symptoms for some members, the usual responses for the others, and the controller's condition.
+ */
 const moment = fc.record({
   afterMs: fc.constantFrom(1_000, 1_000, 2_500, 5_000, 12_000),
   a: fc.record(Object.fromEntries(NUMBERS.map((n) => [n, mostly<ProbeResponses>(works, sight)]))),
@@ -49,7 +51,7 @@ const moment = fc.record({
 });
 type Moment = typeof moment extends fc.Arbitrary<infer M> ? M : never;
 
-/** A node that has something for most of a story: without it nothing would ever become ripe. */
+/** A member that has a symptom for most of a story. Without one, no tolerance would ever end. */
 const illness = fc.record({
   node: fc.constantFrom(...NUMBERS),
   sight: fc.constantFrom<ProbeResponses>(w.hung, w.zombie, w.killed, w.vanished),
@@ -171,17 +173,17 @@ const HARMLESS: readonly string[] = ['register', 'lift', 'ask'];
 const isDisruptive = (plan: Plan): boolean =>
   plan.kind === 'act' && plan.acts.some(({ kind }) => !HARMLESS.includes(kind));
 
-/** Does nothing, or only lets go of what peers refuse. */
+/** The plan does nothing, or only lifts fences. */
 const restores = (plan: Plan): boolean => plan.kind !== 'act' || plan.acts.every(({ kind }) => kind === 'lift');
 
-/** Every property is asked of the same stories, which are played once. */
+/** Every property is checked on the same stories, which are played once. */
 const PLAYED = fc.sample(story, NUM_RUNS).map(told);
 
 const everyStep = (check: (moved: Moved) => void): void => {
   try {
     for (const steps of PLAYED) steps.forEach(check);
   } catch (error) {
-    // Finds the shortest story for which it does not hold, unless other ones are drawn each time.
+    // Finds the shortest story that violates the property, unless different stories are generated each time.
     fc.assert(
       fc.property(story, (each) => told(each).forEach(check)),
       { numRuns: NUM_RUNS },
@@ -191,7 +193,7 @@ const everyStep = (check: (moved: Moved) => void): void => {
 };
 
 describe('every decision', () => {
-  it('is tried here with evictions, holds and undoings, or the rest means nothing', () => {
+  it('is exercised here with evictions, blocks and rollbacks, or the other properties mean nothing', () => {
     const kinds = new Set<string>();
     everyStep(({ stepped: { plan } }) => {
       if (plan.kind === 'act') for (const { kind } of plan.acts) kinds.add(kind);
@@ -238,7 +240,7 @@ describe('every decision', () => {
     });
   });
 
-  it('acts on recorded victims, and begins one eviction at a time, under a fence number that only grows (I1, I6)', () => {
+  it('acts on recorded victims, and begins one eviction at a time, under an increasing fencing token (I1, I6)', () => {
     everyStep(({ before, stepped: { plan, state } }) => {
       expect(state.fence - before.fence).toBeGreaterThanOrEqual(0);
       expect(state.fence - before.fence).toBeLessThanOrEqual(1);
@@ -252,17 +254,17 @@ describe('every decision', () => {
     });
   });
 
-  it('begins only with what belongs to the fleet and leaves a majority of the seats (I3, I11)', () => {
+  it('begins only on instances of the fleet, and preserves quorum (I3, I11)', () => {
     everyStep(({ before, observation, stepped: { plan, state, cluster } }) => {
       if (plan.kind !== 'act' || !isDisruptive(plan)) return;
       if (state.fence === before.fence || !observation.inventory.ok) return;
-      // Beside it an earlier fence may be let go, and a host be asked.
+      // The same plan may lift an earlier fence and query a host.
       const acts = plan.acts.filter(({ kind }) => kind !== 'lift' && kind !== 'ask');
       const [id] = acts.map(w.instanceOf);
       const { departed, instances } = observation.inventory.value;
       const target = instances.find((each) => each.instanceId === id);
       const isGone = target === undefined || target.ec2State === 'terminated' || departed.includes(target.instanceId);
-      // Of a ghost nothing is left to be taken out; only its address may be shut out.
+      // A ghost has no instance left to remove; only its address may be fenced.
       const mayAct = isGone
         ? acts.every(({ kind }) => kind === 'fence')
         : target?.tagged && !target.lifecycle.startsWith('Term');
@@ -275,7 +277,7 @@ describe('every decision', () => {
   });
 });
 
-/** As `toEqual`, which takes most of the time of thousands of steps, and is asked only for what it says of a difference. */
+/** Like `toEqual`, which is too slow for thousands of steps and is called only to describe a difference. */
 const expectSame = (one: unknown, other: unknown): void => {
   if (!isDeepStrictEqual(one, other)) expect(one).toEqual(other);
 };

@@ -1,10 +1,10 @@
-/** Stories drawn at random, played by the whole controller against a ground truth. `long.ts` plays as many as you like. */
+/** Random stories, played by the whole controller against a ground truth. `long.ts` plays any number of them. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { cured, futile, healed, playCured, playHealed, playTempted, tempted } from '../world/stories.ts';
 
 describe('the controller, whatever happens', () => {
-  it('harms no member that serves and no majority, acts one at a time, and is quiet once all is well', async () => {
+  it('harms no serving member and no quorum, acts one at a time, and is idle once the fleet is healthy', async () => {
     const property = fc.asyncProperty(healed, async (story) => {
       expect((await playHealed(story)).flaws).toEqual([]);
     });
@@ -25,7 +25,7 @@ describe('the controller, whatever happens', () => {
     await fc.assert(property, { numRuns: 8 });
   });
 
-  it('evicts and replaces what is lastingly sick, whatever happens to itself', async () => {
+  it('evicts and replaces a permanently unhealthy member, despite faults of its own', async () => {
     const property = fc.asyncProperty(cured, async (story) => {
       expect((await playCured(story)).flaws).toEqual([]);
     });

@@ -1,4 +1,7 @@
-/** Failovers to which more happens, and a controller that crashes: one cluster serves in the end, and nothing is left changed. */
+/**
+ * Failovers with a second fault and a crashing controller: one cluster serves in the end, and no temporary change
+ * remains.
+ */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
@@ -39,7 +42,7 @@ const death = fc.record({
   when: fc.constantFrom('before' as const, 'after' as const),
 });
 
-it('one cluster has all users in the end, and no side went while they were there', async () => {
+it('one cluster has all traffic in the end, and no group was removed while it had traffic', async () => {
   const seconds = fc.array(second, { maxLength: 3 });
   const story = fc.record({
     size: fc.constantFrom(3, 3, 5),

@@ -11,14 +11,14 @@ import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 const invocation = fc.record({
   startMs: fc.nat(70_000),
   skewMs: fc.integer({ min: -500, max: 500 }),
-  /** Its how-manieth act it does not survive, and whether that act still happens. */
+  /** The index of the action at which the invocation crashes, and whether that action still takes effect. */
   dies: fc.option(fc.record({ atAct: fc.nat(2), isDone: fc.boolean() })),
 });
 
 class Died extends Error {}
 
 describe('invocations that overlap', () => {
-  it('never act at the same time, and cure the fleet between them', async () => {
+  it('never act at the same time, and together remediate the fleet', async () => {
     const invocations = fc.array(invocation, { minLength: 1, maxLength: 6 });
     await fc.assert(
       fc.asyncProperty(invocations, async (all) => {
@@ -42,7 +42,7 @@ describe('invocations that overlap', () => {
             },
             actuator: {
               ...deps.actuator,
-              // The host of a member that was killed says that its service was stopped.
+              // The host of a killed member reports that its service was stopped.
               ask: async ({ kind }) => {
                 const atMs = clock.nowMs();
                 const performed = { kind, startedAtMs: atMs, finishedAtMs: atMs, detail: '' };
@@ -90,7 +90,7 @@ describe('invocations that overlap', () => {
         expect(new Set(fleet.kinds())).toEqual(new Set(['deregister', 'kill', 'replace']));
         const deaths = all.filter(({ dies }) => dies !== null).length;
         for (const kind of ['deregister', 'kill', 'replace']) {
-          // An invocation does not repeat an act whose result another one has recorded.
+          // An invocation does not repeat an action whose result another one has recorded.
           expect(fleet.kinds().filter((each) => each === kind).length).toBeLessThanOrEqual(1 + deaths);
         }
         expect(fleet.store.row('api')).toMatchObject({ lease: null, state: { evictions: [] } });

@@ -17,7 +17,7 @@ const { values } = parseArgs({
 });
 const wanted = Number(values.ticks);
 const RUNS = 25;
-/** The words of guarantee.ts and harmful-actions.ts for what must be fixed. */
+/** The messages of guarantee.ts and harmful-actions.ts for findings that must be fixed. */
 const MUST_FIX = /: (last copy|is healthy|has served for)/;
 
 const count = { ticks: 0, mustFix: 0, others: 0 };

@@ -1,4 +1,4 @@
-/** Stories in which the controller harmed or left alone once, found by long.ts. */
+/** Regression stories from long.ts, in which the controller did harm or failed to act. */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import { HEALTHY_FLEET as FLEET } from '../world/faults.ts';
@@ -49,7 +49,7 @@ it('a newcomer beyond a zone that is cut off was reached before, and nobody is n
   expect(flaws).toEqual([]);
 });
 
-it('a sick member is all that the half has left that may be the cluster', async () => {
+it('an unhealthy member is the last one in the partition that may be the cluster', async () => {
   const { flaws } = await playHealed([
     { ...FLEET, bootMs: 150_000, nodes: 3, heartbeatMs: 20_000 },
     [

@@ -1,4 +1,7 @@
-/** Stories that random search has found, each named after what must hold in it. People put everything right after 11 min. */
+/**
+ * Stories that random search has found, each named after what must hold in it. Operators repair everything after 11
+ * min.
+ */
 
 import { T0 } from '../../support/core/world.ts';
 import { type Fleet, HEALTHY_FLEET, type Trouble } from '../world/faults.ts';

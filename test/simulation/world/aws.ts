@@ -171,7 +171,7 @@ export class Aws {
         }),
       deregistrationDelayMs: size.drainMs ?? DRAIN_MS,
       departed: idsOf(own.filter((node) => !hasAddress(node, nowMs) && node.noticedFromMs === null)),
-      // EC2 is asked for those that the group has listed before.
+      // EC2 is queried for the instances that the group has listed before.
       outside: idsOf(omitted.filter((node) => hasAddress(node, nowMs))),
     };
     return { ok: true, value: w.inventoryOf(shown, more) };

@@ -1,4 +1,7 @@
-/** Who holds which partition: an owner and one synchronous backup, made again some time after each change of the member list. */
+/**
+ * Partition placement: an owner and one synchronous backup, re-replicated some time after each change of the member
+ * list.
+ */
 import { isWorking, NEVER, type Node } from './node.ts';
 
 /** Hazelcast's default. Every pair of up to 17 members shares a partition. */

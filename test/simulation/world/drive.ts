@@ -1,6 +1,7 @@
 /**
- * The whole controller (watch, cycle, observe, core) against a ground truth, one invocation after the other. Time passes
- * only when the controller sleeps, looks, reads or acts. Every act is judged against the truth at the moment it is performed.
+ * Runs the whole controller against a ground truth, one invocation after the other. Time passes only when the
+ * controller sleeps, probes, reads or acts. Every action is checked against the ground truth at the moment it is
+ * performed.
  */
 import { judgeUserView } from '../../../lab/user-judge/judge.ts';
 import type { Breach, SeenMessage } from '../../../lab/user-judge/view.ts';
@@ -23,13 +24,13 @@ import { type Story, Truth } from './world.ts';
 
 export interface Script extends Story {
   readonly untilMs: number;
-  /** When people put everything right. */
+  /** When operators repair all faults. */
   readonly healAtMs?: number;
-  /** From then on nothing new goes wrong, and the story ends when all has been well for a minute. */
+  /** No new fault starts after this time. The story ends once the fleet has been healthy for a minute. */
   readonly quietFromMs: number;
   /** What the row holds at the start. */
   readonly state?: State;
-  /** Replaces that minute. */
+  /** Overrides the minute of health that ends the story. */
   readonly calmMs?: number;
   readonly recorder?: Deps['recorder'];
 }
@@ -43,7 +44,7 @@ export interface Played {
   readonly truth: Truth;
   readonly acts: readonly Done[];
   readonly reports: readonly TickReport[];
-  /** Acts that should not have been, in words. */
+  /** Descriptions of the harmful actions. */
   readonly wrongs: readonly string[];
   readonly users: Users;
   readonly messages: readonly SeenMessage[];
@@ -53,18 +54,18 @@ export interface Played {
   readonly state: State | null;
 }
 
-/** The end of an invocation at the worst moment. */
+/** Thrown to end an invocation at the worst moment. */
 class Died extends Error {}
 
 const INVOCATION_MS = 120_000;
 const MINUTE_MS = 60_000;
-/** 300 stories that went on for minutes did nothing more after that. */
+/** In 300 stories that ran for minutes longer, nothing more happened after this time. */
 const CALM_MS = MINUTE_MS;
-/** What a read or an act takes on a good day, and what AWS takes on a bad one. */
+/** The normal duration of a read or an action, and the duration when AWS is slow. */
 const READ_MS = 150;
 const SLOW_READ_MS = 3_500;
 const ACT_MS = 100;
-/** The controller does not wait for a look with such a deadline, unless it ticks rarely. */
+/** The controller does not wait for a probe round with such a deadline, unless it ticks rarely. */
 const BACKGROUND_LOOK_MS = 3_000;
 
 class Stage {
@@ -128,7 +129,7 @@ class Stage {
     throw new Died(when);
   }
 
-  /** As a person does it: between a plan and its commit. */
+  /** Writes a pause as an operator might: between a plan and its commit. */
   #pauseIfDue(): void {
     const [asked] = this.truth.lasting('pause');
     const pause = asked === undefined ? null : { by: 'ops', reason: 'test', atMs: asked.at, untilMs: null };
@@ -169,7 +170,7 @@ class Stage {
           await new Promise<void>((wake) => this.#waiting.add({ atMs: atMs + deadlineMs, wake }));
           return round;
         }
-        // Others that look or read at the same time begin before time passes.
+        // Concurrent probes and reads begin before time passes.
         await Promise.resolve();
         await Promise.resolve();
         const isSilent =
@@ -241,7 +242,7 @@ class Stage {
   }
 }
 
-/** All is well, and nothing is under way. */
+/** The fleet is healthy, and no operation is in progress. */
 const isCalm = ({ cluster, nodes, plan, inFlight, finishing, failover, message }: TickReport): boolean =>
   cluster.condition === 'Quorate' &&
   nodes.every(({ condition }) => condition !== 'Starting') &&
@@ -286,7 +287,7 @@ const play = async (script: Script): Promise<Played> => {
       if (script.ticksRarely) truth.advance(begunMs + MINUTE_MS);
     } catch (error) {
       if (!(error instanceof Died)) throw error;
-      // The next minute's invocation comes when it comes.
+      // The next invocation starts on the next full minute of the schedule.
       truth.advance(begunMs + Math.ceil((truth.nowMs - begunMs) / MINUTE_MS) * MINUTE_MS);
     }
   }

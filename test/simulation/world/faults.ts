@@ -1,4 +1,7 @@
-/** What may go wrong in a story, and how such stories are drawn. Numbers of nodes count those in service at that moment. */
+/**
+ * The faults that a story can contain, and generators of random stories. Member numbers count the members in service at
+ * that moment.
+ */
 import fc from 'fast-check';
 import type { Action } from '../../../src/core/model/actions.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
@@ -6,7 +9,7 @@ import type { Policy } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/world.ts';
 
 export type Fault =
-  /** Silent for a while, then as before: a full collection. */
+  /** Unresponsive for a while, then recovers: a full garbage collection. */
   | { readonly kind: 'pause'; readonly lastsMs: number }
   /** A pause at the start of each period, for as long as the process lives: a nearly full heap. */
   | { readonly kind: 'waves'; readonly pauseMs: number; readonly everyMs: number }
@@ -89,7 +92,7 @@ export type Trouble =
       readonly kind: OperatorCommand['kind'] | 'retire' | 'restart';
       readonly node?: number;
     }
-  /** Nothing reaches a zone from outside, nor the other way round. */
+  /** A network partition isolates a zone in both directions. */
   | { readonly at: number; readonly what: 'cut'; readonly zone: string; readonly lastsMs: number }
   | { readonly at: number; readonly what: 'rolling'; readonly bootMs: number }
   | { readonly at: number; readonly what: 'torn'; readonly node: number; readonly lastsMs: number }
@@ -114,7 +117,7 @@ export type Trouble =
       readonly node: number;
       readonly lastsMs: number;
     }
-  /** The load balancer's check fails on healthy nodes while another one is sick. */
+  /** The load balancer's check fails on healthy members while another member is unhealthy. */
   | { readonly at: number; readonly what: 'symptoms'; readonly nodes: readonly number[] }
   | {
       readonly at: number;
@@ -127,7 +130,7 @@ export type Trouble =
   | { readonly at: number; readonly what: 'slow'; readonly lastsMs: number }
   | { readonly at: number; readonly what: 'pause'; readonly lastsMs: number };
 
-/** How a mutating call ends although nothing is wrong with the world. `useless`: a fence is set and shuts nobody out. */
+/** The injected outcome of a mutating call. `useless`: a fence is applied but has no effect. */
 export type Answer = 'deferred' | 'lost' | 'failed' | 'useless';
 
 const at = fc.integer({ min: 20, max: 240 }).map((s) => T0 + s * 1_000 + 137);
@@ -211,7 +214,7 @@ const pair = fc
   .tuple(fc.oneof(fault, service, stuckMember), fc.oneof(strain, fault), seconds(30))
   .map(([first, second, afterMs]): readonly Trouble[] => [first, { ...second, at: first.at + afterMs }]);
 
-/** What tempts a controller to destroy data. */
+/** Faults that tempt a controller to destroy data. */
 export const temptation: fc.Arbitrary<readonly Trouble[]> = fc.oneof(
   { weight: 2, arbitrary: fc.tuple(strain) },
   fc.tuple(service),
@@ -219,7 +222,7 @@ export const temptation: fc.Arbitrary<readonly Trouble[]> = fc.oneof(
   { weight: 2, arbitrary: pair },
 );
 
-/** Troubles of the controller and its senses, none of which says anything about a node. */
+/** Faults of the controller, its probers and its AWS calls. None is evidence about a member. */
 export const ownTrouble: fc.Arbitrary<Trouble> = fc.oneof(
   fc.record({ at, what: is('torn'), node, lastsMs: seconds(8) }),
   fc.record({ at, what: is('blind'), observer: is('probe-a', 'probe-b'), lastsMs: seconds(5) }),
@@ -236,7 +239,7 @@ export const ownTrouble: fc.Arbitrary<Trouble> = fc.oneof(
   fc.record({ at, what: is('die'), when: is('commit', 'act', 'settle') }),
 );
 
-/** Everything, also what must keep the controller from acting. */
+/** All faults, including those that must keep the controller from acting. */
 export const trouble: fc.Arbitrary<Trouble> = fc.oneof(
   { weight: 4, arbitrary: ownTrouble },
   { weight: 2, arbitrary: fault },
@@ -248,7 +251,7 @@ export const trouble: fc.Arbitrary<Trouble> = fc.oneof(
   fc.record({
     at,
     what: is('lossy'),
-    // One of them only: a node that no one can reach counts as sick.
+    // Only one prober is affected: a member that no prober can reach counts as unhealthy.
     observer: is('probe-b'),
     node,
     as: is('vanished', 'hung', 'zombie'),
@@ -281,7 +284,7 @@ export const futility: fc.Arbitrary<readonly Trouble[]> = fc.oneof(
   ]),
 );
 
-/** What ends only with an eviction. */
+/** Faults that only an eviction ends. */
 export const lastingTrouble = fc.oneof(
   { weight: 3, arbitrary: fc.record({ at, what: is('node'), node, fault: lastingFault }) },
   stuckMember,
@@ -311,9 +314,9 @@ export interface Size {
 
 export interface Fleet extends Size {
   readonly seed: number;
-  /** When the controller first looks at the fleet, which has been healthy for an hour. */
+  /** When the controller first probes the fleet, which has been healthy for an hour. */
   readonly startAtMs: number;
-  /** The members tell whether their backups are in sync. Hazelcast 2.x does not. */
+  /** The members report whether their backups are in sync. Hazelcast 2.x does not. */
   readonly reportsBackups: boolean;
   /** What follows a lost quorum: nothing, a page, a rebuild in place, or a failover to a standby. */
   readonly failover: 'never' | 'tell' | 'rebuild' | 'standby';
@@ -354,7 +357,7 @@ export const STALL: Strain = {
   lastsMs: Infinity,
 };
 
-/** Five minutes of good probes stand for a report on backups. */
+/** Five minutes of good probes substitute for a report on backups. */
 const WATCHED_FROM_MS = T0 - 310_000;
 
 export const fleet: fc.Arbitrary<Fleet> = fc

@@ -30,7 +30,7 @@ export class Guarantee {
     this.#truth = truth;
   }
 
-  /** Call this before the action is performed. @returns each broken invariant, in words */
+  /** Call this before the action is performed. @returns a description of each broken invariant */
   check(act: Action): readonly string[] {
     // A fence is judged when it begins. It is then renewed, because a fenced member is never let back in.
     if (act.kind === 'fence' && this.#fences.has(act.fence)) return [];
@@ -45,7 +45,7 @@ export class Guarantee {
       act.kind === 'kill' && act.startedBeforeMs < spawnedAtMs && spawnedAtMs < this.#truth.nowMs + SSM_MS;
     const broken = [
       ...responsive.map((node) => this.#lastCopy(node, doomed)),
-      // A group that users have left is retired as a whole, and answers only for its data.
+      // A group that no longer receives traffic is retired as a whole, so only its data is checked.
       ...responsive.map((node) => (isRetired(node) ? null : this.#oneKill(node))),
       ...doomed.map((node) => (isRetired(node) || isRefused(node) ? null : this.#restartGrace(node))),
     ];
@@ -92,7 +92,7 @@ export class Guarantee {
       holders.includes(node) &&
       !holders.some(isKept) &&
       nowMs - lostCopyAtMs >= UNSEEN_MS &&
-      // In a group that users have left, a partition that began again since then is still empty.
+      // In a group that no longer receives traffic, a partition that was recreated since the switch is still empty.
       !((isCopied || createdAtMs > this.#switchedAtMs) && node.side !== this.#truth.active);
     const { length } = data.partitions.filter(isLast);
     return length === 0 ? null : `last copy: ${node.instanceId} is responsive and alone holds ${length} partitions`;

@@ -1,4 +1,4 @@
-/** Whether an act is right by ground truth: what the controller believed is no excuse. */
+/** Checks each action against the ground truth, regardless of what the controller believed. */
 import type { Action } from '../../../src/core/model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../../../src/core/model/diagnosis.ts';
 import { isUnfinished } from '../../../src/core/model/restarts.ts';
@@ -11,23 +11,23 @@ import { isHarmful, isStall, isWorking, NEVER, type Node } from './node.ts';
 import { MERGE_MS } from './nodes.ts';
 import type { Truth } from './world.ts';
 
-/** From the last look's answers to the act itself; what happens in between cannot be known. */
+/** The time from the final check's responses to the action. The controller cannot know what happens in between. */
 const LOOK_MS = 600;
-/** A pause written during a tick holds the next one. */
+/** A pause written during a tick blocks the next tick. */
 const TICK_MS = 3_000;
-/** How long a last look is good for, and the tick that uses it. */
+/** How long a final check is valid, plus the tick that uses it. */
 const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
-/** @returns what is wrong with an act at the moment it is performed; `null` when nothing is */
+/** @returns why the action is harmful at the moment it is performed; `null` if it is not */
 export const wrongWith = (truth: Truth, act: Action, record: State | null): string | null => {
   // test/simulation/failover judges the steps of a failover, and guarantee.ts what they destroy.
   if (!('target' in act) || act.kind === 'ask') return null;
   const target = truth.find(instanceOf(act));
   if (target === undefined) return 'is not there';
   if (act.kind === 'lift') return null;
-  // A person may detach it in the same second.
+  // An operator may detach the instance in the same second.
   const isJustOut = truth.began('detach', truth.nowMs - TICK_MS);
   // A fence from before the detach is renewed, because a fenced member must never come back.
   const isRenewal =
@@ -37,8 +37,8 @@ export const wrongWith = (truth: Truth, act: Action, record: State | null): stri
     );
   if (target.lifecycle === 'Detached' && !isJustOut && !isRenewal) return 'is no member of the group any more';
   const isAside = record?.aside.some(({ instanceId }) => instanceId === target.instanceId);
-  // It may come back, or its zone may, while the act is on its way, and is put back by the next look. Until
-  // the parts of a split have merged, either may be the larger one.
+  // The member or its zone may recover while the action is in flight; the next round then registers it again. Until the
+  // partitions of a split have merged, either may be the larger one.
   const isBack = servesFor(truth, target) < UNSEEN_MS || truth.lasted('cut', truth.nowMs - MERGE_MS - UNSEEN_MS);
   if (isAside === true && act.kind === 'deregister' && isBack) return null;
   if (isAside === true && act.kind === 'register') return null;
@@ -72,7 +72,7 @@ export const wrongWith = (truth: Truth, act: Action, record: State | null): stri
     const wrong = impatience(truth, target) ?? minority(truth, target, record);
     return wrong ?? crossing(truth, target, record);
   }
-  // After a last look there is only forward for a while.
+  // After a final check, the eviction proceeds for a while without another one.
   return target.lifecycle === 'InService' && servesFor(truth, target) > FORWARD_MS
     ? `has served for ${servesFor(truth, target)} ms`
     : null;
@@ -84,7 +84,7 @@ const crossing = (truth: Truth, target: Node, record: State): string | null => {
   const saved = truth.nodes.find(
     (node) =>
       servesFor(truth, node) > LOOK_MS &&
-      // One that all have dropped is shut out, and holds up nobody.
+      // A victim that all members have dropped is out of the cluster, and blocks nobody.
       truth.isListed(node) &&
       others.some(({ instanceId }) => instanceId === node.instanceId),
   );
@@ -94,18 +94,19 @@ const crossing = (truth: Truth, target: Node, record: State): string | null => {
 const servesFor = (truth: Truth, node: Node): number =>
   truth.isGood(node) && !isIsland(truth, node) ? truth.nowMs - node.goodSinceMs : 0;
 
-/** It was cut off when the last of the others started again: they found each other, and it runs on alone. */
+/** The member was cut off when the last of its peers restarted: they formed a cluster, and it runs on alone. */
 const isIsland = (truth: Truth, node: Node): boolean =>
   !truth.isListed(node) &&
   truth.nodes.filter((each) => each !== node && each.hasJoined && truth.isGood(each)).length > 1;
 
 const impatience = (truth: Truth, node: Node): string | null => {
   const servedMs = servesFor(truth, node);
-  // Over a lossy way nobody sees at once that it is back, and the load balancer says so some checks later.
+  // Over a lossy network path the probers do not see a recovery at once, and the load balancer reports it some checks
+  // later.
   const seenMs = truth.wasLossy(node, truth.nowMs - LOOK_MS) ? UNSEEN_MS : LOOK_MS;
   if (servedMs > seenMs) return `has served for ${servedMs} ms`;
   if (node.badSinceMs === null || truth.wasLossy(node, node.badSinceMs - POLICY.blindGapMs)) {
-    // Booting for too long; or a fault and a lossy way that cannot be told apart.
+    // The member has been booting for too long, or a fault cannot be distinguished from a lossy network path.
     return null;
   }
   // A hung member that its peers have dropped would wake as an island, so its pause is not waited out.
@@ -144,7 +145,7 @@ const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): numb
   );
 };
 
-/** Bad for a whole tolerance, at one go or in the greater part of some time up to now. */
+/** The member has been unhealthy for a whole tolerance, continuously or for most of some period up to now. */
 const isLastingly = (node: Node, toleranceMs: number, nowMs: number): boolean => {
   const spells = [...node.spells, [node.badSinceMs ?? nowMs, nowMs] as const];
   return spells.some(([firstMs], at) => {
@@ -157,7 +158,7 @@ const isLastingly = (node: Node, toleranceMs: number, nowMs: number): boolean =>
 };
 
 const minority = (truth: Truth, victim: Node, record: State | null): string | null => {
-  // No member lists it any more, so they lose nothing: a lost majority is repaired this way.
+  // No member lists the victim any more, so its removal costs them nothing. A lost quorum is repaired this way.
   if (victim.badSinceMs !== null && !truth.isListed(victim)) return null;
   const seats = record === null ? 0 : activeGroupState(record).seats.length;
   const left = truth.nodes.filter((node) => {

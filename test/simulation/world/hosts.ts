@@ -6,7 +6,7 @@ import type { Nodes } from './nodes.ts';
 
 /** From the end of a document until SSM reports its result. */
 const REPORT_MS = 1_500;
-/** SSM gives a command up that it could not deliver for this long. */
+/** SSM abandons a command that it could not deliver for this long. */
 const DELIVERY_MS = 60_000;
 /** The exit codes of the documents. */
 const LATE = 11;
@@ -22,7 +22,7 @@ interface Command {
   readonly commandId: string;
   readonly node: Node;
   readonly act: HostAct;
-  /** When it reaches its host, or when the host has waited for it. */
+  /** When the command reaches its host, or when the host's wait ends. */
   readonly dueAtMs: number;
   readonly sentAtMs: number;
 }
@@ -40,7 +40,7 @@ const serviceOf = (node: Node, nowMs: number): string => {
 export class Hosts {
   #waiting: readonly Command[] = [];
   readonly #results = new Map<string, { readonly atMs: number; readonly status: CommandStatus }>();
-  /** When the controller was first told that a host had refused to kill a newer process. */
+  /** When the controller first learned that a host had refused to kill a newer process. */
   readonly refusals = new Map<Node, number>();
   readonly #groupOf: (node: Node) => Nodes;
 

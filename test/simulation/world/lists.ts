@@ -1,4 +1,6 @@
-/** Which members each member lists, oldest first, and until when. The parts of a split list themselves alone. */
+/**
+ * Which members each member lists, oldest first, and until when. Each partition of a split lists only its own members.
+ */
 import type { Node } from './node.ts';
 
 interface Entry {
@@ -23,12 +25,12 @@ export class Lists {
     return (this.#by.get(by) ?? []).filter(isNow(nowMs));
   }
 
-  /** It and its new peers list each other; what it listed before is forgotten. */
+  /** The member and its new peers list each other. The member's previous list is discarded. */
   join(node: Node, peers: readonly Node[], nowMs: number): void {
     const [first] = peers;
     const own = { node, fromMs: nowMs, toMs: Infinity };
     const told = first === undefined ? [] : this.#now(first, nowMs);
-    // What its peers give up later, it gives up with them.
+    // The new member drops others at the same time as its peers do.
     const known = told.filter((each) => each.node !== node).map((each) => ({ ...each, fromMs: nowMs }));
     this.#by.set(node, [...known, own]);
     for (const peer of peers) {
@@ -37,7 +39,7 @@ export class Lists {
     }
   }
 
-  /** @param by those that drop it; all when absent */
+  /** @param by selects the members that drop `node`; all when absent */
   drop(node: Node, atMs: number, by?: (viewer: Node) => boolean): void {
     for (const [viewer, entries] of this.#by) {
       if (viewer === node || by?.(viewer) === false) continue;

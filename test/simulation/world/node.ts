@@ -1,9 +1,9 @@
-/** One instance and its member process as they really are. */
+/** The ground truth of one instance and its member process. */
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import type { Fault, Strain } from './faults.ts';
 
 export const NEVER = Number.POSITIVE_INFINITY;
-/** From launch until EC2 says `running`. */
+/** From launch until EC2 reports `running`. */
 export const LAUNCH_MS = 3_000;
 /** From sending a command until the host runs it. */
 export const SSM_MS = 2_000;
@@ -21,18 +21,18 @@ export interface Node {
   bootedAtMs: number;
   /** Each process has a name of its own, and one that merges into another cluster gets a new one. */
   processMs: number;
-  /** `cut`: in the smaller part of a divided network. `island`: it can be reached, and has not merged yet. */
+  /** `cut`: in the smaller part of a network partition. `island`: reachable, but not merged yet. */
   process: 'up' | 'hung' | 'zombie' | 'cut' | 'island' | 'dead';
   /** What delays or stalls the member's partition threads now. The member answers everything else. */
   strains: readonly Strain[];
   hasJoined: boolean;
-  /** Of a zombie: how many of ten probes it answers. */
+  /** How many of ten probes a zombie answers. */
   goodIn10: number;
-  /** Since when it has been bad, `null` while it is good. Booting for the first time is neither. */
+  /** Since when the member has been unhealthy; `null` while it is healthy. The first boot counts as neither. */
   badSinceMs: number | null;
-  /** Bad times that are over, from when until when. */
+  /** The start and end of each past unhealthy period. */
   readonly spells: (readonly [number, number])[];
-  /** End of the last bad time, or of booting. */
+  /** The end of the last unhealthy period, or of the boot. */
   goodSinceMs: number;
   /** The last moment at which the process gave no Hazelcast-level answer to any prober. */
   silentAtMs: number;
@@ -56,7 +56,10 @@ export interface Node {
   isMasked: boolean;
   lifecycle: string;
   terminatedAtMs: number;
-  /** EC2 has ended or will end the instance by itself, and Auto Scaling notices from then on. `null`: it knows all there is. */
+  /**
+   * EC2 has ended or will end the instance by itself, and Auto Scaling can notice from this time. `null`: there is
+   * nothing to notice.
+   */
   noticedFromMs: number | null;
   /** When Auto Scaling's health check found the instance gone. */
   noticedAtMs: number;

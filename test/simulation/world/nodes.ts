@@ -1,4 +1,7 @@
-/** Nodes as they really are: processes that hang, die and boot, hosts that get lost, zones that are cut off, and the group that replaces them. */
+/**
+ * The ground truth of a group: processes that hang, die and boot, lost hosts, isolated zones, and Auto Scaling's
+ * replacements.
+ */
 import type { MemberAction } from '../../../src/core/model/actions.ts';
 import type { GroupColor } from '../../../src/core/model/observed/identity.ts';
 import * as w from '../../support/core/world.ts';
@@ -20,9 +23,9 @@ import {
 } from './node.ts';
 
 export const DRAIN_MS = 8_000;
-/** Peers of a killed process see its connections break; those of a lost host wait for the heart-beat time-out. */
+/** Peers of a killed process see its connections break. Peers of a lost host wait for the heartbeat timeout. */
 const BREAK_MS = 400;
-/** From a network that is whole again until the smaller cluster has merged into the larger one. */
+/** From the end of a network partition until the smaller cluster has merged into the larger one. */
 export const MERGE_MS = 12_000;
 
 /** From asking systemd to start the service until its JVM runs. */
@@ -32,10 +35,10 @@ const APPLICATION_START_MS = 15_000;
 const FIRST_GREEN = 100;
 
 const ZONES = ['a', 'b', 'c'] as const;
-/** Those with a prober. */
+/** The zones that have a prober. */
 const PROBED: readonly string[] = ['a', 'b'];
 
-/** One host's refusal of one address. */
+/** A firewall rule on one host that rejects one address. */
 interface Refusal {
   readonly host: string;
   readonly victim: Node;
@@ -47,7 +50,7 @@ interface Refusal {
 interface Cut {
   readonly zone: string;
   readonly untilMs: number;
-  /** When the parts give each other up. */
+  /** When the partitions drop each other's members. */
   readonly splitsAtMs: number;
   isSplit: boolean;
 }
@@ -75,7 +78,7 @@ export class Nodes {
   #cut: Cut | null = null;
   /** The part of a divided network that is of no use to users. */
   #lost: readonly Node[] = [];
-  /** Nodes that have to merge, and when. */
+  /** The members that have to merge, and when. */
   #merging: { readonly nodes: readonly Node[]; readonly atMs: number } | null = null;
 
   constructor(side: GroupColor, nowMs: number, size: Size) {
@@ -100,7 +103,7 @@ export class Nodes {
     const first = this.#side === 'blue' ? 1 : FIRST_GREEN + 1;
     const n = first + this.all.length;
     const taken = new Set(this.all.filter((node) => hasAddress(node, nowMs)).map((x) => x.address));
-    // Few addresses: a newcomer soon gets one that another instance had.
+    // The address pool is small, so that a new instance soon reuses the address of an earlier one.
     const few = Array.from({ length: this.desired + 3 }, (_, index) => w.addressOf(first + index));
     const zones = ZONES.filter((zone) => zone !== this.#cut?.zone);
     const address = few.find((each) => !taken.has(each)) ?? w.addressOf(n + 50);
@@ -121,7 +124,7 @@ export class Nodes {
     return this.#lists.of(node, nowMs);
   }
 
-  /** Members of the cluster that a newcomer finds: not those that the network keeps apart. */
+  /** The members that a new member discovers, which excludes those beyond a network partition. */
   #members(nowMs: number): readonly Node[] {
     return this.all.filter(
       (node) =>
@@ -322,7 +325,7 @@ export class Nodes {
     node.bootedAtMs = startsAtMs + bootMs;
   }
 
-  /** A zone is cut off from the others; those in the smaller part are of no use to users. */
+  /** Isolates a zone from the others. Members in the smaller partition cannot serve users. */
   cutOff(zone: string, nowMs: number, lastsMs: number): void {
     if (this.#cut !== null || this.#merging !== null) return;
     const untilMs = nowMs + lastsMs;
@@ -330,7 +333,8 @@ export class Nodes {
     const there = this.#joined(nowMs);
     const inside = there.filter((node) => node.zone === zone);
     const outside = there.filter((node) => node.zone !== zone);
-    // Whatever is in a zone that neither users elsewhere nor a prober reach is lost, and so is it of two equal parts.
+    // Members in a zone that neither users elsewhere nor a prober reach count as lost. The same holds for two equal
+    // partitions.
     const isLost = outside.length > 0 && !PROBED.includes(zone);
     // A member that a person has detached, or that hangs until it is dropped, serves nobody.
     const serving = (part: readonly Node[]): number =>
@@ -347,7 +351,7 @@ export class Nodes {
     return this.all.filter((node) => node.hasJoined && hasAddress(node, nowMs));
   }
 
-  /** What becomes of a divided network: a split after the heart-beat time-out, then two clusters, then one. */
+  /** Advances a network partition: a split after the heartbeat timeout, then two clusters, then a merge. */
   #divide(nowMs: number): void {
     const cut = this.#cut;
     const there = this.#joined(nowMs);
@@ -422,7 +426,7 @@ export class Nodes {
     turn(node, 'hung', nowMs);
   }
 
-  /** People and time put everything right. */
+  /** Ends all faults, as operators and time would. */
   heal(nowMs: number): void {
     if (this.#cut !== null) this.#cut = { ...this.#cut, untilMs: nowMs };
     this.#divide(nowMs);
@@ -467,13 +471,13 @@ export class Nodes {
     for (const partition of this.data.partitions) partition.isCopied = false;
   }
 
-  /** A person takes it out of the group. It runs on, and its peers go on listing it. */
+  /** An operator detaches the instance. The member keeps running, and its peers still list it. */
   detach(node: Node, nowMs: number): void {
     node.lifecycle = 'Detached';
     node.deregisteredAtMs = Math.min(node.deregisteredAtMs, nowMs);
   }
 
-  /** Addresses that a host which is there refuses, as `host address`. */
+  /** The addresses that running hosts reject, as `host address`. */
   fenced(nowMs: number): readonly string[] {
     return this.#refusalsNow(nowMs)
       .filter(({ host }) => this.all.some((node) => node.instanceId === host && hasAddress(node, nowMs)))

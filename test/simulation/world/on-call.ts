@@ -1,4 +1,4 @@
-/** What an on-call person gets in a story: the messages as they are written, and what `status` prints. */
+/** What an on-call engineer gets in a story: the messages, and the output of `status`. */
 import { kindOfMoment, type SeenMessage, type SeenStatus } from '../../../lab/user-judge/view.ts';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { processTerminal } from '../../../src/cli/shared/terminal.ts';

@@ -1,4 +1,4 @@
-/** No action repeats without end: whatever does not help is tried ever more rarely. */
+/** Checks that no action repeats without end: an action that does not help must back off. */
 import type { Action } from '../../../src/core/model/actions.ts';
 import { instanceOf, T0 } from '../../support/core/world.ts';
 import type { Done } from './drive.ts';
@@ -13,7 +13,7 @@ const nameOf = (act: Action): string => {
   return [act.kind, subject, ...detail].join(' ');
 };
 
-/** @returns each action that was repeated too often, in words */
+/** @returns a description of each action that was repeated too often */
 export const endlessIn = (acts: readonly Done[]): readonly string[] =>
   [...Map.groupBy(acts, ({ act }) => nameOf(act))].flatMap(([name, all]) => {
     const first = all.find(({ atMs }, at) => (all[at + REPEATS_MAX]?.atMs ?? Infinity) - atMs < WINDOW_MS);

@@ -1,4 +1,4 @@
-/** The kinds of stories, and what is wrong with how one of them ended. */
+/** The kinds of random stories, and the checks of how each ends. */
 import fc from 'fast-check';
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
@@ -18,18 +18,18 @@ import {
 import { NEVER } from './node.ts';
 
 const MINUTE_MS = 60_000;
-/** By then every trouble is over that was drawn, but for what lasts. */
+/** By this time every generated fault is over, except the permanent ones. */
 const OVER_MS = T0 + 5 * MINUTE_MS;
 
 interface Ended {
   readonly played: Played;
-  /** In words; empty: all is as it should be. */
+  /** Descriptions of the failed checks; empty if there are none. */
   readonly flaws: readonly string[];
   /** What the users' judge finds beyond the known failures. long.ts reports these; random stories do not fail for them. */
   readonly breaches: readonly string[];
 }
 
-/** People who heard that it began hear that it is over. */
+/** Every incident that was announced must get a closing message. */
 const untold = ({ reports }: Played): readonly string[] => {
   const last = reports.findLast(({ message }) => message !== undefined)?.message;
   return last === undefined || last.moment === 'over' ? [] : [`no end was told of: ${last.topic}`];
@@ -43,16 +43,19 @@ const unknownBreaches = ({ ticksRarely, troubles }: Script, { breaches }: Played
         .filter((each) => !knownFailureOf(ticksRarely ? 'random, rare ticks' : 'random', each))
         .map(describeBreach);
 
-/** Whatever happens, until people put everything right after five minutes. */
+/** Arbitrary faults, until operators repair everything after five minutes. */
 export const healed: fc.Arbitrary<Healed> = fc.tuple(anyFleet, fc.array(trouble, { maxLength: 8 }));
 type Healed = readonly [Fleet, readonly Trouble[]];
 
-/** Faults that tempt a controller to destroy data, beside few others. People come late enough for every deadline to pass. */
+/**
+ * Faults that tempt a controller to destroy data, plus a few others. Operators intervene late enough for every deadline
+ * to pass.
+ */
 export const tempted = fc
   .tuple(anyFleet, temptation, fc.array(trouble, { maxLength: 2 }))
   .map(([base, first, others]): Healed => [base, [...first, ...others]]);
 
-/** Actions that never help, until people come. */
+/** Actions that never help, until operators intervene. */
 export const futile: fc.Arbitrary<Healed> = fc.tuple(anyFleet, futility);
 
 const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
@@ -60,7 +63,7 @@ const scriptOf = ([base, troubles]: Healed, healAtMs: number): Script => ({
   troubles,
   healAtMs,
   untilMs: healAtMs + 20 * MINUTE_MS,
-  // People come when an invocation ends, which is two minutes later at most.
+  // Operators intervene when an invocation ends, which is at most two minutes later.
   quietFromMs: OVER_MS + 2 * MINUTE_MS,
 });
 
@@ -89,12 +92,13 @@ export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Pro
   return { played, flaws, breaches: unknownBreaches(script, played) };
 };
 
-/** One member is lastingly sick, and the controller has troubles of its own. */
+/** One member is permanently unhealthy, and the controller has faults of its own. */
 export const cured = fc.tuple(fleet, lastingTrouble, fc.array(ownTrouble, { maxLength: 4 }));
 type Cured = typeof cured extends fc.Arbitrary<infer Story> ? Story : never;
 
 export const playCured = async ([base, fault, others]: Cured): Promise<Ended> => {
-  // After a controller's death nothing tells a lost host that is no longer listed from a rebooting one, so it has its grace as well.
+  // After a controller crash, a lost host that is no longer listed cannot be distinguished from a rebooting one, so it
+  // also gets the startup grace.
   const mayReboot =
     fault.what === 'node' && fault.fault.kind === 'hostGone' && others.some(({ what }) => what === 'die');
   // A slow member's tolerance of a minute starts again after each death.

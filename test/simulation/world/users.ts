@@ -33,7 +33,7 @@ export class Users {
   look(): void {
     const { nowMs, active, groups } = this.#truth;
     if (active !== this.#side) {
-      // Whoever changes the listener by hand answers for the sessions that stay behind.
+      // An operator who changes the listener by hand is responsible for the sessions that stay behind.
       if (!this.#truth.began('listener', nowMs - 1))
         this.#behind.push({ atMs: nowMs, left: groups[this.#side].data.partitions });
       this.#side = active;

@@ -1,8 +1,8 @@
 /**
- * A ground truth for property tests: what nodes, observers and AWS really are, moment by moment, and what they show. It is
- * as small as it can be while still lying to the controller in every way that life does: zombies that answer now and then,
- * lossy or blind observers, zones that are cut off, torn views, inventories that fail, lag, or leave instances out, health checks that
- * blame others.
+ * The ground truth for property tests: the real state of members, probers and AWS at each moment, and what they report.
+ * The model is as small as possible while still misleading the controller as production does: zombies that answer
+ * intermittently, lossy or blind probers, isolated zones, inconsistent member lists, inventories that fail, lag or omit
+ * instances, and health checks that fail on the wrong members.
  */
 
 import type { Action, ActionResult, GroupAction } from '../../../src/core/model/actions.ts';
@@ -34,7 +34,7 @@ import {
 import { Nodes } from './nodes.ts';
 import { policyOf } from './policies.ts';
 
-/** Until a deployment restarts the next member: the others have made their copies by then. */
+/** The wait before a deployment restarts the next member. Backups are in sync by then. */
 const CALM_MS = 15_000;
 
 /** The longest step of time, so that the world and its users move on between rare ticks too. */
@@ -75,7 +75,7 @@ export class Truth {
   readonly reportsBackups: boolean;
   #courier: (SentCourier & { readonly from: GroupColor }) | null = null;
   readonly #troubles: readonly Trouble[];
-  /** The nodes that a trouble struck. */
+  /** The members that each fault affected. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
   readonly #knowsAgents: boolean;
   readonly #namesInstances: boolean;
@@ -84,7 +84,7 @@ export class Truth {
   /** Partitions that gave no answer in the last pass of session replication. */
   #unreachable = 0;
   #answers: Extract<Trouble, { what: 'answer' }>[] = [];
-  /** All of them are restarted, one after the other: those that are left. */
+  /** The members that a rolling restart has yet to restart. */
   #rolling: { readonly nodes: Node[]; readonly bootMs: number } | null = null;
 
   constructor(story: Story) {
@@ -101,7 +101,7 @@ export class Truth {
     };
   }
 
-  /** The group that users are routed to. Troubles strike there. */
+  /** The group that receives traffic. Faults are injected there. */
   get active(): GroupColor {
     return this.balancer.routing.side ?? 'blue';
   }
@@ -119,7 +119,7 @@ export class Truth {
     return this.nodes.find((node) => node.instanceId === instanceId);
   }
 
-  /** In service, for all that the group knows. */
+  /** The instances that the group considers in service. */
   staying(): readonly Node[] {
     return this.#nodes.staying(this.nowMs);
   }
@@ -152,7 +152,7 @@ export class Truth {
     this.onPass?.();
   }
 
-  /** As a deployment does it: the next one when the last one has been back for a while. */
+  /** Continues a rolling restart: the next member restarts once the previous one has been back for a while. */
   #rollOn(): void {
     if (this.#rolling === null) return;
     const { nodes, bootMs } = this.#rolling;
@@ -170,7 +170,7 @@ export class Truth {
     for (const group of Object.values(this.groups)) group.heal(this.nowMs);
   }
 
-  /** Serves, by ground truth. */
+  /** Whether the member really serves requests. */
   isGood(node: Node): boolean {
     return node.badSinceMs === null && isBooted(node, this.nowMs) && hasAddress(node, this.nowMs);
   }
@@ -180,12 +180,12 @@ export class Truth {
     const fromMs = this.nowMs - this.policy.silenceToleranceMs;
     // Only the prober in its own part of a divided network reaches the member.
     const isHidden = this.lasted('cut', fromMs) && (this.lasted('blind', fromMs) || this.lasted('lossy', fromMs));
-    // A member that stands still for most of the time, but never for long, answers whoever waits some seconds.
+    // A member that is paused most of the time, but never for long, answers a caller that waits some seconds.
     const isStarved = node.waves !== null && node.waves.pauseMs > node.waves.everyMs / 2;
     return ((isAnswering(node) && node.silentAtMs < fromMs) || isStarved) && !isHidden;
   }
 
-  /** Some other member that works waits for it. */
+  /** Whether another working member still lists this member, and so waits for it. */
   isListed(node: Node): boolean {
     return this.nodes.some(
       (each) =>
@@ -196,7 +196,7 @@ export class Truth {
     );
   }
 
-  /** Whether some observer's way to a node was lossy after `fromMs`. */
+  /** Whether some prober's network path to the member was lossy after `fromMs`. */
   wasLossy(node: Node, fromMs: number): boolean {
     return this.#troubles.some(
       (each) => each.what === 'lossy' && each.at + each.lastsMs > fromMs && this.#hit(each, node),
@@ -231,7 +231,7 @@ export class Truth {
     return Math.max(-NEVER, ...ends);
   }
 
-  /** Whether a trouble of one kind has struck the node. */
+  /** Whether a fault of this kind has affected the member. */
   wasStruck(what: Trouble['what'], node: Node): boolean {
     return this.#troubles.some((each) => each.what === what && this.#hit(each, node));
   }
@@ -404,7 +404,7 @@ export class Truth {
     return { ...report, unreachable: this.#unreachable };
   }
 
-  /** Does what is asked, as far as the world lets it. */
+  /** Performs the action, subject to the injected faults. */
   perform(act: Action): Pick<ActionResult, 'outcome' | 'commandId'> {
     const at = this.#answers.findIndex((each) => each.act === act.kind);
     const [trouble] = at < 0 ? [] : this.#answers.splice(at, 1);

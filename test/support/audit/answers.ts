@@ -1,4 +1,4 @@
-/** What AWS says, at its wire, of a fleet whose settings all fit together. */
+/** AWS API responses for a correctly configured fleet. */
 import { agentsJson, BLUE, goodAnswers, groupXml, IDS } from '../aws/wire-fleet.ts';
 import { json, type WireAnswer, xml } from '../aws/wire-server.ts';
 import { GOOD_HOST } from './fleet.ts';
@@ -42,6 +42,6 @@ export const goodAudit = () => ({
   DescribeInstanceInformation: agentsJson(Object.fromEntries(IDS.map((id) => [id, 'Online']))),
   SendCommand: json({ Command: { CommandId: 'command-1' } }),
   ListCommandInvocations: outputOf(GOOD_HOST),
-  // Lambda's, which has no name on the wire.
+  // The response of Lambda, whose requests carry no action name.
   '': json({ ReservedConcurrentExecutions: 3 }),
 });

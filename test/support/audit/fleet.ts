@@ -1,4 +1,4 @@
-/** A fleet whose settings all fit together, as the audit reads it: tests change one thing at a time. */
+/** Audit facts of a correctly configured fleet. Tests change one setting at a time. */
 
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 import type { Facts, HostFacts } from '../../../src/doctor/audit/facts.ts';
@@ -70,7 +70,7 @@ export const WELL: Facts = {
   controller: known(CONTROLLER),
 };
 
-/** The same with some of it changed. */
+/** Variants of the correct facts, each with some settings changed. */
 export const wellBut = {
   group: (changes: Partial<typeof GROUP>): Partial<Facts> => ({
     group: known({ ...GROUP, ...changes }),

@@ -1,4 +1,4 @@
-/** Lambda's Invoke as it is on the wire: a real HTTP endpoint for the real SDK client. */
+/** A local HTTP endpoint that implements Lambda's Invoke API for the real SDK client. */
 import { once } from 'node:events';
 import { createServer, type ServerResponse } from 'node:http';
 import { LambdaClient } from '@aws-sdk/client-lambda';
@@ -53,7 +53,7 @@ export const lambdaEndpoint = async (onInvoke: (invocation: Invocation) => unkno
   return { client, invocations, stop };
 };
 
-/** What Lambda answers when it refuses. */
+/** Sends a Lambda error response. */
 export const refuse = (response: ServerResponse, status: number, code: string): void => {
   response.writeHead(status, { 'x-amzn-errortype': code, 'content-type': 'application/json' });
   response.end(JSON.stringify({ Type: 'User', message: 'for the test' }));

@@ -1,4 +1,4 @@
-/** Reports of ticks, as the cycle makes them. */
+/** Sample tick reports, in the form that the controller produces. */
 
 import type { TickReport } from '../../../src/controller/ports.ts';
 import type { Eviction } from '../../../src/core/model/stored/eviction.ts';
@@ -123,7 +123,7 @@ export const STARTING: TickReport = {
   },
 };
 
-/** `afterMs` later the core no longer lists the victim. */
+/** The tick, `afterMs` later, in which the cluster no longer lists the victim. */
 export const provenAfter = (afterMs: number): TickReport => ({
   ...QUIET,
   atMs: QUIET.atMs + afterMs,
@@ -140,7 +140,7 @@ export const FAILING: TickReport = {
   usersFail: { sinceMs: QUIET.atMs - 30_000, isNew: true },
 };
 
-/** One member's memory fills. */
+/** One member is running out of memory. */
 export const FILLING: TickReport = {
   ...QUIET,
   nodes: [

@@ -6,9 +6,9 @@ import { startWireServer, type WireAnswer, type WireAnswers, type WireServer } f
 interface Wired {
   readonly wire: () => WireServer;
   readonly clients: () => AwsClients;
-  /** What arrived for one operation, in order. */
+  /** The inputs received for one operation, in order. */
   readonly inputsOf: (action: string) => readonly Readonly<Record<string, unknown>>[];
-  /** Answers that differ from the good ones in this test. */
+  /** Overrides the default responses for this test. */
   readonly answer: (answers: Readonly<Record<string, WireAnswers>>) => void;
 }
 

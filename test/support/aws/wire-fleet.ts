@@ -1,4 +1,4 @@
-/** A fleet of three instances in three zones, as the AWS services tell it. */
+/** AWS API responses for a fleet of three instances in three Availability Zones. */
 import type { Fleet, Settings } from '../../../src/config/fleet.ts';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
@@ -39,12 +39,12 @@ const item = (content: string): string => `<item>${content}</item>`;
 
 interface GroupOptions {
   readonly tag?: string;
-  /** The rest of the tags, as they are on the wire. */
+  /** Additional tags, as XML. */
   readonly tags?: string;
   readonly targetGroups?: readonly string[];
   readonly more?: string;
   readonly ids?: readonly string[];
-  /** By instance; the others are `InService`. */
+  /** Lifecycle states by instance. The default is `InService`. */
   readonly lifecycles?: Readonly<Record<string, string>>;
 }
 
@@ -115,7 +115,7 @@ export const interfacesXml = (addresses: readonly string[]): WireAnswer =>
     `<networkInterfaceSet>${addresses.map((address) => item(`<privateIpAddress>${address}</privateIpAddress>`)).join('')}</networkInterfaceSet>`,
   );
 
-/** @param content by instance, of its `item`: nothing said is nothing wrong. */
+/** @param content the XML inside each instance's `item`; an instance without content is healthy. */
 export const statusXml = (content: Readonly<Record<string, string>> = {}): WireAnswer => {
   const items = IDS.map((id) =>
     item(`<instanceId>${id}</instanceId>${content[id] ?? `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`}`),
@@ -136,7 +136,7 @@ export const refreshesXml = (...refreshes: readonly (readonly [string, number])[
   return xml('DescribeInstanceRefreshes', `<InstanceRefreshes>${members.join('')}</InstanceRefreshes>`);
 };
 
-/** Everything is well. */
+/** Responses for a healthy fleet. */
 export const goodAnswers = (): Record<string, WireAnswer> => ({
   DescribeAutoScalingGroups: groupXml(),
   DescribeInstanceRefreshes: refreshesXml(['Successful', 100]),
@@ -148,7 +148,7 @@ export const goodAnswers = (): Record<string, WireAnswer> => ({
   DescribeInstanceInformation: agentsJson({ [A]: 'Online', [B]: 'ConnectionLost' }),
 });
 
-/** Everything is well, and every act is taken. */
+/** Responses for a healthy fleet in which every action succeeds. */
 export const willingAnswers = (): Record<string, WireAnswer> => ({
   ...goodAnswers(),
   DeregisterTargets: xml('DeregisterTargets', ''),

@@ -1,4 +1,4 @@
-/** An endpoint that speaks the AWS protocols on real sockets and answers what a test tells it to. */
+/** A local endpoint that speaks the AWS protocols on real sockets and returns the responses that a test sets. */
 import { createServer, type IncomingMessage } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { listen } from './listen.ts';
@@ -12,18 +12,18 @@ export interface WireCall {
 
 export type WireAnswer =
   | { readonly status: number; readonly type: string; readonly body: string }
-  /** Carried out, but the connection ends without an answer. */
+  /** The request is executed, but the connection closes without a response. */
   | 'loseReply'
   | 'silent';
 
-/** A list answers one call after the other. */
+/** A list supplies the responses to successive calls. */
 export type WireAnswers = WireAnswer | readonly WireAnswer[] | ((input: WireCall['input']) => WireAnswer);
 
 export interface WireServer {
   readonly endpoint: string;
   /** Every call that arrived, in order. */
   readonly calls: WireCall[];
-  /** Answers by action; what is not there is a 400 with a code. */
+  /** Responses by action. An action without an entry gets a 400 with an error code. */
   answers: Record<string, WireAnswers>;
   close(): void;
 }
@@ -46,7 +46,7 @@ export const json = (body: unknown): WireAnswer => ({
   body: JSON.stringify(body),
 });
 
-/** As Auto Scaling and ELB spell an error. */
+/** An error in the format of Auto Scaling and ELB. */
 export const xmlError = (code: string, message: string, status = 400): WireAnswer => ({
   status,
   type: 'text/xml',
@@ -71,7 +71,7 @@ export const htmlError: WireAnswer = {
   body: '<!doctype html><html><title>500 Internal Server Error</title></html>',
 };
 
-/** EventBridge Scheduler tells them apart by the method alone. */
+/** EventBridge Scheduler distinguishes these operations by HTTP method alone. */
 const SCHEDULING: Readonly<Record<string, string>> = {
   POST: 'CreateSchedule',
   PUT: 'UpdateSchedule',

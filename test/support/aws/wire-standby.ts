@@ -1,4 +1,4 @@
-/** A fleet with two sides behind one load balancer, as the AWS services tell it. */
+/** AWS API responses for a fleet with a blue and a green group behind one load balancer. */
 import type { Fleet } from '../../../src/config/fleet.ts';
 import { BLUE, FLEET, GREEN } from './wire-fleet.ts';
 import { type WireAnswer, xml } from './wire-server.ts';
@@ -23,14 +23,17 @@ const groupOf = (name: string, targetGroups: readonly string[]): string =>
     `<AutoScalingGroupName>${name}</AutoScalingGroupName><MinSize>0</MinSize><MaxSize>4</MaxSize><DesiredCapacity>3</DesiredCapacity><TargetGroupARNs>${targetGroups.map(member).join('')}</TargetGroupARNs>`,
   );
 
-/** Both groups in one answer: each reader finds its own. */
+/** Both groups in one response, from which each reader selects its own. */
 export const groupsXml = (blue: readonly string[] = [BLUE], green: readonly string[] = [GREEN]) =>
   xml(
     'DescribeAutoScalingGroups',
     `<AutoScalingGroups>${groupOf(FLEET.group, blue)}${groupOf('shop-green', green)}</AutoScalingGroups>`,
   );
 
-/** One target group, as it is described. @param balancer that leads to it */
+/**
+ * The description of one target group.
+ * @param balancer the load balancer that forwards to the target group
+ */
 export const targetGroupXml = (arn: string, port: number, balancer = '', path = '/health'): WireAnswer =>
   xml(
     'DescribeTargetGroups',
@@ -40,13 +43,13 @@ export const targetGroupXml = (arn: string, port: number, balancer = '', path = 
 interface RuleShape {
   readonly arn?: string;
   readonly priority?: string;
-  /** Of each target group. */
+  /** Weights by target group. */
   readonly weights?: Readonly<Record<string, number>>;
-  /** Whose header it wants; absent: none. */
+  /** The value of the rule's header condition, if it has one. */
   readonly header?: string;
-  /** A further condition. */
+  /** An additional path condition. */
   readonly path?: string;
-  /** The rest of its actions, as they are on the wire. */
+  /** The rule's other actions, as XML. */
   readonly actions?: string;
   readonly sticky?: boolean;
 }
@@ -91,7 +94,7 @@ export const AUTHENTICATE = member(
   '<Type>authenticate-oidc</Type><Order>1</Order><AuthenticateOidcConfig><Issuer>https://id.example</Issuer><AuthorizationEndpoint>https://id.example/a</AuthorizationEndpoint><TokenEndpoint>https://id.example/t</TokenEndpoint><UserInfoEndpoint>https://id.example/u</UserInfoEndpoint><ClientId>c</ClientId></AuthenticateOidcConfig>',
 );
 
-/** Of one load balancer. */
+/** The listeners of one load balancer. */
 export const listenersXml = (...arns: readonly string[]): WireAnswer =>
   xml(
     'DescribeListeners',
@@ -105,7 +108,7 @@ export const networkListenerXml = (arn: string, targetGroup: string): WireAnswer
     `<Listeners>${member(`<ListenerArn>${arn}</ListenerArn><DefaultActions>${member(`<Type>forward</Type><TargetGroupArn>${targetGroup}</TargetGroupArn>`)}</DefaultActions>`)}</Listeners>`,
   );
 
-/** @param fleets whose tag each carries, by ARN */
+/** @param fleets the value of the fleet tag, by ARN */
 export const tagsXml = (fleets: Readonly<Record<string, string>>): WireAnswer => {
   const descriptions = Object.entries(fleets).map(([arn, fleet]) =>
     member(
@@ -115,7 +118,7 @@ export const tagsXml = (fleets: Readonly<Record<string, string>>): WireAnswer =>
   return xml('DescribeTags', `<TagDescriptions>${descriptions.join('')}</TagDescriptions>`);
 };
 
-/** Users are on the blue side, and every change is taken. */
+/** Responses for a fleet whose traffic goes to the blue group and in which every change succeeds. */
 export const sideAnswers = (): Record<string, WireAnswer> => ({
   DescribeAutoScalingGroups: groupsXml(),
   DescribeRules: rulesXml({}),

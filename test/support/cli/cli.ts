@@ -29,14 +29,14 @@ fleets:
   web: { group: web, networks: [10.77.0.0/16], member: { service: web.service } }
 `);
 
-/** A store in which fleet `api` has been watched, as `changes` say. */
+/** Creates a store that holds the state of fleet `api`, with `changes` applied. */
 export const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> = {}): Promise<string> => {
   const where = `file:${newFile()}`;
   await save(where, 'api', changes, side);
   return where;
 };
 
-/** Another fleet in the same store. */
+/** Saves a fleet in an existing store. */
 export const save = async (
   where: string,
   fleet: string,
@@ -99,7 +99,7 @@ export interface Ran {
 /** Runs a command in this process; `--fleets` is a file with the one fleet `api` unless given. */
 export const quorate = async (...args: readonly string[]): Promise<Ran> => await quorateAsked(null, ...args);
 
-/** The same with a person at the terminal, who types `answer`. */
+/** Like `quorate`, with an operator at the terminal who types `answer`. */
 export const quorateAsked = async (answer: string | null, ...args: readonly string[]): Promise<Ran> =>
   await quorateAt({ ask: answer === null ? null : async () => await Promise.resolve(answer) }, withFleets(args));
 

@@ -1,4 +1,4 @@
-/** Every command that needs AWS, with what its answer begins with when it gets none: what did not happen. */
+/** Every command that needs AWS, with the start of its error message, which states what did not happen. */
 const NODE = 'i-0a1b2c3d4e5f60002';
 const WHY = ['--reason', 'why'] as const;
 

@@ -1,4 +1,4 @@
-/** Our deployed functions on Lambda's wire: what the command line invokes by name. */
+/** Mocks the deployed Lambda functions that the CLI invokes by name. */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { onTestFinished, vi } from 'vitest';
@@ -10,7 +10,7 @@ export interface Asked {
   readonly event: Readonly<Record<string, unknown>>;
 }
 
-/** A reply of the function, or how Lambda itself fails. */
+/** A function's response, or an error of Lambda itself. */
 export type Answer =
   | { readonly returns: unknown }
   | { readonly fails: string }
@@ -22,13 +22,16 @@ export const ACCOUNT = '123456789012';
 export const TARGET = `account ${ACCOUNT}, region eu-central-1, stage prod`;
 const IDENTITY = `<GetCallerIdentityResponse><GetCallerIdentityResult><Account>${ACCOUNT}</Account></GetCallerIdentityResult></GetCallerIdentityResponse>`;
 
-/** As EC2 and Auto Scaling spell an error: each reads its own part. */
+/** An error in both the EC2 and the Auto Scaling format. Each client reads its own part. */
 const xmlOf = (code: string, message: string): string => {
   const error = `<Error><Code>${code}</Code><Message>${message}</Message></Error>`;
   return `<Response><Errors>${error}</Errors>${error}</Response>`;
 };
 
-/** Answers until the test is over. @returns what was asked, in order */
+/**
+ * Serves requests until the test ends.
+ * @returns the requests received, in order
+ */
 export const startFunctions = async (answer: (asked: Asked) => Answer): Promise<readonly Asked[]> => {
   const asked: Asked[] = [];
   const reply = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {

@@ -1,4 +1,7 @@
-/** A small cluster that obeys, second by second, for tests of the gate: each member is in one state, and lists follow from them. */
+/**
+ * Simulates a small cluster second by second, for tests of the permit. Each member is in one state, and the member
+ * lists are derived from these states.
+ */
 
 import { type ActionOutcome, type Assessment, blocksOf } from '../../../src/core/model/actions.ts';
 import type { CommandResult, CommandStatus, OperatorCommand } from '../../../src/core/model/observed/commands.ts';
@@ -27,18 +30,21 @@ export type Is = 'healthy' | 'hung' | 'dropped' | 'island' | 'down' | 'off' | 'a
 
 export interface Story {
   readonly size?: number;
-  /** By node number, from which second on it is what. The story begins at -20 s, with all healthy unless said otherwise. */
+  /**
+   * By member number, the member's state from each given second on. The story begins at -20 s, by default with all
+   * members healthy.
+   */
   readonly nodes: Readonly<Record<number, Readonly<Record<number, Is>> | ((s: number, observer: string) => Is)>>;
-  /** What members say about backups; `null`: they cannot tell. Default: in sync. */
+  /** Whether members report their backups as in sync; `null`: unknown. Default: in sync. */
   readonly backups?: (s: number) => boolean | null;
   /** Members outside the group, by number, that the cluster lists. */
   readonly outsiders?: (s: number, viewer: number) => readonly number[];
   readonly host?: (s: number, n: number) => string | undefined;
-  /** How hosts answer a kill. Unless they succeed, the member lives on. */
+  /** The status that hosts report for a kill. The member survives unless the status is success. */
   readonly kill?: (s: number) => CommandStatus;
   readonly instance?: (s: number, n: number) => Partial<Instance>;
   readonly paused?: readonly [fromS: number, toS: number];
-  /** By second. */
+  /** Operator commands, by second. */
   readonly orders?: Readonly<Record<number, readonly [OperatorCommand['kind'], number]>>;
   /** Seconds in which Quorate does not run. */
   readonly gap?: readonly [fromS: number, toS: number];
@@ -49,14 +55,14 @@ export interface Story {
 }
 
 export interface Told {
-  /** Such as `6 kill 3`. */
+  /** The actions taken, such as `6 kill 3`. */
   readonly acts: readonly string[];
   readonly kills: readonly string[];
-  /** Of the last tick, such as `I13 i-3`. */
+  /** The blocks of the last tick, such as `I13 i-3`. */
   readonly blocks: readonly string[];
   readonly reasons: string;
   readonly last: StepResult;
-  /** What the last tick decided on. */
+  /** The assessment of the last tick. */
   readonly situation: Assessment;
   readonly steps: readonly StepResult[];
 }

@@ -1,4 +1,4 @@
-/** Ticks of a second in which AWS takes everything that is asked for, and hosts do it. */
+/** Simulates one-second ticks in which AWS accepts every request and hosts execute every command. */
 import type { ActionOutcome } from '../../../src/core/model/actions.ts';
 import type { State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
@@ -13,7 +13,7 @@ interface Told {
   readonly what: string;
 }
 
-/** Plays ticks of a second; AWS takes everything, and hosts report success 3 s later unless `isMute`. */
+/** Runs one tick per second. AWS accepts every request, and hosts report success 3 s later unless `isMute`. */
 export const play = (
   scene: (s: number) => w.Scene,
   [fromS, toS]: readonly [number, number],
@@ -21,11 +21,11 @@ export const play = (
     readonly state?: State;
     readonly policy?: Policy;
     readonly isMute?: boolean;
-    /** Acts that AWS refuses. */
+    /** Actions that AWS refuses. */
     readonly refused?: readonly ActionOutcome['kind'][];
-    /** Acts whose reply is lost. */
+    /** Actions whose response is lost. */
     readonly lost?: readonly ActionOutcome['kind'][];
-    /** Every last look finds the victim at work again. */
+    /** Every final check finds the victim healthy again. */
     readonly isWellAtLast?: boolean;
   } = {},
 ) => {

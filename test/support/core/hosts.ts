@@ -1,4 +1,4 @@
-/** Hosts that answer the questions of a step, as the loop and SSM would bring it about. */
+/** Simulates the host queries that the controller sends through SSM. */
 
 import type { CommandResult } from '../../../src/core/model/observed/commands.ts';
 import type { State } from '../../../src/core/model/state.ts';
@@ -9,7 +9,10 @@ import { result } from './world.ts';
 /** SSM dispatches and reports in 3 s. */
 export const ANSWER_S = 3;
 
-/** @param says what the host of node `n` says when it is asked at second `s`; `undefined`: it cannot be asked */
+/**
+ * @param says the report of the host of member `n` when queried at second `s`; `undefined` if the host cannot be
+ * queried
+ */
 export const hostsThat = (says: (s: number, n: number) => string | undefined) => {
   const answers: (CommandResult & { readonly atS: number })[] = [];
   return {

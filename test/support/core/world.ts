@@ -1,4 +1,4 @@
-/** Literal observations for tests of the core: a small cluster, told node by node. */
+/** Hand-written observations of a small cluster, for tests of src/core. */
 
 import type { Action, Plan } from '../../../src/core/model/actions.ts';
 import type { CommandResult, CommandStatus } from '../../../src/core/model/observed/commands.ts';
@@ -15,10 +15,10 @@ import { step } from '../members/evaluated.ts';
 
 export const T0 = 1_800_000_000_000;
 export const POLICY: Policy = { ...DEFAULT_POLICY, mode: 'act' };
-/** Evictions alone: what follows a lost majority has tests of its own (test/simulation/failover). */
+/** Allows evictions only. Quorum loss has its own tests (test/simulation/failover). */
 export const EVICTIONS_ONLY: Policy = { ...POLICY, confirmMs: 1e12 };
 
-/** Node `n` is instance `i-n` at `10.0.0.n`. */
+/** Member `n` is instance `i-n` at `10.0.0.n`. */
 export const idOf = (n: number): string => `i-${n}`;
 export const addressOf = (n: number): string => `10.0.0.${n}`;
 
@@ -32,10 +32,10 @@ export const NO_CONNECTION = { answer: 'silent', cause: 'connectTimeout', tookMs
 export const CLOSED = { answer: 'wrong', cause: 'closed', detail: '', tookMs: 300 } as const;
 export const REFUSED = { answer: 'wrong', cause: 'refused', detail: '', tookMs: 1 } as const;
 const CONNECTS = { answer: 'ok', value: null, tookMs: 1 } as const;
-/** What the plain probes do not tell. */
+/** The fields that the basic probes do not fill. */
 const NO_MORE = { canary: { answer: 'none', why: 'off' }, memory: null, safe: null } as const;
 
-/** A command's fate on a host, as SSM tells it. */
+/** The result of a host command, as SSM reports it. */
 export const result = (n: number, commandId: string, status: CommandStatus): CommandResult => ({
   commandId,
   instanceId: idOf(n),
@@ -121,13 +121,13 @@ export const round = (observer: string, sights: Readonly<Record<number, ProbeRes
 
 export interface Scene {
   readonly sights: Readonly<Record<number, ProbeResponses>>;
-  /** Node numbers that differ from a plain running instance. */
+  /** The instances that differ from a default running instance. */
   readonly instances?: readonly Instance[];
   readonly inventory?: Partial<Inventory>;
   readonly more?: Partial<Observation>;
 }
 
-/** A tick that took no time, seen alike by two observers. */
+/** An observation that took no time and on which two probers agree. */
 export const observationAt = (nowMs: number, { sights, instances, inventory, more }: Scene): Observation => ({
   dueAtMs: nowMs,
   startedAtMs: nowMs,
@@ -153,7 +153,7 @@ export const crossing = (via: number, to: number, answer: PeerCheck['answer']): 
   to: idOf(to),
   answer,
 });
-/** All three work; of the ways between them those that are named are cut. */
+/** Three healthy members, with the network paths in `cut` broken. */
 export const ways = (...cut: readonly (readonly [number, number])[]): Scene => {
   const crossings = [1, 2, 3].flatMap((via) =>
     [1, 2, 3]
@@ -170,18 +170,18 @@ export const ways = (...cut: readonly (readonly [number, number])[]): Scene => {
   return { ...HEALTHY_THREE, more: { rounds } };
 };
 
-/** The instance that an act is about; `null`: a side. */
+/** The instance that an action targets, or `null` if it targets a group. */
 export const instanceOf = (act: Action): InstanceId | null => ('target' in act ? act.target.instanceId : null);
 
-/** The side that carries the traffic, after a step. */
+/** The state of the active group after a step. */
 export const sideAfter = (stepped: { readonly state: State } | undefined): GroupState | undefined =>
   stepped === undefined ? undefined : activeGroupState(stepped.state);
 
-/** With another memory of that side. */
+/** Applies `change` to the state of the active group. */
 export const withHere = (state: State, change: Partial<GroupState>): State =>
   withGroupState(state, state.active, change);
 
-/** What a plan does, in order. */
+/** The kinds of a plan's actions, in order. */
 export const actsOf = (plan: Plan | undefined): string[] =>
   plan?.kind === 'act' ? plan.acts.map(({ kind }) => kind) : [];
 
@@ -206,7 +206,7 @@ export const play = (
   return steps;
 };
 
-/** Works, and reports its backups in sync. */
+/** A healthy member that reports its backups as in sync. */
 export const inSync = (...lists: number[]): ProbeResponses => ({
   ...works(...lists),
   safe: { answer: 'ok', value: true, tookMs: 2 },
@@ -226,6 +226,6 @@ export const withVictim = (victim: ProbeResponses, lists: readonly number[] = [1
   sights: { 1: works(...lists), 2: works(...lists), 3: victim },
 });
 
-/** Plays a fault of node 3 that begins at T0 + 1 s, and gives the first act. */
+/** Simulates a fault of member 3 that begins at T0 + 1 s, and returns the first step with an action. */
 export const firstAct = (scene: Scene, untilMs = T0 + 40_000, policy = POLICY) =>
   play([{ fromMs: T0 + 1_000, scene }], untilMs, { state: quorate(), policy }).find(({ plan }) => plan.kind === 'act');

@@ -1,6 +1,7 @@
 /**
- * The real loop as a process that can be killed: what handlers/schedule.ts runs, with observers of its own, because the
- * hosts of this bench are addresses of the loopback. Argument: fleet and settings as JSON; AWS from the environment.
+ * Runs the real controller as a process that tests can kill. It matches handlers/schedule.ts but has its own probers,
+ * because the test hosts are loopback addresses. The argument is the fleet and settings as JSON; the AWS configuration
+ * comes from the environment.
  */
 import { randomUUID } from 'node:crypto';
 import { flushCompileCache } from 'node:module';
@@ -14,7 +15,7 @@ const { fleet, settings } = JSON.parse(process.argv[2] ?? '') as {
   settings: Settings;
 };
 
-// At its end it would be too late: tests kill it.
+// Flush now, because tests kill this process before it exits.
 flushCompileCache();
 
 const WATCH_MS = 60_000;

@@ -1,4 +1,4 @@
-/** The real parts of the controller for the ladder's hosts, which are addresses of the loopback. */
+/** The controller's real dependencies, wired for the eviction tests' hosts on loopback addresses. */
 import type { AwsClients } from '../../../src/aws/sdk/clients.ts';
 import type { Fleet, Settings } from '../../../src/config/fleet.ts';
 import type { Deps, ProbeRequest, Prober } from '../../../src/controller/ports.ts';

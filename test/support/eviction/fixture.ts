@@ -1,4 +1,7 @@
-/** The whole way of an eviction without JVMs: the real loop and SDK, the lab's region, member processes, our document run by bash. */
+/**
+ * End-to-end eviction without JVMs: the real controller and SDK, the lab's region, member processes, and the SSM
+ * document run by bash.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
@@ -20,25 +23,25 @@ export interface Ladder extends Omit<Bench, 'hypervisor'> {
   readonly hosts: Hosts;
   /** Resolves when three members are in service and list each other. */
   readonly whole: () => Promise<void>;
-  /** A table of its own, and a controller that has seen a quorate cluster. */
+  /** Creates a new table and starts a controller, which has observed quorum when this resolves. */
   readonly watch: (fleet?: Partial<Fleet>) => Promise<Watch>;
   readonly close: () => Promise<void>;
 }
 
 export interface Watch {
-  /** What all controllers have said so far. */
+  /** The messages that all controllers have logged so far. */
   readonly sentences: readonly string[];
-  /** Controllers' calls since this watch began, oldest first; without questions to hosts, which change nothing. */
+  /** The controllers' calls since this watch began, oldest first. Read-only host queries are excluded. */
   readonly calls: (action: string) => readonly JournalEntry[];
-  /** Commands that SSM took since this watch began. */
+  /** The commands that SSM accepted since this watch began. */
   readonly commands: () => readonly Invocation[];
   /** Instances launched since this watch began. */
   readonly newcomers: () => number;
-  /** One more controller beside the others. */
+  /** Starts an additional controller. */
   readonly start: () => ChildProcess;
   readonly controllers: readonly ChildProcess[];
   readonly untilSaid: (words: RegExp) => Promise<string>;
-  /** What a process of the controller's is told. */
+  /** The argument passed to each controller process. */
   readonly argument: ControllerArgument;
   readonly environment: NodeJS.ProcessEnv;
   readonly end: () => Promise<void>;
@@ -49,7 +52,7 @@ export interface ControllerArgument {
   readonly settings: Settings;
 }
 
-/** The shape of the balanced profile in a tenth of its time; dead and slow parts are given what they really take. */
+/** The balanced profile at a tenth of its durations. Failed and slow components get the time that they really need. */
 export const POLICY: Fleet['policy'] = {
   ...DEFAULT_POLICY,
   mode: 'act',
@@ -170,7 +173,7 @@ const startWatch = (bench: Bench, fleet: Fleet, settings: Settings): Watch => {
   };
 };
 
-/** Tells the controllers' calls from those of tests. */
+/** Distinguishes the controllers' calls from the tests' calls. */
 const CALLER = 'controller';
 
 const environmentOf = ({ endpoint }: Bench): NodeJS.ProcessEnv => ({
@@ -197,7 +200,7 @@ const startController = (
     rest = lines.pop() ?? '';
     for (const line of lines) {
       const { message, cluster } = JSON.parse(line) as { message: string; cluster?: string };
-      // A tick, not a warning.
+      // Only tick lines have `cluster`; warnings do not.
       if (cluster !== undefined) onSentence(message);
     }
   });

@@ -1,4 +1,4 @@
-/** Hosts for the ladder: each a member process on an address of the loopback, and a corner of the file system. */
+/** Hosts for the eviction tests. Each has a member process on a loopback address and its own directory. */
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
@@ -45,7 +45,7 @@ esac
 const REAL_PATH = `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`;
 const MEMBER = fileURLToPath(new URL('./member.ts', import.meta.url));
 
-/** An unused one: other programs of this machine may use these addresses, too. */
+/** Finds an unused port, because other programs on this machine may use the same addresses. */
 const freePort = async (): Promise<number> => {
   const server = createServer();
   server.listen(0, '0.0.0.0');

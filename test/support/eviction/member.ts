@@ -1,6 +1,7 @@
 /**
- * A member for the ladder: a process that answers as Hazelcast 5.7 does (test/fixtures/hazelcast-5.7) and can be stopped
- * and killed as one. Arguments: address to bind, port, file with the list of members. Prints a line when it listens.
+ * A member process for the eviction tests. It responds like Hazelcast 5.7 (test/fixtures/hazelcast-5.7) and can be
+ * stopped and killed. Arguments: bind address, port, and the file with the member list. It prints a line once it is
+ * listening.
  */
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,4 +1,6 @@
-/** A fleet for tests of the loop: what the nodes show is a scene, what the loop does is recorded. */
+/**
+ * A fake fleet for controller tests. A scene defines the members' responses, and the controller's actions are recorded.
+ */
 
 import type { Clock, Deps, TickReport } from '../../../src/controller/ports.ts';
 import { RECHECK_DEADLINE_MS } from '../../../src/core/diagnosis/late-responses.ts';
@@ -12,9 +14,9 @@ export class FakeFleet {
   readonly acts: { readonly atMs: number; readonly act: Action }[] = [];
   readonly reports: TickReport[] = [];
   readonly store = new MemoryStore();
-  /** What each act answers; `done` unless set. */
+  /** The outcome of each kind of action. Default: `done`. */
   outcomes: Partial<Record<Action['kind'], ActionOutcome['outcome']>> = {};
-  /** Called by each act, after it was recorded. */
+  /** Called after each action is recorded. */
   onAct: (act: Action) => void = () => undefined;
   command: CommandStatus = { status: 'pending' };
   scene: Scene;
@@ -34,7 +36,7 @@ export class FakeFleet {
     const observer = (name: string): Deps['observers'][number] => ({
       name,
       look: async ({ nodes, probeDeadlineMs }) => {
-        // A node's answers take a moment, so that invocations overlap as they do in life.
+        // Probes take some time, so that invocations overlap as they do in production.
         await clock.sleep(10);
         const { sights, more } = this.scene;
         // A recheck reports only the members that it asks.

@@ -1,4 +1,4 @@
-/** A courier's row and journal in memory, with the conditions of the real one. */
+/** The session replication row and journal in memory, with the same write conditions as the real row. */
 import type { CourierRow, Instruction, Journal, Standing } from '../../../src/sessions/replication/ports.ts';
 
 export interface MemoryRow {
@@ -6,7 +6,7 @@ export interface MemoryRow {
   readonly journal: { -readonly [Name in keyof Journal]: Journal[Name] };
   standing: Standing | null;
   instruction: Instruction;
-  /** What the row answers instead, while it is set. */
+  /** While set, calls fail with this error. */
   broken: string | null;
   readonly items: Map<string, Buffer>;
 }

@@ -1,4 +1,4 @@
-/** The store in memory, with the semantics that the contract suite asks of every store. */
+/** An in-memory state store that satisfies the store contract suite. */
 
 import { withOrder } from '../../../src/controller/command-queue.ts';
 import { StoreUnavailable } from '../../../src/controller/errors.ts';
@@ -48,7 +48,7 @@ export class MemoryStore implements StateStore {
 
   async load(fleet: string): Promise<Row> {
     this.#check();
-    // No copy: what is readonly does not change.
+    // The row is readonly, so it needs no copy.
     return await Promise.resolve(this.row(fleet));
   }
 

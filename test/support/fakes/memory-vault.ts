@@ -1,4 +1,4 @@
-/** A vault in memory. */
+/** An in-memory snapshot bucket. */
 import type { KeeperRow, Vault, VaultObject } from '../../../src/sessions/replication/ports.ts';
 
 interface Kept {
@@ -12,7 +12,7 @@ export interface MemoryVault {
   readonly objects: Map<string, Kept>;
 }
 
-/** @param nowMs when an object is put */
+/** @param nowMs supplies the time at which an object is written */
 export const createMemoryVault = (nowMs: () => number): MemoryVault => {
   const objects = new Map<string, Kept>();
   let holder: string | null = null;

@@ -1,6 +1,7 @@
 /**
- * In simulated time every answer is there at once. A deadline in real time could only end a call because the machine is busy, and
- * the loop sets eight of them a tick: a third of what a simulated tick costs.
+ * A signal that never aborts. In simulated time every response is immediate, so a real-time deadline could only expire
+ * because the machine is busy. The controller also sets eight deadlines per tick, which is a third of the cost of a
+ * simulated tick.
  */
 const NEVER = new AbortController().signal;
 const inRealTime = AbortSignal.timeout.bind(AbortSignal);

@@ -1,4 +1,4 @@
-/** A clock that jumps from one sleeper to the next, so that minutes of watching take milliseconds. */
+/** A clock that jumps to the next pending timer, so that minutes of monitoring take milliseconds. */
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../../../src/controller/ports.ts';
 

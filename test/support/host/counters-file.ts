@@ -1,4 +1,4 @@
-/** A JVM's counters as it writes them for `jstat`: this test's own process stands in for the JVM. */
+/** Writes the counters file that a JVM writes for `jstat`. The test process stands in for the JVM. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 
 const HEADER_BYTES = 32;
@@ -16,7 +16,10 @@ const entry = (name: string, value: number | string): Buffer => {
   return bytes;
 };
 
-/** @param counters by the ms that have passed. @returns ends it */
+/**
+ * @param counters returns the counters for the elapsed time in ms
+ * @returns a function that stops the updates
+ */
 export const countAs = (counters: (ms: number) => Readonly<Record<string, number | string>>): (() => void) => {
   const folder = `/tmp/hsperfdata_quorate-${process.pid}`;
   const sinceMs = performance.now();

@@ -1,4 +1,4 @@
-/** Our SSM documents as the deployment puts them together: scripts in the place of their file names. */
+/** The SSM documents as deployed, with each script's file name replaced by its content. */
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import * as v from 'valibot';
@@ -26,7 +26,7 @@ const Document = v.strictObject({
     v.strictObject({
       type: v.literal('String'),
       description: v.string(),
-      /** Of one that older controllers do not give. */
+      /** Set for parameters that older controllers do not send. */
       default: v.exactOptional(v.string()),
       allowedPattern: v.pipe(v.string(), v.startsWith('^'), v.endsWith('$')),
       interpolationType: v.literal('ENV_VAR'),
@@ -58,7 +58,7 @@ export const readDocument = (name: DocumentName): v.InferOutput<typeof Document>
   };
 };
 
-/** What the agent runs: it joins the parts as lines. */
+/** The script that the SSM agent runs: the document's parts, joined as lines. */
 export const scriptOf = (name: DocumentName): string =>
   readDocument(name)
     .mainSteps.flatMap(({ inputs }) => inputs.runCommand)

@@ -1,4 +1,4 @@
-/** Processes to kill, and a host's corner of the file system to kill them in. */
+/** Processes to kill, and a temporary directory that serves as their host's file system. */
 import { type ChildProcess, execFile, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -12,11 +12,11 @@ export interface Host {
   readonly root: string;
   /** Runs the document's script; overrides are parameters without their `SSM_`, more are other variables. */
   readonly run: (overrides?: Readonly<Record<string, string>>, more?: Readonly<Record<string, string>>) => Promise<Ran>;
-  /** The same host, for another document. */
+  /** Loads another document on the same host. */
   readonly load: (document: DocumentName) => Promise<void>;
-  /** What was asked of systemctl, in order. */
+  /** The calls to systemctl, in order. */
   readonly systemctlCalls: () => Promise<readonly string[]>;
-  /** Makes systemctl say that the unit's main process is this one. */
+  /** Makes systemctl report `pid` as the unit's main process. */
   readonly setMainPid: (pid: number) => Promise<void>;
   readonly remove: () => Promise<void>;
 }
@@ -31,8 +31,8 @@ export interface Ran {
 export const INSTANCE = 'i-0123456789abcdef0';
 
 /**
- * Stands in for systemd, which a test must not touch: it notes what it was asked, knows one main process, a control group and `properties`,
- * and does what a test has put into `on-stop` and `on-kill`.
+ * Stands in for systemd, which a test must not touch. The script logs its calls, reports a main process, a control
+ * group and `properties`, and runs what a test has put into `on-stop` and `on-kill`.
  */
 const SYSTEMCTL = `#!/bin/bash
 echo "$*" >>"$QUORATE_ROOT/systemctl.log"
@@ -117,7 +117,7 @@ const runScript = async (
     });
   });
 
-/** Listens on the port of its first argument. A name in its environment takes the place of its command line. */
+/** Listens on the port in its first argument. If `NAME` is set, it replaces the process's command line. */
 export const LISTENER = `
   if (process.env.NAME) process.title = process.env.NAME;
   const server = require('node:net').createServer((socket) => socket.end());
@@ -133,7 +133,10 @@ export interface Victim {
   readonly ended: Promise<string | null>;
 }
 
-/** A process that listens and ignores SIGTERM. @param name what it calls itself, 15 characters at most. */
+/**
+ * Starts a process that listens and ignores SIGTERM.
+ * @param name the process title, at most 15 characters
+ */
 export const createVictim = async (name = '', words: readonly string[] = []): Promise<Victim> => {
   const child = spawn(process.execPath, ['-e', LISTENER, '0', ...words], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -171,7 +174,10 @@ const LISTENING_CLASS = `
     }
   }`;
 
-/** The same in Java, compiled once: from its source each start would take a second of the processor. @returns the folder of `Member.class` */
+/**
+ * Compiles the Java listener once, because running it from source would cost a second of CPU per start.
+ * @returns the folder of `Member.class`
+ */
 export const listeningClass = (): string =>
   madeOnce('listening-class', (folder) => {
     writeFileSync(join(folder, 'Member.java'), LISTENING_CLASS);

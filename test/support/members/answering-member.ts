@@ -1,11 +1,11 @@
-/** A member behind its connection: whether and when it answers is in the test's hands. */
+/** A mock member connection. The test controls whether and when it responds. */
 
 import type { Outcome } from '../../../src/prober/client/connection.ts';
 import type { Asker, Asking, ClientQuestion } from '../../../src/prober/client/requester.ts';
 
 export const REPLY: Outcome = { outcome: 'replied', tookMs: 4 };
 
-/** Answers at once unless it is told otherwise. */
+/** Responds immediately by default. */
 export class Member implements Pick<Asker, 'ask'> {
   readonly asked: ClientQuestion[] = [];
   readonly #held: ((outcome: Outcome) => void)[] = [];
@@ -27,12 +27,12 @@ export class Member implements Pick<Asker, 'ask'> {
     return { partition: chosen, ended: ended.promise };
   }
 
-  /** Ends everything that it holds. */
+  /** Resolves all pending requests. */
   release(outcome: Outcome): void {
     for (const resolve of this.#held.splice(0)) resolve(outcome);
   }
 
-  /** Ends what it has held longest. */
+  /** Resolves the oldest pending request. */
   releaseFirst(outcome: Outcome): void {
     this.#held.shift()?.(outcome);
   }

@@ -1,10 +1,10 @@
-/** A certificate from no known authority, for servers that speak TLS only. */
+/** A certificate from an untrusted authority, for TLS-only servers. */
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** `null` when openssl makes none here. */
+/** Returns `null` if openssl cannot create a certificate on this machine. */
 export const makeCertificate = (): { readonly key: Buffer; readonly cert: Buffer } | null => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-certificate-'));
   try {

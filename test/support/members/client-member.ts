@@ -1,4 +1,4 @@
-/** A member that speaks the protocol of Hazelcast clients as real ones do, and tells them what a test likes. */
+/** A mock member that speaks the Hazelcast client protocol and returns the responses that a test sets. */
 import type { Socket } from 'node:net';
 import {
   correlationOf,
@@ -13,11 +13,11 @@ import { packMetrics } from './pack-metrics.ts';
 export interface Told {
   readonly uuid: string;
   readonly members: readonly { readonly host: string; readonly uuid: string }[];
-  /** 0: welcome, 1: wrong credentials, 3: not allowed. */
+  /** The authentication status. 0: authenticated, 1: wrong credentials, 3: not allowed. */
   readonly status?: number;
   /** 0: ACTIVE, 2: FROZEN. */
   readonly state?: number;
-  /** That it has yet to make; absent: it does not measure itself. */
+  /** The number of pending migrations. If absent, the member has no metrics. */
   readonly migrations?: number;
 }
 
@@ -90,7 +90,7 @@ const answersTo = (asked: Message, told: Told, views: ReturnType<typeof viewsOf>
       return [answer(asked, Buffer.from([0]))];
     case 0x20_01_00: {
       const { migrations } = told;
-      // It answers when it has measured again.
+      // The member responds only when it has a new measurement.
       if (migrations === undefined || asked[0].readBigInt64LE(33) > 0n) return [];
       const next = Buffer.alloc(8, 1);
       return [answer(asked, next, [[packMetrics({ migrationQueueSize: migrations })], next])];

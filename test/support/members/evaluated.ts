@@ -1,5 +1,6 @@
 /**
- * The core gets findings. Tests tell what members answer, as probers see it: here the one becomes the other, in the way of the loop.
+ * Tests specify raw probe responses, but src/core takes findings. These wrappers convert the responses as the
+ * controller does.
  */
 
 import * as core from '../../../src/core/diagnosis/final-check.ts';

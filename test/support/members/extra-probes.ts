@@ -1,4 +1,4 @@
-/** What a plain round asks: nothing beyond the probes of every node. */
+/** No extra probes: a basic round sends only the standard probes to each member. */
 import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
 
 export const NO_QUESTIONS: ExtraProbes = {

@@ -1,4 +1,4 @@
-/** Nodes of every kind for the probes: real listeners on the loopback, each with its own manners. */
+/** Mock members for probe tests: real loopback listeners, each with its own behavior. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, createServer, type Server, type Socket } from 'node:net';
@@ -10,7 +10,7 @@ import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 export const recorded = (name: string, line: '2.6' | '3.12' | '5.7' = '5.7'): Buffer =>
   readFileSync(new URL(`../../fixtures/hazelcast-${line}/${name}.http`, import.meta.url));
 
-/** What a node does with a connection whose request head has arrived. */
+/** Handles a connection once its request head has arrived. */
 export type Manners = (socket: Socket, requestHead: string) => void;
 
 export interface Node {
@@ -18,9 +18,9 @@ export interface Node {
   readonly port: number;
   /** First lines of all requests, in order of arrival. */
   readonly requests: readonly string[];
-  /** All connections so far, asked over or not. */
+  /** The number of connections so far, with or without a request. */
   connections(): number;
-  /** Bytes that it has handed to its kernel. */
+  /** The number of bytes passed to the kernel. */
   bytesSent(): number;
 }
 
@@ -29,7 +29,7 @@ interface Place {
   readonly port?: number;
 }
 
-/** What cannot be counted from here. */
+/** Placeholders for listeners whose traffic cannot be counted from this thread. */
 const UNSEEN = { requests: [], connections: () => 0, bytesSent: () => 0 };
 
 /** Servers and workers of one test; `stop` ends them and every connection. */
@@ -73,8 +73,8 @@ export class Nodes {
   }
 
   /**
-   * A listener of a thread that stands still: its kernel takes connections until its short queue is
-   * full, then ignores SYN, as a lost host or a firewall does.
+   * A listener in a blocked thread. The kernel accepts connections until the short backlog is full, then ignores SYN,
+   * like a lost host or a firewall.
    */
   async swallowing(): Promise<Node> {
     const worker = new Worker(
@@ -116,7 +116,7 @@ const portOf = (server: Server): number => {
   return address.port;
 };
 
-/** A healthy node: member and application on one port. */
+/** A healthy member, with the application on the same port. */
 export const healthy: Manners = (socket, head) => {
   if (head.startsWith('HEAD /hazelcast/health ')) socket.write(recorded('head-health-1'));
   else if (head.startsWith('GET /hazelcast/rest/cluster ')) socket.write(recorded('rest-cluster-1'));
@@ -128,7 +128,7 @@ export const says =
   (socket) =>
     socket.write(bytes);
 
-/** A head, then `chunk` for ever, as fast as the other side reads. */
+/** Sends `head`, then repeats `chunk` forever, as fast as the client reads. */
 export const floods =
   (head: string, chunk: string): Manners =>
   (socket) => {

@@ -1,4 +1,4 @@
-/** Looks once at a node whose client port says nothing, and leaves everything as it is. Argument: the port. */
+/** Runs one probe round against a member whose client port is silent, and does not clean up. Argument: the port. */
 import { probeRound } from '../../../src/prober/round.ts';
 import { NO_QUESTIONS } from './extra-probes.ts';
 import { fleetAt } from './members.ts';

@@ -6,7 +6,10 @@ const int = (number: number): Buffer => {
   return bytes;
 };
 
-/** As a member packs what it measured of its partitions, each metric with all its parts but the first, which follows another one's. */
+/**
+ * Encodes partition metrics as a member does. Each metric has all its fields, except the first, which is encoded
+ * relative to a preceding metric.
+ */
 export const packMetrics = (metrics: Readonly<Record<string, number>>): Buffer => {
   const words = ['members', 'partitions', ...Object.keys(metrics)].sort();
   const idOf = (word: string): Buffer => int(words.indexOf(word));
@@ -21,7 +24,7 @@ export const packMetrics = (metrics: Readonly<Record<string, number>>): Buffer =
   const measured = Object.entries(metrics).map(([name, value]) => {
     const long = Buffer.alloc(8);
     long.writeBigInt64BE(BigInt(value));
-    // Discriminators, unit and targets are those of the one before; it has no tags.
+    // This metric inherits discriminators, unit and targets from the previous one, and has no tags.
     const front = Buffer.concat([Buffer.from([4 + 8 + 16 + 32]), idOf('partitions'), idOf(name)]);
     return Buffer.concat([front, Buffer.from([0, 0]), long]);
   });

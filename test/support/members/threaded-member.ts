@@ -9,7 +9,7 @@ const sleep = async (ms: number): Promise<void> => {
 };
 
 interface Connection {
-  /** The network drops its packets, and neither end notices. */
+  /** The network drops this connection's packets, and neither end notices. */
   isBroken: boolean;
 }
 

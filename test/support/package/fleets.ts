@@ -1,4 +1,4 @@
-/** Fleets files of every kind that the template knows. */
+/** Fleets files that cover every variant of the template. */
 import { readFileSync } from 'node:fs';
 
 const BALANCER = 'app/web/50dc6c495c0c9188';
@@ -11,7 +11,10 @@ fleets:
   api: { mode: act, group: api, networks: [10.77.0.0/16], member: { service: api.service } }
 `;
 
-/** One with a listener and sessions, one with a rule, one in shadow: no right to do anything for that one. */
+/**
+ * Three fleets: one with a listener and sessions, one with a rule, and one in shadow mode, which gets no permissions to
+ * act.
+ */
 const THREE = `
 fleets:
   api-1:
@@ -34,11 +37,11 @@ fleets:
   web: { group: web, networks: [10.77.0.0/16], member: { service: web.service } }
 `;
 
-/** As users are told to write it. */
+/** The policy exactly as docs/cost.md shows it. */
 const [, FRUGAL_POLICY = 'docs/cost.md has no frugal policy'] =
   /<!-- frugal -->\n```yaml\n( {4}policy: .*\n)/.exec(readFileSync('docs/cost.md', 'utf8')) ?? [];
 
-/** One that is watched, one that is looked at once a minute. */
+/** Two fleets: one monitored continuously, one checked once a minute. */
 const TWO = `
 fleets:
   api-1: { group: api, networks: [10.77.0.0/16], member: { service: api.service } }
@@ -82,9 +85,9 @@ const EXAMPLE = readFileSync(EXAMPLE_FILE, 'utf8');
 
 export interface FleetsFile {
   readonly text: string;
-  /** Where it is; written to a file of its own when it is nowhere. */
+  /** The path of the file. If absent, the text is written to a new file. */
   readonly file?: string;
-  /** Of `npm run package`. */
+  /** Options for `npm run package`. */
   readonly options?: readonly string[];
 }
 
@@ -94,10 +97,10 @@ const DRAWN = ['--param', 'dashboard=yes'];
 /** A machine that runs `quorate watch`. */
 export const WATCHER = 'arn:aws:iam::123456789012:role/watch-vm';
 
-/** All that is packaged here. */
+/** All fleets files that the tests package. */
 export const FLEETS = {
   example: { text: EXAMPLE, file: EXAMPLE_FILE },
-  /** The example, looked at once a minute. */
+  /** The example fleet, checked once a minute. */
   frugal: { text: EXAMPLE.replace(/ {4}policy:\n(?: {6}.*\n)*/, FRUGAL_POLICY), options: DRAWN },
   one: { text: ONE },
   plumbed: { text: PLUMBED },

@@ -1,15 +1,15 @@
-/** What several test files use is made once, by the first that needs it, while the others wait. */
+/** Builds shared artifacts once. The first test file that needs an artifact builds it while the others wait. */
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inject } from 'vitest';
 
-/** On a busy machine; a minute less than a hook may take. */
+/** Long enough for a busy machine, and a minute less than the hook timeout. */
 const DEADLINE_MS = 240_000;
 const LOOK_MS = 100;
 
 export interface Made<T> {
   readonly folder: string;
-  /** What making it came to. */
+  /** The return value of `make`. */
   readonly result: T;
 }
 
@@ -29,7 +29,7 @@ export const once = <T>(name: string, make: (folder: string) => T): Made<T> => {
   return { folder, result: JSON.parse(readFileSync(told, 'utf8')) as T };
 };
 
-/** Making a folder succeeds once, over all processes. */
+/** Acts as a lock: only one process succeeds in creating the folder. */
 const isFirst = (folder: string): boolean => {
   try {
     mkdirSync(folder);

@@ -6,7 +6,7 @@ import { once } from './once.ts';
 import { packageInto, templateInto } from './template.ts';
 
 export interface Packaged {
-  /** What `--out` leaves. */
+  /** The folder that `--out` writes. */
   readonly out: string;
   readonly fleetsFile: string;
 }

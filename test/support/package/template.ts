@@ -1,11 +1,14 @@
-/** Packages as a person would, in a folder of its own and, where the kernel allows it, without any network. */
+/** Packages as a user would, in a separate folder and, where the kernel allows it, without network access. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { inject } from 'vitest';
 import { once } from './once.ts';
 
-/** A namespace with nothing in it proves that packaging is offline; elsewhere the test still packages. */
+/**
+ * An empty network namespace proves that packaging works offline. Where none is available, the test packages without
+ * it.
+ */
 const noNetwork = (): readonly string[] =>
   spawnSync('unshare', ['-Urn', 'true']).status === 0 ? ['unshare', '-Urn'] : [];
 
@@ -21,7 +24,7 @@ export const runOffline = (folder: string, ...args: readonly string[]): Ran => {
   const { status, stdout, stderr } = spawnSync(file, rest, {
     cwd: folder,
     encoding: 'utf8',
-    // Packaging takes a quarter less of the processor with it.
+    // The compile cache cuts the CPU time of packaging by a quarter.
     env: { PATH, HOME, NODE_COMPILE_CACHE: join(inject('scratch'), 'compiled') },
   });
   return { exit: status, output: `${stdout}${stderr}` };
@@ -61,7 +64,7 @@ const packageWith =
 /** `npm run package`, into a folder. */
 export const packageInto = packageWith(builtFunctions);
 
-/** The same for tests that read only the template. */
+/** Like `packageInto`, for tests that read only the template. */
 export const templateInto = packageWith(emptyFunctions);
 
 const EXAMPLE = 'fleets.example.yml';

@@ -2,7 +2,11 @@ import { execFileSync } from 'node:child_process';
 import { basename, join } from 'node:path';
 import { once } from '../package/once.ts';
 
-/** A program, named by its path in the checkout, as one file, which starts with a third of the work: tests start dozens. @returns its path */
+/**
+ * Bundles a program into one file. Tests start dozens of processes, and a bundle starts with a third of the work.
+ * @param source the program's path in the checkout
+ * @returns the bundle's path
+ */
 export const bundled = (source: string): string => {
   const { folder } = once(basename(source, '.ts'), (made) => {
     const output = ['--file', join(made, 'index.mjs'), '--no-codeSplitting'];

@@ -1,4 +1,4 @@
-/** A fleets file packaged as people do it, and deployed into the lab's AWS. */
+/** Packages a fleets file as a user would, and deploys it to the lab's AWS. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

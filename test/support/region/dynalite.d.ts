@@ -1,4 +1,4 @@
-/** The package brings no types; this is the part the suite uses. */
+/** The package has no types. This file declares the part that the tests use. */
 declare module 'dynalite' {
   import type { Server } from 'node:http';
   // biome-ignore lint/style/noDefaultExport: the package is CommonJS and exports one function.

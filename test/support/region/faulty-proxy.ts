@@ -1,9 +1,9 @@
-/** Stands between a client and a server and loses what the network could lose. */
+/** A proxy that simulates network loss between a client and a server. */
 import { createServer, type IncomingMessage, request, type Server } from 'node:http';
 
 export type ProxyMode =
   | 'pass'
-  /** The request arrives and is carried out; the answer never comes back. */
+  /** The request is executed, but the response is lost. */
   | 'loseReply'
   /** Nothing arrives and nothing is answered. */
   | 'silent';
@@ -11,7 +11,7 @@ export type ProxyMode =
 export interface FaultyProxy {
   readonly server: Server;
   mode: ProxyMode;
-  /** Requests that reached the server behind. */
+  /** The number of requests that reached the upstream server. */
   forwarded: number;
 }
 

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** Counts, throws, hangs, dies, or tells what it sees, as the event says. */
+/** A handler that counts, throws, hangs, exits, or reports its environment, depending on the event. */
 const ECHO = `
 import { setTimeout as sleep } from 'node:timers/promises';
 let count = 0;
@@ -51,7 +51,7 @@ const LOG = {
   Resource: 'arn:aws:logs:eu-central-1:123456789012:log-group:/aws/lambda/*',
 };
 
-/** A role that `services` may take on, with what every function needs. */
+/** A role that `services` may assume, with the permissions that every function needs. */
 export const roleOf = (
   name: string,
   statements: readonly object[],

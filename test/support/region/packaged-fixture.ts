@@ -1,4 +1,4 @@
-/** The package in the lab's region, as it would be deployed: asked by name over the wire, and by people at a terminal. */
+/** Deploys the package to the lab's region. Tests invoke its functions by name or through the CLI. */
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -15,15 +15,18 @@ import { packageInto } from '../package/template.ts';
 import { type Bench, clientsOf, startBench, until } from './region-fixture.ts';
 
 export interface Packaged {
-  /** Of a hypervisor that was given, nothing is known here. */
+  /** Omits the hypervisor, whose type is unknown when the caller supplies it. */
   readonly bench: Omit<Bench, 'hypervisor'>;
   readonly aws: ReturnType<typeof clientsOf>;
   readonly world: World;
-  /** @param name without what the deployment's names begin with. @throws AwsError, or what the function threw. */
+  /**
+   * @param name the function name without the deployment prefix
+   * @throws AwsError, or the function's error
+   */
   readonly invoke: (name: string, event: unknown) => Promise<unknown>;
-  /** A question about the fleet, asked again while AWS is too slow for the query, as it may be on a busy machine. */
+  /** Queries the fleet, and retries while AWS is too slow for the query, as it may be on a busy machine. */
   readonly ask: (question: object) => Promise<unknown>;
-  /** A person's terminal. */
+  /** Runs the CLI as an operator would. */
   readonly quorate: (...args: readonly string[]) => Promise<Said>;
   readonly stop: () => Promise<void>;
 }
@@ -39,12 +42,12 @@ export interface PackagedOptions {
   readonly fleets: string;
   readonly world?: WorldOptions;
   readonly region?: Partial<RegionOptions>;
-  /** What is different here than on AWS. */
+  /** Adapts the template to the differences between the lab and AWS. */
   readonly adapt?: (template: Template) => Template;
 }
 
 const STAGE = 'test';
-/** What the deployment's names begin with. */
+/** The prefix of the deployment's resource names. */
 export const PREFIX = `quorate-${STAGE}`;
 
 export const startPackaged = async (options: PackagedOptions): Promise<Packaged> => {
@@ -56,7 +59,7 @@ export const startPackaged = async (options: PackagedOptions): Promise<Packaged>
     scheduleJitterMs: 0,
     ...options.region,
   });
-  // A connection that was kept may have been closed just now; these calls can be repeated.
+  // A keep-alive connection may just have been closed, and these calls are safe to retry.
   const aws = clientsOf(bench, 'tester', 3);
   const world = await createWorld(bench.clients, options.world);
   await bench.deployTemplate(options.adapt?.(template) ?? template, {

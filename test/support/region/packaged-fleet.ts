@@ -1,4 +1,7 @@
-/** The package in the lab's region, with members to watch: processes on the loopback, and an instance of another owner. */
+/**
+ * Deploys the package to the lab's region with a fleet to monitor: member processes on the loopback, and one unrelated
+ * instance.
+ */
 import { CreateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import type { Template } from '../../../lab/aws/cloudformation/intrinsics.ts';
 import type { JournalEntry } from '../../../lab/aws/gateway/journal.ts';
@@ -11,15 +14,15 @@ import { until } from './region-fixture.ts';
 
 export interface PackagedFleet extends Packaged {
   readonly hosts: Hosts;
-  /** Of another group of the region. */
+  /** An instance of another group in the region. */
   readonly outsider: string;
   /** Instances with a member, oldest first. */
   readonly members: () => readonly string[];
   /** Resolves when three members are in service, list each other and are watched as a quorate cluster. */
   readonly whole: () => Promise<void>;
-  /** What the row holds, as the query tells it. */
+  /** The stored status, as the query function reports it. */
   readonly status: () => Promise<Status>;
-  /** Calls of our functions since the first `after` of the journal that may change the world, oldest first. */
+  /** The functions' calls that may change resources, oldest first, skipping the first `after` journal entries. */
   readonly changes: (after: number) => readonly JournalEntry[];
 }
 
@@ -33,7 +36,7 @@ export interface Status {
   readonly lease: { readonly holder: string } | null;
 }
 
-/** The eager profile, with time for a busy machine where time is not what is tested; nothing is rationed. */
+/** The eager profile without rate limits. Timings that are not under test are relaxed for a busy machine. */
 const fleetsOf = (port: number): string => `
 fleets:
   api:
@@ -105,7 +108,7 @@ export const startPackagedFleet = async (
   };
 };
 
-/** Questions, our own memory, and what is told. */
+/** Reads, writes of Quorate's own state, and telemetry. */
 const HARMLESS =
   /^(Describe\w+|List\w+|Get\w+|Simulate\w+|UpdateItem|PutObject|PutEvents|PutMetricData|Invoke|CreateLogStream|PutLogEvents)$/;
 
@@ -144,7 +147,7 @@ const launchOutsider = async ({ bench, world }: Packaged): Promise<string> => {
 
 const BEND = new URL('./loopback-hosts.ts', import.meta.url).href;
 
-/** Observers alone reach hosts. */
+/** Only the probers connect to hosts. */
 const overLoopback = ({ Resources = {}, ...template }: Template): Template => ({
   ...template,
   Resources: Object.fromEntries(

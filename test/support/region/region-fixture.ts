@@ -1,4 +1,4 @@
-/** A region for tests: real moto and gateway, with a hypervisor and a balancer that hold still and do as they are told. */
+/** A region for tests: the real moto and gateway, with a fake hypervisor and load balancer that the test controls. */
 
 import { execFile } from 'node:child_process';
 import { mkdtempSync } from 'node:fs';
@@ -29,7 +29,7 @@ export interface FakeHypervisor extends Hypervisor {
   readonly withoutAgent: Set<string>;
   /** How many of the next hosts do not come up. */
   failingBoots: number;
-  /** How long a graceful shutdown takes; a cut takes none. */
+  /** The duration of a graceful shutdown. A forced power-off is immediate. */
   shutdownMs: number;
 }
 
@@ -83,7 +83,7 @@ export interface FakeBalancer extends Balancer {
   readonly states: Map<string, Pick<TargetHealth, 'state' | 'reason'>>;
 }
 
-/** Calls every registered target healthy unless told otherwise. */
+/** Reports every registered target as healthy by default. */
 export const createFakeBalancer = (): FakeBalancer => {
   const states: FakeBalancer['states'] = new Map();
   const fake: FakeBalancer = {
@@ -134,7 +134,7 @@ export const startBench = async (options: Partial<RegionOptions> = {}): Promise<
   return { ...region, hypervisor, balancer, logFolder };
 };
 
-/** Ordinary SDK clients over the wire; by default of a caller that is no function, and with one attempt. */
+/** Creates real SDK clients. By default the caller is not a function, and calls are not retried. */
 export const clientsOf = (bench: Pick<Bench, 'endpoint'>, accessKeyId = 'tester', maxAttempts = 1) => {
   const credentials = { accessKeyId, secretAccessKey: 'x' };
   const endpoint = { region: 'eu-central-1', endpoint: bench.endpoint };
@@ -152,7 +152,7 @@ export const clientsOf = (bench: Pick<Bench, 'endpoint'>, accessKeyId = 'tester'
   };
 };
 
-/** The lease of an invocation that was killed runs out at once, and not after its 12 s. */
+/** Expires the lease of a killed invocation immediately, instead of after its 12 s. */
 export const endLease = async (dynamodb: DynamoDBClient, TableName: string): Promise<void> => {
   await dynamodb.send(
     new UpdateItemCommand({
@@ -165,7 +165,7 @@ export const endLease = async (dynamodb: DynamoDBClient, TableName: string): Pro
   );
 };
 
-/** Looks until `look` gives something. */
+/** Polls until `poll` returns a value. */
 export const until = async <T>(look: () => Promise<T | null | undefined | false>): Promise<T> => {
   for (const startedMs = Date.now(); Date.now() - startedMs < 60_000; ) {
     const seen = await look();

@@ -1,4 +1,4 @@
-/** What every state store promises, run against each of them. */
+/** The contract tests that every state store must pass. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { StateUnreadable } from '../../../src/controller/errors.ts';
 import type { StateStore } from '../../../src/controller/ports.ts';
@@ -11,9 +11,9 @@ export interface StoreUnderTest {
   readonly store: StateStore;
   /** Another connection to the same rows. */
   readonly other: StateStore;
-  /** Writes one column or attribute as it is, behind the store's back. */
+  /** Writes one raw column or attribute, bypassing the store. */
   readonly scribble: (fleet: string, name: 'state' | 'pause', text: string) => Promise<void>;
-  /** What is stored there, byte by byte. */
+  /** Reads one raw column or attribute. */
   readonly peek: (fleet: string, name: 'state' | 'pause') => Promise<string | null>;
 }
 
@@ -26,7 +26,7 @@ const ORDER: OperatorCommand = {
   reason: 'it is slow',
   atMs: 6,
 };
-/** As it lies in the row. */
+/** A state in its stored form. */
 const stored = () => JSON.parse(textOfState(stateWith(1)));
 const LEASE = { holder: 'invocation-1', untilMs: 12_000 };
 
@@ -39,7 +39,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       store = under.store;
     });
 
-    it('keeps a note for each fleet and topic, and nothing of it in the row', async () => {
+    it('stores a note per fleet and topic, outside the row', async () => {
       const { notes } = store;
       expect(await notes?.read('f', 'memory')).toBeNull();
       await notes?.write('f', 'memory', 'one');
@@ -52,7 +52,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(await store.load('f')).toMatchObject({ version: 0, state: null });
     });
 
-    it('keeps the history of a fleet by the time, and nothing of it in the row', async () => {
+    it('stores the history of a fleet by time, outside the row', async () => {
       const day = 86_400_000;
       const from = 20_000 * day;
       const at = (sinceMs: number, feltMs = 0): Incident => ({
@@ -79,7 +79,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect((await store.load('f')).version).toBe(0);
     });
 
-    it('gives version 0 for a fleet it has never seen', async () => {
+    it('returns version 0 for an unknown fleet', async () => {
       expect(await store.load('f')).toEqual({
         version: 0,
         state: null,
@@ -90,7 +90,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       });
     });
 
-    it('gives back exactly what was saved, lease included, to every connection', async () => {
+    it('returns exactly what was saved, including the lease, to every connection', async () => {
       const state = stateWith(7);
       const saved = await store.save('f', { expectedVersion: 0, state, lease: LEASE });
       expect(saved).toEqual({ version: 1 });
@@ -110,7 +110,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(await store.load('f')).toMatchObject({ version: 2, lease: null });
     });
 
-    it('answers conflict and writes nothing when another invocation saved in between', async () => {
+    it('returns a conflict and writes nothing when another invocation saved in between', async () => {
       await store.save('f', { expectedVersion: 0, state: stateWith(1), lease: LEASE });
       await under.other.save('f', { expectedVersion: 1, state: stateWith(2), lease: LEASE });
       const late = { expectedVersion: 1, state: stateWith(3), lease: LEASE };
@@ -118,13 +118,13 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(await store.load('f')).toMatchObject({ version: 2, state: { fence: 2 } });
     });
 
-    it('answers conflict to a first save when the row is there', async () => {
+    it('returns a conflict for a first save when the row exists', async () => {
       await under.other.setPause('f', PAUSE);
       const first = { expectedVersion: 0, state: stateWith(1), lease: LEASE };
       expect(await store.save('f', first)).toBe('conflict');
     });
 
-    it('answers conflict to a save on a row that is gone', async () => {
+    it('returns a conflict for a save to a deleted row', async () => {
       const later = { expectedVersion: 4, state: stateWith(1), lease: LEASE };
       expect(await store.save('f', later)).toBe('conflict');
       expect(await store.load('f')).toMatchObject({ version: 0, state: null });
@@ -147,7 +147,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       });
     });
 
-    it('lets a pause beat a plan that was made before it', async () => {
+    it('invalidates an earlier plan when a pause is written', async () => {
       await store.save('f', { expectedVersion: 0, state: stateWith(1), lease: LEASE });
       const { version } = await store.load('f');
       await under.other.setPause('f', PAUSE);
@@ -156,13 +156,13 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(await store.load('f')).toMatchObject({ version: 2, pause: PAUSE });
     });
 
-    it('lifts a pause, and that too beats an older plan', async () => {
+    it('lifts a pause, which also invalidates an earlier plan', async () => {
       await store.setPause('f', PAUSE);
       await store.setPause('f', null);
       expect(await store.load('f')).toMatchObject({ version: 2, pause: null, state: null });
     });
 
-    it('keeps pause, orders and watcher when state is saved, and state when they change', async () => {
+    it('preserves pause, commands and watcher when state is saved, and state when they change', async () => {
       await store.setPause('f', { ...PAUSE, untilMs: 99 });
       await store.register('f', { id: 'w1', sinceMs: 3 });
       await store.addOrder('f', ORDER);
@@ -178,7 +178,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       });
     });
 
-    it('adds an order once, and that beats an older plan', async () => {
+    it('adds a command once, which invalidates an earlier plan', async () => {
       await store.save('f', { expectedVersion: 0, state: stateWith(1), lease: LEASE });
       await under.other.addOrder('f', ORDER);
       const plan = { expectedVersion: 1, state: stateWith(2), lease: LEASE };
@@ -187,7 +187,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(await store.load('f')).toMatchObject({ state: { fence: 1 }, orders: [ORDER] });
     });
 
-    it('keeps the orders of three people who ask at once', async () => {
+    it('keeps the concurrent commands of three operators', async () => {
       const ids = Array.from({ length: 3 }, (_, n) => `request-${n}`);
       await Promise.all(
         ids.map(async (id, n) => {
@@ -198,7 +198,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(orders.map(({ id }) => id).sort()).toEqual(ids);
     });
 
-    it('registers a newer watcher, and that beats an older plan', async () => {
+    it('registers a newer watcher, which invalidates an earlier plan', async () => {
       await store.save('f', { expectedVersion: 0, state: stateWith(1), lease: LEASE });
       expect(await under.other.register('f', { id: 'new', sinceMs: 10 })).toBe(true);
       const plan = { expectedVersion: 1, state: stateWith(2), lease: LEASE };
@@ -248,7 +248,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(await under.peek('f', 'state')).toBe(text);
     });
 
-    it('says which version is needed for a newer schema', async () => {
+    it('reports which version a newer schema requires', async () => {
       await store.save('f', { expectedVersion: 0, state: stateWith(1), lease: null });
       await under.scribble('f', 'state', JSON.stringify({ schema: 2, anything: true }));
       await expect(store.load('f')).rejects.toThrow(/schema 2 and this version knows 1/);
@@ -263,7 +263,7 @@ export const stateStoreContract = (name: string, prepare: () => Promise<StoreUnd
       expect(JSON.parse(textOfState(state!))).toEqual({ ...stored(), forecast });
     });
 
-    it('refuses a pause that it cannot understand: what was paused is not known', async () => {
+    it('refuses an unreadable pause, because its scope is unknown', async () => {
       await store.setPause('f', PAUSE);
       await under.scribble('f', 'pause', '{"by":1}');
       await expect(store.load('f')).rejects.toThrow(StateUnreadable);

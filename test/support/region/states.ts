@@ -1,6 +1,6 @@
 import type { State } from '../../../src/core/model/state.ts';
 
-/** A state with something in every field, told apart by its fence number. */
+/** A state with every field set, identified by its fencing token. */
 export const stateWith = (fence: number): State => ({
   active: 'green',
   sides: {

@@ -1,6 +1,6 @@
 /**
- * A region for each test file, without the 2 s of the processor in which Python loads moto and moto its catalogue of EC2: one
- * process has done that, and each region gets a fork of it. Vitest calls `setup` before the first file.
+ * Gives each test file its own region without the 2 s of CPU that loading moto and its EC2 catalogue takes. One process
+ * loads them, and each region is a fork of that process. Vitest calls `setup` before the first file.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,19 +12,22 @@ import { PLAN } from '../../../lab/run/interfaces.ts';
 
 declare module 'vitest' {
   interface ProvidedContext {
-    /** Where forks are to be had. */
+    /** The port of the process that creates the forks. */
     readonly warmMoto: number;
   }
 }
 
-/** Made by the lab's preparation; `LAB_PYTHON` names another one. */
+/** The interpreter that the lab's preparation installs. `LAB_PYTHON` overrides it. */
 export const python = process.env['LAB_PYTHON'] ?? '.lab/venv/bin/python';
 export const isMissing = !existsSync(python);
 
-/** On a busy machine. */
+/** A timeout long enough for a busy machine. */
 const soon = () => ({ signal: AbortSignal.timeout(120_000) });
 
-/** Who connects and names a log file is told the port of a fork, which ends with the connection. One thread each, as lab/aws/gateway/moto.ts says. */
+/**
+ * A client connects, sends a log file name, and receives the port of a fork, which exits when the connection closes.
+ * Each fork has one thread: see lab/aws/gateway/moto.ts.
+ */
 const PROGRAM = `
 import gc, os, signal, socket, threading
 from moto import backends
@@ -58,7 +61,7 @@ while True:
     os._exit(0)
 `;
 
-/** @returns what is called in the end */
+/** @returns the teardown function */
 export const setup = async (project: TestProject): Promise<() => void> => {
   if (isMissing) return () => {};
   const child = spawn('setpriv', ['--pdeathsig', 'KILL', python, '-c', PROGRAM], {
@@ -69,7 +72,7 @@ export const setup = async (project: TestProject): Promise<() => void> => {
   return () => void child.kill('SIGKILL');
 };
 
-/** Inside of tests. */
+/** Called from tests to get a fork. */
 export const forkMoto = async (port: number, logFile: string): Promise<Moto> => {
   const life = connect(port, '127.0.0.1');
   life.write(`${logFile}\n`);

@@ -1,6 +1,6 @@
 /**
- * Property tests draw the same stories in every run, so that a change fails for what it changes.
- * `PROPERTY_SEED=random` (or a number) draws others, to look for unexpected cases.
+ * Property tests use a fixed seed, so that a failure is caused by the change under test. Set `PROPERTY_SEED=random` (or
+ * a number) to explore other cases.
  */
 import fc from 'fast-check';
 

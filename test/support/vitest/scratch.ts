@@ -1,4 +1,4 @@
-/** A folder that all tests of a project share, and that is gone after the last of them: vitest calls this before the first. */
+/** Global setup: creates a folder that all tests of a project share, and deletes it after the last test. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ declare module 'vitest' {
   }
 }
 
-/** @returns what is called in the end */
+/** @returns the teardown function */
 export const setup = (project: TestProject): (() => void) => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-units-'));
   project.provide('scratch', folder);

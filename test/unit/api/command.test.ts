@@ -19,7 +19,7 @@ describe('a test message', () => {
     return await carryOut(NOTIFY, asked, { id: 'command-1', untilMs: 0 });
   };
 
-  it('is sent in the name of the person who asked for it', async () => {
+  it('is sent in the name of the operator who requested it', async () => {
     const heard: string[] = [];
     const reply = await ask(async (by) => {
       heard.push(by);
@@ -30,7 +30,7 @@ describe('a test message', () => {
     expect(heard).toEqual(['ops@desk']);
   });
 
-  it('that was not taken is no success', async () => {
+  it('fails when it is not accepted', async () => {
     const reply = await ask(async () => await Promise.reject(new QuorateError('access denied')));
 
     expect(reply).toEqual({
@@ -43,8 +43,8 @@ describe('a test message', () => {
   });
 });
 
-describe('an order', () => {
-  it('is handed to the watching invocation, and answered with the decision', async () => {
+describe('an operator command', () => {
+  it('is passed to the watching invocation, and returns the decision', async () => {
     const set = setUp();
     set.watched();
 
@@ -64,11 +64,11 @@ describe('an order', () => {
       reason: 'disk is full',
       atMs: T0 + 1_000,
     });
-    // It only waited: there was no tick here, and the watcher went on.
+    // The request only waited: it ran no tick and did not displace the watcher.
     expect([set.fleet.reports, set.fleet.store.row('api').watcher]).toEqual([[], null]);
   });
 
-  it('is refused in the words of the rail', async () => {
+  it('is refused with the message of the safety rule', async () => {
     const set = setUp();
     set.watched();
 
@@ -79,7 +79,7 @@ describe('an order', () => {
     expect(reply).toEqual({ ok: false, why: 'refused', message: 'I3: no majority is left' });
   });
 
-  it('twice with the same request id is one order with one answer', async () => {
+  it('is idempotent for the same request id', async () => {
     const set = setUp();
     set.watched();
 
@@ -90,7 +90,7 @@ describe('an order', () => {
         set.decides(recordOf('accepted', 'eviction 8 has begun'), 3_000),
       ]),
     );
-    // The victim has gone meanwhile: that is no reason to give another answer.
+    // The response must not change although the victim is gone by now.
     set.fleet.scene = { sights: {} };
     const later = await set.command(EVICT);
 
@@ -138,7 +138,7 @@ describe('an order', () => {
     );
   });
 
-  it('that is not decided in time says how to ask again', async () => {
+  it('that is not decided in time explains how to retry', async () => {
     const set = setUp();
     set.watched();
 
@@ -153,7 +153,7 @@ describe('an order', () => {
     expect(ordersIn(set)).toHaveLength(1);
   });
 
-  it('goes on waiting while the store is away for a while', async () => {
+  it('keeps waiting through a short store outage', async () => {
     const set = setUp();
     set.watched();
     const outage = async (): Promise<void> => {
@@ -181,7 +181,7 @@ describe('a reason', () => {
   });
 });
 
-describe('what is refused before anything is written', () => {
+describe('requests that are refused before any write', () => {
   const cases: Readonly<Record<string, readonly [object, string, RegExp]>> = {
     'an unknown fleet': [{ fleet: 'shop' }, 'wrong', /^there is no fleet shop, only: api$/],
     'an instance of another group': [
@@ -220,7 +220,7 @@ describe('what is refused before anything is written', () => {
     expect(set.fleet.store.row('api').version).toBe(version);
   });
 
-  it('a field that is left out', async () => {
+  it('a missing field', async () => {
     const { reason: _, ...order } = EVICT;
 
     const reply = await setUp().command(order);
@@ -232,7 +232,7 @@ describe('what is refused before anything is written', () => {
     });
   });
 
-  it('anything while the inventory cannot be read', async () => {
+  it('any request while the inventory cannot be read', async () => {
     const set = setUp();
     set.watched();
     const deps = set.fleets[0]!.deps;
@@ -250,7 +250,7 @@ describe('what is refused before anything is written', () => {
     expect(ordersIn(set)).toEqual([]);
   });
 
-  it('anything while the store is down, or its row is corrupt', async () => {
+  it('any request while the store is down, or its row is corrupt', async () => {
     const set = setUp();
     set.watched();
     set.fleet.store.down = true;

@@ -1,4 +1,4 @@
-/** Failovers that people ask for: what one would come to, the order itself, and its undoing. */
+/** Failovers that operators request: the dry run, the command, and its abort. */
 import { describe, expect, it } from 'vitest';
 import type { Routing } from '../../../src/core/model/observed/failover.ts';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
@@ -118,7 +118,7 @@ describe('the sessions in a dry run', () => {
 });
 
 describe('a dry run', () => {
-  it('says which way, step by step, what would be lost, and what stays behind', async () => {
+  it('shows the direction, each step, the expected loss, and what remains', async () => {
     const set = setUpSides();
     const reply = await set.ask(DRY_RUN);
     expect(reply).toMatchObject({
@@ -147,7 +147,7 @@ describe('a dry run', () => {
     expect(report.notCarried[0]).toBe('every map but sessions, carts');
   });
 
-  it('says that the nodes will be verified directly, and why', async () => {
+  it('reports that the members will be verified directly, and why', async () => {
     const obstacle = { cause: 'rule', reason: 'the listener authenticates users' } as const;
     expect(await setUpSides({ side: 'blue', preview: null, obstacle }).ask(DRY_RUN)).toMatchObject({
       report: {
@@ -175,7 +175,7 @@ describe('a dry run', () => {
     });
   });
 
-  it('orders nothing and does nothing', async () => {
+  it('stores no command and takes no action', async () => {
     const set = setUpSides();
     const before = set.fleet.store.row('api');
     await set.ask(DRY_RUN);
@@ -196,7 +196,7 @@ describe('a dry run', () => {
       { ...TWO_SIDES, mode: 'shadow' },
       'operator control (I5): the fleet is in shadow mode',
     ],
-  ])('says that an order would be refused when %s', async (_, routing, policy, detail) => {
+  ])('reports that the command would be refused when %s', async (_, routing, policy, detail) => {
     const reply = await setUpSides(routing, policy).ask(DRY_RUN);
     expect(reply).toMatchObject({
       report: {
@@ -206,7 +206,7 @@ describe('a dry run', () => {
     });
   });
 
-  it('of a fleet without a standby is a rebuilding', async () => {
+  it('of a fleet without a standby shows a rebuild', async () => {
     const set = setUp();
     set.watched();
     const reply = await set.ask({ ...DRY_RUN, order: 'failover' });
@@ -214,8 +214,8 @@ describe('a dry run', () => {
   });
 });
 
-describe('an order about the whole fleet', () => {
-  it.each(['failover', 'move', 'abort'] as const)('%s is one order, however often it is repeated', async (kind) => {
+describe('a fleet-wide command', () => {
+  it.each(['failover', 'move', 'abort'] as const)('%s is stored once, however often it is repeated', async (kind) => {
     const set = setUpSides();
     const event = { ...ORDER, kind };
     const record = { ...recordOf('done', 'done'), kind, instanceId: null };
@@ -236,7 +236,7 @@ describe('an order about the whole fleet', () => {
     expect(set.fleet.store.row('api').orders).toMatchObject([{ allowsEmptyMaps: true }]);
   });
 
-  it('is refused where the same id stands for something else', async () => {
+  it('is refused when its id belongs to a different command', async () => {
     const set = setUpSides();
     const record = { ...recordOf('done', 'done'), kind: 'abort' as const, instanceId: null };
     set.watched({ orders: [record] });
@@ -257,8 +257,8 @@ describe('an order about the whole fleet', () => {
   });
 });
 
-describe('a failover under way', () => {
-  it('is told by orders, status, plan and explain', async () => {
+describe('a failover in progress', () => {
+  it('is reported by the orders, status, plan and explain queries', async () => {
     const set = setUpSides();
     set.watched({ failover });
     expect(await set.ask({ kind: 'orders', fleet: 'api' })).toMatchObject({

@@ -1,4 +1,4 @@
-/** A fleet to ask and to order of, on a clock that jumps. */
+/** A fleet for queries and commands, on a virtual clock. */
 
 import { carryOut } from '../../../src/api/command.ts';
 import { answerQuery } from '../../../src/api/query.ts';
@@ -12,13 +12,13 @@ export const setUp = (scene: Scene = HEALTHY_THREE, policy = POLICY) => {
   const clock = new VirtualClock(T0 + 1_000);
   const fleet = new FakeFleet(clock, scene);
   const fleets = [{ name: 'api', policy, sessions: null, deps: fleet.deps() }];
-  /** As a watching invocation leaves the row: healthy until T0, with its lease. */
+  /** Writes the row as a watching invocation leaves it: healthy until T0, and leased. */
   const watched = (state: Partial<State> = {}, side: Partial<GroupState> = {}): void =>
     fleet.store.put('api', {
       state: { ...withHere(quorate(), side), ...state },
       lease: { holder: 'schedule-7', untilMs: T0 + 3_600_000 },
     });
-  /** What the loop decides, `afterMs` from now. */
+  /** Stores the controller's decision after `afterMs`. */
   const decides = async (record: OperatorCommandRecord, afterMs: number): Promise<void> => {
     await clock.sleep(afterMs);
     const state = fleet.store.row('api').state ?? INITIAL_STATE;

@@ -14,7 +14,7 @@ const PAUSE = {
 const RESUME = { kind: 'resume', fleet: 'api', by: 'ops@desk', requestId: 'r-1' } as const;
 
 describe('a pause', () => {
-  it('is written once, however often it is asked for', async () => {
+  it('is written once, however often it is requested', async () => {
     const set = setUp();
     set.watched();
 
@@ -40,7 +40,7 @@ describe('a pause', () => {
     expect(set.fleet.store.row('api').version).toBe(version);
   });
 
-  it('that would be over already is refused', async () => {
+  it('that has already expired is refused', async () => {
     const set = setUp();
     set.watched();
 
@@ -66,7 +66,7 @@ describe('a pause', () => {
 });
 
 describe('a resume', () => {
-  it('lifts the pause, and says so when there is none', async () => {
+  it('lifts the pause, and reports when there is none', async () => {
     const set = setUp();
     set.watched();
     await set.command(PAUSE);
@@ -79,7 +79,7 @@ describe('a resume', () => {
     expect(set.fleet.store.row('api').pause).toBeNull();
   });
 
-  it('that says which pause it means does not lift a later one', async () => {
+  it('that identifies its pause does not lift a later one', async () => {
     const set = setUp();
     set.watched();
     const pause = { by: 'her@desk', reason: 'my turn', atMs: T0 + 60_000, untilMs: null };
@@ -97,11 +97,11 @@ describe('a resume', () => {
   });
 });
 
-describe('the function that pauses', () => {
+describe('the pause function', () => {
   const answer = async (set: ReturnType<typeof setUp>, event: unknown) =>
     await answerPause(event, async () => await Promise.resolve(['api']), set.fleet.deps());
 
-  it.each(['evict', 'replace', 'failover', 'move', 'abort'])('takes no order to %s', async (kind) => {
+  it.each(['evict', 'replace', 'failover', 'move', 'abort'])('rejects the command %s', async (kind) => {
     const set = setUp();
     set.watched();
     const { version } = set.fleet.store.row('api');
@@ -112,7 +112,7 @@ describe('the function that pauses', () => {
     expect(set.fleet.store.row('api').version).toBe(version);
   });
 
-  it('lifts no pause of a person for a script of the same machine whose own has ended meanwhile', async () => {
+  it("does not lift an operator's pause for a script on the same machine whose own pause has expired", async () => {
     const set = setUp();
     set.watched();
     const person = { ...PAUSE, reason: 'replacing the database', untilMs: null };
@@ -120,7 +120,7 @@ describe('the function that pauses', () => {
     for (const event of [person, script]) await answer(set, event);
     await set.clock.run(set.clock.sleep(720_000));
 
-    // A script may try again.
+    // A script may retry.
     for (const requestId of ['r-1', 'r-2']) {
       const reply = await answer(set, { ...RESUME, own: true, requestId });
       expect(reply).toMatchObject({ lifted: [], pause: { reason: 'replacing the database' } });
@@ -130,7 +130,7 @@ describe('the function that pauses', () => {
     expect(named).toMatchObject({ lifted: [{ untilMs: null }], pause: null });
   });
 
-  it('lifts the pauses of one person and leaves those of the others', async () => {
+  it('lifts the pauses of one operator and leaves the others', async () => {
     const set = setUp();
     set.watched();
     const { requestId, ...pause } = PAUSE;

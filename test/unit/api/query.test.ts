@@ -18,7 +18,7 @@ describe('a query', () => {
     expect([set.fleet.acts, set.fleet.reports]).toEqual([[], []]);
   });
 
-  it('would act on nothing even when the loop would', async () => {
+  it('takes no action even when the controller would', async () => {
     const set = setUp(withVictim(hung));
     set.watched({}, { lastTickMs: T0 });
     for (let look = 0; look < 3; look += 1) {
@@ -29,7 +29,7 @@ describe('a query', () => {
     expect(set.fleet.acts).toEqual([]);
   });
 
-  it('status says what the row says', async () => {
+  it('status reports the stored state', async () => {
     const set = setUp();
     set.watched();
 
@@ -47,7 +47,7 @@ describe('a query', () => {
     });
   });
 
-  it('orders tells the waiting ones and what became of the others', async () => {
+  it('orders lists the pending commands and the outcomes of the others', async () => {
     const set = setUp();
     const record = {
       id: 'r-1',
@@ -79,7 +79,7 @@ describe('a query', () => {
     });
   });
 
-  it('of one node is about that node', async () => {
+  it('for one member reports on that member', async () => {
     const set = setUp(withVictim(hung));
     set.watched();
 
@@ -123,7 +123,7 @@ describe('a query that cannot be answered', () => {
     expect(reply).toMatchObject({ ok: true, report: { verdict: 'fine' } });
   });
 
-  it('probe of an empty group can tell nothing', async () => {
+  it('probe of an empty group is inconclusive', async () => {
     const set = setUp({ sights: {} });
 
     const reply = await set.ask({ kind: 'probe', fleet: 'api' });
@@ -131,7 +131,7 @@ describe('a query that cannot be answered', () => {
     expect(reply).toMatchObject({ ok: true, report: { verdict: 'unknown', nodes: [] } });
   });
 
-  it('without an inventory: probe knows no nodes, the others say so', async () => {
+  it('without an inventory: probe finds no members, and the other queries report the error', async () => {
     const set = setUp();
     set.watched();
     const error = 'DescribeInstances was throttled';

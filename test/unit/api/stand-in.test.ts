@@ -1,4 +1,7 @@
-/** Orders while no invocation watches: the invocation ticks itself, with the real loop and the real decision. */
+/**
+ * Commands that arrive while no invocation is watching. The command's own invocation runs the ticks, with the real
+ * controller and decision code.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { instanceOf, killed, POLICY, quorate, T0, withHere, withVictim, works } from '../../support/core/world.ts';
@@ -6,7 +9,7 @@ import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const REPLACED = { sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2, 4) } };
 
-/** Last watched an hour ago; a world that does what it is told. */
+/** A fleet that was last watched an hour ago and that applies every action. */
 const unwatched = (policy = POLICY) => {
   const set = setUp(undefined, policy);
   const { fleet } = set;
@@ -18,8 +21,8 @@ const unwatched = (policy = POLICY) => {
   return set;
 };
 
-describe('an order while no invocation watches', () => {
-  it('is decided by ticks of its own, which go on until the eviction is over, and give the lease back', async () => {
+describe('a command while no invocation is watching', () => {
+  it('runs its own ticks until the eviction ends, then releases the lease', async () => {
     const set = unwatched();
 
     const reply = await set.command(EVICT);
@@ -31,7 +34,7 @@ describe('an order while no invocation watches', () => {
     expect(set.clock.nowMs()).toBeLessThan(T0 + 26_000);
   });
 
-  it('is answered in time though its eviction takes longer, and the row says how far it got', async () => {
+  it('is answered in time although its eviction takes longer, and the row records the progress', async () => {
     const set = unwatched();
     set.fleet.onAct = () => undefined;
 
@@ -45,7 +48,7 @@ describe('an order while no invocation watches', () => {
     });
   });
 
-  it('is taken further when it is asked again, and nothing of it is done twice', async () => {
+  it('continues when it is retried, and repeats no step', async () => {
     const set = unwatched();
     set.fleet.onAct = () => undefined;
     const first = await set.command(EVICT);
@@ -68,7 +71,7 @@ describe('an order while no invocation watches', () => {
     expect(set.fleet.store.row('api')).toMatchObject({ lease: null, state: { evictions: [] } });
   });
 
-  it('twice at once is one eviction and one answer', async () => {
+  it('sent twice concurrently causes one eviction and one response', async () => {
     const set = unwatched();
 
     const [one, other] = await set.clock.run(
@@ -79,7 +82,7 @@ describe('an order while no invocation watches', () => {
     expect(set.fleet.kinds()).toEqual(['deregister', 'kill', 'replace']);
   });
 
-  it('is refused by the same rails as in any other tick', async () => {
+  it('is refused by the same safety rules as in any other tick', async () => {
     const set = unwatched({ ...POLICY, mode: 'shadow' });
 
     const reply = await set.command(EVICT);
@@ -92,7 +95,7 @@ describe('an order while no invocation watches', () => {
     expect(set.fleet.acts).toEqual([]);
   });
 
-  it('leaves a watcher alone that has just begun and holds no lease yet', async () => {
+  it('does not displace a watcher that has just started and holds no lease yet', async () => {
     const set = unwatched();
     set.fleet.store.put('api', { watcher: { id: 'schedule-8', sinceMs: T0 } });
     const firstTick = async (): Promise<void> => {
@@ -108,7 +111,7 @@ describe('an order while no invocation watches', () => {
     expect(set.fleet.reports).toEqual([]);
   });
 
-  it('goes on waiting when the next minute’s watcher takes over', async () => {
+  it('keeps waiting when the next minute’s watcher takes over', async () => {
     const set = unwatched();
     const takeOver = async (): Promise<void> => {
       await set.clock.sleep(5_000);

@@ -10,7 +10,7 @@ const ACCEPTED: Answer = {
   returns: { ok: true, answer: 'accepted', requestId: 'r-1', message: 'eviction 8 has begun' },
 };
 
-/** The order as the row shows it, and the rungs that have been climbed. */
+/** The command as stored in the row, with the eviction steps completed so far. */
 const ordersWith = (
   status: string,
   rungs: readonly (readonly [rung: string, outcome: string])[] = [],
@@ -48,7 +48,7 @@ const ordersWith = (
   },
 });
 
-/** The command function accepts; the query function answers one after the other. */
+/** The command function accepts the command, and the query function returns `answers` in turn. */
 const startWith = async (...answers: readonly Answer[]) => {
   const left = [...answers];
   return await startFunctions(({ functionName }) =>
@@ -57,7 +57,7 @@ const startWith = async (...answers: readonly Answer[]) => {
 };
 
 describe('quorate evict', () => {
-  it('asks the deployed function, and follows the eviction until it is over', async () => {
+  it('invokes the deployed function, and follows the eviction until it ends', async () => {
     const asked = await startWith(
       ordersWith('accepted', [
         ['deregister', 'done'],
@@ -112,7 +112,7 @@ describe('quorate evict', () => {
     expect(asked).toHaveLength(1);
   });
 
-  it('makes a request id of its own, a new one each time', async () => {
+  it('generates a new request id each time', async () => {
     const asked = await startWith();
     const plain = EVICT.slice(0, 4);
 
@@ -139,7 +139,7 @@ describe('quorate evict', () => {
     expect([ran.exit, ran.out, ran.error.split('\n').at(-1)]).toEqual([exit, '', words]);
   });
 
-  it('whose answer is lost can tell nothing, and may be asked again', async () => {
+  it('whose response is lost has an unknown outcome, and may be retried', async () => {
     await startFunctions(() => ({ fails: 'timed out' }));
 
     const { exit, error } = await quorate(...EVICT, '--yes');
@@ -160,7 +160,7 @@ describe('quorate evict', () => {
     ]);
   });
 
-  it('that was begun and is no longer under way is told, instead of being waited for', async () => {
+  it('that began and is no longer in progress is reported instead of being waited for', async () => {
     await startWith(ordersWith('accepted', [['kill', 'pending']]), ordersWith('accepted'));
 
     const { exit, error } = await quorate(...EVICT, '--yes');
@@ -171,7 +171,7 @@ describe('quorate evict', () => {
     ]);
   });
 
-  it('goes on following when one look fails', async () => {
+  it('keeps following when one poll fails', async () => {
     await startWith({ fails: 'throttled' }, ordersWith('done'));
 
     const { exit, error } = await quorate(...EVICT, '--yes');
@@ -182,7 +182,7 @@ describe('quorate evict', () => {
 });
 
 describe('quorate evict --local', () => {
-  it('asks AWS itself, and orders nothing while the inventory cannot be read', async () => {
+  it('calls AWS directly, and stores no command while the inventory cannot be read', async () => {
     const asked = await startFunctions(() => ({ status: 500, code: 'InternalFailure' }));
     const store = await watched();
 
@@ -197,7 +197,7 @@ describe('quorate evict --local', () => {
 });
 
 describe('quorate replace', () => {
-  it('is the same with another kind', async () => {
+  it('sends the same request with another kind', async () => {
     const asked = await startWith();
 
     const { exit } = await quorate('replace', VICTIM, '--reason', 'old', '--yes', '--no-wait');
@@ -250,7 +250,7 @@ describe('confirmation', () => {
   });
 });
 
-describe('an order that is written wrong', () => {
+describe('a malformed command', () => {
   const cases: Readonly<Record<string, readonly [readonly string[], RegExp]>> = {
     'without a reason': [['evict', VICTIM, '--yes'], /--reason is required unless/],
     'with an empty reason': [['evict', VICTIM, '--yes', '--reason', ' '], /needs a reason/],

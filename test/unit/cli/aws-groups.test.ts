@@ -1,4 +1,4 @@
-/** What `init` offers of a group's surroundings: each part that can be read, and no more. */
+/** Checks that `init` offers those related resources of a group that it can read. */
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';
@@ -35,7 +35,7 @@ const around = async () => {
   return { ...found, listener: found?.routes[0]?.arn, notes };
 };
 
-it('leaves out a right that is missing, and a target group that was deleted', async () => {
+it('leaves out what it has no permission to read, and a deleted target group', async () => {
   answer({
     DescribeTargetGroups: [
       xmlError('TargetGroupNotFound', 'One or more target groups not found'),
@@ -73,7 +73,7 @@ it('offers the network of a group without a load balancer', async () => {
   expect(await around()).toMatchObject({ networks: ['10.0.1.0/24'], subnets: ['subnet-1'] });
 });
 
-it('writes the account down, so that nothing is deployed to another one', async () => {
+it('records the account, so that nothing is deployed to another one', async () => {
   const arn = `arn:aws:autoscaling:eu-central-1:123456789012:autoScalingGroup:1:autoScalingGroupName/${FLEET.group}`;
   answer({
     DescribeAutoScalingGroups: groupXml({

@@ -1,4 +1,4 @@
-/** What a tired person types or has forgotten: each is one sentence, which begins with what did not happen. */
+/** Common operator mistakes. Each error is one sentence that begins with what did not happen. */
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { newFile, quorate, type Ran } from '../../support/cli/cli.ts';
 import { COMMANDS } from '../../support/cli/commands.ts';
@@ -10,7 +10,7 @@ const linesOf = ({ error }: Ran, lead: string): readonly string[] =>
   error.split('\n').filter((line) => line.startsWith(lead));
 
 describe('a session that has expired', () => {
-  it.each(COMMANDS)('%s is what %s %s answers, and how to sign in', async (lead, ...args) => {
+  it.each(COMMANDS)('"%s" begins the error of %s %s, which explains how to sign in', async (lead, ...args) => {
     await startFunctions(() => ({ status: 403, code: 'ExpiredTokenException' }));
 
     const ran = await quorate(...args);
@@ -23,27 +23,30 @@ describe('a session that has expired', () => {
 });
 
 describe('a region without a deployment', () => {
-  /** These ask AWS or the members, whatever is deployed; an audit judges the settings all the same. */
+  /** The excluded commands call AWS or the members without a deployment. An audit still evaluates the settings. */
   const others = COMMANDS.filter(([, ...args]) => !/^(keep|audit|probe --local)/.test(args.join(' ')));
 
-  it.each(others)('%s is what %s %s answers, and where else it may be', async (lead, ...args) => {
-    await startFunctions(() => ({ status: 404, code: 'ResourceNotFoundException' }));
+  it.each(others)(
+    '"%s" begins the error of %s %s, which suggests where the deployment may be',
+    async (lead, ...args) => {
+      await startFunctions(() => ({ status: 404, code: 'ResourceNotFoundException' }));
 
-    const ran = await quorate(...args);
+      const ran = await quorate(...args);
 
-    expect([ran.exit, ran.out]).toEqual([3, '']);
-    expect(linesOf(ran, lead)).toEqual([
-      expect.stringMatching(/: there is no (table|function) quorate-prod-.* in this region; --region/),
-    ]);
-    expect(ran.error).not.toContain('NotFound');
-  });
+      expect([ran.exit, ran.out]).toEqual([3, '']);
+      expect(linesOf(ran, lead)).toEqual([
+        expect.stringMatching(/: there is no (table|function) quorate-prod-.* in this region; --region/),
+      ]);
+      expect(ran.error).not.toContain('NotFound');
+    },
+  );
 });
 
 describe('three fleets and no name', () => {
   const entry = (name: string): string =>
     `  ${name}: { group: ${name}, networks: [10.77.0.0/16], member: { service: ${name}.service } }`;
   const fleets = newFile(['fleets:', ...['api', 'pay', 'web'].map(entry)].join('\n'));
-  /** Of these the first two tell of all fleets, and the last one takes the fleet of the instance. */
+  /** `status` and `history` report on all fleets, and `keep` uses the instance's fleet. */
   const others = COMMANDS.filter(([, ...args]) => !/^(status|history|keep)|--all/.test(args.join(' ')));
 
   it.each(others)('%s%s %s names them', async (_, ...args) => {
@@ -54,7 +57,7 @@ describe('three fleets and no name', () => {
   });
 });
 
-it('an order whose answer is lost may stand, and can be asked for again', async () => {
+it('a command whose response is lost may have been accepted, and can be retried', async () => {
   await startFunctions(() => ({ fails: 'out of memory' }));
 
   const { exit, error } = await quorate(...EVICT, '--request-id', 'r-1');
@@ -72,7 +75,7 @@ describe('a function that does not answer', () => {
     [['plan'], /^cannot tell: function quorate-prod-query gave no answer in time: try again; /],
     [['notify', '--test'], /quorate-prod-command gave no answer in time; it may have been sent$/],
     [EVICT, /gave no answer in time; the command may have been accepted: retry with --request-id /],
-  ] as const)('is given up: %s', async (args, words) => {
+  ] as const)('times out: %s', async (args, words) => {
     const asked = await startFunctions(() => 'silent');
     vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout'] });
 

@@ -3,7 +3,7 @@ import { newFile, quorate } from '../../support/cli/cli.ts';
 import { LISTENER } from '../../support/package/fleets.ts';
 
 describe('quorate check', () => {
-  it('says what a sound file means', async () => {
+  it('summarizes a valid file', async () => {
     const { exit, out } = await quorate('check', 'fleets.example.yml');
 
     expect(exit).toBe(0);
@@ -37,7 +37,7 @@ describe('quorate check', () => {
     ['{ service: x.service, version: 2.x, canary: mine }', 'map mine, by REST'],
     ['{ service: x.service, version: 3.x }', 'none: no probe names a stuck member of 3.x'],
     ['{ service: x.service, canary: off }', 'off: stuck members cannot be named'],
-  ])('says of member %s how its canary is asked', async (member, words) => {
+  ])('shows how the canary is probed for member %s', async (member, words) => {
     const file = newFile(`fleets:\n  api: { group: api, networks: [10.77.0.0/16], member: ${member} }\n`);
 
     const { out } = await quorate('check', file);
@@ -56,7 +56,7 @@ describe('quorate check', () => {
       '{ record: { zone: Z1, name: a.example.com } }\n    policy: { drain: 2m }',
       /Route 53 \(unproven: see docs\/failover\.md\), A a\.example\.com in Z1/,
     ],
-  ])('says what routes users, and whether that was ever proven: %s', async (routing, line) => {
+  ])('shows the routing type, and whether it is experimental: %s', async (routing, line) => {
     const file = newFile(`fleets:
   api:
     group: api
@@ -73,7 +73,7 @@ describe('quorate check', () => {
     expect(out).toMatch(line);
   });
 
-  it('says what goes along when users are led to the standby, and who is told', async () => {
+  it('shows what a failover to the standby includes, and who is notified', async () => {
     const file = newFile(`fleets:
   api:
     group: api
@@ -99,7 +99,7 @@ describe('quorate check', () => {
     );
   });
 
-  it.each(['fleetKillsMax', 'seatKillsMax'])('says that %s: 0 means never', async (name) => {
+  it.each(['fleetKillsMax', 'seatKillsMax'])('explains that %s: 0 means never', async (name) => {
     const file = newFile(
       `fleets:\n  api: { mode: act, group: a, networks: [10.77.0.0/16], member: { service: a.service }, policy: { ${name}: 0 } }\n`,
     );
@@ -110,7 +110,7 @@ describe('quorate check', () => {
     expect(out).toContain(`\napi  never evicts a member: mode is act, but policy.${name} is 0\n`);
   });
 
-  it('tells every problem and refuses', async () => {
+  it('reports every problem and refuses', async () => {
     const file = newFile('fleets:\n  api: { grop: x, mode: acts }\n');
 
     const { exit, out, error } = await quorate('check', file);
@@ -139,7 +139,7 @@ describe('quorate check', () => {
     });
   });
 
-  it('a file that is not there is a refusal', async () => {
+  it('refuses a missing file', async () => {
     const { exit, error } = await quorate('check', 'none.yml');
 
     expect(exit).toBe(1);

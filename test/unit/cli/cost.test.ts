@@ -99,7 +99,7 @@ describe('quorate check --cost', () => {
     );
   });
 
-  it('grows with the nodes: the row of a fleet of twenty takes four KB, and its probes longer', async () => {
+  it('grows with the fleet: twenty members need a 4 KB row and longer probes', async () => {
     const { out } = await ask('--nodes', '20');
 
     expect(out).toContain('43,800 minutes x 14 x 4 of 1 KB x $0.7625 a million');
@@ -107,7 +107,7 @@ describe('quorate check --cost', () => {
     expect(out).toContain('525,600 lines x 1,080 bytes');
   });
 
-  it("prices the load balancer's metrics as the fleets file says", async () => {
+  it("prices the load balancer's metrics as configured in the fleets file", async () => {
     const text = readFileSync(FLEETS, 'utf8')
       .replace('group: tiny', 'group: tiny\n    balancerMetrics: false')
       .replace('group: slow', 'group: slow\n    balancerMetrics: true');
@@ -134,7 +134,7 @@ describe('quorate check --cost', () => {
     });
   });
 
-  it('refuses a template that was packaged for other fleets, and one that is none', async () => {
+  it('refuses a template that was packaged for other fleets, and an invalid one', async () => {
     const stranger = template({ One: alarm('Fleet', 'tiny') });
     const other = await quorate('check', FLEETS, '--cost', '--template', stranger);
     const none = await quorate('check', FLEETS, '--cost', '--template', 'none.json');
@@ -146,7 +146,7 @@ describe('quorate check --cost', () => {
     expect(garbage.error).toContain('is not a packaged template');
   });
 
-  it('tells in JSON which file is wrong', async () => {
+  it('reports in JSON which file is wrong', async () => {
     const { exit, out } = await ask('--template', 'none.json', '--json');
 
     expect([exit, JSON.parse(out)]).toMatchObject([1, { ok: false, problems: [{ file: 'none.json', path: null }] }]);

@@ -1,4 +1,4 @@
-/** `quorate doctor`: what is asked of the deployed function, and what a person is told. */
+/** `quorate doctor`: its request to the deployed function, and its output. */
 import { expect, it } from 'vitest';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { configurationOf } from '../../../src/doctor/drift.ts';

@@ -48,7 +48,7 @@ const summary = (mode: string) => ({
 });
 
 describe('quorate history', () => {
-  it('tells each incident: when, how long, whether users felt it, and who acted', async () => {
+  it('lists each incident: time, duration, user impact, and who acted', async () => {
     const store = await watched();
     const ordered = member({
       instanceId: 'i-0a1b2c3d4e5f60001',
@@ -82,7 +82,7 @@ describe('quorate history', () => {
     ]);
   });
 
-  it('says since when nothing happened, and when that is not known', async () => {
+  it('shows since when there has been no incident, or that this is unknown', async () => {
     const store = await watched();
     const left = await watched({}, { lastTickMs: NOW_MS - HOUR_MS });
 
@@ -93,7 +93,7 @@ describe('quorate history', () => {
     expect(unwatched.out).toContain('not watched for 1h 00m: incidents in that time are unknown');
   });
 
-  it('has the one that goes on as the last tick knew it', async () => {
+  it('includes the ongoing incident as of the last tick', async () => {
     const open = { endedMs: null, quietSinceMs: null, sinceMs: NOW_MS - 60_000 };
     const sick = member({ sinceMs: NOW_MS - 60_000, fate: 'sick', fateAtMs: NOW_MS - 60_000 });
     const now = incident({ ...open, feltMs: 60_000, members: [sick] });
@@ -160,12 +160,12 @@ describe('the score of shadow mode', () => {
       sinceMs: NOW_MS - (10 + n) * DAY_MS,
       endedMs: NOW_MS - (10 + n) * DAY_MS + HOUR_MS,
       mode: 'shadow',
-      // A second one that a rail would have held back.
+      // A second member, whose eviction a safety rule would have blocked.
       members: [member({ ...due, ...fate }), member({ fate: 'recovered' })],
     }),
   );
 
-  it('stands in status, with totals of 30 days', async () => {
+  it('appears in status, with 30-day totals', async () => {
     const store = await watched({ summary: summary('shadow') });
     await noted(store, 'api', ...incidents);
 
@@ -184,7 +184,7 @@ describe('the score of shadow mode', () => {
     });
   });
 
-  it('is of no use where Quorate acts', async () => {
+  it('is omitted in act mode', async () => {
     const store = await watched({ summary: summary('act') });
     await noted(store, 'api', ...incidents);
 

@@ -1,4 +1,4 @@
-/** A repository of one's own, as `quorate init` writes it. */
+/** The user's repository, as `quorate init` generates it. */
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
@@ -11,7 +11,7 @@ import { LISTENER } from '../../support/package/fleets.ts';
 
 const newFolder = (): string => mkdtempSync(join(inject('scratch'), 'init-'));
 
-/** Runs it with a person who gives these answers by what the question is about, and else presses Enter. */
+/** Runs `init` with a user who gives `answers` by question topic, and otherwise presses Enter. */
 const init = async (folder: string, answers: Readonly<Record<string, string>> = {}) => {
   const [out, error, asked]: [string[], string[], string[]] = [[], [], []];
   const exit = await run(
@@ -43,7 +43,7 @@ const STANDBY = {
 };
 
 describe('quorate init', () => {
-  it('writes a fleet in shadow, the package, and what git ignores', async () => {
+  it('writes a fleet in shadow mode, the package file, and the git ignore file', async () => {
     const folder = newFolder();
 
     const { exit, out } = await init(folder);
@@ -60,7 +60,7 @@ describe('quorate init', () => {
     expect(resolve(folder, devDependencies.quorate.replace('file:', ''))).toBe(process.cwd());
   });
 
-  it('leaves the restart off for a member that nothing is known to start', async () => {
+  it('disables restarts for a member with no known supervisor', async () => {
     const folder = newFolder();
 
     const { out, error } = await init(folder, { 'systemd unit': 'none' });
@@ -69,7 +69,7 @@ describe('quorate init', () => {
     expect(`${out}${error}`).toContain('policy.restart is off');
   });
 
-  it('recommends a failover that begins by itself where there is a standby', async () => {
+  it('recommends automatic failover when there is a standby', async () => {
     const folder = newFolder();
 
     const { exit, asked } = await init(folder, STANDBY);
@@ -91,7 +91,7 @@ describe('quorate init', () => {
     ]);
   });
 
-  it('lets a person begin it when that is the answer', async () => {
+  it('configures manual failover when the user chooses it', async () => {
     const folder = newFolder();
 
     await init(folder, { ...STANDBY, 'automatically?': 'no' });
@@ -110,7 +110,7 @@ describe('quorate init', () => {
     expect(lines.join('\n')).toContain('the tag quorate:fleet=shop on');
   });
 
-  it('tells at once which answer is wrong, and where to mend it', async () => {
+  it('reports an invalid answer immediately, and where to fix it', async () => {
     const { exit, error } = await init(newFolder(), { 'IPv4 block': '10.77.3.0/16' });
 
     expect(exit).toBe(1);
@@ -131,7 +131,7 @@ describe('quorate init', () => {
     expect(error).toContain('name a folder, as in ../our-quorate');
   });
 
-  it('changes nothing that is there', async () => {
+  it('changes no existing file', async () => {
     const folder = newFolder();
     writeFileSync(join(folder, 'package.json'), '{}');
     writeFileSync(join(folder, '.gitignore'), 'dist/\n.quorate/');

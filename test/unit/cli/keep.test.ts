@@ -1,4 +1,4 @@
-/** `quorate keep` on EC2's wire. */
+/** `quorate keep` against a mock EC2 endpoint. */
 import { hostname, userInfo } from 'node:os';
 import { describe, expect, it } from 'vitest';
 import { useWire } from '../../support/aws/use-wire.ts';
@@ -24,7 +24,7 @@ const { inputsOf, answer } = useWire(() => ({
 const BY = `${userInfo().username}@${hostname()}`;
 
 describe('quorate keep', () => {
-  it('tags the instance with until when, who and why', async () => {
+  it('tags the instance with the expiry, owner and reason', async () => {
     const { exit, out } = await quorate('keep', ID, '--for', '30m', '--reason', 'heap dump');
 
     expect([exit, out]).toEqual([0, `${ID} is kept for 30m: Quorate does not kill, fence or replace it`]);
@@ -39,7 +39,7 @@ describe('quorate keep', () => {
     ]);
   });
 
-  it('takes both tags off with --end', async () => {
+  it('removes both tags with --end', async () => {
     answer({
       DescribeInstances: instance({ 'quorate:fleet': 'api', 'quorate:keep-until': 'soon' }),
     });
@@ -69,7 +69,7 @@ describe('quorate keep', () => {
   });
 });
 
-describe('what is not kept', () => {
+describe('a failed keep command', () => {
   it.each([
     [[ID], 2, '--reason is required: it tells your team why an unhealthy member is left alone'],
     [[ID, '--reason', ' '], 2, /^--reason is required/],
@@ -77,7 +77,7 @@ describe('what is not kept', () => {
     [[ID, '--reason', 'x', '--for', '169h'], 2, /^--for is at most 168h, not 169h/],
     [['api-1', '--reason', 'x'], 2, /^it takes an instance id such as .*, not "api-1"$/],
     [[ID, '--resaon', 'x'], 2, "unknown option '--resaon'"],
-  ])('says so first: %j', async (args, code, words) => {
+  ])('reports the failure first: %j', async (args, code, words) => {
     const { exit, error } = await quorate('keep', ...args);
 
     const [first = ''] = error.split('\n');
@@ -93,7 +93,7 @@ describe('what is not kept', () => {
     [instance({}), 1, 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it'],
     [instance({ 'quorate:fleet': 'api' }, 'terminated'), 1, 'is terminated'],
     [ec2Error('UnauthorizedOperation', 'no', 403), 3, 'AWS denied ec2:DescribeInstances'],
-  ])('is told why, case %#', async (found, code, words) => {
+  ])('reports the reason, case %#', async (found, code, words) => {
     answer({ DescribeInstances: found });
 
     const { exit, error } = await quorate('keep', ID, '--reason', 'x', '--fleet', 'api');
@@ -104,7 +104,7 @@ describe('what is not kept', () => {
     expect(inputsOf('CreateTags')).toEqual([]);
   });
 
-  it('may be what is still kept', async () => {
+  it('may leave the instance protected', async () => {
     answer({
       DescribeInstances: instance({ 'quorate:fleet': 'api', 'quorate:keep-until': 'soon' }),
       DeleteTags: ec2Error('UnauthorizedOperation', 'no', 403),

@@ -9,7 +9,7 @@ const DONE = {
   message: 'a test message is on its way',
 };
 
-it('a test message is asked of the deployed function, which sends the real ones', async () => {
+it('requests a test message from the deployed function, which sends the real ones', async () => {
   const asked = await startFunctions(() => ({ returns: DONE }));
 
   const { exit, out } = await quorate('notify', '--test');
@@ -20,7 +20,7 @@ it('a test message is asked of the deployed function, which sends the real ones'
   expect(asked).toMatchObject([{ functionName: 'quorate-prod-command', event: { kind: 'notify', fleet: 'api' } }]);
 });
 
-it('says when nobody was told, in JSON, too', async () => {
+it('reports when nobody was notified, also in JSON', async () => {
   const refused = { ok: false, why: 'unknown', message: 'nobody was told: access denied' };
   await startFunctions(() => ({ returns: refused }));
 
@@ -29,7 +29,7 @@ it('says when nobody was told, in JSON, too', async () => {
   expect([exit, JSON.parse(out)]).toEqual([3, refused]);
 });
 
-it('without --test tells nobody, and says so', async () => {
+it('notifies nobody without --test, and reports that', async () => {
   const { exit, error } = await quorate('notify');
 
   expect([exit, error]).toEqual([

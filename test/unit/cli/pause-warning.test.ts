@@ -25,6 +25,6 @@ it('prints the command that suspends ELB health checks', async () => {
 it.each([
   ['EC2 health checks', {}],
   ['health checks that the operator has suspended', { isCheckedByBalancer: true, suspended: ['ReplaceUnhealthy'] }],
-] as const)('says nothing with %s', async (_, inventory) => {
+] as const)('prints no warning with %s', async (_, inventory) => {
   expect(await pauseWith(inventory)).toMatchObject({ exit: 0, error: '' });
 });

@@ -31,7 +31,7 @@ const ANA: Pause = {
   untilMs: null,
 };
 
-/** Paused by another person, as an older version writes it. */
+/** A store with another operator's pause, in the format of an older version. */
 const pausedByAna = async (changes: Partial<Pause> = {}): Promise<string> => {
   const store = await watched();
   const file = createFileStore(store.slice('file:'.length));
@@ -43,7 +43,7 @@ const pausedByAna = async (changes: Partial<Pause> = {}): Promise<string> => {
 const BROKEN = newFile('fleets:\n  api: { gruop: api }\n');
 
 describe('quorate pause', () => {
-  it('writes who, why and until when', async () => {
+  it('stores the owner, reason and expiry', async () => {
     const store = await watched();
 
     const { exit, out } = await quorate('pause', '--reason', 'deploy', '--for', '2h', '--store', store);
@@ -58,7 +58,7 @@ describe('quorate pause', () => {
     });
   });
 
-  it('lasts until it is lifted unless told otherwise, and status shows it', async () => {
+  it('lasts until it is lifted by default, and status shows it', async () => {
     const store = await watched();
 
     const paused = await quorate('pause', '--store', store);
@@ -99,7 +99,7 @@ describe('quorate resume', () => {
     expect(await pauseIn(store)).toBeNull();
   });
 
-  it('says so when there was none, in JSON as well', async () => {
+  it('reports when there was no pause, also in JSON', async () => {
     const store = await watched();
 
     const plain = await quorate('resume', '--store', store);
@@ -111,7 +111,7 @@ describe('quorate resume', () => {
 });
 
 describe('two pauses at once', () => {
-  it('last until the last one is over: ten minutes do not shorten one without an end', async () => {
+  it('last until the later one ends: a ten-minute pause does not shorten an indefinite one', async () => {
     const store = await pausedByAna();
 
     const { exit, out } = await quorate('pause', '--for', '10m', '--store', store);
@@ -125,7 +125,7 @@ describe('two pauses at once', () => {
     expect(await pauseIn(store)).toMatchObject(ANA);
   });
 
-  it('of one person for one reason are one, which is never shortened', async () => {
+  it('by one operator for one reason are merged, and never shortened', async () => {
     const store = await watched();
     const again = async (...how: readonly string[]) =>
       await quorate('pause', '--reason', 'deploy', ...how, '--store', store);
@@ -140,7 +140,7 @@ describe('two pauses at once', () => {
     expect(await pauseIn(store)).not.toHaveProperty('others');
   });
 
-  it('without a reason may be of two scripts: neither lifts what the other one relies on', async () => {
+  it("without a reason may belong to two scripts, so neither lifts the other's", async () => {
     const store = await watched();
     await quorate('pause', '--store', store);
     await quorate('pause', '--for', '10m', '--store', store);
@@ -152,7 +152,7 @@ describe('two pauses at once', () => {
     expect(await pauseIn(store)).toMatchObject({ untilMs: null, others: [{}] });
   });
 
-  it('are never more than the row has room for', async () => {
+  it('never exceed the capacity of the row', async () => {
     const store = await watched();
     const reasons = Array.from({ length: 9 }, (_, n) => `reason ${n}`);
     const ran = [];
@@ -163,7 +163,7 @@ describe('two pauses at once', () => {
   });
 });
 
-describe('a resume while another person has paused', () => {
+describe('a resume while another operator has paused', () => {
   it('names that pause and asks', async () => {
     const store = await pausedByAna();
 
@@ -196,7 +196,7 @@ describe('a resume while another person has paused', () => {
     expect(await pauseIn(store)).toBeNull();
   });
 
-  it('lifts one of several that were asked for on one machine by its reason alone', async () => {
+  it('lifts one of several pauses from one machine by its reason alone', async () => {
     const store = await watched();
     const reasons = ['replacing the database', 'nightly backup'];
     for (const reason of reasons) await quorate('pause', '--store', store, '--reason', reason);
@@ -213,7 +213,7 @@ describe('a resume while another person has paused', () => {
     expect(await pauseIn(store)).toMatchObject({ reason: 'replacing the database' });
   });
 
-  it("lifts the caller's own all the same, as a script expects that pauses and resumes", async () => {
+  it("still lifts the caller's own pause, as a script that pauses and resumes expects", async () => {
     const store = await pausedByAna();
     await quorate('pause', '--reason', 'nightly backup', '--for', '10m', '--store', store);
 
@@ -226,7 +226,7 @@ describe('a resume while another person has paused', () => {
 });
 
 describe('a fleets file with a mistake', () => {
-  it.each([['--fleet', 'api'], ['--all']])('does not keep %s from being paused', async (...which) => {
+  it.each([['--fleet', 'api'], ['--all']])('does not prevent a pause with %s', async (...which) => {
     const store = await watched();
 
     const paused = await quorate('pause', ...which, '--store', store, '--fleets', BROKEN);
@@ -237,7 +237,7 @@ describe('a fleets file with a mistake', () => {
     expect(pause).not.toBeNull();
   });
 
-  it('leaves open which fleet is meant, and the answer begins with the way out', async () => {
+  it('leaves the fleet ambiguous, and the error begins with the workaround', async () => {
     const store = await watched();
 
     const { exit, error } = await quorate('pause', '--store', store, '--fleets', BROKEN);
@@ -252,7 +252,7 @@ describe('a pause that failed', () => {
     [['--for', 'soon'], 2, 'NOT PAUSED: --for is a duration such as 30m or 2h, not soon'],
     [['--resaon', 'x'], 2, "NOT PAUSED: unknown option '--resaon'"],
     [['--all', '--fleet', 'api'], 2, 'NOT PAUSED: use --fleet or --all, not both'],
-  ])('says so first: %j', async (args, code, words) => {
+  ])('reports the failure first: %j', async (args, code, words) => {
     const store = await watched();
 
     const { exit, error } = await quorate('pause', ...args, '--store', store);
@@ -262,7 +262,7 @@ describe('a pause that failed', () => {
     expect(await pauseIn(store)).toBeNull();
   });
 
-  it('says what to do when the store is not there', async () => {
+  it('explains what to do when the store does not exist', async () => {
     const store = `file:${newFile()}`;
 
     const { exit, error } = await quorate('pause', '--store', store);
@@ -293,9 +293,9 @@ describe('a pause that failed', () => {
 });
 
 describe('a reason', () => {
-  it('may be in any language, as long as it has 200 characters', async () => {
+  it('may be in any language, up to 200 characters', async () => {
     const store = await watched();
-    // The flame is one character in two places.
+    // The flame emoji is one character but two UTF-16 code units.
     const reason = '過負荷 Überlast 🔥'.padEnd(201, 'ü');
 
     const { exit } = await quorate('pause', '--reason', reason, '--store', store);
@@ -308,7 +308,7 @@ describe('a reason', () => {
 describe('the deployed function', () => {
   const PAUSE = { by: 'x', reason: 'no reason given', atMs: NOW_MS, untilMs: null };
 
-  it('is asked, and no right to the row is needed', async () => {
+  it('is invoked, so the caller needs no permission on the row', async () => {
     const asked = await startFunctions(({ event }) => ({
       returns: { ok: true, message: '', pause: { ...PAUSE, by: event['by'] }, lifted: [] },
     }));
@@ -356,7 +356,7 @@ describe('in CI', () => {
     expect(await pauseIn(store)).toEqual(expect.objectContaining({ reason: 'migration' }));
   });
 
-  it("resume leaves a person's pause", async () => {
+  it("resume leaves an operator's pause", async () => {
     const store = await pausedByAna();
     await quorateInCi('pause', '--store', store);
 
@@ -388,7 +388,7 @@ describe('in CI', () => {
     expect((await quorate('resume', '--store', store)).exit).toBe(0);
   });
 
-  it('a person is still asked before a pause of CI is lifted', async () => {
+  it('an operator is still prompted before a CI pause is lifted', async () => {
     const store = await pausedByAna(OTHER_RUNNER);
 
     expect((await quorate('resume', '--store', store)).exit).toBe(1);

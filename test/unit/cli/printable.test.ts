@@ -1,4 +1,4 @@
-/** Text written by one person, shown on another one's terminal. */
+/** Text that one user writes and another user's terminal shows. */
 import { describe, expect, it } from 'vitest';
 import { run } from '../../../src/cli/program.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
@@ -20,7 +20,7 @@ const pausedBy = async (reason: string): Promise<string> => {
   return where;
 };
 
-/** At a terminal with colours. */
+/** Runs a command at a terminal with colours. */
 const inColour = async (...args: readonly string[]): Promise<readonly string[]> => {
   const lines: string[] = [];
   const terminal = {
@@ -35,12 +35,12 @@ const inColour = async (...args: readonly string[]): Promise<readonly string[]> 
 };
 
 describe('the reason of a pause', () => {
-  it('is shown in its own language, and moves nothing on the terminal', async () => {
+  it('is shown in its own language, and cannot control the terminal', async () => {
     const lines = await inColour('status', '--store', await pausedBy(FORGED));
 
     expect(lines.join('\n')).toContain(SHOWN);
     expect(lines.join('\n')).not.toMatch(/\u009b|\u202e|^done:/m);
-    // Green is ours.
+    // The green comes from Quorate itself.
     expect(lines.join('')).toContain('\u001b[32mQuorate\u001b[39m');
     expect(lines.join('')).not.toContain('\u001b[31m');
   });
@@ -54,7 +54,7 @@ describe('the reason of a pause', () => {
 });
 
 describe('text that is wider than the terminal', () => {
-  it('goes on below, whatever its language', async () => {
+  it('wraps, whatever its language', async () => {
     const reason = 'データベースを交換中'.repeat(5);
     const { out } = await quorate('status', '--store', await pausedBy(reason));
 
@@ -62,20 +62,20 @@ describe('text that is wider than the terminal', () => {
   });
 });
 
-it('what a fleets file quotes is printable wherever the problem is told', () => {
+it('text quoted from a fleets file is printable wherever the problem is reported', () => {
   const file = newFile('fleets:\n  api: { group: api, networks: [10.77.0.0/16], mode: "a\\u202Ect" }\n');
 
   expect(() => readFleetsFile(file)).toThrow(/mode: found "act" with U\+202E; allowed: /);
 });
 
-it('an error of ours keeps its colour', async () => {
+it("Quorate's own error keeps its colour", async () => {
   const [first] = await inColour('pause', '--fleets', 'none.yml');
 
   expect(first?.startsWith('\u001b[31mNOT PAUSED: ')).toBe(true);
   expect(first?.endsWith('\u001b[39m')).toBe(true);
 });
 
-describe('the words of a function', () => {
+describe('messages from a function', () => {
   it('are made printable in a report', async () => {
     const report = { ...planOf(lookAt(HEALTHY_THREE)), caveats: [FORGED] };
     await startFunctions(() => ({ returns: { ok: true, kind: 'plan', report } }));

@@ -26,7 +26,7 @@ const replyOf = (kind: string, report: unknown) => ({ returns: { ok: true, kind,
 const columnsOf = (out: string): number => Math.max(...out.split('\n').map((line) => line.length));
 
 describe('quorate plan', () => {
-  it('asks the deployed function, and says what would be done', async () => {
+  it('invokes the deployed function, and shows the planned actions', async () => {
     const asked = await startFunctions(() => replyOf('plan', planOf(SICK)));
 
     const { exit, out } = await quorate('plan');
@@ -45,7 +45,7 @@ describe('quorate plan', () => {
     );
   });
 
-  it('of a fleet that is well is fine, in JSON as well', async () => {
+  it('of a healthy fleet succeeds, also in JSON', async () => {
     const report = planOf(lookAt(HEALTHY_THREE));
     await startFunctions(() => replyOf('plan', report));
 
@@ -54,7 +54,7 @@ describe('quorate plan', () => {
     expect([exit, JSON.parse(out)]).toEqual([0, report]);
   });
 
-  it('says what it would do, what holds it, and what one look cannot know', async () => {
+  it('shows the planned actions, their blocks, and what a single round cannot determine', async () => {
     const look = lookAt(hanging, {
       state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 10_000, { state: healthy() }).at(-1)!.state,
       nowMs: T0 + 11_000,
@@ -93,7 +93,7 @@ describe('quorate plan', () => {
 });
 
 describe('quorate explain', () => {
-  it('says why a node is what it is, in 80 columns', async () => {
+  it("explains a member's condition, in 80 columns", async () => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, 'i-3')));
 
     const { exit, out } = await quorate('explain', 'i-3', '--stage', 'test');
@@ -133,7 +133,7 @@ describe('quorate evict --dry-run', () => {
   it.each([
     ['i-3', 0, 'would be accepted\nto run it  npx --no-install quorate evict i-3 --fleet api'],
     ['i-1', 1, 'would be refused\nblocked by quorum protection (I3): eviction would break quorum'],
-  ])('says what would be said to an order to evict %s', async (id, code, words) => {
+  ])('shows the response that a command to evict %s would get', async (id, code, words) => {
     const asked = await startFunctions(() => replyOf('explain', explain(SICK, id)));
 
     const { exit, out } = await quorate('evict', id, '--dry-run');
@@ -144,7 +144,7 @@ describe('quorate evict --dry-run', () => {
   });
 });
 
-it('quorate evict --dry-run passes the budget of the fleet, as the order does', async () => {
+it("quorate evict --dry-run bypasses the fleet's rate limit, as the real command does", async () => {
   const kills = [1, 2, 9].map((seat) => ({ atMs: T0 - 1_000_000, seat, instanceId: 'i-old' }));
   const state = { ...healthy(), kills };
   const beyond = lookAt(hanging, { state, nowMs: T0 + 1_000 });
@@ -156,7 +156,7 @@ it('quorate evict --dry-run passes the budget of the fleet, as the order does', 
 });
 
 describe('quorate probe', () => {
-  it('says what every observer sees', async () => {
+  it('shows the results of every prober', async () => {
     const inventory = inventoryOf([1, 2, 3].map((n) => instance(n)));
     const report = probeReport('api', SICK.observation, inventory, null);
     await startFunctions(() => replyOf('probe', report));
@@ -170,7 +170,7 @@ describe('quorate probe', () => {
   });
 });
 
-describe('a look that fails', () => {
+describe('a failed query', () => {
   const cases = {
     'the function is not there': [
       { status: 404, code: 'ResourceNotFoundException' },
@@ -216,13 +216,13 @@ describe('a look that fails', () => {
     expect([machine.exit, JSON.parse(machine.out)]).toEqual([exit, expect.objectContaining({ ok: false })]);
   });
 
-  it('from this machine: the store that is not there is out of reach', async () => {
+  it('run locally: a missing store is reported as unreachable', async () => {
     const { exit, error } = await quorate('plan', '--local', '--store', `file:${newFile()}`);
 
     expect([exit, error]).toEqual([3, expect.stringContaining('cannot tell: there is no file')]);
   });
 
-  it('from this machine: a row that is corrupt is told, and not touched', async () => {
+  it('run locally: a corrupt row is reported and left unchanged', async () => {
     const store = await watched();
     const file = new DatabaseSync(store.slice('file:'.length));
     file.exec(`UPDATE fleets SET state = '{"schema":1,"nodes":'`);
@@ -244,7 +244,7 @@ describe('a look that fails', () => {
     expect(row).toEqual({ state: '{"schema":1,"nodes":' });
   });
 
-  it('from this machine: AWS that does not answer is told, and nothing is written', async () => {
+  it('run locally: unresponsive AWS is reported, and nothing is written', async () => {
     await startFunctions(() => ({ status: 500, code: 'InternalFailure' }));
     const store = await watched();
 
@@ -259,7 +259,7 @@ describe('a look that fails', () => {
 it.each([
   [0, 'quorate-prod-query has a reserved concurrency of 0'],
   [2, 'quorate-prod-query is throttled: try again'],
-])('says why Lambda throttles a function that reserves %i executions', async (reserved, words) => {
+])('explains why Lambda throttles a function that reserves %i executions', async (reserved, words) => {
   await startFunctions(({ functionName }) =>
     functionName === ''
       ? { returns: { ReservedConcurrentExecutions: reserved } }

@@ -1,4 +1,4 @@
-/** The first three lines of `quorate status`, as a person reads them who has just been paged. */
+/** The first three lines of `quorate status`, which an operator reads right after being paged. */
 import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
@@ -21,12 +21,12 @@ const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 
 const SHADOW: Policy = { ...POLICY, mode: 'shadow' };
 const PAUSE = { by: 'kim@desk', reason: 'replacing the database', atMs: T0, untilMs: null };
 
-/** Two of three hang, and the load balancer says so, too. */
+/** Two of three members hang, and the load balancer confirms it. */
 const LOST: Scene = {
   sights: { 1: works(1, 2, 3), 2: hung, 3: hung },
   instances: [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' })),
 };
-/** The third member hangs, and a person keeps its instance. */
+/** The third member hangs, and an operator has protected its instance with `keep`. */
 const KEPT: Scene = {
   ...withVictim(hung),
   instances: [1, 2, 3].map((n) =>
@@ -35,7 +35,7 @@ const KEPT: Scene = {
 };
 const BLIND = [{ observer: 'probe-a', failed: 'throttled' }];
 
-/** A second after the last tick, `ms` after the scene began. */
+/** The status lines one second after the last tick, which ran `ms` after the scene began. */
 const linesOf = (scene: Scene, ms: number, policy = POLICY, before = quorate()): readonly string[] => {
   const { state } = play([{ fromMs: T0 + 1_000, scene }], T0 + ms, {
     state: before,
@@ -46,12 +46,12 @@ const linesOf = (scene: Scene, ms: number, policy = POLICY, before = quorate()):
   return statusLines(statusOf('api', row, T0 + ms + 1_000), '--fleet api', TERMINAL);
 };
 
-it('asks for patience when it has only begun', () => {
+it('advises waiting when Quorate has only just started', () => {
   const [, now, you] = linesOf(HEALTHY_THREE, 5_000, POLICY, INITIAL_STATE);
   expect([now, you]).toEqual(['now        just started monitoring: try again in a minute', 'you        nothing to do']);
 });
 
-describe('the first three lines say how it is, what Quorate does, and what to do', () => {
+describe('the first three lines show the state, what Quorate is doing, and what the operator should do', () => {
   const cases: Readonly<Record<string, readonly [Scene, number, Policy, readonly string[]]>> = {
     'all is well': [HEALTHY_THREE, 5_000, POLICY, ['api  Quorate for 15s, mode act', 'monitoring', 'nothing to do']],
     'a member has been silent for 4 s': [
@@ -137,7 +137,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
   it.each(Object.entries(cases))('%s', (_, [scene, ms, policy, [how, now, you]]) => {
     const lines = linesOf(scene, ms, policy);
 
-    // The command fits the third line. Its explanation may go on below.
+    // The command fits on the third line. Its explanation may wrap.
     const unwrapped = lines
       .join('\n')
       .replaceAll(/\n {11}/g, ' ')
@@ -147,7 +147,7 @@ describe('the first three lines say how it is, what Quorate does, and what to do
     expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
   });
 
-  it('and what holds it stands below, in full', () => {
+  it('and the blocks are listed in full below', () => {
     const text = linesOf(LOST, 40_000, { ...POLICY, failover: 'tell' }).join(' ');
 
     expect(text.replaceAll(/ +/g, ' ')).toContain(

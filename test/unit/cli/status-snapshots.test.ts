@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { State } from '../../../src/core/model/state.ts';
 import { NOW_MS, quorate, watched } from '../../support/cli/cli.ts';
 
-it('quorate status shows how old the last generation of a vault is, and why there is no newer one', async () => {
+it('quorate status shows the age of the latest snapshot, and why there is no newer one', async () => {
   const word = { takenAtMs: NOW_MS - 240_000, entries: 12, bytes: 900, tookMs: 5, error: null };
   const linesOf = async (vault: State['vault']): Promise<readonly string[]> => {
     const { out } = await quorate('status', '--store', await watched({ vault }));

@@ -78,7 +78,7 @@ describe('quorate status', () => {
     expect(out.split('').filter((char) => char < ' ' && char !== '\n')).toEqual([]);
   });
 
-  it('shows what people asked for, what is replaced in good order, and what stands on other hosts', async () => {
+  it('shows operator commands, graceful replacements, and fences on other hosts', async () => {
     const store = await watched({
       orders: [
         {
@@ -140,7 +140,7 @@ describe('quorate status', () => {
     );
   });
 
-  it('says what it cannot see: canaries without a connection', async () => {
+  it('reports canaries that have no connection', async () => {
     const store = await watched({}, { muteSinceMs: NOW_MS - 92_000 });
 
     const { exit, out } = await quorate('status', '--store', store);
@@ -181,7 +181,7 @@ describe('quorate status', () => {
 });
 
 describe('quorate status of several fleets', () => {
-  it('is a line for each, the worst first, and its exit code is that of the worst', async () => {
+  it('prints a line per fleet, the worst first, and exits with the worst code', async () => {
     const summary = {
       atMs: NOW_MS - 2_000,
       mode: 'act',
@@ -206,7 +206,7 @@ describe('quorate status of several fleets', () => {
     ]);
   });
 
-  it('does not repeat what an earlier tick made of it', async () => {
+  it('does not repeat the assessment of an earlier tick', async () => {
     const holds = [{ rail: 'I5', instanceId: null, reason: 'in shadow mode', untilMs: null }];
     const told = { mode: 'shadow', failover: 'tell', because: 'old', holds, suspects: [] };
     const store = await watched({ summary: { atMs: NOW_MS - 60_000, ...told } });
@@ -214,7 +214,7 @@ describe('quorate status of several fleets', () => {
     expect((await quorate('status', '--store', store)).out).not.toMatch(/shadow|old/);
   });
 
-  it('names the one whose row cannot be read beside the others', async () => {
+  it('lists a fleet whose row cannot be read with the others', async () => {
     const store = await watched();
     await save(store, 'web', {});
     const file = new DatabaseSync(store.slice('file:'.length));
@@ -229,7 +229,7 @@ describe('quorate status of several fleets', () => {
   });
 });
 
-describe('quorate status cannot tell', () => {
+describe('quorate status is inconclusive', () => {
   it('when the last tick is old', async () => {
     const { exit, out } = await quorate('status', '--store', await watched({}, { lastTickMs: NOW_MS - 300_000 }));
 
@@ -249,7 +249,7 @@ describe('quorate status cannot tell', () => {
     expect([exit, out.split('\n')[0]]).toEqual([3, 'fleet web has not been watched yet']);
   });
 
-  it('when the store is out of reach, in JSON as well, and makes no file', async () => {
+  it('when the store is unreachable, also in JSON, and creates no file', async () => {
     const store = `file:${newFile()}`;
     const plain = await quorate('status', '--store', store);
     const json = await quorate('status', '--store', store, '--json');
@@ -278,21 +278,21 @@ describe('wrong usage', () => {
     expect(out).toBe('');
   });
 
-  it('help is no wrong usage', async () => {
+  it('help is not a usage error', async () => {
     const { exit, out } = await quorate('--help');
 
     expect(exit).toBe(0);
     expect(out).toContain('Exit codes: 0 fine, 1 unhealthy or refused, 2 wrong usage');
   });
 
-  it('a misspelt fleet is told with those that exist', async () => {
+  it('the error for a misspelt fleet lists the existing ones', async () => {
     const { error } = await quorate('status', '--fleets', TWO_FLEETS, '--fleet', 'wbe');
 
     expect(error).toContain('has no fleet wbe, only: api, web');
   });
 });
 
-describe('a fleets file that is wrong', () => {
+describe('an invalid fleets file', () => {
   const commands = [
     ['status'],
     ['plan'],
@@ -302,7 +302,7 @@ describe('a fleets file that is wrong', () => {
     ['evict', 'i-0a1b2c3d4e5f60002', '--reason', 'why', '--yes'],
   ];
 
-  it.each(commands)('is told in JSON by %s, with file, line and field', async (...args) => {
+  it.each(commands)('is reported in JSON by %s, with file, line and field', async (...args) => {
     const file = newFile('fleets:\n  api: { group: api, networks: [10.77.0.0/16], mode: acts }\n');
 
     const { exit, out, error } = await quorate(...args, '--fleets', file, '--json');
@@ -318,7 +318,7 @@ describe('a fleets file that is wrong', () => {
     });
   });
 
-  it('that is not there is a problem of the file as a whole', async () => {
+  it('that is missing is reported as a problem of the whole file', async () => {
     const { exit, out } = await quorate('status', '--fleets', 'none.yml', '--json');
 
     expect([exit, JSON.parse(out)]).toMatchObject([2, { problems: [{ file: 'none.yml', line: null, path: null }] }]);
@@ -327,7 +327,7 @@ describe('a fleets file that is wrong', () => {
   it.each([
     [['status', '--fleet', 'wbe'], 'has no fleet wbe, only: api'],
     [['status', '--store', 'redis:x'], '--store is file:PATH or dynamodb:TABLE, not redis:x'],
-  ])('as other wrong usage is: %s', async (args, words) => {
+  ])('is reported like other usage errors: %s', async (args, words) => {
     const { exit, out, error } = await quorate(...args, '--json');
 
     expect([exit, error]).toEqual([2, '']);

@@ -36,7 +36,7 @@ describe('the deployment of a command', () => {
     },
   );
 
-  it('is none when there is a typo under deploy, and the error names the way out', async () => {
+  it('is none when there is a typo under deploy, and the error names the workaround', async () => {
     const asked = await startDeployment();
     const file = fileWith(`${STAGING}, dashbord: true`);
 
@@ -116,7 +116,7 @@ describe('credentials of another account', () => {
 fleets:
   api: { group: api, networks: [10.77.0.0/16], member: { service: a.service }, application: { port: 80, path: / } }`);
 
-  it('are tried with every command that there is', async () => {
+  it('are tested with every command', async () => {
     const { out } = await quorate('--help');
     const all = Array.from(out.matchAll(/^ {2}([a-z]+) {2,}\S/gm), ([, name]) => name);
 

@@ -1,4 +1,4 @@
-/** What a person meets before any fleet is asked. */
+/** CLI behavior before any fleet is queried. */
 import { readFileSync } from 'node:fs';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { parse } from 'yaml';
@@ -24,7 +24,7 @@ describe('wrong usage with --json', () => {
     'a parameter of another kind': [['deploy', '--param', 'subnetA=sg-1'], /Write it as subnetA=subnet-0123/],
   } as const;
 
-  it.each(Object.entries(cases))('%s is told in JSON alone', async (_, [args, words]) => {
+  it.each(Object.entries(cases))('%s is reported in JSON only', async (_, [args, words]) => {
     const { exit, out, error } = await quorate(...args, '--json');
 
     expect([exit, error]).toEqual([2, '']);
@@ -51,7 +51,7 @@ it.each(['status', 'plan', 'evict'])('%s --help shows the global options', async
   expect(out).toMatch(/Global Options:\n.*--fleet <name>/);
 });
 
-describe('what takes long', () => {
+describe('a slow operation', () => {
   const waitFor = async (isJson: boolean): Promise<readonly string[]> => {
     vi.useFakeTimers();
     const lines: string[] = [];
@@ -67,11 +67,11 @@ describe('what takes long', () => {
     return lines;
   };
 
-  it('is told after two seconds, and again while it lasts', async () => {
+  it('is reported after two seconds, and again while it lasts', async () => {
     expect(await waitFor(false)).toEqual(['waiting for an answer, 2s so far', 'waiting for an answer, 12s so far']);
   });
 
-  it('is no concern of a program', async () => {
+  it('is not reported to a program', async () => {
     expect(await waitFor(true)).toEqual([]);
   });
 });
@@ -97,7 +97,7 @@ describe('the environment is read as the AWS CLI reads it', () => {
   });
 });
 
-it('watch without credentials ends with 3, and makes no store', async () => {
+it('watch without credentials exits with 3, and creates no store', async () => {
   for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_PROFILE']) {
     vi.stubEnv(name, undefined);
   }

@@ -1,4 +1,4 @@
-/** Where Quorate itself runs, as the fleets file says it. */
+/** The `deploy` block of the fleets file, which sets where Quorate itself runs. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
@@ -44,7 +44,7 @@ describe('deploy', () => {
     expect(fleets).toMatchObject([{ runbookUrl }]);
   });
 
-  it('may be left out, as in files that are older than it', () => {
+  it('is optional, because older files lack it', () => {
     expect(readDeployment(file(FLEET))).toEqual({});
   });
 
@@ -67,7 +67,7 @@ describe('deploy', () => {
 });
 
 describe('region and stage for other commands', () => {
-  it('are read from a file that is wrong elsewhere: a person must be able to pause', () => {
+  it('are read from an otherwise invalid file, so that an operator can still pause', () => {
     expect(readPlace(file(`${DEPLOY}fleets: {}`))).toMatchObject({
       region: 'us-east-1',
       stage: 'test',

@@ -21,7 +21,7 @@ const problemsOf = (text: string): readonly string[] => {
   return [];
 };
 
-/** A fleet that is right but for one line. */
+/** A valid fleet with one additional line. */
 const withLine = (line: string): string => `fleets:
   api:
     ${line}
@@ -30,7 +30,7 @@ const withLine = (line: string): string => `fleets:
     member: { service: api-server.service }
 `;
 
-describe('a sound fleets file', () => {
+describe('a valid fleets file', () => {
   it('may name any profile that the policy has', () => {
     const tolerances = Object.keys(PROFILES).map((profile) => {
       const { silenceToleranceMs, faultToleranceMs, partialStallToleranceMs } =
@@ -41,7 +41,7 @@ describe('a sound fleets file', () => {
     expect(Object.fromEntries(tolerances)).toEqual(PROFILES);
   });
 
-  it('becomes a fleet in shadow with every default filled in', () => {
+  it('yields a fleet in shadow mode with every default filled in', () => {
     expect(readFleets(SOUND, 'fleets.yml')).toEqual([
       {
         name: 'api',
@@ -86,7 +86,7 @@ describe('a sound fleets file', () => {
     });
   });
 
-  it('is what fleets.example.yml is, and it starts in shadow', () => {
+  it('includes fleets.example.yml, which starts in shadow mode', () => {
     const fleets = readFleetsFile('fleets.example.yml');
 
     expect(fleets.map(({ name, policy }) => [name, policy.mode])).toEqual([['api', 'shadow']]);
@@ -132,7 +132,7 @@ describe('the lighter remedies', () => {
   ])('refuse %j', (lines, problem) => expect(problemsOf(withLine(lines))).toEqual([expect.stringMatching(problem)]));
 });
 
-describe('one wrong line is told with file, line and field', () => {
+describe('one invalid line is reported with file, line and field', () => {
   const table: Readonly<Record<string, string>> = {
     'mode: acts': 'fleets.yml:3: fleets.api.mode: found "acts"; allowed: shadow, act (did you mean act?)',
     'mode: destroy': 'fleets.yml:3: fleets.api.mode: found "destroy"; allowed: shadow, act',
@@ -186,13 +186,13 @@ describe('networks', () => {
     });
   }
 
-  it('accepts blocks that begin anywhere but inside themselves', () => {
+  it('accepts only CIDR blocks that start at their network address', () => {
     const text = SOUND.replace('10.77.0.0/16', '10.77.4.0/22, 10.0.0.0/8, 10.1.2.3/32');
 
     expect(readFleets(text, 'fleets.yml')[0]?.networks).toEqual(['10.77.4.0/22', '10.0.0.0/8', '10.1.2.3/32']);
   });
 
-  it('wants at least one', () => {
+  it('requires at least one', () => {
     expect(problemsOf(SOUND.replace('[10.77.0.0/16]', '[]'))).toEqual([
       'fleets.yml:5: fleets.api.networks: found an empty list; allowed: at least one IPv4 block',
     ]);
@@ -215,7 +215,7 @@ describe('a fleets file', () => {
 });
 
 describe('a fleets file with many problems', () => {
-  it('tells all of them in one run, in the order of the lines', () => {
+  it('reports all of them in one run, in line order', () => {
     const text = `fleets:
   api:
     mode: acts
@@ -268,7 +268,7 @@ extra: 1
   });
 });
 
-describe('what is no fleets file at all', () => {
+describe('input that is not a fleets file', () => {
   const table: Readonly<Record<string, readonly string[]>> = {
     '': ['fleets.yml:1: found nothing; allowed: a block with the fields fleets, deploy'],
     'fleets: {}': ['fleets.yml:1: fleets: found no fleet; allowed: at least one'],
@@ -285,7 +285,7 @@ describe('what is no fleets file at all', () => {
     expect(problemsOf(text)).toEqual(problems);
   });
 
-  it('a multiplying alias is refused, not expanded', () => {
+  it('an exponentially expanding alias is refused', () => {
     const levels = Array.from({ length: 9 }, (_, i) => `x${i + 1}: &x${i + 1} [*x${i}, *x${i}, *x${i}, *x${i}]`);
 
     expect(problemsOf(['x0: &x0 [1]', ...levels].join('\n'))).toEqual([
@@ -293,7 +293,7 @@ describe('what is no fleets file at all', () => {
     ]);
   });
 
-  it('bytes that are no text do not reach the terminal as they are', () => {
+  it('binary content does not reach the terminal unescaped', () => {
     const problems = problemsOf(`{a: \u0007\u001b[31m}\n${'\ufffd'.repeat(5_000)}`);
 
     expect(problems).not.toEqual([]);
@@ -306,7 +306,7 @@ describe('what is no fleets file at all', () => {
     );
   });
 
-  it('a file that is not there', () => {
+  it('a missing file', () => {
     expect(() => readFleetsFile('test/config/none.yml')).toThrow(
       'test/config/none.yml: no such file; npx --no-install quorate init writes one',
     );

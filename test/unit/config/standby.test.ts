@@ -1,4 +1,4 @@
-/** A second side of a fleet in the fleets file: what it becomes, and what of it does not fit together. */
+/** Parsing and validation of a fleet's standby group in the fleets file. */
 import { describe, expect, it } from 'vitest';
 import { listenerOf } from '../../../src/config/balancer-arn.ts';
 import { fleetOn } from '../../../src/config/fleet.ts';
@@ -20,7 +20,7 @@ const PARTS = {
   sessions: '{ maps: [sessions, carts] }',
 };
 
-/** A fleet with two sides, but for some fields; `null` leaves one out. */
+/** A fleet with a standby, with some fields changed; `null` omits a field. */
 const textWith = (change: Partial<Record<keyof typeof PARTS, string | null>> = {}): string => {
   const lines = Object.entries({ ...PARTS, ...change })
     .filter(([, value]) => value !== null)
@@ -43,7 +43,7 @@ const problemsOf = (text: string): readonly string[] => {
   return [];
 };
 
-describe('a fleet with two sides', () => {
+describe('a fleet with a standby', () => {
   const [fleet] = readFleets(textWith(), 'f.yml');
 
   it('has a standby, the routing and the sessions with their defaults', () => {
@@ -54,7 +54,7 @@ describe('a fleet with two sides', () => {
     });
   });
 
-  it('has no vault unless it is asked for, and then with its defaults', () => {
+  it('has no snapshots unless they are configured, and then uses their defaults', () => {
     expect(fleet).toMatchObject({ sessions: { vault: null }, policy: { vault: null } });
     const sessions = `{ maps: [sessions], vault: { bucket: b-1, key: "${KEY}" } }`;
     const [kept] = readFleets(textWith({ sessions }), 'f.yml');
@@ -65,7 +65,7 @@ describe('a fleet with two sides', () => {
     });
   });
 
-  it('is the same fleet on both, but for group and cluster', () => {
+  it('is identical for blue and green, except for group and cluster', () => {
     if (fleet === undefined) throw new Error('no fleet');
     expect(fleetOn(fleet, 'blue')).toBe(fleet);
     expect(fleetOn(fleet, 'green')).toEqual({
@@ -76,7 +76,7 @@ describe('a fleet with two sides', () => {
     expect(fleetOn({ ...fleet, standby: null }, 'green')).toBeNull();
   });
 
-  it('may be led by one rule, over TLS', () => {
+  it('may be routed by one rule, over TLS', () => {
     const routing = `{ rule: "${RULE}", protocol: https }`;
     const [secure] = readFleets(textWith({ routing }), 'f.yml');
     expect(secure?.routing).toEqual({ kind: 'application', arn: RULE, port: 443, isSecure: true });
@@ -92,14 +92,14 @@ describe('a fleet with two sides', () => {
       { kind: 'record', zone: 'Z0123456789', name: 'api.example.com', type: 'A' },
       'nodes',
     ],
-  ])('may be led by %s', (routing, led, verifyBy) => {
+  ])('may be routed by %s', (routing, led, verifyBy) => {
     const [routed] = readFleets(textWith({ routing }), 'f.yml');
     expect(routed?.routing).toMatchObject(led);
     expect(routed?.policy.verifyBy).toBe(verifyBy);
   });
 });
 
-describe('a vault that is wrong is told at its field', () => {
+describe('an invalid snapshot setting is reported at its field', () => {
   it.each([
     ['{ bucket: b-1 }', 'vault.key: is missing'],
     [`{ bucket: My.Bucket, key: "${KEY}" }`, 'vault.bucket: found "My.Bucket"; allowed: the name'],
@@ -114,7 +114,7 @@ describe('a vault that is wrong is told at its field', () => {
   });
 });
 
-describe('what does not fit together is told at its field', () => {
+describe('inconsistent settings are reported at their field', () => {
   it.each<[string, Parameters<typeof textWith>[0], string]>([
     ['a standby without routing', { routing: null }, 'api.standby: found no routing beside it'],
     ['a standby that cannot be verified', { application: null }, 'api.standby: found no application beside it'],

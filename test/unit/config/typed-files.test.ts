@@ -1,4 +1,7 @@
-/** Fleets files as people, editors and web pages leave them: read as they are meant, or refused in one line. */
+/**
+ * Fleets files with the quirks that users, editors and web pages introduce. Each is read as intended or refused in one
+ * line.
+ */
 import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -8,7 +11,7 @@ import { ConfigInvalid } from '../../../src/controller/errors.ts';
 
 const FOLDER = 'test/fixtures/fleets';
 
-/** A sound fleet but for one line; a field that stands there twice counts once. */
+/** A valid fleet with additional lines, which replace fields of the same name. */
 const withLines = (...lines: readonly string[]): string => {
   const names = lines.map((line) => /^\w+/.exec(line)?.[0]);
   const others = ['group: api-servers', 'networks: [10.77.0.0/16]', 'member: { service: api-server.service }'].filter(
@@ -40,11 +43,11 @@ describe('a canary', () => {
     readFleets(withLines(`member: { service: a.service, canary: ${said} }`), 'f.yml')[0]?.member.canary;
 
   it.each(['off', 'Off', 'no', 'No', 'NO', '"no"', 'none', 'false', 'False', 'disabled', '0'])(
-    'is off when it says %s',
+    'is off when set to %s',
     (said) => expect(canaryOf(said)).toBeNull(),
   );
 
-  it.each(['on', 'yes', 'true'])('is the usual one when it says %s', (said) => {
+  it.each(['on', 'yes', 'true'])('uses the default map when set to %s', (said) => {
     expect(canaryOf(said)).toBe('quorate-canary');
   });
 
@@ -53,7 +56,7 @@ describe('a canary', () => {
   });
 });
 
-describe('what YAML takes for something else', () => {
+describe('values that YAML would misinterpret', () => {
   it.each<[string, string, object]>([
     ['a number in quotes', 'member: { service: a.service, port: "5702" }', { member: { port: 5702 } }],
     ['typographic quotes', 'group: “api-servers”', { group: 'api-servers' }],
@@ -65,14 +68,14 @@ describe('what YAML takes for something else', () => {
     expect(readFleets(withLines(line), 'f.yml')).toMatchObject([fleet]);
   });
 
-  it('a block beside the fleets, which they take over', () => {
+  it('a top-level block that the fleets inherit', () => {
     const shared = 'x-base: &base\n  profile: careful\n  policy: { fleetKillsMax: 1 }\n';
     const [fleet] = readFleets(`${shared}${withLines('<<: *base')}`, 'f.yml');
 
     expect(fleet?.policy).toMatchObject({ fleetKillsMax: 1, silenceToleranceMs: 30_000 });
   });
 
-  it('a fleet of which nothing is said is not left out', () => {
+  it('a fleet without settings is not dropped', () => {
     expect(problemsOf(`${withLines()}  web:\n`)).toEqual([
       expect.stringMatching(/^f.yml:6: fleets.web: found nothing; allowed: a block with the fields /),
     ]);
@@ -89,7 +92,7 @@ describe('names that look like numbers', () => {
     expect(fleet).toMatchObject({ group: '2024', member: { cluster: '1.10', canary: '007' } });
   });
 
-  it('are read as they are written where another fleet takes them over', () => {
+  it('are read as written when another fleet inherits them', () => {
     const two = '  web:\n    <<: *api\n    group: 1e3\n';
     const text = withLines('member: { service: a.service, cluster: 1.10 }').replace('api:', 'api: &api');
 
@@ -229,7 +232,7 @@ describe('is refused in one line', () => {
     expect(problemsOf(text)).toEqual([problem]);
   });
 
-  it('a slip in what other fleets take over, at the first one', () => {
+  it('a mistake in an inherited block, at the first fleet', () => {
     const text = `${withLines('mode: acts').replace('api:', 'api: &api')}  web:
     <<: *api
     group: web

@@ -1,4 +1,4 @@
-/** Who may be told of a failover over the web. */
+/** Validation of the webhooks that announce a failover. */
 import { describe, expect, it } from 'vitest';
 import { readFleets } from '../../../src/config/read-fleets.ts';
 import { webhookProblem } from '../../../src/config/webhook.ts';
@@ -36,7 +36,7 @@ it.each([
   ['{ secret: quorate }', 'api.announce.webhook: is missing'],
   ['{ webhook: http://hooks.example.com, secret: a }', 'would show the events and the key to every network on the way'],
   ['{ webhook: https://hooks.example.com/a, secret: "not a name" }', 'the name of a secret of Secrets Manager'],
-])('%s is told at its field', (announce, message) => {
+])('%s is reported at its field', (announce, message) => {
   expect(problemsOf(announce)).toEqual([expect.stringContaining(message)]);
 });
 
@@ -53,7 +53,7 @@ describe('an address', () => {
     'https://metadata.google.internal/',
     'https://ip-10-0-0-1.eu-central-1.compute.internal./',
     'https://printer/',
-  ])('of one own network is refused: %s', (address) => {
+  ])('in a private network is refused: %s', (address) => {
     expect(webhookProblem(address)).toMatch(/is no public name/);
   });
 
@@ -68,7 +68,7 @@ describe('an address', () => {
     'https://hooks.example.com/*',
     'https://hooks.example.com/a b',
     'https://hooks.example.com/über',
-  ])('that holds a secret, a parameter or a blank, or is none, is refused: %s', (address) => {
+  ])('that contains a secret, a parameter or a space, or is invalid, is refused: %s', (address) => {
     expect(webhookProblem(address)).toMatch(/^allowed: a public address/);
   });
 
@@ -76,7 +76,7 @@ describe('an address', () => {
     'https://hooks.example.com',
     'https://hooks.example.com/a/b-c.json',
     'https://hooks.example.com/webhook/1a@2b/%C3%BC/$a,b;c=d',
-  ])('of the public is taken: %s', (address) => {
+  ])('on the public internet is accepted: %s', (address) => {
     expect(webhookProblem(address)).toBeNull();
   });
 });

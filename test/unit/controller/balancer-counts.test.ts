@@ -14,7 +14,7 @@ const MINUTE_MS = 60_000;
 
 interface Given {
   readonly minutes: number;
-  /** How long a read takes; `null`: the fleet does not read them. */
+  /** How long a read takes; `null` if the fleet does not read the counts. */
   readonly readMs?: number | null;
   readonly failsFromMinute?: number;
   readonly policy?: Partial<Policy>;

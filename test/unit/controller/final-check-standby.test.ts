@@ -1,4 +1,4 @@
-/** What the inventory says just before an act of one that leaves the group, and of one that stands by. */
+/** The inventory check just before an action, for instances that are leaving the group or are in standby. */
 import { describe, expect, it } from 'vitest';
 import { refusalFor } from '../../../src/controller/preconditions.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
@@ -8,10 +8,10 @@ import * as w from '../../support/core/world.ts';
 
 const third = (more: Partial<Instance>) => [w.instance(1), w.instance(2), w.instance(3, more)];
 const order = { id: 'o', kind: 'replace', instanceId: 'i-3', by: 'a', reason: 'b' } as const;
-/** The third is being replaced in good order. */
+/** The third member is being replaced gracefully. */
 const retiring = play(() => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }), [1, 1]).state;
 
-describe('at the last moment', () => {
+describe('the check just before an action', () => {
   it.each<[string, Partial<Instance>, State, string | null]>([
     ['one in service', {}, w.quorate(), null],
     ['one that leaves', { lifecycle: 'Detaching' }, retiring, 'it is leaving the group'],

@@ -1,6 +1,6 @@
 /**
- * DynamoDB takes 400 KB an item. How large a fleet's row can become by what people and AWS write: every text as long as it may
- * be, in a language that takes three bytes a character, and no two alike.
+ * DynamoDB limits an item to 400 KB. This test builds the largest row that operators and AWS can cause: every text is
+ * distinct, has its maximum length, and takes three bytes per character.
  */
 
 import { createHash } from 'node:crypto';
@@ -22,7 +22,7 @@ import {
 import { T0 } from '../../support/core/world.ts';
 import { stateWith } from '../../support/region/states.ts';
 
-/** Chinese characters without any order: nothing for deflate to find. */
+/** Random Chinese characters, which deflate cannot compress. */
 const textOf = (length: number, seed: string): string => {
   let text = '';
   for (let n = 0; text.length < length; n += 1) {
@@ -39,7 +39,7 @@ const people = Array.from({ length: 30 }, (_, n) => ({
   reason: textOf(REASON_MAX, `reason ${n}`),
 }));
 
-/** As much as a version without a limit could leave there. */
+/** As many refused commands as a version without a limit could have stored. */
 const refused = people.map(
   ({ by }, n): OperatorCommandRecord => ({
     id: `${n}`.padEnd(64, 'x'),
@@ -55,10 +55,13 @@ const refused = people.map(
 const bytesOf = (value: unknown): number => Buffer.byteLength(JSON.stringify(value));
 
 const NODES = 20;
-/** Texts for people in evictions, retirements and failovers: reasons, and what AWS answered. */
+/** The free-text fields of evictions, replacements and failovers: reasons and AWS responses. */
 const TEXTS = new Set(['because', 'detail', 'expected', 'undoneFor', 'abortedFor']);
 
-/** A fleet in its worst hour: something in every field, each text of others as long as it may be, three peers' fences not lifted yet. */
+/**
+ * The worst-case state: every field is set, each external text has its maximum length, and the fences on three peers
+ * are not lifted yet.
+ */
 const worstState = (): State => {
   let texts = 0;
   const state = JSON.parse(JSON.stringify(stateWith(1)), (key, value: unknown) => {
@@ -91,7 +94,7 @@ const worstState = (): State => {
     ],
     fences: many(3, (n) => ({
       ...fence,
-      // What a host says last is cut where it is read (src/aws/ssm/command-results.ts).
+      // A host's last output is truncated when it is read (src/aws/ssm/command-results.ts).
       hosts: many(NODES, (at) => ({ ...host, detail: textOf(300, `host ${n} ${at}`) })),
     })),
     orders: refused.slice(-20),
@@ -119,7 +122,7 @@ const worstState = (): State => {
 describe('the row of a fleet', () => {
   const state = worstState();
 
-  it('can be saved whatever people and AWS wrote', () => {
+  it('can be saved whatever operators and AWS wrote', () => {
     const orders = people.reduce<readonly OperatorCommand[]>(
       (known, { by, reason }, n) =>
         withOrder(known, {
@@ -145,7 +148,7 @@ describe('the row of a fleet', () => {
     expect(all).toBeGreaterThan(210_000);
   });
 
-  it('cuts a reason that an older version let in, before anything is decided from it', () => {
+  it('truncates a reason that an older version accepted, before any decision uses it', () => {
     const long = { by: 'x'.repeat(9_000), reason: textOf(129_000, ''), atMs: T0, untilMs: null };
     const columns = {
       version: 1,
@@ -167,7 +170,7 @@ describe('the row of a fleet', () => {
     expect(pause).toMatchObject({ atMs: T0, untilMs: null });
   });
 
-  it('leaves our own sentences whole', () => {
+  it("does not truncate Quorate's own messages", () => {
     const detail = `${'I5: paused by ana@desk: replacing the database; '.repeat(8)}I2: no observer can see`;
     const [record] = refused;
     const saved = textOfState({

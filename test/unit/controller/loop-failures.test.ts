@@ -1,4 +1,4 @@
-/** The loop when its surroundings are slow, stale or gone at the worst moment. */
+/** The controller when its dependencies are slow, stale or unavailable at the worst moment. */
 
 import { describe, expect, it } from 'vitest';
 import { StoreUnavailable } from '../../../src/controller/errors.ts';
@@ -15,7 +15,7 @@ const { T0, POLICY } = w;
 const HUNG = w.withVictim(w.hung);
 const HUNG_AT_MS = 20_000;
 
-/** A fleet whose node 3 hangs after 20 s, and obeys. */
+/** A fleet that applies every action, and whose member 3 hangs after 20 s. */
 const setUp = () => {
   const clock = new VirtualClock(T0);
   const fleet = new FakeFleet(clock, w.HEALTHY_THREE);
@@ -48,15 +48,15 @@ const withSlowInventory = (deps: Deps, slowMs: () => number): Deps => ({
 });
 
 describe('watch', () => {
-  it('acts although every answer of the inventory takes 3 s', async () => {
+  it('acts although every inventory read takes 3 s', async () => {
     const { clock, fleet, start, hangs } = setUp();
     await clock.run(Promise.all([start(withSlowInventory(fleet.deps(), () => 3_000)), hangs()]));
-    // Such ticks see the proof of the kill so late that its peers are asked too.
+    // These slow ticks see the kill confirmed so late that the peers are also told to fence the victim.
     const lasting = fleet.kinds().filter((kind) => kind !== 'fence' && kind !== 'lift');
     expect(lasting).toEqual(['deregister', 'kill', 'replace']);
   });
 
-  it('is not late because its own act or report took long', async () => {
+  it('does not count a tick as late because its own action or report was slow', async () => {
     const { clock, fleet, start, hangs } = setUp();
     const deps = fleet.deps();
     const reporter: Deps['reporter'] = {
@@ -80,7 +80,7 @@ describe('watch', () => {
     expect(fleet.store.row('api').state).toMatchObject({ evictions: [], kills: [] });
   });
 
-  it('leaves an instance alone that others began to take out a moment ago', async () => {
+  it('leaves an instance alone that another actor has just begun to remove', async () => {
     const { clock, fleet, start, hangs } = setUp();
     fleet.store.beforeSave = ({ state }) => {
       if (inFlightOf(state) === null) return;
@@ -93,7 +93,7 @@ describe('watch', () => {
     expect(fleet.reports.some(({ sentence }) => sentence.includes('(I2): it is leaving'))).toBe(true);
   });
 
-  it('remembers and tells what it did although the store fails just then', async () => {
+  it('records and reports its action although the store fails at that moment', async () => {
     const { clock, fleet, start, hangs } = setUp();
     const { store } = fleet;
     let failures = 0;
@@ -120,7 +120,7 @@ describe('watch', () => {
     expect(store.row('api').state?.kills).toHaveLength(1);
   });
 
-  it('goes on counting over a hand-over, and the successor tells how the eviction ended', async () => {
+  it('keeps its timers across a handover, and the successor reports how the eviction ended', async () => {
     const { clock, fleet, at, start, hangs } = setUp();
     await clock.run(Promise.all([start(), hangs(), at(28_000, async () => await start(fleet.deps(), { id: 'two' }))]));
     expect(fleet.kinds()).toEqual(['deregister', 'kill', 'replace']);
@@ -129,17 +129,17 @@ describe('watch', () => {
     expect(ended.map(({ inFlightBefore }) => inFlightBefore?.fence)).toEqual([1]);
   });
 
-  it('hands over the time of its last tick, although that alone was not worth a write', async () => {
+  it('hands over the time of its last tick, although that alone would not cause a write', async () => {
     const { clock, fleet, start } = setUp();
     await clock.run(start(fleet.deps(), { untilMs: 35_500 }));
     const last = fleet.reports.at(-1);
     expect(activeGroupState(fleet.store.row('api').state!).lastTickMs).toBe(last?.atMs);
   });
 
-  it('registers a node again until AWS has said yes', async () => {
+  it('retries registering a member until AWS confirms it', async () => {
     const { clock, fleet, start, hangs } = setUp();
     const deps = fleet.deps();
-    // Dies between commit and act; meanwhile the node comes back.
+    // The invocation dies between commit and action, and the member recovers meanwhile.
     const dying: Deps = {
       ...deps,
       actuator: {

@@ -36,14 +36,16 @@ const setUp = () => {
   return { clock, fleet, start, at };
 };
 
-/** A world that does what it is told: a killed victim leaves the lists, a replaced one is replaced. */
+/**
+ * Applies actions to the fake fleet: a killed victim leaves the member lists, and a replaced one gets a replacement.
+ */
 const obey = (fleet: FakeFleet) => (act: Action) => {
   if (act.kind === 'kill') fleet.scene = VICTIM_GONE;
   if (act.kind === 'replace') fleet.scene = REPLACED;
 };
 
 describe('watch', () => {
-  it('watches a healthy fleet quietly until its time is up, and frees the lease', async () => {
+  it('watches a healthy fleet without acting until its time is up, and releases the lease', async () => {
     const { clock, fleet, start } = setUp();
     const watched = await clock.run(start('one', T0 + 60_000));
     expect(watched.ended).toBe('time');
@@ -53,7 +55,7 @@ describe('watch', () => {
     expect(fleet.store.row('api').lease).toBeNull();
   });
 
-  it('says that a tag is missing before there is anything to do', async () => {
+  it('reports a missing tag before any action is needed', async () => {
     const { clock, fleet, start } = setUp();
     fleet.scene = { ...HEALTHY_THREE, inventory: { groupTagged: false } };
     await clock.run(start('one', T0 + 30_000));
@@ -66,7 +68,7 @@ describe('watch', () => {
     expect(fleet.reports.at(-1)?.sentence).toMatch(/watching, but i-2 does not carry the tag/);
   });
 
-  it('hears what a host answers while a silent member is waited for, and loses no tick', async () => {
+  it("receives a host's report while it waits for a silent member, and loses no tick", async () => {
     const answeredMs = 25_300;
     const { clock, fleet, start, at } = setUp();
     const deps = fleet.deps();
@@ -95,7 +97,7 @@ describe('watch', () => {
       ]),
     );
     const kill = fleet.acts.find(({ act }) => act.kind === 'kill');
-    // The rest of that look, and the last one.
+    // The bound is the rest of the current round plus the final check.
     expect((kill?.atMs ?? 0) - T0 - answeredMs).toBeLessThan(2 * POLICY.probeDeadlineMs);
   });
 
@@ -118,7 +120,7 @@ describe('watch', () => {
     expect(fleet.reports.at(-1)?.cluster.condition).toBe('Quorate');
   });
 
-  it('hands over to a successor without a gap and without a double', async () => {
+  it('hands over to a successor without a gap or a duplicate', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.onAct = obey(fleet);
     const [first, second] = await clock.run(
@@ -135,20 +137,20 @@ describe('watch', () => {
     expect(fleet.kinds()).toEqual(['deregister', 'kill', 'replace']);
   });
 
-  it('takes over a dead holder when its lease has run out', async () => {
+  it('takes over from a dead holder when its lease has expired', async () => {
     const { clock, fleet, start } = setUp();
     fleet.store.put('api', { lease: { holder: 'dead', untilMs: T0 + LEASE_MS } });
     await clock.run(start('two', T0 + 30_000));
     expect(fleet.reports[0]?.atMs).toBeGreaterThan(T0 + LEASE_MS);
   });
 
-  it('gives way at once when a newer invocation is registered', async () => {
+  it('yields immediately when a newer invocation is registered', async () => {
     const { clock, fleet, start } = setUp();
     fleet.store.put('api', { watcher: { id: 'newer', sinceMs: T0 + 1 } });
     expect(await clock.run(start('late', T0 + 30_000))).toEqual({ ticks: 0, ended: 'superseded' });
   });
 
-  it('does nothing that a pause came before, even in the same tick', async () => {
+  it('takes no action after a pause, even within the same tick', async () => {
     const { clock, fleet, start, at } = setUp();
     const pause = { by: 'ops', reason: 'stop', atMs: T0, untilMs: null };
     fleet.store.beforeSave = (write) => {
@@ -167,7 +169,7 @@ describe('watch', () => {
     expect(fleet.reports.at(-1)?.plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I5' }] });
   });
 
-  it('remembers what was done although a pause was written during the act', async () => {
+  it('records an action although a pause was written during it', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.onAct = (act) => {
       obey(fleet)(act);
@@ -190,7 +192,7 @@ describe('watch', () => {
     });
   });
 
-  it('looks on and does nothing while the store is lost, and says so', async () => {
+  it('keeps observing without acting while the store is unavailable, and reports that', async () => {
     const { clock, fleet, start, at } = setUp();
     await clock.run(
       Promise.all([
@@ -208,7 +210,7 @@ describe('watch', () => {
     );
   });
 
-  it('takes up what was committed although the answer of the store was lost', async () => {
+  it("resumes a committed plan although the store's response was lost", async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.onAct = obey(fleet);
     const { store } = fleet;
@@ -239,7 +241,7 @@ describe('watch', () => {
     expect(fleet.reports.at(-1)?.cluster.condition).toBe('Quorate');
   });
 
-  it('stands down when the victim works at the last look', async () => {
+  it('cancels the eviction when the victim is healthy at the final check', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.store.beforeSave = (write) => {
       if (inFlightOf(write.state) !== null) fleet.scene = HEALTHY_THREE;
@@ -257,7 +259,7 @@ describe('watch', () => {
     expect(fleet.reports.some(({ sentence }) => sentence.includes('cancelled'))).toBe(true);
   });
 
-  it('takes up an eviction whose invocation died between commit and act', async () => {
+  it('resumes an eviction whose invocation died between commit and action', async () => {
     const { clock, fleet, start, at } = setUp();
     const dying = new FakeFleet(clock, HEALTHY_THREE);
     const deps = { ...dying.deps(), store: fleet.store };
@@ -292,7 +294,7 @@ describe('watch', () => {
     expect(fleet.acts[1]?.act).toMatchObject({ fence: 1 });
   });
 
-  it('never touches a victim whose address changed hands before the act', async () => {
+  it('never touches a victim whose address was reassigned before the action', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.store.beforeSave = (write) => {
       if (inFlightOf(write.state) === null) return;
@@ -311,7 +313,7 @@ describe('watch', () => {
     expect(fleet.reports.some(({ sentence }) => sentence.includes('I12'))).toBe(true);
   });
 
-  it('ends after one tick for a frugal fleet', async () => {
+  it('ends after one tick for a low-cost fleet', async () => {
     const { clock, fleet } = setUp();
     const policy = { ...POLICY, tickEveryMs: 60_000, blindGapMs: 90_000 };
     const watched = await clock.run(runLoop(fleet.deps(), { fleet: 'api', policy, id: 'one', untilMs: T0 + 120_000 }));

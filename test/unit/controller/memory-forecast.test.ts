@@ -1,4 +1,4 @@
-/** How members' memory fills is known to the next invocation, beside the row. */
+/** Members' memory trends are stored outside the row, for the next invocation. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createMemoryTrendStore } from '../../../src/controller/memory-trends.ts';
 import { textOfState } from '../../../src/controller/state-row.ts';
@@ -18,7 +18,7 @@ const withNode = (change: Partial<MemberState>): State => {
 };
 const fillingIn = (state: State): MemoryTrend | undefined => activeGroupState(state).nodes['i-3']?.filling;
 
-describe('how memory fills', () => {
+describe('the memory trend', () => {
   let store: MemoryStore;
   beforeEach(() => {
     store = new MemoryStore();
@@ -71,12 +71,12 @@ describe('how memory fills', () => {
     ['there is no note', null],
     ['it makes no sense', '{"i-3":{"sinceMs":"yesterday"}}'],
     ['it is no JSON', 'filling'],
-  ])('begins anew where %s', async (_, text) => {
+  ])('restarts when %s', async (_, text) => {
     if (text !== null) await store.notes.write('api', 'memory', text);
     expect(await notes().recall(withNode({}))).toEqual(withNode({}));
   });
 
-  it('begins anew while the store cannot be used', async () => {
+  it('restarts while the store is unavailable', async () => {
     store.down = true;
     await notes().note(withNode({ filling: reading(5_000) }));
     expect(await notes().recall(withNode({}))).toEqual(withNode({}));

@@ -1,4 +1,7 @@
-/** Rows of the first version are read, and that one reads ours: a deploy runs both, and a roll-back goes on with what we wrote. */
+/**
+ * The first version and the current one must read each other's rows: a deployment runs both, and a rollback continues
+ * with the newer rows.
+ */
 
 import { readFileSync } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
@@ -40,7 +43,7 @@ describe('rows of the first version', () => {
     expect(read(text).failover?.phase).toBe(phase);
   });
 
-  it('are read when they know neither planned moves nor remembered aborts', () => {
+  it('are read when they have neither planned switchovers nor recorded aborts', () => {
     const recorded = JSON.parse(RECORDED[1]!);
     const { abortedFor: _, isPlanned: __, ...failover } = recorded.failover;
     expect(JSON.parse(textOfState(read(JSON.stringify({ ...recorded, failover }))))).toMatchObject(recorded);
@@ -77,7 +80,7 @@ it('reads every row that is written today', async () => {
         store.beforeSave = ({ state }) => {
           const stored = JSON.parse(textOfState(state));
           const { issues, output } = v.safeParse(FirstSchema, stored);
-          // It finds every field that it knows: nothing is filled in.
+          // The first version must find every field that it knows, without filling in defaults.
           if (issues !== undefined || !isDeepStrictEqual(output, stored)) {
             refused.push(issues ?? output);
           }
@@ -101,7 +104,7 @@ it('lets it read and keep the group that a fleet follows', () => {
   expect(read(rewritten)?.following).toEqual(following);
 });
 
-it('shows it a member that is only set aside as an eviction that was never confirmed', () => {
+it('shows it a member that is only deregistered as an eviction that was never confirmed', () => {
   const state = { ...stateWith(9), evictions: [] };
   const text = textOfState(state);
   expect(v.parse(FirstSchema, JSON.parse(text))).toMatchObject({

@@ -1,4 +1,4 @@
-/** What a fresh reading says against the acts of a move, and which acts need no reading. */
+/** The preconditions that are read again before failover actions, and the actions that have none. */
 import { describe, expect, it } from 'vitest';
 import { InventoryCache } from '../../../src/controller/inventory-cache.ts';
 import { type FreshReadings, readAgain, refusalFor } from '../../../src/controller/preconditions.ts';
@@ -48,11 +48,11 @@ const check = (act: GroupAction, change: Partial<FreshReadings> = {}) =>
   );
 
 describe.each(ACTS.map((act) => [act.kind, act] as const))('%s', (kind, act) => {
-  it('is done when its group can be read and is tagged', () => {
+  it('proceeds when its group can be read and is tagged', () => {
     expect(check(act)).toBeNull();
   });
 
-  it('is not done when its group cannot be read, or is not tagged (I2, I11)', () => {
+  it('is blocked when its group cannot be read, or is not tagged (I2, I11)', () => {
     expect(check(act, { sides: { blue: TAGGED, green: UNREAD } })).toMatchObject({
       rail: 'I2',
       reason: expect.stringContaining('green group: AWS is away'),
@@ -63,7 +63,7 @@ describe.each(ACTS.map((act) => [act.kind, act] as const))('%s', (kind, act) => 
     });
   });
 
-  it('asks of the other side only where it touches that as well', () => {
+  it('checks the other group only if it also changes that group', () => {
     const no = check(act, { sides: { blue: UNREAD, green: TAGGED } });
     expect(no === null).toBe(kind !== 'carry');
   });
@@ -79,12 +79,12 @@ describe.each<[string, (node: InstanceRef) => GroupAction]>([
   ['restore', (node) => ({ kind: 'restore', side: 'green', job: 1, to: [node] })],
   ['keep', (node) => ({ kind: 'keep', side: 'blue', nodes: [node] })],
   ['dismiss', (node) => ({ kind: 'dismiss', side: 'blue', node })],
-])('%s a node', (_name, act) => {
-  it('that the group has under its address is right', () => {
+])('%s a member', (_name, act) => {
+  it('proceeds when the group has the member at its address', () => {
     expect(check(act(NODE))).toBeNull();
   });
 
-  it('is wrong when its address has changed, or it is not in the group (I11, I12)', () => {
+  it('is blocked when its address has changed, or it is not in the group (I11, I12)', () => {
     expect(check(act(MOVED))).toMatchObject({ rail: 'I12' });
     expect(check(act(STRANGER))).toMatchObject({ rail: 'I11' });
   });
@@ -93,16 +93,16 @@ describe.each<[string, (node: InstanceRef) => GroupAction]>([
 describe('switch', () => {
   const act: GroupAction = { kind: 'switch', side: 'green' };
 
-  it.each<GroupColor>(['blue', 'green'])('is done while users go to %s', (side) => {
+  it.each<GroupColor>(['blue', 'green'])('proceeds while traffic goes to %s', (side) => {
     expect(check(act, { routing: { ok: true, value: { side, preview: null } } })).toBeNull();
   });
 
-  it('is taken up again when it has come half way', () => {
+  it('resumes when it is half complete', () => {
     const half = { side: null, preview: null, isHalf: true } as const;
     expect(check(act, { routing: { ok: true, value: half } })).toBeNull();
   });
 
-  it('is not done when others have changed it, or when it cannot be read', () => {
+  it('is blocked when another actor has changed the routing, or when it cannot be read', () => {
     const changed = { ok: true, value: { side: null, preview: null } } as const;
     expect(check(act, { routing: changed })).toMatchObject({ rail: 'I5' });
     const unknown = { ok: false, error: 'throttled' } as const;
@@ -110,13 +110,13 @@ describe('switch', () => {
   });
 });
 
-it.each(RELEASING)('$kind is always right', (act) => {
+it.each(RELEASING)('$kind always proceeds', (act) => {
   const unknown = { ok: false, error: 'throttled' } as const;
   const sides = { blue: UNREAD, green: UNREAD };
   expect(check(act, { sides, routing: unknown })).toBeNull();
 });
 
-it('reads again what the acts rest on, and no more', async () => {
+it('reads again only what the actions depend on', async () => {
   const clock = new VirtualClock(0);
   const fleet = new FakeFleet(clock, { sights: {} });
   const asked: string[] = [];
@@ -151,7 +151,7 @@ it('reads again what the acts rest on, and no more', async () => {
   ]);
 });
 
-it('a fence is not begun under an address that another instance has by now (I12)', () => {
+it('a fence is not started for an address that now belongs to another instance (I12)', () => {
   const heir = instance(2, { otherAddresses: ['54.0.0.3'] });
   const inventory = { ok: true, value: inventoryOf([instance(1), heir, instance(3)]) } as const;
   const fresh = {
@@ -168,7 +168,7 @@ it('a fence is not begun under an address that another instance has by now (I12)
   expect(refusal(['54.0.0.3'])).toMatchObject({ rail: 'I12' });
 });
 
-describe('an instance that has got the keep tag since the plan (I5)', () => {
+describe('an instance that received the keep tag after the plan was made (I5)', () => {
   const target = { instanceId: idOf(3), address: addressOf(3) };
   const order = { target, fence: 1, notAfterMs: 0 };
   const refusal = (act: MemberAction, more: Parameters<typeof instance>[1]) => {

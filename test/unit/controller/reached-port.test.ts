@@ -21,7 +21,7 @@ it('is the moved port on which a hung member last answered', () => {
   expect(portAfter(5703, w.hung)).toBe(5703);
 });
 
-it('stands for member.port if the member has not moved', () => {
+it('equals member.port if the member has not moved', () => {
   expect(portAfter(undefined, w.hung)).toBe(0);
 });
 

@@ -1,4 +1,7 @@
-/** What a tick reads of the other side: nothing while all is well, and everything once it matters. */
+/**
+ * What a tick reads of the standby group: nothing while the fleet is healthy, and everything once a failover is
+ * possible.
+ */
 import { describe, expect, it } from 'vitest';
 import { InventoryCache } from '../../../src/controller/inventory-cache.ts';
 import { observe } from '../../../src/controller/observe.ts';
@@ -12,7 +15,7 @@ import { stateWith } from '../../support/region/states.ts';
 const ROUTING = { ok: true, value: { side: 'blue', preview: 'green' } } as const;
 const SILENT = { ok: true, value: null } as const;
 
-/** Blue has instances 1 and 2, green has 5; every read is written down. */
+/** Blue has instances 1 and 2, and green has instance 5. Every read is recorded. */
 const worldOf = (more: Partial<Deps> = {}, balancer: readonly string[] | null = ['10.0.0.250']) => {
   const asked: string[] = [];
   const deps: Pick<Deps, 'clock' | 'inventory' | 'move' | 'observers' | 'actuator'> = {
@@ -83,14 +86,14 @@ const MOVING = {
   failover: { ...failover, phase: 'verify' },
 } as State;
 
-describe('of the other side', () => {
-  it('nothing is read while all is well', async () => {
+describe('the standby group', () => {
+  it('is not read while the fleet is healthy', async () => {
     const { observation, asked } = await worldOf().see(INITIAL_STATE);
     expect(observation.move).toBeNull();
     expect(asked).toEqual(['inventory blue', 'look blue i-1,i-2 10.0.0.250']);
   });
 
-  it('everything is read once the majority is lost, or a person wants to know', async () => {
+  it("is read in full once quorum is lost, or on an operator's request", async () => {
     for (const [state, needs] of [
       [LOST, undefined],
       [INITIAL_STATE, { move: true, preview: false }],
@@ -111,7 +114,7 @@ describe('of the other side', () => {
     }
   });
 
-  it('is the one that carries no traffic', async () => {
+  it('is the group that receives no traffic', async () => {
     const { asked } = await worldOf().see({
       ...withGroupState(LOST, 'green', LOST.sides.blue),
       active: 'green',
@@ -120,19 +123,19 @@ describe('of the other side', () => {
     expect(asked).toContain('look blue i-1,i-2 10.0.0.250');
   });
 
-  it('a call through the load balancer is made while there is a rule for it', async () => {
+  it('gets a request through the load balancer while a verification rule exists', async () => {
     const { observation, asked } = await worldOf().see(MOVING);
     expect(observation.move?.previews).toEqual([{ observer: 'probe-a', answer: 'ok', detail: '' }]);
     expect(asked).toContain('preview 10.0.0.250');
   });
 
-  it('no such call is made, and nothing else is held up, while its addresses are not known', async () => {
+  it("gets no such request, and delays nothing else, while the load balancer's addresses are unknown", async () => {
     const { observation, asked } = await worldOf({}, null).see(MOVING);
     expect(observation.move?.previews).toMatchObject([{ observer: 'probe-a', answer: 'silent' }]);
     expect(asked).toEqual(['inventory blue', 'inventory green', 'look blue i-1,i-2 ', 'look green i-5 ']);
   });
 
-  it('nothing is read of a fleet without routing', async () => {
+  it('is not read for a fleet without routing', async () => {
     const { observation } = await worldOf({ move: null }).see(LOST);
     expect(observation.move).toBeNull();
   });

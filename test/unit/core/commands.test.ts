@@ -1,4 +1,4 @@
-/** What people ask for by hand. */
+/** Commands that operators issue manually. */
 import { describe, expect, it } from 'vitest';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
 import type { State } from '../../../src/core/model/state.ts';
@@ -23,8 +23,8 @@ const withOrders = (...orders: readonly OperatorCommand[]): w.Scene => ({
   more: { orders },
 });
 
-describe("a person's order", () => {
-  it('to evict is carried out at once, without a last look, and told when it is done', () => {
+describe("an operator's command", () => {
+  it('to evict runs immediately, without a final check, and is reported when done', () => {
     const { words, state } = play(() => withOrders(order()), [1, 2]);
     expect(words).toEqual(['1 deregister', '1 kill']);
     expect(state.orders).toMatchObject([{ id: 'order-1', status: 'accepted' }]);
@@ -39,7 +39,7 @@ describe("a person's order", () => {
     expect(over.words).toEqual([]);
   });
 
-  it('passes the budget of the fleet: a person answers for it', () => {
+  it("bypasses the fleet's rate limit, because the operator is responsible", () => {
     const kills = [1, 2, 3].map((n) => ({ atMs: T0 - n * 60_000, seat: 9, instanceId: `i-x${n}` }));
     const state = { ...w.quorate(), kills };
     expect(play(() => withOrders(order()), [1, 2], { state }).words).toContain('1 kill');
@@ -47,7 +47,7 @@ describe("a person's order", () => {
     expect(play(() => withOrders(asked), [1, 1], { state }).words).toEqual(['1 enterStandby']);
   });
 
-  it('to replace a member that works begins with a standby', () => {
+  it('to replace a healthy member begins with a standby', () => {
     const { words, state } = play(() => withOrders(order({ kind: 'replace' })), [1, 1]);
     expect(words).toEqual(['1 enterStandby']);
     expect(state.retirement).toMatchObject({ because: 'asked for by ops: it looks odd' });
@@ -109,7 +109,7 @@ describe("a person's order", () => {
       /^rate limit \(I9\): 0 kills in the last 60 min: the limit for the fleet is reached$/,
       () => ({ scene: withOrders(order()), policy: { ...POLICY, fleetKillsMax: 0 } }),
     ],
-  ])('%s is refused, with the rail', (_, detail, given) => {
+  ])('%s is refused, with the safety rule', (_, detail, given) => {
     const { scene, state = w.quorate(), policy = POLICY } = given(w.quorate());
     const stepped = step(policy, state, w.observationAt(T0 + 2_000, scene));
     expect(stepped.state.orders.at(-1)).toMatchObject({
@@ -119,7 +119,7 @@ describe("a person's order", () => {
     expect(stepped.plan.kind).not.toBe('act');
   });
 
-  it('waits a moment when no observer can see just then, and is refused when that lasts', () => {
+  it('waits briefly when no prober has results, and is refused if that persists', () => {
     const blind = (s: number): w.Scene => {
       const scene = withOrders(order());
       const rounds = [{ observer: 'probe-a', failed: 'timed out' }];

@@ -1,4 +1,4 @@
-/** A fleet that is looked at once a minute, with the policy of docs/cost.md. */
+/** A fleet that is checked once a minute, with the policy of docs/cost.md. */
 import { describe, expect, it } from 'vitest';
 import * as w from '../../support/core/world.ts';
 
@@ -25,7 +25,7 @@ const firstActAfterMs = (victim: w.Scene): number | null => {
   return act === undefined ? null : act.nowMs - faultAtMs;
 };
 
-describe('a fleet that is looked at once a minute', () => {
+describe('a fleet that is checked once a minute', () => {
   it('has a silent member evicted after its tolerance of three minutes', () => {
     expect(firstActAfterMs(w.withVictim(w.hung))).toBe(3 * MINUTE_MS);
   });
@@ -34,7 +34,7 @@ describe('a fleet that is looked at once a minute', () => {
     expect(firstActAfterMs(w.withVictim(w.zombie))).toBe(2 * MINUTE_MS);
   });
 
-  it('does nothing without nodes', () => {
+  it('does nothing without members', () => {
     expect(firstActAfterMs(w.HEALTHY_THREE)).toBeNull();
   });
 });

@@ -82,7 +82,7 @@ describe('a fleet that follows its tag', () => {
     expect(actsIn(run(following(scene, NEW)))).toEqual([]);
   });
 
-  it('says why it takes no action, and still reports the impact', () => {
+  it('reports why it takes no action, and still reports the impact', () => {
     const { plan, state } = run(following(withVictim(hung), BOTH)).at(-1)!;
 
     expect(blocksOf(plan)).toContainEqual(

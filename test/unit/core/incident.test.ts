@@ -1,4 +1,4 @@
-/** What is kept of an incident for people who ask afterwards. */
+/** What is recorded about an incident for later review. */
 import { describe, expect, it } from 'vitest';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { Incident } from '../../../src/core/model/stored/history.ts';
@@ -33,7 +33,7 @@ describe('an incident', () => {
     ).toBeUndefined();
   });
 
-  it('says since when, which member, why, and how long users felt it', () => {
+  it('records the start, the member, the cause, and the duration of user impact', () => {
     expect(incidentIn(20, [[1, HUNG]])).toMatchObject({
       sinceMs: T0 + 1_000,
       endedMs: null,
@@ -54,7 +54,7 @@ describe('an incident', () => {
     });
   });
 
-  it('ends five minutes after all is well, with the time at which it was', () => {
+  it('ends five minutes after recovery, with the time of recovery', () => {
     const steps = play(400, [
       [1, HUNG],
       [30, w.HEALTHY_THREE],
@@ -69,7 +69,7 @@ describe('an incident', () => {
     expect(steps.at(-1)?.state.incident).toBeUndefined();
   });
 
-  it('goes on when a member fails again soon after', () => {
+  it('continues when a member fails again soon after', () => {
     const scenes: Scenes = [
       [1, HUNG],
       [30, w.HEALTHY_THREE],
@@ -94,7 +94,7 @@ describe('a member', () => {
     expect(members).toMatchObject([{ fate: 'recovered', dueAtMs: T0 + 11_000 }]);
   });
 
-  it('whose instance others take is taken', () => {
+  it('whose instance another actor terminates is recorded as taken', () => {
     const instances = [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle: 'Terminating:Wait' } : {}));
     const { members = [] } =
       incidentIn(40, [
@@ -104,7 +104,7 @@ describe('a member', () => {
     expect(members).toMatchObject([{ fate: 'taken', fateAtMs: T0 + 30_000 }]);
   });
 
-  it('that only starts again would not have been evicted', () => {
+  it('that only restarts would not have been evicted', () => {
     const restarting: w.Scene = {
       sights: { 1: w.works(1, 2), 2: w.works(1, 2), 3: w.killed },
     };
@@ -113,19 +113,19 @@ describe('a member', () => {
     expect(members[0]).not.toHaveProperty('dueAtMs');
   });
 
-  it('that a rail would have held back would not have been evicted either', () => {
+  it('that a safety rule would have protected would not have been evicted either', () => {
     const two: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
     const { members = [] } = incidentIn(20, [[1, two]]) ?? {};
     expect(members.map(({ dueAtMs }) => dueAtMs)).toEqual([undefined, undefined]);
   });
 
-  it('is never due where Quorate acts', () => {
+  it('is never due in act mode', () => {
     const { members = [] } = incidentIn(20, [[1, HUNG]], POLICY) ?? {};
     expect(members[0]).not.toHaveProperty('dueAtMs');
   });
 });
 
-it('blindness is an incident of its own, and ends no other', () => {
+it('loss of visibility is a separate incident, and ends no other', () => {
   const blind = { ...HUNG, more: { rounds: [{ observer: 'probe-a', failed: 'timed out' }] } };
   expect(incidentIn(60, [[1, blind]])).toMatchObject({ impacts: ['blind'], members: [] });
   expect(

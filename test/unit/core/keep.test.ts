@@ -1,4 +1,7 @@
-/** One instance is kept: nothing is done to it, whatever its member does, and the others are cured as ever. */
+/**
+ * An instance protected by `keep` is never acted on, whatever its member does. The other members are remediated as
+ * usual.
+ */
 
 import { describe, expect, it } from 'vitest';
 import { finishingOf, inFlightOf } from '../../../src/core/model/evictions.ts';
@@ -14,7 +17,7 @@ const { T0, POLICY } = w;
 
 const KEPT: KeepProtection = { reason: 'ana@desk: heap dump', untilMs: T0 + 3_600_000 };
 
-/** Five nodes; those that are named hang, and one of them is kept. */
+/** Five members, of which those in `hung` hang and the one in `kept` is protected. */
 const scene = (hung: readonly number[], kept: number | null, gone = false): w.Scene => {
   const all = [1, 2, 3, 4, 5];
   return {
@@ -42,8 +45,8 @@ const victimsOf = (steps: ReturnType<typeof outcomeAfter>): readonly (string | n
   ...new Set(steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts.map(w.instanceOf) : []))),
 ];
 
-describe('a member that is kept', () => {
-  it('is not evicted, and what holds is told with who, why and until when', () => {
+describe('a protected member', () => {
+  it('is not evicted, and the block names the owner, reason and expiry', () => {
     const steps = outcomeAfter(30, [1, scene([5], 5)]);
 
     expect(victimsOf(steps)).toEqual([]);
@@ -61,17 +64,17 @@ describe('a member that is kept', () => {
     expect(steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-5')?.condition).toBe('Zombie');
   });
 
-  it('is evicted when that is over', () => {
+  it('is evicted when the protection expires', () => {
     const steps = outcomeAfter(30, [1, scene([5], 5)], [20, scene([5], null)]);
 
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 20_000);
   });
 
-  it('does not keep another one from being evicted', () => {
+  it('does not block the eviction of another member', () => {
     expect(victimsOf(outcomeAfter(30, [1, scene([4, 5], 5)]))).toEqual(['i-4']);
   });
 
-  it('is told of while it is well, too', () => {
+  it('is also reported while it is healthy', () => {
     const { state } = outcomeAfter(5, [1, scene([], 5)]).at(-1)!;
 
     expect(keptWords(state.summary, T0 + 5_000)).toEqual([
@@ -80,8 +83,8 @@ describe('a member that is kept', () => {
   });
 });
 
-describe('an eviction that is under way when its victim is kept', () => {
-  /** The fifth one's kill was taken by SSM, and came to nothing. */
+describe('an eviction in flight when its victim becomes protected', () => {
+  /** SSM accepted the kill of member 5, but it had no effect. */
   const killing = () => {
     const begun = outcomeAfter(11, [1, scene([5], null)]).at(-1)!;
     const done = { startedAtMs: 0, finishedAtMs: 0, outcome: 'done', detail: '' } as const;
@@ -98,14 +101,14 @@ describe('an eviction that is under way when its victim is kept', () => {
     expect(victimsOf(play(60, scene([4, 5], 5)))).toEqual(['i-4']);
   });
 
-  it('is completed when its instance has gone all the same', () => {
+  it('is completed when its instance terminates anyway', () => {
     const state = play(60, scene([5], 5, true)).at(-1)?.state;
     expect([inFlightOf(state!)?.instanceId, finishingOf(state!).length]).not.toEqual(['i-5', 1]);
   });
 });
 
-describe('an order', () => {
-  it('to evict a member that is kept is refused with the reason', () => {
+describe('an operator command', () => {
+  it('to evict a protected member is refused with the reason', () => {
     const order = {
       id: 'r-1',
       kind: 'evict',
@@ -123,7 +126,7 @@ describe('an order', () => {
   });
 });
 
-it('an instance that AWS will take is replaced although another such one is kept', () => {
+it('an instance that AWS will reclaim is replaced although another such instance is protected', () => {
   const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 86_400_000 }] as const;
   const base = scene([], 5);
   const instances = base.instances?.map((each) =>

@@ -1,4 +1,4 @@
-/** What is said to be lost before anything is done. */
+/** The session loss that is predicted before a recovery starts. */
 import { describe, expect, it } from 'vitest';
 import { diagnose } from '../../../src/core/diagnosis/diagnose.ts';
 import { chooseRecoveryPath } from '../../../src/core/failover/begin.ts';
@@ -13,19 +13,19 @@ const told = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'
   return chooseRecoveryPath(withFacts(diagnose(w.POLICY, w.quorate(), observation)), 'loss').expected;
 };
 
-describe('what a way out is expected to cost', () => {
+describe('the expected loss of a recovery', () => {
   it('is every session when no member is left', () => {
     const dead = { 1: w.vanished, 2: w.vanished, 3: w.vanished };
     expect(told({ sights: dead })).toBe('every session: no member that holds one is left');
   });
 
-  it('cannot be told while no node could be observed', () => {
+  it('is unknown while no member could be observed', () => {
     const inventory = { ok: false, error: 'throttled' } as const;
     expect(told(w.HEALTHY_THREE, { inventory })).toBe('unknown: the nodes could not be read');
   });
 });
 
-it('does not lead to the standby while something else would go on leading users to the old side', () => {
+it('does not choose the standby while another route would keep sending traffic to the old group', () => {
   const standby = { ok: true, value: w.inventoryOf([], { desired: 0, max: 3 }) } as const;
   const waysWith = (routing: Partial<Routing>) => {
     const seen = w.observationAt(T0 + 1_000, {

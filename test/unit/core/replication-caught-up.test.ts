@@ -1,4 +1,7 @@
-/** Whether the new side is level: a courier that is dead, and its follower that has said nothing yet, say nothing of it. */
+/**
+ * Whether the new group has caught up. Neither a dead replicator nor a successor that has not reported yet can confirm
+ * it.
+ */
 import { describe, expect, it } from 'vitest';
 import { hasReplicationCaughtUp, withReplicationRequested, withReport } from '../../../src/core/failover/sessions.ts';
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
@@ -31,14 +34,14 @@ const seen = (nowMs: number, word: ReplicationReport) => ({
   } as const,
 });
 
-describe('the new side is level', () => {
-  it('when its courier says so now, and not when a dead one did', () => {
+describe('the new group has caught up', () => {
+  it('when a live replicator reports it, but not on the report of a dead one', () => {
     const heard = withReport(failover!, seen(T0, WORD));
     expect(hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 1_000, WORD) }, heard)).toBe(true);
     expect(hasReplicationCaughtUp({ policy: POLICY, observation: seen(T0 + 20_000, WORD) }, heard)).toBe(false);
   });
 
-  it('only once the follower of a dead one has said so itself', () => {
+  it('only once the successor of a dead replicator has reported it', () => {
     const asked = withReplicationRequested(
       { observation: seen(T0 + 20_000, WORD) },
       withReport(failover!, seen(T0, WORD)),

@@ -108,7 +108,7 @@ describe('conditions', () => {
     expect(nodeAt(steps, 3)?.condition).toBe(condition);
   });
 
-  it('keeps its condition within the tolerance and tells the suspicion', () => {
+  it('keeps its condition within the tolerance and reports the suspicion', () => {
     const steps = w.play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + 5_000, {
       state: w.quorate(),
     });
@@ -118,7 +118,7 @@ describe('conditions', () => {
     });
   });
 
-  it('is Unreachable when only one of two observers reaches it for long', () => {
+  it('is Unreachable when only one of two probers reaches it for a long time', () => {
     const scene = withVictim(w.works(1, 2, 3));
     const rounds = [w.round('probe-a', scene.sights), w.round('probe-b', withVictim(w.vanished).sights)];
     const steps = w.play([{ fromMs: T0 + 1_000, scene: { ...scene, more: { rounds } } }], T0 + 20_000, {
@@ -146,7 +146,7 @@ describe('conditions', () => {
   });
 });
 
-describe('lastLook', () => {
+describe('the final check', () => {
   const round = (observer: string, sight: Parameters<typeof w.withVictim>[0]) => w.round(observer, { 3: sight });
   const state = w
     .play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + 9_000, {
@@ -156,7 +156,7 @@ describe('lastLook', () => {
   const look = (rounds: Parameters<typeof lastLook>[2]) =>
     lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Zombie' }, rounds);
 
-  it('counts a member as working only if every observer that reached it got good answers', () => {
+  it('counts a member as healthy only if every prober that reached it got good responses', () => {
     const good = round('a', w.works(1, 2, 3));
     expect(look([good, round('b', w.works(1, 2, 3))])).toBe('works');
     expect(look([good, round('b', w.vanished)])).toBe('works');
@@ -164,13 +164,13 @@ describe('lastLook', () => {
     expect(look([round('b', w.hung)])).toBe('fails');
   });
 
-  it('is unclear when no observer looked, or one saw it working and another did not', () => {
+  it('is inconclusive when no prober ran, or the probers disagree', () => {
     expect(look([{ observer: 'a', failed: 'timed out' }])).toBe('unclear');
     expect(look([round('a', w.works(1, 2, 3)), round('b', w.hung)])).toBe('unclear');
   });
 });
 
-describe('a member that answers now and then', () => {
+describe('a member that responds intermittently', () => {
   const scene = (a: 'hung' | 'works', b: 'hung' | 'works'): w.Scene => {
     const sight = { hung: w.hung, works: w.works(1, 2, 3) };
     const rounds = [w.round('probe-a', withVictim(sight[a]).sights), w.round('probe-b', withVictim(sight[b]).sights)];
@@ -186,12 +186,12 @@ describe('a member that answers now and then', () => {
       { state: w.quorate() },
     );
 
-  it('is evicted when both observers have failed with it for the tolerance and no round was good', () => {
+  it('is evicted when it has failed for both probers for the tolerance and no round was good', () => {
     const act = alternating(T0 + 30_000).find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 12_000);
   });
 
-  it('is left alone when only one observer ever fails with it', () => {
+  it('is left alone when it only ever fails for one prober', () => {
     const steps = w.play([{ fromMs: T0 + 1_000, scene: scene('works', 'hung') }], T0 + 30_000, {
       state: w.quorate(),
     });

@@ -1,4 +1,4 @@
-/** Lambda leaves 100 executions to functions that reserve nothing, and says so after minutes and a rollback. */
+/** Lambda keeps 100 concurrent executions unreserved, and reports a violation only after minutes and a rollback. */
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
 

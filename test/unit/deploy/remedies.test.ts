@@ -14,7 +14,7 @@ it.each([
     'such as eu-central-1',
   ],
   ['User x is not authorized to perform: cloudformation:CreateStack', 'allow that'],
-])('%s: says what helps', (reason, remedy) => {
+])('%s: gives the remedy', (reason, remedy) => {
   expect(remedyFor(reason)).toMatch(/^[^;]*[^.;]; /);
   expect(remedyFor(reason)).toContain(remedy);
 });
@@ -22,7 +22,7 @@ it.each([
 it.each([
   'StateTable: quorate-prod-state already exists',
   "Resource of type 'AWS::DynamoDB::Table' with identifier 'quorate-prod-state' already exists.",
-])('%s: gives the remedy first, and says when it does not apply', (reason) => {
+])('%s: gives the remedy first, and states when it does not apply', (reason) => {
   expect(remedyFor(reason)).toMatch(
     /^quorate-prod-state already exists. After a remove, .*remove --state. If another stack .*-id quorate-prod-state$/,
   );

@@ -70,7 +70,7 @@ describe('a failure', () => {
     expect(await play(...runs)).toEqual([1, 1, 1, 1, 1, 2]);
   });
 
-  it('is still notified after a person has seen it, or after the bus refused it', async () => {
+  it('is still notified after an operator has seen it, or after the bus refused it', async () => {
     expect(await play([BROKEN, 'person'], [BROKEN, 'refused'], [BROKEN, 'daily'])).toEqual([0, 0, 1]);
   });
 });

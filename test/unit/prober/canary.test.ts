@@ -1,4 +1,4 @@
-/** Which partitions the canary samples, and what a round says about stalls and latency. */
+/** Which partitions the canary samples, and what a round reports about stalls and latency. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { type AskCanary, createCanary } from '../../../src/prober/canary.ts';
 import { createPool } from '../../../src/prober/client/pool.ts';
@@ -35,7 +35,9 @@ afterEach(() => {
   vi.useRealTimers();
 });
 
-/** One round, which must end by its deadline. As in the core, a stalled partition is confirmed in the next one. */
+/**
+ * Runs one round, which must end by its deadline. As in src/core, a stalled partition is confirmed in the next round.
+ */
 const round = async (isAnswering = true, target = NODE): Promise<Canary> => {
   const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering, isSilent: !isAnswering };
   const told = ask(target, { turn, confirm }, bounds);
@@ -66,7 +68,7 @@ describe('a healthy member', () => {
     expect(member.reads).toEqual([0, 3, 6, 9, 3, 6, 9, 12]);
   });
 
-  it('that owns no partition says so', async () => {
+  it('that owns no partition is reported as such', async () => {
     member.owned = [];
     expect(await round()).toEqual({ answer: 'none', why: 'noPartition' });
   });

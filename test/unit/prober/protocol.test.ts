@@ -30,7 +30,7 @@ const replyWith = (sight: unknown) => ({
 });
 
 describe('a request', () => {
-  it('is taken as it is', () => {
+  it('is accepted unchanged', () => {
     expect(readRequest(REQUEST)).toEqual({ ok: true, value: REQUEST });
   });
 
@@ -59,7 +59,7 @@ describe('a request', () => {
 });
 
 describe('a reply', () => {
-  it('is taken as it is', () => {
+  it('is accepted unchanged', () => {
     expect(readReply(replyWith(SIGHT))).toEqual({ ok: true, value: replyWith(SIGHT) });
   });
 
@@ -88,7 +88,7 @@ describe('a reply', () => {
   });
 });
 
-it('neither side throws at anything', () => {
+it('neither parser throws on any input', () => {
   fc.assert(
     fc.property(fc.oneof(fc.anything(), fc.jsonValue()), (value) => {
       for (const read of [readRequest, readReply]) {

@@ -30,7 +30,7 @@ interface Read {
   readonly partition: number;
 }
 
-/** Members whose uuids are their hosts, and who own the partitions in turn. `a` and `b` are the group. */
+/** Members whose uuids are their host names, and that own the partitions round-robin. `a` and `b` form the group. */
 const clusterOf = (hosts: readonly string[]) => {
   const owners = new Map(Array.from({ length: PARTITIONS }, (_, n) => [n, hosts[n % hosts.length] ?? '']));
   const cluster = {

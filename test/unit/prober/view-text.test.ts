@@ -13,7 +13,7 @@ const read = (body: string): unknown => {
 };
 
 describe('a member list in plain text', () => {
-  it('of 2.6 keeps the order, tells no uuid, and knows itself', () => {
+  it('of 2.6 keeps the order, has no uuids, and identifies the responding member', () => {
     expect(read(text('Member [10.0.0.2]:5701', 'Member [10.0.0.1]:5701 this'))).toEqual({
       members: [
         { address: '10.0.0.2', uuid: '' },
@@ -23,7 +23,7 @@ describe('a member list in plain text', () => {
     });
   });
 
-  it('of 3.12 tells uuids', () => {
+  it('of 3.12 has uuids', () => {
     const body = `\n\nMembers {size:2, ver:3} [\n\tMember [10.0.0.1]:5701 - ${UUID} this\n\tMember [10.0.0.2]:5701 - ${UUID.replace('6', '7')} lite\n]\n\nConnectionCount: 2\nAllConnectionCount: 6\n`;
     expect(read(body)).toEqual({
       members: [
@@ -37,7 +37,7 @@ describe('a member list in plain text', () => {
   it.each([
     ['host names', 'node1.internal', 'node2.internal', []],
     ['public addresses', '54.0.0.1', '54.0.0.2', ['54.0.0.1', '54.0.0.2']],
-  ])('of 3.12 tells names where it has %s', (_, self, other, plain) => {
+  ])('of 3.12 yields names where it has %s', (_, self, other, plain) => {
     const otherUuid = UUID.replace('6', '7');
     const body = `\n\nMembers {size:2, ver:3} [\n\tMember [${self}]:5701 - ${UUID} this\n\tMember [${other}]:5701 - ${otherUuid}\n]\n`;
     expect(read(body)).toMatchObject({
@@ -47,7 +47,7 @@ describe('a member list in plain text', () => {
     });
   });
 
-  it('of the lines between them is read as well', () => {
+  it('of the versions between them is read as well', () => {
     const body = `\n\nMembers [1] {\n\tMember [10.0.0.1]:5701 this\n}\n`;
     expect(read(body)).toEqual({ members: [{ address: '10.0.0.1', uuid: '' }], hasSelf: true });
   });
@@ -69,7 +69,7 @@ describe('a member list in plain text', () => {
     });
   });
 
-  it('mentions an address once, at its first place', () => {
+  it('lists an address once, at its first position', () => {
     const body = text('Member [10.0.0.2]:1', 'Member [10.0.0.1]:1', 'Member [10.0.0.2]:2');
     expect(read(body)).toMatchObject({
       members: [{ address: '10.0.0.2' }, { address: '10.0.0.1' }],
@@ -92,7 +92,7 @@ describe('a member list in plain text', () => {
     expect(read(body)).toBe('wrong/garbage');
   });
 
-  it('is never thrown at, and only addresses remain', () => {
+  it('never makes the parser throw, and only addresses remain', () => {
     const line = fc.oneof(
       fc.string(),
       fc.ipV4().map((ip) => `Member [${ip}]:5701`),

@@ -45,7 +45,7 @@ describe('a member list', () => {
     expect(addresses(body(bad))).toBe('wrong/garbage');
   });
 
-  it('mentions an address once, at its first place', () => {
+  it('lists an address once, at its first position', () => {
     const text = body(
       entry('[10.0.0.2]:5701'),
       entry('[10.0.0.1]:5701'),
@@ -81,7 +81,7 @@ describe('a member list', () => {
   });
 });
 
-describe('whatever a node sends as a member list', () => {
+describe('arbitrary input as a member list', () => {
   const anyEntry = fc.oneof(
     fc.anything(),
     fc.record({
@@ -106,7 +106,7 @@ describe('whatever a node sends as a member list', () => {
     }),
   );
 
-  it('is never thrown at, and only well-formed members remain', () => {
+  it('never makes the parser throw, and only well-formed members remain', () => {
     fc.assert(
       fc.property(text, (bytes) => {
         const view = readView(parseJson(bytes));
@@ -122,7 +122,7 @@ describe('whatever a node sends as a member list', () => {
     );
   });
 
-  it('gives the same view when it is told again', () => {
+  it('gives the same view after a round trip', () => {
     const members = fc.uniqueArray(fc.record({ address: fc.ipV4(), uuid: fc.uuid() }), {
       selector: ({ address }) => address,
       maxLength: 50,
@@ -201,12 +201,12 @@ describe('the ports in a member list', () => {
     return view.answer === 'ok' ? view.value.ports : view;
   };
 
-  it('are told of members on another one than the lister, counted from the one that was called', () => {
+  it("are reported when they differ from the responder's, relative to the port that was called", () => {
     expect(portsOf('[10.0.0.2]:5701', '[10.0.0.3]:5702')).toEqual({ '10.0.0.3': 6702 });
     expect(portsOf('[10.0.0.2]:5701')).toBeUndefined();
   });
 
-  it('are not told of a second member on one host, nor where there is no such port', () => {
+  it('are not reported for a second member on one host, or when there is no such port', () => {
     expect(portsOf('[10.0.0.2]:5701', '[10.0.0.2]:5702', '[10.0.0.3]:99999')).toBeUndefined();
   });
 });

@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { printable, printableIn, printableJson, quoted } from '../../../src/text/printable.ts';
 
-/** Everything that moves a cursor, turns the direction, or cannot be seen. */
+/** Characters that move the cursor, change the text direction, or are invisible. */
 const HIDDEN = /[\p{Cc}\p{Cf}\p{Cs}\p{Zl}\p{Zp}\p{Default_Ignorable_Code_Point}]/u;
 
-describe('text of others', () => {
+describe('untrusted text', () => {
   const cases = {
     'an escape code': ['\u001b[31mred', '?[31mred'],
     'a line of its own': ['backup\r\ndone: eviction 8 is over', 'backup done: eviction 8 is over'],

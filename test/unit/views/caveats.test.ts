@@ -1,4 +1,4 @@
-/** What cannot be foreseen of members' memory is said, with what helps. */
+/** A missing memory forecast is reported, with a remedy. */
 import { describe, expect, it } from 'vitest';
 import { createMemoryTrendStore } from '../../../src/controller/memory-trends.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
@@ -13,7 +13,7 @@ const MINUTE_MS = 60_000;
 const readAt = (minute: number) => [{ atS: w.T0 / 1_000 + 60 * minute, full: 5_000 }];
 const told: MemoryTrend = { classes: readAt(10), heap: readAt(0) };
 
-/** Of node 3, while the others tell everything. */
+/** The caveats for member 3, while the other members report all metrics. */
 const caveats = (filling: MemoryTrend | undefined, minutes = 20): readonly string[] => {
   const nodes = Object.entries(activeGroupState(w.quorate()).nodes).map(([id, node]) => {
     const own = id === 'i-3' ? filling : told;
@@ -22,7 +22,7 @@ const caveats = (filling: MemoryTrend | undefined, minutes = 20): readonly strin
   return memoryCaveats({ nodes: Object.fromEntries(nodes) }, w.T0 + minutes * MINUTE_MS);
 };
 
-describe('a forecast of memory', () => {
+describe('a memory forecast', () => {
   it.each([
     ['nothing tells it', undefined, /^no forecast of memory for i-3: no memory metrics/],
     ['its host has said nothing', { classes: [], heap: [], askedAtS: 1 }, /^no forecast of memory/],
@@ -30,11 +30,11 @@ describe('a forecast of memory', () => {
     ['classes come and go', { ...told, classes: [] }, /Metaspace for i-3: .*unloaded/],
     ['classes were dropped since', { ...told, classes: readAt(1) }, /Metaspace for i-3: .*unloaded/],
     ['only classes are told', { ...told, heap: [] }, /the heap for i-3: .*full GC/],
-  ] as const)('is said to be missing where %s', (_, filling, words) => {
+  ] as const)('is reported as missing when %s', (_, filling, words) => {
     expect(caveats(filling)).toEqual([expect.stringMatching(words)]);
   });
 
-  it('is missed by status, as far as the note beside the row can be read', async () => {
+  it('is reported as missing by status, if the stored note can be read', async () => {
     const store = new MemoryStore();
     const nowMs = w.T0 + 20 * MINUTE_MS;
     const state = w.withHere(w.quorate(), { lastTickMs: nowMs });
@@ -51,7 +51,7 @@ describe('a forecast of memory', () => {
     expect(await said()).toEqual([expect.stringMatching(/cannot be read$/)]);
   });
 
-  it('is not missed where it is there, or where a member has only just begun to work', () => {
+  it('is not reported as missing when it exists, or when a member has only just become healthy', () => {
     expect(caveats(told)).toEqual([]);
     expect(caveats(undefined, 10)).toEqual([]);
   });

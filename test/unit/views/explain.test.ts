@@ -26,7 +26,7 @@ import { lookAt } from '../../support/evaluation.ts';
 const hungFor = (ms: number, scene: Scene = withVictim(hung)): State =>
   play([{ fromMs: T0 + 1_000, scene }], T0 + ms, { state: quorate() }).at(-1)!.state;
 
-/** Node 3 as `explain` tells it. */
+/** The `explain` report of member 3. */
 const third = (look: ReturnType<typeof lookAt>) => {
   const report = explain(look, 'i-3');
   const [node] = report?.nodes ?? [];
@@ -35,7 +35,7 @@ const third = (look: ReturnType<typeof lookAt>) => {
 };
 
 describe('explain', () => {
-  it('tells a healthy node: evidence, lists, what AWS says, and that nothing is next', () => {
+  it('shows a healthy member: evidence, member lists, AWS status, and no next action', () => {
     const report = explain(lookAt(HEALTHY_THREE), null);
 
     expect(report).toMatchObject({
@@ -73,7 +73,7 @@ describe('explain', () => {
     });
   });
 
-  it('tells each observer’s tolerance, and what happens when it is over', () => {
+  it('shows each prober’s tolerance, and what happens when it ends', () => {
     const node = third(lookAt(withVictim(hung), { state: hungFor(4_000), nowMs: T0 + 5_000 }));
 
     expect(node.streaks).toEqual(
@@ -91,7 +91,7 @@ describe('explain', () => {
     );
   });
 
-  it('tells what is held against a member within its tolerance', () => {
+  it('shows the evidence against a member within its tolerance', () => {
     const refuses = third(lookAt(withVictim(killed)));
     const instances = [instance(1), instance(2), instance(3, { launchedAtMs: T0 })];
     const boots = third(lookAt({ ...withVictim(killed, [1, 2]), instances }, { state: null }));
@@ -103,7 +103,7 @@ describe('explain', () => {
     expect([boots.suspected, boots.next]).toEqual([undefined, expect.stringMatching(/^nothing while it is Starting/)]);
   });
 
-  it('tells an observer’s tolerance by its own evidence', () => {
+  it('bases a prober’s tolerance on that prober’s own evidence', () => {
     const rounds = observationAt(T0, withVictim(hung)).rounds;
     const other = observationAt(T0, withVictim(zombie)).rounds[1]!;
     const more = { rounds: [rounds[0]!, other] };
@@ -119,7 +119,7 @@ describe('explain', () => {
     ]);
   });
 
-  it('tells a zombie that is about to go', () => {
+  it('shows a zombie that is about to be evicted', () => {
     const node = third(lookAt(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
 
     expect(node).toMatchObject({
@@ -131,7 +131,7 @@ describe('explain', () => {
     });
   });
 
-  it('tells which rails hold it, and for how long', () => {
+  it('shows which safety rules block the eviction, and for how long', () => {
     const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
     const state = { ...hungFor(10_000), kills };
     const node = third(lookAt(withVictim(hung), { state, nowMs: T0 + 11_000 }));
@@ -140,7 +140,7 @@ describe('explain', () => {
     expect(node.next).toMatch(/^nothing; blocked by rate limit \(I9\): .*the cooldown is running, 19 s more$/);
   });
 
-  it('tells that another eviction is in flight (I1)', () => {
+  it('shows that another eviction is in flight (I1)', () => {
     const inFlight = {
       fence: 4,
       instanceId: 'i-2',
@@ -162,7 +162,7 @@ describe('explain', () => {
     });
   });
 
-  it('tells an eviction that is under way by its last rung', () => {
+  it('shows the latest step of an eviction in flight', () => {
     const scene = withVictim(hung);
     const state = play([{ fromMs: T0 + 1_000, scene }], T0 + 11_000, { state: quorate() }).at(-1)!.state;
     const inFlight = { ...inFlightOf(state)!, confirmedAtMs: T0 + 11_000 };
@@ -172,7 +172,7 @@ describe('explain', () => {
     expect(node.next).toMatch(/kill/);
   });
 
-  it('says of a member that is out what becomes of its instance', () => {
+  it('shows what happens to the instance of an evicted member', () => {
     const scene = withVictim(killed, [1, 2]);
     const { state } = play([{ fromMs: T0 + 1_000, scene: withVictim(hung) }], T0 + 11_000, {
       state: quorate(),
@@ -186,7 +186,7 @@ describe('explain', () => {
     expect(node.next).toBe('eviction 1 of i-3 has removed it from all member lists');
   });
 
-  it('tells how long a member that no other one lists may take to start again', () => {
+  it('shows how long a member that no peer lists may take to restart', () => {
     const scene = withVictim(killed, [1, 2]);
     const known = hungFor(18_000, scene);
     const aside = known.aside.map((each) => ({ ...each, isOut: true }));
@@ -197,7 +197,7 @@ describe('explain', () => {
     );
   });
 
-  it('tells why a node is left alone when no observer reaches it', () => {
+  it('shows why a member is left alone when no prober reaches it', () => {
     const node = third(
       lookAt(withVictim(vanished), {
         state: hungFor(10_000, withVictim(vanished)),
@@ -217,7 +217,7 @@ describe('explain', () => {
     });
   });
 
-  it('tells a replacement in good order by what it waits for', () => {
+  it('shows what a graceful replacement is waiting for', () => {
     const order = {
       id: 'r-1',
       kind: 'replace',
@@ -237,7 +237,7 @@ describe('explain', () => {
     );
   });
 
-  it('tells an order that waits for the next tick', () => {
+  it('shows a command that waits for the next tick', () => {
     const order = {
       id: 'r-1',
       kind: 'replace',
@@ -255,14 +255,14 @@ describe('explain', () => {
     expect(third(undecided).next).toBe('the command to replace it is decided at the next tick');
   });
 
-  it('tells which others are changing the group', () => {
+  it('shows which other actors are changing the group', () => {
     const otherActors = [{ kind: 'instanceRefresh', detail: 'instance refresh 7' }] as const;
     const node = third(lookAt({ ...HEALTHY_THREE, inventory: { otherActors } }));
 
     expect(node.holds).toMatchObject([{ rail: 'I5', reason: expect.stringContaining('instance refresh 7') }]);
   });
 
-  it('tells what AWS has against it, and that the tag is missing', () => {
+  it('shows AWS impairments, and that the tag is missing', () => {
     const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 259_200_000 }] as const;
     const sick = instance(3, {
       tagged: false,
@@ -283,7 +283,7 @@ describe('explain', () => {
     expect(node.holds.map(({ rail }) => rail)).toContain('I11');
   });
 
-  it('tells every kind of answer in words', () => {
+  it('describes every kind of response', () => {
     const pool = { usedBytes: 45 * 1024 * 1024, maxBytes: 64 * 1024 * 1024 };
     const sight: ProbeResponses = {
       ...works(1, 2, 3),
@@ -306,7 +306,7 @@ describe('explain', () => {
     ]);
   });
 
-  it('does not know a node of another fleet, and survives its way over the wire', () => {
+  it('does not know a member of another fleet, and survives serialization', () => {
     const report = explain(lookAt(withVictim(hung)), null);
 
     expect(explain(lookAt(HEALTHY_THREE), 'i-9')).toBeNull();

@@ -124,11 +124,11 @@ describe('the manual plan', () => {
     expect(commands.slice(1)).toEqual(['kill i-2', 'replace i-2']);
   });
 
-  it('does not rebuild on the word of the probers alone', async () => {
+  it("does not rebuild on the probers' evidence alone", async () => {
     expect(await commandsFor({ sights: { ...LOST.sights, 2: hung } })).toEqual([]);
   });
 
-  it('says how to fail over', async () => {
+  it('explains how to fail over', async () => {
     const other = {
       inventory: { ok: true, value: inventoryOf([], { desired: 0, max: 9 }) },
       rounds: [],

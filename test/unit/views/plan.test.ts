@@ -14,7 +14,7 @@ import {
 } from '../../support/core/world.ts';
 import { lookAt } from '../../support/evaluation.ts';
 
-/** As the row is after node 3 has hung for as long as this. */
+/** The state after member 3 has hung for `ms`. */
 const hungFor = (ms: number) =>
   play([{ fromMs: T0 + 1_000, scene: withVictim(hung) }], T0 + ms, { state: quorate() }).at(-1)!.state;
 
@@ -39,7 +39,7 @@ describe('the plan', () => {
     expect(report.sentence).toMatch(/^Quorate: .* watching\.$/);
   });
 
-  it('tells how much tolerance is left before there is anything to do', () => {
+  it('shows how much tolerance is left before any action', () => {
     const report = planOf(lookAt(withVictim(hung), { state: hungFor(4_000), nowMs: T0 + 5_000 }));
 
     expect(report.next.acts).toEqual([]);
@@ -53,7 +53,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('tells what the next tick would do, in order, and that it would look once more', () => {
+  it("shows the next tick's actions in order, and the final check", () => {
     const report = planOf(lookAt(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
 
     expect(report).toMatchObject({
@@ -71,7 +71,7 @@ describe('the plan', () => {
     expect(report.sentence).toContain('about to deregister and kill');
   });
 
-  it('in shadow tells what holds it, and what it would do otherwise', () => {
+  it('in shadow mode shows the block, and the actions that it would otherwise take', () => {
     const look = lookAt(withVictim(hung), {
       state: hungFor(10_000),
       nowMs: T0 + 11_000,
@@ -88,7 +88,7 @@ describe('the plan', () => {
     expect(troubles[0]?.holds.map(({ rail }) => rail)).toEqual(['I5']);
   });
 
-  it('while paused tells both as well', () => {
+  it('while paused also shows both', () => {
     const pause = { by: 'ops', reason: 'deploy', atMs: T0, untilMs: null };
     const scene = { ...withVictim(hung), more: { pause } };
     const look = lookAt(scene, { state: hungFor(10_000), nowMs: T0 + 11_000 });
@@ -99,7 +99,7 @@ describe('the plan', () => {
     expect(unheld?.acts).toHaveLength(2);
   });
 
-  it('tells every rail that holds, not the first', () => {
+  it('shows every blocking safety rule, not only the first', () => {
     const state = hungFor(10_000);
     const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
     const look = lookAt(
@@ -114,7 +114,7 @@ describe('the plan', () => {
     expect(troubles[0]?.holds).toEqual(next.holds);
   });
 
-  it('says that tolerances start again when the last tick is long ago, and that no function watches', () => {
+  it('reports that tolerances restart when the last tick is old, and that no function is watching', () => {
     const look = lookAt(withVictim(hung), {
       state: hungFor(10_000),
       nowMs: T0 + 600_000,
@@ -130,7 +130,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('says so when an observer saw nothing, and when the look was late', () => {
+  it('reports a prober without results, and a late round', () => {
     const scene = {
       ...withVictim(hung),
       more: { rounds: [{ observer: 'probe-a', failed: 'throttled' }], startedAtMs: T0 },
@@ -145,7 +145,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('says so when no canary has been connected for long, and what to set', () => {
+  it('reports when no canary has been connected for a long time, and what to set', () => {
     const canary = { answer: 'none', why: 'notConnected' } as const;
     const sights = { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: works(1, 2, 3) };
     const scene = {
@@ -169,7 +169,7 @@ describe('the plan', () => {
     expect(lasting.verdict).toBe('fine');
   });
 
-  it('survives its way over the wire', () => {
+  it('survives serialization', () => {
     const report = planOf(lookAt(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
 
     expect(v.parse(PlanReport, JSON.parse(JSON.stringify(report)))).toEqual(report);

@@ -1,4 +1,7 @@
-/** What operators and other programs are told of drains and restarts, from stories that the real loop plays in the simulated world. */
+/**
+ * How drains and restarts are reported to operators and other programs, using stories that the real controller runs in
+ * the simulation.
+ */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { eventsOf } from '../../../src/aws/telemetry/report-events.ts';
 import { historyLines } from '../../../src/cli/inspect/history-lines.ts';
@@ -105,7 +108,7 @@ describe('a hang', () => {
     );
   });
 
-  it('ends in events that say that the instance stays', () => {
+  it('ends with events that report that the instance stays', () => {
     expect(evictionEvents(played.hang).slice(-4)).toEqual([
       'start',
       'MemberEvicted',
@@ -119,7 +122,7 @@ describe('a hang', () => {
     expect((await reportOf(recordingOf(played.hang))).summary.title).toMatch(/Quorate restarted it$/);
   });
 
-  it('that returns after the restart is not told as remediated by it', () => {
+  it('that returns after the restart is not reported as remediated by it', () => {
     expect(history(played.twice)).toMatch(/; restart i-2 failed/);
   });
 });
@@ -165,7 +168,7 @@ it('a crashed member did not recover by itself', () => {
   expect(history(played.crash)).toMatch(/i-2 Suspect, refuses connections.*: restart i-2 succeeded$/);
 });
 
-it("an operator's restart is told as typed, and as no failure", async () => {
+it("an operator's restart is reported as requested, and not as a failure", async () => {
   expect(statuses(played.command)).toMatch(/order restart i-2 waiting[\s\S]*order restart i-2 done/);
   expect(history(played.command)).toContain('restart i-2 succeeded, asked for by ops: test');
   expect((await reportOf(recordingOf(played.command))).summary.title).toMatch(/^An operator requested/);

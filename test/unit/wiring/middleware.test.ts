@@ -1,4 +1,4 @@
-/** What all functions have around their work. */
+/** The middleware that wraps every Lambda function. */
 import type { Context } from 'aws-lambda';
 import { describe, expect, it, vi } from 'vitest';
 import { asItIs, withMiddleware } from '../../../src/wiring/middleware.ts';
@@ -60,7 +60,7 @@ describe('a handled request', () => {
     expect(await answer).toBe('late');
   });
 
-  it('makes what others wrote printable, but for the probers, whose answers only Quorate reads', async () => {
+  it('makes untrusted text printable, except for the probers, whose responses only Quorate reads', async () => {
     const work = async () => await Promise.resolve({ name: 'a\u001b[31mb' });
 
     const told = await withMiddleware({ read: asItIs, log: newLog() }, work)({}, CONTEXT);

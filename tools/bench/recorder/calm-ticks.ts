@@ -1,6 +1,7 @@
 /**
- * What recording adds to a calm tick. The real loop runs with the real AWS clients against stub services on loopback, without the waits
- * between ticks. The ticks of each invocation are then handed to the real recorder, so that the CPU time of both is measured apart.
+ * Measures what recording adds to a tick of a healthy fleet. The real controller runs with the real AWS clients against
+ * stub services on loopback, without waiting between ticks. Each invocation's ticks are then passed to the real
+ * recorder, so that the CPU time of the two is measured separately.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +18,7 @@ import { FLEET, SETTINGS } from '../../../test/support/aws/wire-fleet.ts';
 export interface CalmTicks {
   readonly tickCpuMs: number;
   readonly recorderCpuMs: number;
-  /** What one invocation, which lasts a minute, stores. */
+  /** The writes of one invocation, which lasts a minute. */
   readonly writesPerMinute: number;
   readonly bytesPerMinute: number;
 }

@@ -1,4 +1,7 @@
-/** How long `quorate report` takes for 20 members, and how large its page is. The recording is a simulated, blocked eviction. */
+/**
+ * Measures the duration of `quorate report` and the size of its page for 20 members. The recording is a simulated,
+ * blocked eviction.
+ */
 import { createHash } from 'node:crypto';
 import { mkdtemp, rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -13,12 +16,15 @@ import { BLOCKED, record } from '../../../test/support/recorded.ts';
 export interface LargeReport {
   readonly minutes: number;
   readonly ticks: number;
-  /** Of the whole command, from the start of Node. It waits for nothing, so this is its duration on an idle machine, or more. */
+  /**
+   * CPU time of the whole command, including Node's startup. The command never waits, so this is an upper bound on its
+   * duration on an idle machine.
+   */
   readonly cpuMs: number;
   readonly bytes: number;
 }
 
-/** What users run. A checkout would add the time for stripping types. */
+/** The built CLI that users run. Running from a checkout would add the time for stripping types. */
 const BUILT_CLI = join(HOME, 'lib/cli/main.js');
 const MINUTES = 10;
 const RUNS = 3;
@@ -49,7 +55,9 @@ export const measureLargeReports = async (): Promise<readonly LargeReport[]> => 
 
 const hex = (seed: string, length: number): string => createHash('sha256').update(seed).digest('hex').slice(0, length);
 
-/** Gives the simulated world the ids of AWS and Hazelcast, and latencies that vary, one in twenty of them slow. */
+/**
+ * Gives the simulated recording realistic AWS and Hazelcast ids, and varying latencies, of which one in twenty is slow.
+ */
 const lifelike = (text: string): string => {
   const names = new Map<string, string>();
   const nameOf = (short: string): string => {

@@ -1,4 +1,7 @@
-/** A process that answers the controller's calls for a calm fleet of three, so that its CPU time is not counted as the controller's. */
+/**
+ * Stubs the controller's AWS calls for a healthy fleet of three. It runs as a separate process, so that its CPU time is
+ * not counted as the controller's.
+ */
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import dynalite from 'dynalite';

@@ -9,10 +9,10 @@ import { type Impact, resultOf } from './cells.ts';
 import { missesOf, TIE_PERCENT } from './goal.ts';
 import { CELLS, COLUMNS, cellsOf, DEFAULT_HEARTBEAT_S, ROWS, SETTLE_S, WATCH_S } from './layout.ts';
 
-/** Later outages are shown apart: a trickle of failures must not read as a slow mitigation. */
+/** Later outages are shown separately, so that a trickle of failures is not mistaken for a slow mitigation. */
 const timeOf = ({ faultAtMs, mitigatedAtMs }: ScenarioResult, { outageMs }: Impact): string => {
   if (outageMs === null) return 'not mitigated';
-  // 0 for a fault that hurts only later, such as a leak.
+  // The result is 0 for a fault whose impact comes later, such as a leak.
   const firstMs = (mitigatedAtMs ?? 0) - (faultAtMs ?? 0);
   return firstMs > 0 && outageMs > firstMs
     ? `${seconds(firstMs)} (+${seconds(outageMs - firstMs)})`
@@ -41,7 +41,7 @@ const distinct = (words: readonly string[]): string => [...new Set(words)].join(
 
 const ranQuorate = ({ runs }: Session): boolean => runs.some(({ controller }) => controller === 'on');
 
-/** The first commit stands for the table. Each later one is named with its rows, if Quorate ran in them. */
+/** The first commit represents the table. Each later commit is listed with its rows, if Quorate ran in them. */
 const commitsOf = (sessions: readonly Session[]): string =>
   [
     ...Map.groupBy(

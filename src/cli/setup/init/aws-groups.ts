@@ -1,4 +1,6 @@
-/** Reads the Auto Scaling groups of an account and what surrounds one, so that `quorate init` can propose it. */
+/**
+ * Reads an account's Auto Scaling groups and a group's related resources, from which `quorate init` proposes defaults.
+ */
 import { type AutoScalingGroup, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
 import { DescribeInstancesCommand, DescribeSecurityGroupsCommand, DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -12,7 +14,7 @@ import { type Route, readRoutes } from './aws-routes.ts';
 export interface Account {
   readonly clients: AwsClients;
   readonly region: string;
-  /** Empty where there is no group whose ARN names it. */
+  /** Taken from a group's ARN, so empty if the account has no groups. */
   readonly id: string;
   readonly groups: readonly AutoScalingGroup[];
 }
@@ -23,25 +25,25 @@ export interface Host {
   readonly securityGroups: readonly string[];
 }
 
-/** Each part is empty where AWS has none or refuses to tell. */
+/** A group and its related resources. A field is empty if the resource does not exist or AWS denies the read. */
 export interface Surroundings {
   readonly clients: AwsClients;
   readonly group: AutoScalingGroup;
   readonly vpc: string;
   /** IPv4 blocks of the group's subnets. */
   readonly networks: readonly string[];
-  /** One in each of two zones. */
+  /** One subnet in each of two Availability Zones. */
   readonly subnets: readonly string[];
   /** Instances that are in service. */
   readonly hosts: readonly Host[];
   readonly targetGroups: readonly TargetGroup[];
-  /** The one that most likely carries users' requests comes first. */
+  /** The route most likely to serve user requests comes first. */
   readonly routes: readonly Route[];
 }
 
 const DEADLINE_MS = 10_000;
 
-/** @throws CallFailed, whose message says what is missing: credentials, a region or a permission */
+/** @throws CallFailed, whose message names what is missing: credentials, a region or a permission */
 export const readAccount = async (clients: AwsClients): Promise<Account> => {
   const client = clients.retried.autoScaling;
   const pages = await pagesOf(
@@ -53,7 +55,7 @@ export const readAccount = async (clients: AwsClients): Promise<Account> => {
   return { clients, region: await client.config.region(), id, groups };
 };
 
-/** A call that fails costs only its own proposal, and leaves a note. */
+/** A failed call adds a note and loses only the proposal that depends on it. */
 export const orElse = async <T>(part: Promise<T>, otherwise: T, notes: string[]): Promise<T> => {
   const read = await readingOf(part);
   if (read.ok) return read.value;
@@ -114,8 +116,10 @@ const readHosts = async ({ Instances = [] }: AutoScalingGroup, { retried }: AwsC
 };
 
 /**
- * Chooses the security group that already admits a port. The others, such as one for SSH, are often shared with unrelated hosts.
- * @returns the first one if none admits it, and nothing for an empty list. @throws CallFailed
+ * Chooses the security group that already allows a port. The others, such as one for SSH, are often shared with
+ * unrelated hosts.
+ * @returns the first group if none allows the port, and an empty string for an empty list
+ * @throws CallFailed
  */
 export const groupAdmitting = async (
   { retried }: AwsClients,

@@ -11,16 +11,19 @@ import { call } from '../../../aws/sdk/call.ts';
 import { isNetworkListener } from '../../../config/balancer-arn.ts';
 
 export interface Route {
-  /** Of the rule, or of the listener whose default action it is. */
+  /** The ARN of the rule, or of the listener if the route is its default action. */
   readonly arn: string;
   readonly balancer: string;
-  /** The listener's, in lower case. */
+  /** The listener's protocol, in lower case. */
   readonly protocol: string;
   readonly port: number;
   readonly targetGroups: readonly string[];
 }
 
-/** @returns the route that most likely carries users' requests first. @throws CallFailed */
+/**
+ * @returns the routes, starting with the one most likely to serve user requests
+ * @throws CallFailed
+ */
 export const readRoutes = async (
   client: ElasticLoadBalancingV2Client,
   targetGroups: readonly TargetGroup[],
@@ -47,7 +50,7 @@ export const readRoutes = async (
 
 const rankOf = ({ port }: Route): number => (port === 443 ? 0 : port === 80 ? 1 : 2);
 
-/** The default action comes first. A Network Load Balancer has no other. */
+/** The default action comes first. A Network Load Balancer has no other rules. */
 const rulesIn = async (
   client: ElasticLoadBalancingV2Client,
   { ListenerArn = '', DefaultActions }: Listener,
@@ -74,7 +77,7 @@ export const readBalancerGroups = async (
   return LoadBalancers[0]?.SecurityGroups ?? [];
 };
 
-/** `routing` of a fleets file. Protocol and port apply only to an Application Load Balancer. */
+/** Builds the `routing` entry of a fleets file. Protocol and port apply only to an Application Load Balancer. */
 export const routingEntry = (arn: string, routes: readonly Route[]): object => {
   const { protocol, port } = routes.find((route) => route.arn === arn) ?? {};
   return {

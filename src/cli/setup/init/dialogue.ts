@@ -1,4 +1,4 @@
-/** How `init` gets an answer: from its flag, else from the person, else the proposal stands. */
+/** Resolves each `init` question: from its flag, otherwise from a prompt, otherwise from the proposed default. */
 import { WrongUsage } from '../../shared/options.ts';
 import type { Session } from '../../shared/terminal.ts';
 import type { InitOptions } from './options.ts';
@@ -6,20 +6,23 @@ import type { InitOptions } from './options.ts';
 export interface Dialogue {
   readonly options: InitOptions;
   readonly terminal: Session;
-  /** A person answers; otherwise flags and proposals do. */
+  /** Whether the user is prompted. If not, flags and defaults supply the answers. */
   readonly isInteractive: boolean;
-  /** Problems and guesses that the person should know about. They are printed at the end. */
+  /** Problems and guesses that the user should know about. They are printed at the end. */
   readonly notes: string[];
   readonly ask: (given: string | undefined, question: string, proposal: string) => Promise<string>;
-  /** As `ask`, for an answer that is `none` or has a syntax. @throws WrongUsage */
+  /**
+   * Like `ask`, for an answer that must match a syntax or be `none`.
+   * @throws WrongUsage
+   */
   readonly askFor: <T>(syntax: Syntax<T>, ...question: Parameters<Dialogue['ask']>) => Promise<T | null>;
-  /** For anything that touches the account. Without a person, a flag or `--yes`, the answer is no. */
+  /** Asks for consent to anything that touches the account. Without a prompt, a flag or `--yes`, the answer is no. */
   readonly permits: (given: boolean | undefined, question: string) => Promise<boolean>;
 }
 
 export interface Syntax<T> {
   readonly example: string;
-  /** @returns `null` for text that does not fit */
+  /** @returns `null` if the text does not match */
   readonly parse: (text: string) => T | null;
 }
 
@@ -55,12 +58,12 @@ export const createDialogue = (options: InitOptions, terminal: Session): Dialogu
   };
 };
 
-/** Only commas separate, because the name of a map may contain spaces. */
+/** Splits at commas only, because a map name may contain spaces. */
 export const namesIn = (text: string): readonly string[] =>
   text
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-/** For ids and addresses, which spaces separate as well. */
+/** Splits ids and addresses at commas or whitespace. */
 export const wordsIn = (text: string): readonly string[] => namesIn(text.replaceAll(/\s+/g, ','));

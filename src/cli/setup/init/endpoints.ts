@@ -1,4 +1,7 @@
-/** The application's health and metrics endpoints: their syntax in answers, and what the load balancer says about them. */
+/**
+ * The application's health and metrics endpoints: their syntax in answers, and defaults derived from the load
+ * balancer's health check.
+ */
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Surroundings } from './aws-groups.ts';
 import { NONE, type Syntax } from './dialogue.ts';
@@ -32,14 +35,14 @@ export const METRICS: Syntax<Metrics> = {
   },
 };
 
-/** The target group that carries users' requests. */
+/** The target group that serves user requests. */
 export const mainTargetGroup = ({ routes, targetGroups }: Surroundings): TargetGroup | undefined =>
   targetGroups.find(({ TargetGroupArn }) => TargetGroupArn === routes[0]?.targetGroups[0]) ?? targetGroups[0];
 
 export interface HealthCheck {
   /** `PROTOCOL:PORT` of the health check, then of the traffic. */
   readonly endpoints: readonly string[];
-  /** Empty where the check is of no use to Quorate. */
+  /** Empty if Quorate cannot use the health check. */
   readonly path: string;
   /** The statuses that the load balancer accepts. */
   readonly matcher: string;
@@ -52,7 +55,8 @@ export const healthCheckOf = (group: TargetGroup | undefined): HealthCheck => {
     `${protocol === 'HTTPS' || protocol === 'TLS' ? 'https' : 'http'}:${port}`;
   const checked = endpoint(HealthCheckProtocol, Number(group.HealthCheckPort) || Port);
   const traffic = endpoint(Protocol, Port);
-  // Hazelcast's own health path hangs on every member while one is unresponsive, so it says nothing about the application.
+  // Hazelcast's own health path hangs on every member while any one is unresponsive, so it does not indicate the
+  // application's health.
   if (path.startsWith('/hazelcast/')) return { endpoints: [traffic], path: '', matcher: '' };
   return {
     endpoints: [...new Set([checked, traffic])],
@@ -63,7 +67,8 @@ export const healthCheckOf = (group: TargetGroup | undefined): HealthCheck => {
 
 /**
  * Quorate accepts only 2xx, whereas a load balancer may also accept a redirect to the login page.
- * @param answering an endpoint that returned 2xx on the host; `none` if no endpoint did, `undefined` if the host was not asked
+ * @param answering an endpoint that returned 2xx on the host; `none` if no endpoint did, `undefined` if the host was
+ * not queried
  */
 export const proposeHealth = (
   { endpoints, path, matcher }: HealthCheck,

@@ -1,4 +1,4 @@
-/** The first fleets file of a repository: the example with its explanations, and the answers in it. */
+/** Generates a repository's first fleets file: the commented example, filled in with the answers. */
 import { type Document, isMap, isScalar, parseDocument } from 'yaml';
 import { addField, type Field, inline, sideFields, textOf } from './fleets-document.ts';
 import { type Answers, NEW } from './questions.ts';
@@ -6,7 +6,7 @@ import { type Answers, NEW } from './questions.ts';
 const SCHEMA = './node_modules/quorate/docs/fleets.schema.json';
 const FLEET = ['fleets', 'api'];
 
-/** @param ownsPlumbing whether the stack may create a security group and rules */
+/** @param managesSecurityGroups whether the stack may create a security group and rules */
 export const firstFleet = (example: string, answers: Answers, ownsPlumbing: boolean): string => {
   const document = parseDocument(example);
   const { fleet, mode, group, networks, member, application, memory, side, ingress } = answers;

@@ -1,4 +1,4 @@
-/** Edits a fleets file as a YAML document, so that its comments stay. */
+/** Edits a fleets file as a YAML document, so that its comments are preserved. */
 import { type Document, isCollection, isMap, isScalar } from 'yaml';
 import type { SideAnswers } from './standby-questions.ts';
 
@@ -11,7 +11,7 @@ export const inline = (document: Document, value: unknown): unknown => {
   return node;
 };
 
-/** Adds a field below the others of a block, with its comment above it. */
+/** Appends a field to a block, with its comment above it. */
 export const addField = (document: Document, path: readonly string[], [name, value, comment]: Field): void => {
   const block = document.getIn(path);
   if (!isMap(block)) throw new Error(`the fleets file has no block ${path.join('.')}`);

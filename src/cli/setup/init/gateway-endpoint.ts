@@ -1,4 +1,7 @@
-/** Session replication reaches DynamoDB from the probers' subnets. An endpoint changes a team's routing, so `init` only prints it. */
+/**
+ * Session replication reaches DynamoDB from the probers' subnets. A gateway endpoint changes a team's routing, so
+ * `init` only prints how to create it.
+ */
 import { DescribeRouteTablesCommand, DescribeVpcEndpointsCommand } from '@aws-sdk/client-ec2';
 import { call } from '../../../aws/sdk/call.ts';
 import type { Surroundings } from './aws-groups.ts';
@@ -9,7 +12,10 @@ interface Wanted {
   readonly isTerraform: boolean;
 }
 
-/** @returns nothing if every subnet has an endpoint already. @throws CallFailed */
+/**
+ * @returns no lines if every subnet already has an endpoint
+ * @throws CallFailed
+ */
 export const endpointLines = async (
   { clients, vpc }: Surroundings,
   { region, subnets, isTerraform }: Wanted,
@@ -24,7 +30,7 @@ export const endpointLines = async (
   const associations = RouteTables.flatMap(({ RouteTableId, Associations = [] }) =>
     Associations.map((each) => ({ ...each, RouteTableId })),
   );
-  // A subnet without a table of its own uses the VPC's main one.
+  // A subnet without its own route table uses the VPC's main route table.
   const tableOf = (subnet: string): string | undefined =>
     (associations.find(({ SubnetId }) => SubnetId === subnet) ?? associations.find(({ Main }) => Main === true))
       ?.RouteTableId;

@@ -1,4 +1,4 @@
-/** Asks one host about its member, by a read-only script (infra/host/discover-member.sh). */
+/** Discovers a member's settings by running a read-only script on one host (infra/host/discover-member.sh). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readAgents } from '../../../aws/inventory/agents.ts';
@@ -12,7 +12,7 @@ import { orElse, type Surroundings } from './aws-groups.ts';
 import { type Dialogue, NONE } from './dialogue.ts';
 import { type HealthCheck, healthCheckOf, mainTargetGroup } from './endpoints.ts';
 
-/** Each value is written as an answer would be; `undefined` means that it was not found. */
+/** Each value has the syntax of the corresponding answer; `undefined` means that it was not found. */
 export interface HostReport {
   /** `NONE` if a container engine or a script runs the member. */
   readonly service?: string | undefined;
@@ -34,9 +34,9 @@ const LIBRARIES = ['command-guard', 'processes', 'containers', 'owner-unit', 'cl
 const AGENTS_DEADLINE_MS = 10_000;
 
 /**
- * Asks for permission first. A host that cannot be read leaves a note.
- * @param port of the member that is meant, if that is known
- * @throws WrongUsage if the host runs several members, and nobody says which one is meant
+ * Asks for consent first. If the host cannot be read, a note is added.
+ * @param port the port of the intended member, if known
+ * @throws WrongUsage if the host runs several members and none is selected
  */
 export const readHost = async (
   around: Surroundings,
@@ -55,11 +55,11 @@ export const readHost = async (
   return parseHostReport(members.size === 0 ? output : await read(await choose(members, dialogue)));
 };
 
-/** The owner of each member by its port. The script lists them only if there are several. */
+/** Maps each member's port to its owner. The script lists members only if there are several. */
 const membersIn = (output: string): ReadonlyMap<string, string> =>
   new Map([...output.matchAll(/^member=(\d{1,5}) ([\w:.@-]+)$/gm)].map(([, port = '', owner = '']) => [port, owner]));
 
-/** Nothing is proposed, because a wrong guess would make Quorate kill a member of another cluster. */
+/** No default is proposed, because a wrong guess would make Quorate kill a member of another cluster. */
 const choose = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): Promise<string> => {
   const listed = [...members].map(([port, owner]) => `${port} (${owner})`).join(', ');
   const found = `the instance runs ${members.size} Hazelcast members, on ports ${listed}`;
@@ -87,7 +87,7 @@ const askHost = async (around: Surroundings, port: string): Promise<string> => {
   throw new AnswerUnusable(`${host.id}: ${reason}`);
 };
 
-/** A value with any other character is left out, so that no value can become shell code or an SSM parameter. */
+/** A value with any other character is dropped, so that no value can become shell code or an SSM parameter. */
 const PLAIN = /^[\w.:/=&%~-]+$/;
 
 export const discoveryScript = (
@@ -102,7 +102,7 @@ export const discoveryScript = (
   return ['#!/bin/bash', ...variables, ...parts].join('\n');
 };
 
-/** SSM cuts the output at 2,500 characters and marks that; the last line may then be half a name. */
+/** SSM truncates the output at 2,500 characters and adds a marker, so the last line may hold a partial name. */
 const OUTPUT_CHARS_MAX = 2_400;
 
 export const parseHostReport = (output: string): HostReport => {

@@ -24,7 +24,7 @@ import { writeRepository } from './repository.ts';
 import { NOTHING_TAGGED, offerTags, otherRoutes, resourcesOf, type Tagging } from './tags.ts';
 import { ruleLines, securityGroupLines } from './terraform.ts';
 
-/** @throws WrongUsage where there is a fleets file, and in Quorate's own folder */
+/** @throws WrongUsage if a fleets file already exists, or if the folder is Quorate's own */
 export const init = async (folder: string, options: InitOptions, terminal: Session): Promise<Exit> => {
   if (resolve(folder) === HOME) {
     throw new WrongUsage('this is where Quorate itself is: name a folder, as in ../our-quorate');
@@ -47,7 +47,7 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
     mkdirSync(folder, { recursive: true });
     writeFileSync(file, firstFleet(example, answers, options.terraform !== true));
     const written = [...new Set([file, ...writeRepository(folder)])];
-    // A person sees the rules that `deploy` will add before anything is tagged.
+    // The user sees the rules that `deploy` will add before anything is tagged.
     const isChecked = terminal.isJson !== true || !isValid(file);
     if (isChecked && check(file, terminal) !== EXIT.fine) {
       terminal.error(
@@ -99,7 +99,7 @@ const askAws = async (clients: AwsClients, { options, terminal }: Dialogue): Pro
   const account = await withProgress('AWS', readingOf(readAccount(clients)), terminal);
   if (account.ok) return account.value;
   const problem = `AWS cannot be asked which groups there are: ${byHand(account.error)}`;
-  // A script that accepts all proposals must not go on with the example's values.
+  // A script that accepts all defaults must not continue with the example's values.
   if (options.yes === true) throw new QuorateError(`nothing was written: ${problem}`);
   terminal.error(problem);
   return null;

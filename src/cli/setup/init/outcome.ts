@@ -7,7 +7,7 @@ import type { Tagging } from './tags.ts';
 export interface Outcome {
   readonly written: readonly string[];
   readonly tagging: Tagging;
-  /** Paragraphs of what only the team can do. */
+  /** Manual steps for the team, one paragraph each. */
   readonly todo: readonly (readonly string[])[];
   readonly next: readonly string[];
 }

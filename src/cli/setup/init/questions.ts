@@ -32,7 +32,7 @@ export interface Answers extends Place {
 }
 
 interface Member {
-  /** Text that is no number is kept, so that the check of the file names it. */
+  /** Non-numeric text is kept, so that validation of the file reports it. */
   readonly port: number | string;
   /** Absent if a container engine or a script runs the member. */
   readonly service?: string;
@@ -40,15 +40,18 @@ interface Member {
   readonly version: string;
 }
 
-/** Where Quorate itself runs. An empty value leaves the example's placeholder, which deploying refuses. */
+/** Where Quorate itself is deployed. An empty value leaves the example's placeholder, which `deploy` rejects. */
 interface Place {
   readonly region: string;
   readonly account: string;
   readonly stage: string;
   readonly subnets: readonly string[];
-  /** The team's own group for the probers, or `NEW`. */
+  /** The team's own security group for the probers, or `NEW`. */
   readonly securityGroup: string;
-  /** The groups that must admit the probers; `null` where they are not known or the team has seen to that. */
+  /**
+   * The security groups that must allow traffic from the probers; `null` if they are unknown or the team manages the
+   * rules.
+   */
   readonly ingress: { readonly nodes: string; readonly balancer?: string } | null;
   readonly vpc: string;
   readonly email: readonly string[];
@@ -56,7 +59,7 @@ interface Place {
 
 export const NEW = 'new';
 
-/** @throws WrongUsage where a guess could make Quorate touch the wrong group */
+/** @throws WrongUsage if a guess could make Quorate touch the wrong group */
 export const askGroup = async (dialogue: Dialogue, account: Account | null): Promise<string> => {
   const { ask, options, terminal, isInteractive } = dialogue;
   const groups = (account?.groups ?? [])
@@ -128,7 +131,10 @@ const canRestart = ({ service }: Member, { isContainer }: HostReport, notes: str
   return false;
 };
 
-/** The tag's value decides what a deployment may terminate, so two fleets must never share one. @throws WrongUsage */
+/**
+ * The fleet tag's value determines what a deployment may terminate, so two fleets must never share a name.
+ * @throws WrongUsage
+ */
 const askName = async ({ ask, options }: Dialogue, { account, group }: Discovered): Promise<string> => {
   const names = new Map(
     (account?.groups ?? []).map(({ AutoScalingGroupName, Tags = [] }) => [
@@ -149,7 +155,10 @@ const askName = async ({ ask, options }: Dialogue, { account, group }: Discovere
   return name;
 };
 
-/** The tags of CodeDeploy and Elastic Beanstalk, and the 26 characters that Terraform appends to a `name_prefix`. */
+/**
+ * Detects the tags of CodeDeploy and Elastic Beanstalk, and the 26 characters that Terraform appends to a
+ * `name_prefix`.
+ */
 const isReplacedByDeployments = ({ group }: Surroundings): boolean =>
   /\d{18}[0-9a-f]{8}$/.test(group.AutoScalingGroupName ?? '') ||
   (group.Tags ?? []).some(({ Key = '' }) => /^(CodeDeploy|elasticbeanstalk:)/.test(Key));
@@ -230,7 +239,8 @@ const askPlace = async (
     'Two subnets in different zones that reach the instances, for the probers',
     around?.subnets.join(', ') ?? '',
   );
-  // The nodes' own group is never proposed: it rarely admits itself to the application's port, and it grants all that the nodes may do.
+  // The members' own security group is never proposed: it rarely allows itself on the application's port, and it grants
+  // all the access that the members have.
   const securityGroup = await ask(
     options.securityGroup,
     `A security group for the probers: your own, or ${NEW}`,

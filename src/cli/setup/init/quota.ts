@@ -1,4 +1,7 @@
-/** Warns of a Lambda quota that is too low, before any question, because AWS needs time to raise it. */
+/**
+ * Warns if the Lambda concurrency quota is too low. The warning comes before any question, because AWS needs time to
+ * raise a quota.
+ */
 import { GetAccountSettingsCommand } from '@aws-sdk/client-lambda';
 import { call, readingOf, within } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
@@ -7,7 +10,7 @@ import type { Dialogue } from './dialogue.ts';
 
 const DEADLINE_MS = 5_000;
 
-/** A quota that cannot be read is passed over, because `deploy` checks it again. */
+/** An unreadable quota is ignored, because `deploy` checks it again. */
 export const warnOfQuota = async ({ once }: AwsClients, { terminal, notes }: Dialogue): Promise<void> => {
   const abortSignal = within(DEADLINE_MS);
   const sent = once.lambda.send(new GetAccountSettingsCommand({}), { abortSignal });

@@ -1,4 +1,7 @@
-/** What a team's repository has beside its fleets file. Existing files are kept, except for the path of a tarball. */
+/**
+ * Writes the files that accompany the fleets file in a team's repository. Existing files are preserved, except that a
+ * tarball's path is updated.
+ */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
 import * as v from 'valibot';
@@ -8,7 +11,10 @@ const Installed = v.object({
   packages: v.object({ 'node_modules/quorate': v.object({ resolved: v.string() }) }),
 });
 
-/** What to install in `folder`, to have the Quorate that runs now: as npm was asked for it, or the checkout itself. */
+/**
+ * Returns the npm spec that installs the running version of Quorate in `folder`: the spec it was installed from, or the
+ * checkout itself.
+ */
 const specFor = (folder: string): string => {
   const modules = resolve(HOME, '..');
   const record = join(modules, '.package-lock.json');
@@ -25,7 +31,7 @@ const specFor = (folder: string): string => {
   return `file:${relative(folder, isAbsolute(path) ? path : resolve(modules, '..', path))}`;
 };
 
-/** @returns the files that it wrote */
+/** @returns the files that were written */
 export const writeRepository = (folder: string): readonly string[] => [
   ...writePackage(folder),
   ...vendorTarball(folder),
@@ -45,7 +51,10 @@ const writePackage = (folder: string): readonly string[] =>
 
 const Manifest = v.object({ devDependencies: v.object({ quorate: v.string() }) });
 
-/** A clone of the repository lacks a tarball that lies outside of it, so `npm ci` would fail there. It is copied to `vendor/`. */
+/**
+ * Copies a tarball from outside the repository to `vendor/`. A clone would otherwise lack the tarball, and `npm ci`
+ * would fail.
+ */
 const vendorTarball = (folder: string): readonly string[] => {
   const manifests = ['package.json', 'package-lock.json'].map((name) => join(folder, name));
   const text = readFileSync(join(folder, 'package.json'), 'utf8');

@@ -12,7 +12,7 @@ import type { AwsClients } from '../../../aws/sdk/clients.ts';
 export interface Launch {
   /** The template's parameters: an id and a version for each launch template. */
   readonly parameters: object;
-  /** The group's properties that refer to them. */
+  /** The group's properties that refer to those parameters. */
   readonly properties: object;
   readonly omitted: readonly string[];
 }
@@ -23,7 +23,7 @@ interface Resolved {
 }
 
 /**
- * @param other the id or name of another launch template than the live group's
+ * @param other the id or name of a launch template to use instead of the live group's
  * @throws CallFailed, AnswerUnusable
  */
 export const copyLaunch = async (
@@ -50,7 +50,8 @@ export const copyLaunch = async (
     const prefix = `Override${index + 1}`;
     Overrides.push(own === undefined ? rest : { ...rest, LaunchTemplateSpecification: referenceTo(prefix) });
     if (own === undefined) continue;
-    // A team that names another template keeps the cluster name in it, so the live one would join the live cluster.
+    // A team that specifies another template stores the cluster name in it. With the live override template, standby
+    // members would join the live cluster.
     const resolved = other === undefined ? await resolve(clients, own) : null;
     Object.assign(parameters, parametersOf(prefix, resolved));
     if (resolved === null) omitted.push(describeOmitted(prefix, override));

@@ -1,4 +1,4 @@
-/** What a standby group does not take over from the live one, and the lines that tell the team. */
+/** Determines which settings of the live group are not copied to the standby group, and lists them for the team. */
 import type { AutoScalingGroup, TagDescription } from '@aws-sdk/client-auto-scaling';
 import { REHEARSAL_TAG } from './tags.ts';
 
@@ -6,7 +6,10 @@ const RESERVED_KEY = /^(aws|quorate):/;
 const DISCOVERY_KEY = /hazelcast|cluster|discovery|(^|[^a-z])hz([^a-z]|$)/i;
 const DISCOVERY_VALUE = /hazelcast|(^|[^a-z])hz([^a-z]|$)/i;
 
-/** With a tag that members discover each other by, the standby's members would find the live ones. AWS does not say which tag that is. */
+/**
+ * If a discovery tag were copied, the standby's members would find the live members. AWS does not identify that tag, so
+ * this is a heuristic.
+ */
 const mayBeForDiscovery = ({ Key = '', Value = '' }: TagDescription, cluster: string): boolean =>
   !RESERVED_KEY.test(Key) && (DISCOVERY_KEY.test(Key) || DISCOVERY_VALUE.test(Value) || Value === cluster);
 

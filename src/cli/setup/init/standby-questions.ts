@@ -17,7 +17,7 @@ interface Known {
   readonly host: HostReport;
   readonly group: string;
   readonly cluster: string;
-  /** Whether sessions can be copied with this line of Hazelcast. */
+  /** The Hazelcast release line, which determines whether sessions can be copied. */
   readonly line: string;
 }
 
@@ -49,7 +49,7 @@ export const askSide = async (
   };
 };
 
-/** @returns the load balancer's security group; empty if it has none, or it is not known */
+/** @returns the load balancer's security group; empty if there is none or it is unknown */
 export const askBalancerGroup = async (
   { ask, options, notes }: Dialogue,
   around: Surroundings | null,

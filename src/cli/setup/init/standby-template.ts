@@ -9,7 +9,7 @@ import type { Surroundings } from './aws-groups.ts';
 import { copyLaunch } from './standby-launch.ts';
 import { copiedTags, omissionLines } from './standby-omissions.ts';
 
-/** Tells a boot script which cluster its instance belongs to. */
+/** A boot script reads this tag to find which cluster its instance belongs to. */
 export const CLUSTER_TAG = 'quorate:cluster';
 
 export interface StandbyWanted {
@@ -18,17 +18,20 @@ export interface StandbyWanted {
   readonly cluster: string;
   /** The live group's cluster name. */
   readonly liveCluster: string;
-  /** The id or name of another launch template than the live group's. */
+  /** The id or name of a launch template to use instead of the live group's. */
   readonly launchTemplate: string | undefined;
 }
 
 export interface StandbyTemplate {
   readonly text: string;
-  /** Comment lines that say what was not copied. */
+  /** Comment lines that list what was not copied. */
   readonly omissions: readonly string[];
 }
 
-/** @throws CallFailed, AnswerUnusable: half a copy is worse than none */
+/**
+ * Fails on any read error, because a partial copy is worse than none.
+ * @throws CallFailed, AnswerUnusable
+ */
 export const standbyTemplate = async (
   { clients, group, targetGroups }: Surroundings,
   wanted: StandbyWanted,
@@ -79,7 +82,7 @@ const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroup, fleet
         'UnhealthyThresholdCount',
         'Matcher',
       ]),
-      // AWS reports an attribute that is not set as empty, and refuses it as input.
+      // AWS reports an unset attribute as an empty string, but rejects that value as input.
       TargetGroupAttributes: Attributes.filter(({ Value = '' }) => Value !== ''),
       Tags: [{ Key: FLEET_TAG, Value: fleet }],
     },

@@ -23,7 +23,7 @@ import { CLUSTER_TAG, standbyTemplate } from './standby-template.ts';
 import { offerTags, otherRoutes } from './tags.ts';
 import { ruleLines } from './terraform.ts';
 
-/** @throws WrongUsage, ConfigInvalid, QuorateError; nothing is written then */
+/** @throws WrongUsage, ConfigInvalid, QuorateError; in which case nothing is written */
 export const initStandby = async (folder: string, given: InitOptions, terminal: Session): Promise<Exit> => {
   const options = resolveOptions({ ...given, fleets: given.fleets ?? join(folder, 'fleets.yml') });
   const fleet = chooseFleet(options);
@@ -48,7 +48,7 @@ export const initStandby = async (folder: string, given: InitOptions, terminal: 
 
 interface Job {
   readonly fleet: Fleet;
-  /** Of the template. */
+  /** The path of the template. */
   readonly file: string;
   readonly options: GlobalOptions;
 }
@@ -139,7 +139,10 @@ interface Network {
   readonly region: string;
 }
 
-/** What the stack does not add: the gateway endpoint, and the load balancer's rule where the team owns the probers' group. */
+/**
+ * Lists what the stack does not create: the gateway endpoint and, if the team owns the probers' security group, the
+ * load balancer's ingress rule.
+ */
 const networkLines = async (
   { fleet, options }: Job,
   around: Surroundings,

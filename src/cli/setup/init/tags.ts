@@ -1,4 +1,7 @@
-/** The opt-in tags: what needs them, setting them, and the same as commands or Terraform for teams that set them by other means. */
+/**
+ * The opt-in tags: finds the resources that need them and sets them, or prints equivalent commands or Terraform for
+ * teams that tag by other means.
+ */
 import { CreateOrUpdateTagsCommand } from '@aws-sdk/client-auto-scaling';
 import { CreateTagsCommand } from '@aws-sdk/client-ec2';
 import { AddTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -31,7 +34,7 @@ export const resourcesOf = (all: readonly Surroundings[]): Pick<TagPlan, 'groups
   balancing: all.flatMap(({ targetGroups }) => targetGroups).flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []),
 });
 
-/** A failover switches every other route to the group as well, and only if it has the tag. */
+/** A failover also switches every other route to the group, but only if that route is tagged. */
 export const otherRoutes = ({ routes }: Surroundings, main: string): readonly string[] =>
   routes.map(({ arn }) => arn).filter((arn) => arn !== main);
 
@@ -42,14 +45,14 @@ const tagsOf = ({ fleet, isStaging }: TagPlan) => [
 
 export interface Tagging {
   readonly tagged: readonly string[];
-  /** What is left to the team, ready to be pasted. */
+  /** Manual steps for the team, ready to be pasted. */
   readonly todo: readonly string[];
   readonly hasFailed: boolean;
 }
 
 export const NOTHING_TAGGED: Tagging = { tagged: [], todo: [], hasFailed: false };
 
-/** Shows the plan, and sets the tags if that is permitted. */
+/** Shows the plan, and sets the tags if the user consents. */
 export const offerTags = async (
   plan: TagPlan,
   clients: AwsClients,

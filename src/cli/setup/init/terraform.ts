@@ -1,4 +1,7 @@
-/** Terraform for teams whose security groups it owns: it would revert rules that the stack adds to a group with inline rules. */
+/**
+ * Generates Terraform for teams that manage their security groups with it. Terraform would revert rules that the stack
+ * adds to a group with inline rules.
+ */
 import type { IngressRule } from '../../../deploy/ingress.ts';
 
 const PROBERS = 'aws_security_group.quorate_probers.id';
@@ -17,7 +20,7 @@ export const securityGroupLines = (vpc: string): readonly string[] => [
   '}',
 ];
 
-/** @param source the probers' group, where it exists already */
+/** @param source the probers' security group, if it already exists */
 export const ruleLines = (rules: readonly IngressRule[], source?: string): readonly string[] =>
   rules.flatMap(({ group, fromPort, toPort }) => [
     `resource "aws_vpc_security_group_ingress_rule" "quorate_${group.slice('sg-'.length)}_${fromPort}" {`,

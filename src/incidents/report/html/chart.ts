@@ -130,7 +130,7 @@ const marker = ({ atMs, type, outcome = 'done', text }: TimelineEvent, x: Positi
   return html`<i class="mark ${kind}" style="left:${x(atMs)}%" data-at="${atMs}" title="${clockTime(atMs)} ${text}"></i>`;
 };
 
-/** Action kinds whose name does not speak for itself. */
+/** Row labels for action kinds whose names are not self-explanatory. */
 const ROW_NAMES = new Map([
   ['suspend', 'suspend scaling'],
   ['unsuspend', 'resume scaling'],

@@ -14,6 +14,9 @@ const CONDITIONS: readonly (readonly [Tone, readonly string[]])[] = [
 export const toneOf = (condition: string): Tone =>
   CONDITIONS.find(([, conditions]) => conditions.includes(condition))?.[0] ?? 'neutral';
 
-/** The controller does not judge an instance that drains, and calls it `Unknown`. Its lane says what AWS does with it. */
+/**
+ * The controller does not diagnose a draining instance, and reports it as `Unknown`. Its lane shows the AWS state
+ * instead.
+ */
 export const laneLabelOf = (status: MemberStatus): string =>
   status.condition === 'Unknown' && /Terminat|shutting-down/.test(status.aws) ? 'Terminating' : labelOf(status);

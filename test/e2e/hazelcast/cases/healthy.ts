@@ -1,4 +1,4 @@
-/** Three members that are well, of every line. */
+/** Three healthy members, on every release line. */
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
 import { crossingOf, healthOf, sightOf, viewOf } from '../observer.ts';
@@ -27,7 +27,7 @@ export const healthyCases = (stage: Stage): void => {
     expect(uuids.every((uuid) => uuid === '')).toBe(release.line === '2.x');
   });
 
-  it('says that its backups are complete, where it says so', async () => {
+  it('reports its backups in sync, if its release can', async () => {
     const safe = { answer: 'ok', value: true };
     let told: unknown;
     await eventually(SOON_MS, 'it is safe', async () => {

@@ -1,4 +1,7 @@
-/** Observers as they run: packaged, and frozen between two looks. The same for every line, so asked of one. */
+/**
+ * Probers as they run in Lambda: packaged, and frozen between rounds. These cases are the same for every release line,
+ * so they run on one.
+ */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,11 +15,11 @@ import { startFrozen } from '../frozen.ts';
 import { requestOf } from '../observer.ts';
 import { SOON_MS, type Stage } from '../stage.ts';
 
-/** Lambda freezes an observer between two looks; longer than any time-out of the client, if there is time for it. */
+/** Lambda freezes a prober between rounds. When time allows, set this longer than any timeout of the client. */
 const FREEZE_MS = Number(process.env['FREEZE_S'] ?? 2) * 1_000;
 
 export const observerCases = ({ release, observer, all }: Stage): void => {
-  it('is seen by the prober as it is packaged', async () => {
+  it('is probed by the packaged prober', async () => {
     const { fleet } = observer();
     const folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));
     await bundle(['probe'], folder);
@@ -36,7 +39,7 @@ export const observerCases = ({ release, observer, all }: Stage): void => {
     await rm(folder, { recursive: true });
   });
 
-  it('is seen again at once by an observer that was frozen', async () => {
+  it('is probed again at once by a prober that was frozen', async () => {
     const frozen = await startFrozen(release.version, all());
     await eventually(SOON_MS, 'it is connected', async () => (await frozen.look()) === 'ok,ok,ok');
     await frozen.freeze(FREEZE_MS);

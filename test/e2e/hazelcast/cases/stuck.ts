@@ -1,4 +1,4 @@
-/** The third member's partition threads never come back: what a deadlock looks like from outside. */
+/** The third member's partition threads block for ever, which is how a deadlock looks from outside. */
 import { expect, it } from 'vitest';
 import { findJdk } from '../../../../lab/setup/tools.ts';
 import { eventually, type Member } from '../cluster.ts';
@@ -10,7 +10,7 @@ import { SOON_MS, type Stage } from '../stage.ts';
 const SUSPENDS_BEFORE = 20;
 
 export const stuckByClient = ({ observer, all, addresses, first, third }: Stage): void => {
-  it('of which one member is stuck answers every HTTP probe; the canary alone names it', async () => {
+  it('with one stuck member answers every HTTP probe; only the canary identifies it', async () => {
     await third().tell('stick', 'stuck');
     const suspected = await observer().see(all());
     const { canary } = sightOf(suspected, third());
@@ -57,7 +57,7 @@ export const expectPartialStall = async (release: Release, member: Member): Prom
 };
 
 export const stuckByRest = ({ observer, all, third }: Stage): void => {
-  it('of which one member is stuck names it after some rounds, and no other', async ({ skip }) => {
+  it('with one stuck member identifies it after some rounds, and no other', async ({ skip }) => {
     if ((findJdk()?.version ?? 0) >= SUSPENDS_BEFORE) skip('this Java suspends no thread');
     await third().tell('stick', 'stuck');
     let turn = 0;
@@ -79,7 +79,7 @@ export const stuckByRest = ({ observer, all, third }: Stage): void => {
 };
 
 export const notNamed = (): void => {
-  it('with one stuck member names none', ({ skip }) => {
+  it('with one stuck member identifies none', ({ skip }) => {
     skip('a stuck member of 3.x looks like every other one: docs/adr/0004');
   });
 };

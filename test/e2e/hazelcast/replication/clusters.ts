@@ -61,7 +61,7 @@ export const startSides = async (net: number): Promise<Sides> => {
     oldUsers,
     freshUsers,
     stop: async () => {
-      // A client of a member that hangs would wait for it.
+      // A client that is connected to a hung member would wait for it.
       void oldUsers.shutdown().catch(() => {});
       await freshUsers.shutdown();
       await Promise.all([old.stop(), fresh.stop()]);

@@ -1,4 +1,4 @@
-/** Sessions as compact records with records inside, as an application writes them that knows their classes. */
+/** Sessions as nested compact records, as written by an application that knows their classes. */
 import { Client, type CompactReader, type CompactSerializer, type CompactWriter } from 'hazelcast-client';
 import type { Side } from '../../../../src/sessions/hazelcast/members.ts';
 
@@ -44,7 +44,7 @@ class SessionSerializer implements CompactSerializer<Session> {
   };
 }
 
-/** @param release its types have names of their own, which no cluster knows that has only met others */
+/** @param release gives the types their own names, which are unknown to a cluster that has only seen other releases */
 export const applicationOf = async ({ cluster, port, addresses }: Side, release: string): Promise<Client> =>
   await Client.newHazelcastClient({
     clusterName: cluster,

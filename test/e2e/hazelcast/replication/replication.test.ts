@@ -1,6 +1,6 @@
 /**
- * Sessions of one real cluster carried to another one while users go on, kept outside of it, and restored when no member is left.
- * The cases build on each other.
+ * Sessions of one real cluster are copied to another while users stay active, saved in a snapshot, and restored when no
+ * member is left. The cases build on each other.
  */
 import type { GenericRecord, IMap } from 'hazelcast-client';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
@@ -47,7 +47,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
   });
   afterAll(async () => await sides.stop());
 
-  /** @param release of the application, whose types the new side has not met */
+  /** @param release the application's release, whose types the new cluster has not seen */
   const writeRecord = async (map: string, release: string): Promise<void> => {
     const application = await applicationOf(sideOf(sides.old, 'old'), release);
     const records = await application.getMap<string, Session>(map);
@@ -55,7 +55,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     await application.shutdown();
   };
 
-  it('the courier carries all entries with their bytes and their time, but those about to end', async () => {
+  it('replication copies all entries with their bytes and expiry, except those about to expire', async () => {
     const word = await running.until('level', ({ phase }) => phase === 'level');
 
     expect(word).toMatchObject({
@@ -79,15 +79,15 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect((await lifeOf('plain-7')).every((ms) => ms > 2 ** 62)).toBe(true);
   });
 
-  it('the courier brings the schemas of records, those of the records inside them included', async () => {
-    // Its reader has never seen its classes: the cluster must know the schemas.
+  it('replication copies the schemas of records, including nested ones', async () => {
+    // The reader has never seen the record's classes, so the cluster must know the schemas.
     const records = await sides.freshUsers.getMap<string, GenericRecord>('records');
     const record = await records.get('record');
     expect(record.getString('user')).toBe('somebody');
     expect(record.getGenericRecord('device')?.getString('name')).toBe('telephone');
   });
 
-  it('the courier follows a log-in, a change and a log-out', async () => {
+  it('replication follows a login, a change and a logout', async () => {
     await old.set('new', 'logged in', HOUR_MS, 0);
     await old.set('ttl-1', 'changed', HOUR_MS * 2, 0);
     await old.delete('ttl-2');
@@ -102,7 +102,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     await running.until('no lag', ({ lagMs }) => lagMs !== null && lagMs < 1_000);
   });
 
-  it('the courier leaves sessions alone that were ended or changed on the new side', async () => {
+  it('replication leaves sessions alone that were ended or changed on the new cluster', async () => {
     const before = running.word().conflicts;
     await fresh.delete('ttl-3');
     await fresh.set('ttl-4', 'went on', HOUR_MS, 0);
@@ -115,7 +115,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect((await running.end()).phase).toBe('ended');
   });
 
-  it('the courier replaces a connection that stalls while its member answers on others', async () => {
+  it('replication replaces a connection that stalls while its member answers on others', async () => {
     const source: Sessions = await sides.oldUsers.getMap('stalled');
     const copy: Sessions = await sides.freshUsers.getMap('stalled');
     const keys = keysOf('stalled');
@@ -140,7 +140,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect(await carrying.end()).toMatchObject({ unreachable: 0, conflicts: 0 });
   });
 
-  it('the courier does not hang with a member that hangs, and carries its share once it is gone', async () => {
+  it('replication does not hang with a hung member, and copies its share once it is gone', async () => {
     const late: Sessions = await sides.oldUsers.getMap('late');
     const keys = keysOf('late');
     await Promise.all(keys.map(async (key) => await late.set(key, `of ${key}`, 0, 0)));
@@ -162,7 +162,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
 
   const { vault, row } = createMemoryVault(() => Date.now());
 
-  it('the vault keeps all entries, and makes none of them live longer by looking', async () => {
+  it('a snapshot saves all entries, and extends no expiry by reading', async () => {
     const kept: Sessions = await sides.oldUsers.getMap('kept');
     await Promise.all(keysOf('kept').map(async (key) => await kept.set(key, key, HOUR_MS, 0)));
     await kept.set('idle', 'of idle', 0, HOUR_MS / 2);
@@ -188,7 +188,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect(String(after.lastAccessTime)).toBe(String(before.lastAccessTime));
   });
 
-  it('the vault puts them into the other cluster when all members are gone, schemas first', async () => {
+  it('a snapshot is restored into the other cluster when all members are gone, schemas first', async () => {
     await Promise.all(sides.old.members.map(async (member) => await member.kill()));
     const restoring = startCourier(sides, 3, KEPT_MAPS, async () => {
       const found = await findGeneration(vault, { nowMs: Date.now(), maxAgeMs: HOUR_MS });

@@ -1,4 +1,4 @@
-/** Members whose REST API is off, as by default: a client of Hazelcast is told their state and list. */
+/** Members whose REST API is off, as by default. A Hazelcast client reads their state and member list. */
 import { describe, expect, it } from 'vitest';
 import type { Probe } from '../../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../../src/core/model/state.ts';
@@ -10,7 +10,7 @@ const { T0 } = w;
 const ACTS: Policy = { ...w.POLICY, failover: 'act' };
 const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 
-/** The port closes HTTP; the application serves users. */
+/** The member's port closes HTTP connections, and the application serves users. */
 const CLOSES: ProbeResponses = { ...w.zombie, application: OK };
 const told = (client: ClientSight): ProbeResponses => ({ ...CLOSES, client });
 const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): ProbeResponses => told({ health: probe, view: probe });
@@ -28,7 +28,7 @@ const firstActS = (victim: ProbeResponses): number | null => {
 };
 
 describe('a cluster whose REST API is off', () => {
-  it('is quorate, and nothing is said of its REST API', () => {
+  it('is quorate, and its REST API is not mentioned', () => {
     const last = playOn(THREE).at(-1)!;
     expect(last.cluster.condition).toBe('Quorate');
     expect(last.nodes.map(({ because }) => because)).toEqual([
@@ -38,7 +38,7 @@ describe('a cluster whose REST API is off', () => {
     ]);
   });
 
-  it('is quorate where members do not tell its state, and that is said with the remedy', () => {
+  it('is quorate when members do not report the cluster state, which is reported with the remedy', () => {
     const value = { nodeState: 'ACTIVE', clusterState: 'UNKNOWN', clusterSize: 3 };
     const sight = told({ health: { ...OK, value }, view: w.viewOf(1, 2, 3) });
     const last = playOn({ sights: { 1: sight, 2: sight, 3: sight } }, 30).at(-1)!;
@@ -78,7 +78,7 @@ describe('a cluster whose REST API is off', () => {
     expect(steps.at(-1)?.cluster.condition).toBe('Unknown');
   });
 
-  it('is held in a cluster state that people have chosen', () => {
+  it('is not acted on in a cluster state that an operator has set', () => {
     const frozen = {
       ...w.OK_HEALTH,
       value: { nodeState: 'ACTIVE', clusterState: 'FROZEN', clusterSize: 3 },
@@ -90,14 +90,14 @@ describe('a cluster whose REST API is off', () => {
 });
 
 describe('a process that answered by REST before', () => {
-  it('is judged by that, whatever a client is told: it ran out of memory', () => {
+  it('is diagnosed by REST, whatever the client reads: it ran out of memory', () => {
     const act = playOn(w.withVictim(well(1, 2, 3)), 30, w.quorate()).find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 6_000);
   });
 });
 
-describe('a member that can be read in no way', () => {
-  it('is told with its remedies', () => {
+describe('a member that cannot be read at all', () => {
+  it('is reported with its remedies', () => {
     const sight = failed({ ...w.CLOSED, detail: 'lets no client in: set member.cluster' });
     const scene = { sights: { 1: sight, 2: sight, 3: sight } };
     const last = w.play([{ fromMs: T0, scene }], T0 + 400_000).at(-1)!;

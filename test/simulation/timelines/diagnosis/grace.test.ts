@@ -1,4 +1,4 @@
-/** The start-up grace: learned from boots that were seen, and given up when it cut one short. */
+/** The startup grace is learned from observed boots, and discarded when it has cut a boot short. */
 import { describe, expect, it } from 'vitest';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
 import * as w from '../../../support/core/world.ts';
@@ -29,7 +29,7 @@ const stateAfter = (scenes: Scenes, untilMs: number, boots: readonly number[] = 
 const conditionOf = (state: State): string | undefined => activeGroupState(state).nodes[w.idOf(4)]?.condition;
 
 describe('boots', () => {
-  it('are those that were seen from the beginning, each once', () => {
+  it('are counted once each, if observed from the start', () => {
     const scenes = [
       { fromMs: LAUNCHED_MS, scene: booting() },
       { fromMs: T0 + 40_000, scene: joined },
@@ -40,7 +40,7 @@ describe('boots', () => {
     expect(boots[0]).toBeLessThanOrEqual(42_000);
   });
 
-  it('are not of members that were there before us, even when one was down just then', () => {
+  it('are not counted for members that predate Quorate, even one that was down just then', () => {
     expect(activeGroupState(w.quorate()).boots).toEqual([]);
     const scenes = [
       { fromMs: T0 - 20_000, scene: w.withVictim(w.killed, [1, 2]) },
@@ -51,14 +51,14 @@ describe('boots', () => {
 });
 
 describe('a grace that was learned', () => {
-  it('gives a newcomer less time than the fleets file', () => {
+  it('gives a new member less time than the fleets file', () => {
     const atMs = LAUNCHED_MS + 100_000;
     expect(conditionOf(stateAfter([{ fromMs: LAUNCHED_MS, scene: booting() }], atMs))).toBe('Starting');
     const state = stateAfter([{ fromMs: LAUNCHED_MS, scene: booting() }], atMs, QUICK);
     expect(conditionOf(state)).toBe('Dead');
   });
 
-  it('is given up when it cut a boot short: the next newcomer has the time of the fleets file', () => {
+  it('is discarded when it cut a boot short: the next member gets the configured grace', () => {
     const goneMs = LAUNCHED_MS + 100_000;
     const going = booting({ lifecycle: 'Terminating', ec2State: 'shutting-down' });
     const nextMs = goneMs + 60_000;
@@ -102,7 +102,7 @@ describe('a newcomer that has joined and does not answer yet', () => {
     { state: w.quorate() },
   );
 
-  it('has the whole tolerance from then on: its silence before cost no member anything', () => {
+  it('gets the whole tolerance from then on, because its earlier silence affected no member', () => {
     const at = (ms: number) => steps.find(({ nowMs }) => nowMs === T0 + ms);
     const fourth = (ms: number) => at(ms)?.nodes.find(({ instanceId }) => instanceId === 'i-4');
     expect(fourth(69_000)?.condition).toBe('Starting');

@@ -1,4 +1,4 @@
-/** A majority that comes back for a moment: for how long it was lost is remembered (ADR 0011). */
+/** When quorum returns only briefly, the time for which it was lost is remembered (ADR 0011). */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/world.ts';
@@ -7,7 +7,7 @@ const { T0, POLICY } = w;
 const atS = (s: number): number => T0 + s * 1_000;
 const OK = w.works(1, 2, 3);
 
-describe('a majority that was lost for a while', () => {
+describe('a quorum that was lost for a while', () => {
   const policy = { ...POLICY, failover: 'act' as const };
   const lost = (inService: 'healthy' | 'unhealthy' = 'unhealthy'): w.Scene => ({
     sights: { 1: OK, 2: w.hung, 3: w.hung },
@@ -21,7 +21,7 @@ describe('a majority that was lost for a while', () => {
   };
   const half: w.Scene = { ...lost(), sights: { 1: OK, 2: OK, 3: w.hung } };
 
-  it('is confirmed for ten seconds in all when it comes back only for a moment', () => {
+  it('is confirmed as lost after ten seconds in total when it returns only briefly', () => {
     expect(begunS([{ fromMs: atS(1), scene: lost() }], 60)).toBe(21);
     const scenes = [
       { fromMs: atS(1), scene: lost() },

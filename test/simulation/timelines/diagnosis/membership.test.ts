@@ -17,7 +17,7 @@ describe('majorityOf', () => {
     [4, 3],
     [5, 3],
     [6, 4],
-  ])('of %i seats is %i', (seats, majority) => {
+  ])('of %i expected members is %i', (seats, majority) => {
     expect(quorumOf(seats)).toBe(majority);
   });
 });
@@ -75,7 +75,7 @@ describe('coreOf', () => {
     );
   });
 
-  it('does not depend on the order in which nodes are given', () => {
+  it('does not depend on the order in which members are given', () => {
     fc.assert(
       fc.property(arbitraryListings, fc.constantFrom(...nodes), (listings, oldest) => {
         const forward = [...majorityPartitionOf(listings, oldest)].sort();

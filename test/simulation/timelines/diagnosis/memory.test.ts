@@ -1,4 +1,4 @@
-/** Forecasts of a full Metaspace: leaks show in time, and what only warms up never does. */
+/** Forecasts of a full Metaspace: leaks are detected in time, and warm-up is never taken for a leak. */
 import { describe, expect, it } from 'vitest';
 import {
   EMPTY_MEMORY_HISTORY,
@@ -12,14 +12,14 @@ import type { MemorySample } from '../../../../src/core/model/stored/group.ts';
 
 const MINUTE = 60;
 const HOUR = 3_600;
-/** A look every half minute. */
+/** One reading every half minute. */
 const LOOK_S = 30;
 const FULL = 0.8;
 
-/** How full it is, from 0 to 1, so many seconds after it began. */
+/** The used share of the pool, from 0 to 1, at a given second. */
 type Curve = (s: number) => number;
 
-/** Every forecast that is made on the way. */
+/** Every forecast that is made while following the curve. */
 const follow = (curve: Curve, untilS: number): readonly { readonly atS: number; readonly leftS: number }[] => {
   let readings: readonly MemorySample[] = [];
   const told: { atS: number; leftS: number }[] = [];
@@ -31,7 +31,7 @@ const follow = (curve: Curve, untilS: number): readonly { readonly atS: number; 
   return told;
 };
 
-/** What is below 0 and repeats itself, so that no test is drawn by chance. */
+/** Small deterministic noise, so that no test depends on chance. */
 const ripple = (s: number): number => 0.004 * Math.sin(s / 47) + 0.003 * Math.sin(s / 311);
 const settles =
   (from: number, to: number, tauS: number): Curve =>
@@ -78,24 +78,24 @@ const LEAKS: readonly (readonly [name: string, curve: Curve, fullAfterS: number]
   ['in three hours, after two good days', (s) => (s < 48 * HOUR ? 0.5 : leak(0.5, 3 * HOUR)(s - 48 * HOUR)), 51 * HOUR],
 ];
 
-describe('memory for classes', () => {
+describe('Metaspace', () => {
   it.each(Object.entries(WARM_UPS))('that %s raises no alarm', (_, curve) => {
     expect(follow(curve, 48 * HOUR)).toEqual([]);
   });
 
-  it.each(LEAKS)('that is full %s is foreseen in time', (_, curve, fullAfterS) => {
+  it.each(LEAKS)('that is full %s is forecast in time', (_, curve, fullAfterS) => {
     const told = follow(curve, fullAfterS);
     const [first] = told;
     const growsForS = Math.min(fullAfterS, 3 * HOUR);
     expect(first).toBeDefined();
     const leftS = fullAfterS - (first?.atS ?? 0);
-    // An ordered replacement takes a minute and a half in the lab.
+    // A graceful replacement takes a minute and a half in the lab.
     expect(leftS).toBeGreaterThan(Math.min(growsForS / 5, 8 * HOUR));
     expect(first?.leftS).toBeGreaterThan(leftS / 2);
     expect(first?.leftS).toBeLessThan(leftS * 2);
   });
 
-  it('is remembered by a few numbers', () => {
+  it('is tracked with a few samples', () => {
     let readings: readonly MemorySample[] = [];
     for (let s = 0; s < 72 * HOUR; s += LOOK_S) readings = withReading(readings, 5_000 + s / 100, s * 1000);
     expect(readings.length).toBeLessThanOrEqual(20);
@@ -103,7 +103,7 @@ describe('memory for classes', () => {
 });
 
 describe('the heap', () => {
-  /** A collection every so many seconds leaves what is kept; in between garbage is added. */
+  /** A collection every `everyS` seconds leaves only the live data. Garbage accumulates in between. */
   const sawtooth =
     (kept: Curve, everyS: number) =>
     (s: number): string => {
@@ -112,7 +112,7 @@ describe('the heap', () => {
       return `running classes=5000 heap=${heap} collections=${Math.floor(s / everyS)} since=${s % everyS}`;
     };
 
-  /** By its host's counters, every 5 min. @returns the first forecast */
+  /** Reads the host's counters every 5 min. @returns the first forecast */
   const ask = (words: (s: number) => string, untilS: number) => {
     let filling = EMPTY_MEMORY_HISTORY;
     for (let s = 0; s <= untilS; s += 5 * MINUTE) {
@@ -130,19 +130,19 @@ describe('the heap', () => {
     ['levels off', settles(0.3, 0.8, 2 * HOUR)],
     ['has no collection yet', (s: number) => s / (100 * HOUR)],
   ] as const)('that %s raises no alarm, however much garbage there is', (_, kept) => {
-    // 270 s: each question comes half a minute later after a collection than the one before it.
+    // With 270 s, each query comes half a minute later after a collection than the previous query.
     for (const everyS of [140, 270, 295, 7 * MINUTE, HOUR, 1000 * HOUR])
       expect(ask(sawtooth(kept, everyS), 48 * HOUR)).toBeNull();
   });
 
-  it('that was read hours ago, and twice in the last minutes, foresees no hours', () => {
+  it('that was read hours ago, and twice in the last minutes, gives no forecast over hours', () => {
     const ages = [0, 5, 116, 207, 318, 454].map((minutes) => minutes * MINUTE);
     const full = [7_834, 7_601, 7_502, 7_522, 7_454, 7_483];
     const readings = ages.map((s, at) => ({ atS: 1_795_000_000 - s, full: full[at] ?? 0 }));
     expect(msUntilFull(readings, false, 'heap')).toBeNull();
   });
 
-  it('that keeps more after every collection is foreseen to be full', () => {
+  it('that retains more after every collection is forecast to be full', () => {
     const fullAfterS = 12 * HOUR;
     const kept = (s: number): number => 0.3 + (0.6 * s) / fullAfterS;
     const told = ask(sawtooth(kept, 10 * MINUTE), fullAfterS);
@@ -154,7 +154,7 @@ describe('the heap', () => {
   });
 });
 
-describe('the word of a host', () => {
+describe("a host's report", () => {
   it.each([
     ['running', null],
     ['unknown', null],

@@ -1,4 +1,4 @@
-/** Whether any canary is connected: without one, stuck members cannot be named. */
+/** Whether any canary is connected. Without one, stuck members cannot be identified. */
 import { describe, expect, it } from 'vitest';
 import type { Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/world.ts';
@@ -10,7 +10,7 @@ const OK = told({ answer: 'ok', partition: 17, tookMs: 3 });
 const scene = (first: ProbeResponses, second = first, third = first): w.Scene => ({
   sights: { 1: first, 2: second, 3: third },
 });
-/** What is remembered after scenes that begin at these seconds. */
+/** The stored state after scenes that begin at these seconds. */
 const mutedAfter = (scenes: readonly (readonly [number, w.Scene])[], untilS: number) =>
   w.sideAfter(
     w
@@ -23,7 +23,7 @@ const mutedAfter = (scenes: readonly (readonly [number, w.Scene])[], untilS: num
   )?.muteSinceMs;
 
 describe('canaries', () => {
-  it('are mute from the first round on in which none was connected', () => {
+  it('are unavailable from the first round in which none was connected', () => {
     expect(
       mutedAfter(
         [
@@ -35,7 +35,7 @@ describe('canaries', () => {
     ).toBe(T0 + 4_000);
   });
 
-  it('are heard again with the first one that is connected, whatever it says', () => {
+  it('are available again once one is connected, whatever its result', () => {
     const answers: readonly Canary[] = [
       { answer: 'ok', partition: 17, tookMs: 3 },
       { answer: 'silent', partition: 17, forMs: 500 },
@@ -55,12 +55,12 @@ describe('canaries', () => {
     }
   });
 
-  it('are heard when one of two observers hears them', () => {
+  it('are available when one of two probers is connected', () => {
     const rounds = [w.round('probe-a', { 1: NONE, 2: NONE, 3: NONE }), w.round('probe-b', { 1: NONE, 2: OK, 3: NONE })];
     expect(mutedAfter([[1, { ...scene(NONE), more: { rounds } }]], 5)).toBeNull();
   });
 
-  it('of members that do not answer say nothing either way', () => {
+  it('of unresponsive members are no evidence either way', () => {
     const hung: ProbeResponses = { ...w.hung, canary: { answer: 'none', why: 'notConnected' } };
     expect(mutedAfter([[1, scene(OK, OK, hung)]], 5)).toBeNull();
     expect(mutedAfter([[1, scene(hung)]], 5)).toBeNull();

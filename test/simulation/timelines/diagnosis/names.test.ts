@@ -1,4 +1,6 @@
-/** Members whose lists hold other addresses than EC2 gives: matched by the names that they give themselves. */
+/**
+ * Members whose lists hold other addresses than EC2 reports are matched by the names that they report for themselves.
+ */
 import { describe, expect, it } from 'vitest';
 import { HOST_NAMES } from '../../../../src/prober/evaluate/probe-kinds.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
@@ -7,14 +9,14 @@ import * as w from '../../../support/core/world.ts';
 const { T0 } = w;
 const nameOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
-/** It is `[nodeN.internal]:5701` in every list, its own included. */
+/** The member is `[nodeN.internal]:5701` in every list, including its own. */
 const byName = (self: number, ...members: number[]): ProbeResponses => ({
   ...w.works(),
   view: { answer: 'wrong', cause: 'garbage', detail: 'lists no IPv4 address', tookMs: 2 },
   names: { self: nameOf(self), members: members.map(nameOf) },
 });
 
-/** It has a public address in every list. */
+/** The member has a public address in every list. */
 const byPublicAddress = (self: number, ...members: number[]): ProbeResponses => ({
   ...byName(self, ...members),
   view: {
@@ -37,7 +39,7 @@ describe.each([
     expect(healthy.cluster).toMatchObject({ condition: 'Quorate', core: ['i-1', 'i-2', 'i-3'] });
   });
 
-  it('are cured of one that hangs and is on their lists', () => {
+  it('have a hung member evicted that they still list', () => {
     const scene = { sights: { ...whole.sights, 3: w.hung } };
     const { state } = healthy;
     const act = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 30_000, { state }).find(({ plan }) => plan.kind === 'act');
@@ -45,7 +47,7 @@ describe.each([
     expect(act?.nowMs).toBe(T0 + 11_000);
   });
 
-  it('believe no node that claims the name of another one, and give the name to neither', () => {
+  it("trust no member that claims another's name, and assign the name to neither", () => {
     const scene = { sights: { ...whole.sights, 3: sight(2, 1, 2, 3) } };
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state: healthy.state });
     expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
@@ -57,7 +59,7 @@ describe.each([
 });
 
 describe('a cluster in which one member alone has a public address', () => {
-  /** As all of them list it: a member with plain addresses around it tells no names. */
+  /** The list that all members report. A member that sees only plain addresses reports no names. */
   const view = w.viewOf(1, 2, 3);
   const members = [1, 2, 3].map((n) => ({
     address: n === 3 ? '54.0.0.3' : w.addressOf(n),
@@ -66,7 +68,7 @@ describe('a cluster in which one member alone has a public address', () => {
   const plain = { ...w.works(), view: { ...view, value: { members } } } as ProbeResponses;
   const foreign = { ...plain, names: { self: nameOf(3), members: [1, 2, 3].map(nameOf) } };
 
-  it('is cured of that one when it hangs', () => {
+  it('has that member evicted when it hangs', () => {
     const story = [
       { fromMs: T0 - 20_000, scene: { sights: { 1: plain, 2: plain, 3: foreign } } },
       { fromMs: T0 + 1_000, scene: { sights: { 1: plain, 2: plain, 3: w.hung } } },
@@ -78,7 +80,7 @@ describe('a cluster in which one member alone has a public address', () => {
   });
 });
 
-describe('a list on which no member says that it is itself', () => {
+describe('a list on which no member identifies itself', () => {
   const strange: ProbeResponses = {
     ...w.works(),
     view: {
@@ -92,7 +94,7 @@ describe('a list on which no member says that it is itself', () => {
   it.each([
     ['of one member', w.withVictim(strange)],
     ['of all', { sights: { 1: strange, 2: strange, 3: strange } }],
-  ])('%s leads to no act, and to its remedy', (_name, scene) => {
+  ])('%s causes no action, and its remedy is reported', (_name, scene) => {
     const steps = playOn(scene);
     expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
     expect(steps.at(-1)?.nodes[2]).toMatchObject({
@@ -103,7 +105,7 @@ describe('a list on which no member says that it is itself', () => {
   });
 });
 
-it('host names without uuids (2.x) lead to no act, and to their remedy, also where the member listed addresses before', () => {
+it('host names without uuids (2.x) cause no action and report their remedy, also if the member listed addresses before', () => {
   const view = { answer: 'wrong', cause: 'garbage', detail: HOST_NAMES, tookMs: 2 } as const;
   const named = { ...w.works(), view };
   const scene = { sights: { 1: named, 2: named, 3: named } };

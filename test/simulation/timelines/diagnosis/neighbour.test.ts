@@ -1,4 +1,4 @@
-/** Two members on one instance: the one that is looked at fails, and the other one may be well. */
+/** Two members on one instance: the probed member fails, and the other may be healthy. */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import { readNames, readView } from '../../../../src/prober/view.ts';
@@ -7,7 +7,7 @@ import * as w from '../../../support/core/world.ts';
 const { T0 } = w;
 const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
-/** What node `self` tells: members `[host, port]` by number, of which it is the first one at its host. */
+/** The response of instance `self`. Members are `[host, port]` by number, and `self` is the first one on its host. */
 const listing = (hostOf: (n: number) => string) => {
   return (self: number, ...members: readonly (readonly [number, number])[]): ProbeResponses => {
     const told = {
@@ -46,7 +46,7 @@ describe.each([
   const at = (s: number, of: w.Scene) => ({ fromMs: T0 + s * 1_000, scene: of });
   const actsIn = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
 
-  it('are left alone when one hangs, also once it is off the lists; people are told what to do', () => {
+  it('are left alone when one hangs, also once it is unlisted, and operators are told what to do', () => {
     const steps = w.play(
       [
         at(-60, scene(null, ...both)),
@@ -62,14 +62,14 @@ describe.each([
     expect(JSON.stringify(plan)).toMatch(/run one member an instance/);
   });
 
-  it('are named while all is well', () => {
+  it('are reported while the cluster is healthy', () => {
     const { nodes } = w.play([at(-60, scene(null, ...both))], T0).at(-1)!;
     expect(nodes.map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Healthy']);
     expect(nodes[2]?.because).toMatch(/run one member an instance/);
     expect(nodes[1]?.because).not.toMatch(/run one member/);
   });
 
-  it('are none when a member that starts again is listed beside its last process for some seconds', () => {
+  it('are not assumed when a restarted member is listed beside its previous process for some seconds', () => {
     const steps = w.play(
       [at(-60, scene(null, ...ONE_EACH)), at(1, scene(w.hung, ...both)), at(8, scene(w.hung, ...ONE_EACH))],
       T0 + 30_000,

@@ -1,4 +1,4 @@
-/** Several things at once, as on ordinary days: Auto Scaling, people, a zone that is cut off. None of them may cost a healthy member. */
+/** Ordinary events that coincide: Auto Scaling, operators, an isolated zone. None of them may cost a healthy member. */
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import { activeGroupState, type State } from '../../../../src/core/model/state.ts';
@@ -35,8 +35,8 @@ describe('newcomers that work together after Auto Scaling has replaced all membe
   });
 });
 
-describe('a member that hangs while another one has just stopped in good order', () => {
-  it('is evicted: three members hold three seats', () => {
+describe('a member that hangs just after another one has stopped gracefully', () => {
+  it('is evicted: three members fill three slots', () => {
     const standing = { lifecycle: 'Standby', impairments: [] };
     const sceneAt = (s: number): w.Scene => {
       const lists = s < 30 ? [1, 2, 3, 4] : [1, 2, 4];
@@ -64,19 +64,19 @@ describe('a member that hangs while another one has just stopped in good order',
     const { state, told } = playOrderly(sceneAt, [1, 70]);
     expect(activeGroupState(state).seats.map(({ instanceId }) => instanceId)).not.toContain('i-3');
     const kills = told.filter(({ what }) => what === 'kill');
-    // The one that stopped is proved to be gone, and 30 s after that the other one is out.
+    // The stopped member is confirmed gone, and the hung member is evicted 30 s later.
     expect(kills.map(({ s }) => s)).toEqual([35, 65]);
   });
 });
 
-/** Both observers, each with its own picture. */
+/** A scene in which the two probers get different responses. */
 const scene = (first: Readonly<Record<number, ProbeResponses>>, second: typeof first): w.Scene => ({
   sights: first,
   more: { rounds: [w.round('probe-a', first), w.round('probe-b', second)] },
 });
 
 describe('a member whose zone is cut off', () => {
-  it('counts for no majority: a member elsewhere that pauses is not killed', () => {
+  it('does not count towards quorum: a member elsewhere that pauses is not killed', () => {
     const lists = [1, 2, 3];
     const cut = scene(all(lists, { 3: w.vanished }), all(lists));
     const paused = scene(all(lists, { 2: w.hung, 3: w.vanished }), all(lists, { 2: w.hung }));
@@ -92,7 +92,7 @@ describe('a member whose zone is cut off', () => {
   });
 });
 
-describe('a member that no observer reaches', () => {
+describe('a member that no prober reaches', () => {
   const withPeers = (answers: readonly (readonly [via: number, PeerCheck['answer']])[]): w.Scene => {
     const sights = all([1, 2, 3, 4, 5], { 5: w.vanished });
     const crossings = answers.map(([n, answer]) => ({ via: `i-${n}`, to: 'i-5', answer }));
@@ -106,7 +106,7 @@ describe('a member that no observer reaches', () => {
       }),
     );
 
-  it('is left alone on the word of one peer: the link between the two may be cut', () => {
+  it('is left alone on the report of one peer: the link between the two may be cut', () => {
     expect(played([[1, 'silent']])).toEqual([]);
   });
 
@@ -121,10 +121,10 @@ describe('a member that no observer reaches', () => {
 });
 
 describe('a member that our probers do not reach, although its peers do', () => {
-  it('is not killed when one of these falls sick, and the link of the other one is cut', () => {
+  it('is not killed when one peer fails and the link to the other is cut', () => {
     const lists = [1, 2, 3, 4, 5];
     const sceneAt = (s: number): w.Scene => {
-      // The second one hangs in the middle of a round: it has answered our probes, and asks its peer in vain.
+      // The second member hangs in the middle of a round: it has answered the probes, but its peer check gets no reply.
       const isSick = s >= 30;
       const sights = all(lists, { 5: w.vanished, ...(s > 30 && { 2: w.hung }) });
       const second: PeerCheck['answer'] = isSick ? 'silent' : 'ok';
@@ -141,7 +141,7 @@ describe('a member that our probers do not reach, although its peers do', () => 
   });
 });
 
-describe('a split that one sick member holds open', () => {
+describe('a split that one unhealthy member keeps from merging', () => {
   const split = (more: Readonly<Record<number, ProbeResponses>> = {}): w.Scene => ({
     sights: { 1: w.works(1, 3), 2: w.works(2, 3), 3: w.hung, ...more },
     instances: [1, 2, 3].map((n) => w.instance(n)),
@@ -151,15 +151,15 @@ describe('a split that one sick member holds open', () => {
       state: w.quorate(),
     });
     const acts = steps.flatMap(({ plan }) => (plan.kind === 'act' ? plan.acts : []));
-    // A question to a host changes nothing.
+    // A host query changes nothing.
     return acts.filter(({ kind }) => kind !== 'ask').map(w.instanceOf);
   };
 
   it.each<[string, w.Scene]>([
     ['each part lists itself and that one', split()],
-    // So it is from Hazelcast 3.9 on: who would follow the master asks that one first.
+    // From Hazelcast 3.9 on, the master's successor first asks the unhealthy member.
     ['the younger part has not given up the master yet', split({ 2: w.works(1, 2, 3) })],
-  ])('ends with the eviction of that one, which all others wait for, when %s', (_, shown) => {
+  ])('ends with the eviction of that member, which all others wait for, when %s', (_, shown) => {
     expect(new Set(victims(shown))).toEqual(new Set(['i-3']));
   });
 
@@ -171,7 +171,7 @@ describe('a split that one sick member holds open', () => {
   });
 });
 
-describe('a member whose application alone fails its users', () => {
+describe('a member that is the only one whose application fails requests', () => {
   const failing = (...numbers: readonly number[]): w.Scene => ({
     sights: all(
       [1, 2, 3],
@@ -181,7 +181,7 @@ describe('a member whose application alone fails its users', () => {
   const played = (shown: w.Scene, untilS: number) =>
     w.play([{ fromMs: T0 + 1_000, scene: shown }], T0 + untilS * 1_000, { state: w.quorate() });
 
-  it('is replaced in good order after five minutes', () => {
+  it('is replaced gracefully after five minutes', () => {
     expect(actsOf(played(failing(3), 300))).toEqual([]);
     const last = played(failing(3), 301).at(-1);
     expect(last?.plan).toMatchObject({
@@ -191,19 +191,19 @@ describe('a member whose application alone fails its users', () => {
     expect(last?.cluster.condition).toBe('Quorate');
   });
 
-  it('stays when others fail, too: no instance would cure that', () => {
+  it('stays when others fail, too: a new instance would not help', () => {
     expect(actsOf(played(failing(2, 3), 400))).toEqual([]);
   });
 });
 
-describe.each(['Standby', 'Detached'])('a member that hangs when a person has it in %s', (lifecycle) => {
+describe.each(['Standby', 'Detached'])('a member that hangs after an operator has put it in %s', (lifecycle) => {
   const standing: w.Scene = {
     ...w.withVictim(w.hung),
     instances: [1, 2, 3].map((n) => w.instance(n, n === 3 ? { lifecycle } : {})),
     inventory: { desired: 2 },
   };
 
-  it('is named, with what a person can do', () => {
+  it('is reported, with what an operator can do', () => {
     const last = w.play([{ fromMs: T0 + 1_000, scene: standing }], T0 + 30_000, { state: w.quorate() }).at(-1);
     const third = last?.nodes.find(({ instanceId }) => instanceId === 'i-3');
     expect(third?.because).toMatch(/does not answer, and the cluster waits for it$/);
@@ -211,7 +211,7 @@ describe.each(['Standby', 'Detached'])('a member that hangs when a person has it
     expect(last?.plan).toMatchObject({ kind: 'hold', holds });
   });
 
-  it('is evicted when a person orders that', () => {
+  it("is evicted on an operator's command", () => {
     const order = {
       id: 'order-1',
       kind: 'evict',

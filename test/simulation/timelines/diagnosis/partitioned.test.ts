@@ -18,7 +18,7 @@ const from = (scenes: readonly [number, w.Scene][], untilS: number) =>
 const node3 = (steps: ReturnType<typeof w.play>) => steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-3');
 const kindsOf = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
 
-/** The same member under another name: its process started again. */
+/** The same member under another name, after its process has restarted. */
 const renamed = (sight: ProbeResponses): ProbeResponses => {
   const view = sight.view.answer === 'ok' ? sight.view.value : { members: [] };
   const members: View['members'] = view.members.map((member) =>
@@ -30,7 +30,7 @@ const renamed = (sight: ProbeResponses): ProbeResponses => {
 describe('an island', () => {
   const alone = w.withVictim(w.works(3), [1, 2]);
 
-  it('is what lost the core and runs on by itself: evicted after the tolerance of a wrong answer', () => {
+  it('is a member that left the cluster and runs alone, and is evicted after the tolerance for wrong responses', () => {
     const steps = from([[1, alone]], 9);
     // Two rounds until its list counts, then the tolerance.
     const act = steps.find(({ plan }) => plan.kind === 'act');
@@ -53,7 +53,7 @@ describe('an island', () => {
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.startupGraceMs + POLICY.faultToleranceMs);
   });
 
-  it('is one that lists all others and is listed by none, when its application fails its users', () => {
+  it('is a member that lists all others and is listed by none, when its application fails requests', () => {
     const lists = w.works(1, 2, 3);
     const scene = w.withVictim({ ...lists, application: w.CLOSED }, [1, 2]);
     const steps = from([[1, scene]], 30);
@@ -74,13 +74,13 @@ describe('an island', () => {
       { ...w.works(1, 2), application: w.CLOSED },
     ],
     ['it lists itself otherwise', { ...w.works(1, 2, 9), application: w.CLOSED }, w.works(1, 2)],
-  ])('is none that lists all others while %s', (_name, third, other) => {
+  ])('is not a member that lists all others while %s', (_name, third, other) => {
     const steps = from([[1, { sights: { 1: other, 2: other, 3: third } }]], 60);
     expect(kindsOf(steps)).toEqual([]);
     expect(node3(steps)?.condition).toBe('Unknown');
   });
 
-  it('stays while the majority is lost: nothing says which of the two that are left is the cluster', () => {
+  it('stays while quorum is lost: nothing shows which of the two remaining members is the cluster', () => {
     const sights = { 1: w.works(1), 2: w.killed, 3: w.works(3) };
     const steps = from([[1, { sights }]], 60);
     expect(steps.some(({ nodes }) => nodes[2]?.condition === 'Island')).toBe(true);
@@ -105,7 +105,7 @@ describe('an island', () => {
     expect(kindsOf(steps)).toEqual([]);
   });
 
-  it('stays when the last look finds it among the others again', () => {
+  it('stays when the final check finds it back in the cluster', () => {
     const { state } = from([[1, alone]], 6).at(-1)!;
     const look = (sight: ProbeResponses) =>
       lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Island' }, [w.round('a', { 3: sight })]);
@@ -122,7 +122,7 @@ describe('a ghost', () => {
     inventory: { desired: 3, departed: ['i-3'] },
   });
 
-  it('is shut out by its peers after the tolerance: nothing else can be done to it', () => {
+  it('is fenced by its peers after the tolerance: nothing else can be done to it', () => {
     const act = from([[1, gone([1, 2, 3])]], 20).find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.faultToleranceMs);
     expect(act?.nodes.at(-1)).toMatchObject({ instanceId: 'i-3', condition: 'Ghost' });
@@ -135,7 +135,7 @@ describe('a ghost', () => {
     });
   });
 
-  it('has hurt the others since it fell silent, not only since EC2 told of it', () => {
+  it('has affected the others since it fell silent, not only since EC2 reported it', () => {
     const steps = from(
       [
         [1, w.withVictim(w.vanished)],
@@ -147,7 +147,7 @@ describe('a ghost', () => {
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.faultToleranceMs);
   });
 
-  it('is none while EC2 runs it outside the group: a person may have detached it', () => {
+  it('is not an instance that EC2 runs outside the group: an operator may have detached it', () => {
     const lists = gone([1, 2, 3]);
     const missing = (of: object) =>
       kindsOf(from([[1, { ...lists, inventory: { desired: 3, departed: [], ...of } }]], 60));
@@ -156,7 +156,7 @@ describe('a ghost', () => {
     expect(missing({ unread: ['i-3'] })).toEqual([]);
   });
 
-  it('is named while others list it, and has left its seat', () => {
+  it('is reported while others list it, and has released its slot', () => {
     const detached = gone([1, 2, 3]);
     const inventory = { desired: 3, departed: [], outside: ['i-3'] };
     const last = from([[1, { ...detached, inventory }]], 60).at(-1);
@@ -166,14 +166,14 @@ describe('a ghost', () => {
     expect(w.sideAfter(last)?.seats).toContainEqual({ seat: 3, instanceId: null });
   });
 
-  it('has left its seat, and is forgotten once no member lists it', () => {
+  it('has released its slot, and is forgotten once no member lists it', () => {
     const steps = from([[1, gone([1, 2])]], 20);
     expect(kindsOf(steps)).toEqual([]);
     expect(w.sideAfter(steps.at(-1))?.nodes['i-3']).toBeUndefined();
     expect(w.sideAfter(steps.at(-1))?.seats).toContainEqual({ seat: 3, instanceId: null });
   });
 
-  it('is not a node whose address EC2 has given to another instance (I12)', () => {
+  it('is not a member whose address EC2 has given to another instance (I12)', () => {
     const scene = gone([1, 2, 3]);
     const heir = w.instance(4, { address: w.addressOf(3), launchedAtMs: T0 });
     const steps = from([[1, { ...scene, instances: [...scene.instances!, heir] }]], 20);
@@ -209,7 +209,7 @@ describe('a link between two healthy members that is cut', () => {
     ]);
   });
 
-  it('is forgotten when it is whole again', () => {
+  it('is forgotten when it recovers', () => {
     const steps = from(
       [
         [1, w.ways([2, 3], [3, 2])],
@@ -220,7 +220,7 @@ describe('a link between two healthy members that is cut', () => {
     expect(steps.at(-1)?.cluster.condition).toBe('Quorate');
   });
 
-  it('is no link but the member when no peer reaches it: it hurts them all', () => {
+  it('is attributed to the member when no peer reaches it, because it affects them all', () => {
     const steps = from([[1, w.ways([1, 3], [2, 3], [3, 1], [3, 2])]], 20);
     const act = steps.find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.silenceToleranceMs);
@@ -240,7 +240,7 @@ describe('a link between two healthy members that is cut', () => {
 });
 
 describe('a member whose zone was cut off', () => {
-  /** The third one and the second observer on one side, all others on the other one. */
+  /** The third member and the second prober are in one partition, and all others in the other. */
   const cut = (isFirstBlind = false): w.Scene => {
     const all = w.works(1, 2, 3);
     const here = isFirstBlind
@@ -256,7 +256,7 @@ describe('a member whose zone was cut off', () => {
   const stalled = w.ways([1, 3], [2, 3], [3, 1], [3, 2]);
 
   it.each([false, true])(
-    'has as long again until its peers reach it: TCP asks no sooner (one observer is blind: %s)',
+    'gets as long again for its peers to reach it, because TCP retries no sooner (one prober is blind: %s)',
     (isFirstBlind) => {
       const steps = from(
         [
@@ -297,7 +297,7 @@ describe('a member whose zone was cut off', () => {
   });
 });
 
-describe('a node that none of our own observers reaches', () => {
+describe('a member that no prober reaches', () => {
   const seen = (answer: PeerCheck['answer']): w.Scene => {
     const scene = w.withVictim(w.vanished);
     const rounds = ['probe-a', 'probe-b'].map((name) => ({
@@ -307,7 +307,7 @@ describe('a node that none of our own observers reaches', () => {
     return { ...scene, more: { rounds } };
   };
 
-  it('is left alone while its peers reach it, whatever the load balancer says', () => {
+  it('is left alone while its peers reach it, whatever the load balancer reports', () => {
     const scene = {
       ...seen('ok'),
       instances: [1, 2, 3].map((n) => w.instance(n, { target: n === 3 ? 'unhealthy' : 'healthy' })),
@@ -320,7 +320,7 @@ describe('a node that none of our own observers reaches', () => {
     });
   });
 
-  it('is lost when its peers do not reach it either, and they shut it out at once', () => {
+  it('is lost when its peers do not reach it either, and they fence it at once', () => {
     const act = from([[1, seen('silent')]], 20).find(({ plan }) => plan.kind === 'act');
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.silenceToleranceMs);
     expect(act?.plan).toMatchObject({
@@ -328,7 +328,7 @@ describe('a node that none of our own observers reaches', () => {
     });
   });
 
-  it('is asked about: two of its peers', () => {
+  it('is checked through two of its peers', () => {
     const steps = from([[1, seen('none')]], 3);
     const { inventory } = w.observationAt(T0 + 3_000, w.HEALTHY_THREE);
     const { crossings } = questionsFor(activeGroupState(steps.at(-1)!.state), inventory, T0 + 4_000);
@@ -347,8 +347,8 @@ describe('a node that none of our own observers reaches', () => {
   });
 });
 
-describe('a member that leaves out another one that works', () => {
-  it.each([1, 2, 3])('costs itself its place, and no other member: node %i', (liar) => {
+describe('a member whose list omits a healthy member', () => {
+  it.each([1, 2, 3])('is removed itself, and costs no other member: member %i', (liar) => {
     const others = [1, 2, 3].filter((n) => n !== liar);
     const victim = others.at(-1)!;
     const lists = [1, 2, 3].filter((n) => n !== victim);

@@ -1,4 +1,7 @@
-/** A member that answers well again, for good or now and then: what is counted, what is begun, and what goes on (ADR 0011). */
+/**
+ * A member that recovers, permanently or intermittently: what is counted, what is started, and what continues (ADR
+ * 0011).
+ */
 
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
@@ -15,7 +18,7 @@ const ALL = [1, 2, 3, 4, 5];
 const atS = (s: number): number => T0 + s * 1_000;
 const OK = w.works(1, 2, 3);
 
-/** What is shown from `fromS` to `toS`, a tick a second, until an act is planned. */
+/** Plays the scene from `fromS` to `toS`, one tick a second, until an action is planned. */
 const until = (
   state: State,
   [fromS, toS]: readonly [number, number],
@@ -30,7 +33,7 @@ const until = (
   return null;
 };
 
-/** Node 3 under another name of its process. */
+/** Member 3 with another process UUID. */
 const renamed = (uuid: string, more: Partial<ProbeResponses> = {}): ProbeResponses => {
   const members = [1, 2, 3].map((n) => ({
     address: w.addressOf(n),
@@ -39,10 +42,10 @@ const renamed = (uuid: string, more: Partial<ProbeResponses> = {}): ProbeRespons
   return { ...OK, view: { answer: 'ok', value: { members }, tookMs: 3 }, ...more };
 };
 
-describe('one that answers every other second', () => {
+describe('a member that responds every other second', () => {
   const fickle = (s: number): w.Scene => withVictim(s % 2 === 0 ? w.hung : OK);
 
-  it('is put back when it was about to be evicted, and does not delay other evictions', () => {
+  it('is registered again when it was about to be evicted, and does not delay other evictions', () => {
     const scene = (sights: Readonly<Record<number, ProbeResponses>>): w.Scene => ({
       sights: Object.fromEntries(ALL.map((n) => [n, sights[n] ?? w.works(...ALL)])),
     });
@@ -57,7 +60,7 @@ describe('one that answers every other second', () => {
     expect(inFlightOf(other!.state)?.instanceId).toBe('i-5');
   });
 
-  it('is replaced in good order when people say so in a second in which it answers', () => {
+  it('is replaced gracefully when an operator requests it in a second in which it responds', () => {
     const order = {
       id: 'o',
       kind: 'replace',
@@ -70,7 +73,7 @@ describe('one that answers every other second', () => {
     const scene = { ...w.HEALTHY_THREE, more: { orders: [order] } };
     const { plan, state } = step(POLICY, before.state, w.observationAt(atS(2), scene));
     expect(w.actsOf(plan)).toEqual(['enterStandby']);
-    // No spare ever comes: it is put back in the end.
+    // No spare arrives, so the member is returned to service in the end.
     const standing = (s: number): w.Scene => ({
       ...fickle(s),
       instances: [w.instance(1), w.instance(2), w.instance(3, { lifecycle: 'Standby' })],
@@ -90,8 +93,8 @@ describe('one that answers every other second', () => {
   });
 });
 
-describe('what is counted', () => {
-  it('is what was seen: a bad look every nine seconds is no eviction', () => {
+describe('the failure time', () => {
+  it('counts only what was observed: a bad round every nine seconds causes no eviction', () => {
     const looks = [
       [1, w.hung],
       [6, OK],
@@ -107,7 +110,7 @@ describe('what is counted', () => {
     }
   });
 
-  it('does not count one bad round of all members as a lost majority', () => {
+  it('does not count one bad round of all members as a loss of quorum', () => {
     const all = { sights: { 1: w.zombie, 2: w.zombie, 3: w.zombie } };
     const bad = step(POLICY, w.quorate(), w.observationAt(atS(1), all));
     const good = step(POLICY, bad.state, w.observationAt(atS(6), w.HEALTHY_THREE));
@@ -123,7 +126,7 @@ describe('what is counted', () => {
     expect(until(w.quorate(), [1, 660], shown)).toBeNull();
   });
 
-  it('keeps members that answer three rounds of four in the core', () => {
+  it('keeps members that answer three rounds of four in the cluster', () => {
     const ok = w.works(...ALL);
     const scene = (bad: readonly number[]): w.Scene => ({
       sights: Object.fromEntries(ALL.map((n) => [n, bad.includes(n) ? w.hung : ok])),
@@ -146,7 +149,7 @@ describe('what is counted', () => {
     expect(until(w.quorate(), [1, 60], shown)).toBeNull();
   });
 
-  it('is not what the process before it did', () => {
+  it('does not include the previous process', () => {
     const health: ProbeResponses['health'] = {
       answer: 'ok',
       value: { nodeState: 'STARTING', clusterState: 'ACTIVE', clusterSize: 3 },
@@ -163,7 +166,7 @@ describe('what is counted', () => {
   it.each([
     ['refuses', w.killed, 11],
     ['has another name', null, 11],
-  ] as const)('is not what the process before it did: it %s in the round that resumes', (_how, sight, actS) => {
+  ] as const)('does not include the previous process: it %s in the round that resumes', (_how, sight, actS) => {
     const health: ProbeResponses['health'] = {
       answer: 'ok',
       value: { nodeState: 'STARTING', clusterState: 'ACTIVE', clusterSize: 3 },
@@ -175,7 +178,7 @@ describe('what is counted', () => {
     expect(until(w.quorate(), [1, 40], shown)?.s).toBe(actS);
   });
 
-  it('is since when it failed, and not since when an observer lost its way', () => {
+  it('starts when the member failed, not when a prober lost its network path', () => {
     const shown = (s: number): w.Scene => ({
       ...withVictim(OK),
       more: {
@@ -191,7 +194,7 @@ describe('what is counted', () => {
     expect(kill).toMatchObject({ startedBeforeMs: atS(300) });
   });
 
-  it('is not what it did before it was gone, where members do not name themselves', () => {
+  it('does not include the time before the member was gone, where members report no names', () => {
     const nameless = (third: ProbeResponses): w.Scene => {
       const members = [1, 2, 3].map((n) => ({ address: w.addressOf(n), uuid: '' }));
       const bare: ProbeResponses = { ...OK, view: { answer: 'ok', value: { members }, tookMs: 3 } };
@@ -203,7 +206,7 @@ describe('what is counted', () => {
   });
 });
 
-describe('two observers', () => {
+describe('two probers', () => {
   const seenBy = (a: ProbeResponses, b: ProbeResponses): w.Scene => ({
     ...withVictim(OK),
     more: {
@@ -212,7 +215,7 @@ describe('two observers', () => {
   });
   const SHADOW = { ...POLICY, mode: 'shadow' } as const;
 
-  it('both have complained for a whole tolerance, also when one is content after good rounds', () => {
+  it('must both report failure for a whole tolerance, also when one has reset after good rounds', () => {
     const shown = (s: number): w.Scene => (s < 12 ? withVictim(w.hung) : s < 14 ? w.HEALTHY_THREE : seenBy(w.hung, OK));
     let state = w.quorate();
     const conditions: (string | undefined)[] = [];
@@ -221,12 +224,12 @@ describe('two observers', () => {
       state = stepped.state;
       conditions.push(stepped.nodes[2]?.condition);
     }
-    // Five seconds after the last that it saw of it, it is content.
+    // The prober resets five seconds after the last failure that it saw.
     expect(conditions.slice(12, 17)).toEqual(['Healthy', 'Zombie', 'Zombie', 'Zombie', 'Unreachable']);
     expect(conditions.at(-1)).toBe('Unreachable');
   });
 
-  it('count for themselves: one is owed nothing of what the other one saw', () => {
+  it('count separately: neither inherits the failures that the other saw', () => {
     const shown = (s: number): w.Scene => {
       const a = s === 10 ? OK : w.hung;
       return seenBy(a, s === 8 || s === 9 || s >= 15 ? w.hung : OK);
@@ -234,7 +237,7 @@ describe('two observers', () => {
     expect(until(w.quorate(), [1, 40], shown)?.s).toBe(25);
   });
 
-  it('are not believed where one of them has lost its way since', () => {
+  it('are not trusted when one of them has since lost its network path', () => {
     const shown = (s: number): w.Scene => seenBy(s === 6 ? OK : w.hung, s < 6 ? w.hung : s < 11 ? OK : w.vanished);
     expect(until(w.quorate(), [1, 60], shown)).toBeNull();
   });
@@ -247,7 +250,7 @@ describe('two observers', () => {
 });
 
 describe('ticks', () => {
-  it('do not follow each other without a pause when the decisive round finds it well', () => {
+  it('do not follow each other without a pause when the decisive round finds the member healthy', () => {
     let state = w.quorate();
     let nowMs = atS(1);
     let ticks = 0;

@@ -20,7 +20,7 @@ const from = (scenes: readonly [number, w.Scene][], untilS: number) =>
   );
 
 describe('a member that is stuck', () => {
-  it('gets its name after the tolerance of a wrong answer, and is evicted', () => {
+  it('is diagnosed after the tolerance for wrong responses, and is evicted', () => {
     const act = w.firstAct(w.withVictim(stuck));
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.faultToleranceMs);
     expect(act?.plan).toMatchObject({ acts: [{ kind: 'deregister' }, { kind: 'kill' }] });
@@ -42,7 +42,7 @@ describe('a member that is stuck', () => {
     expect(pause.every(({ plan }) => plan.kind === 'watch')).toBe(true);
   });
 
-  it('has its whole tolerance when no observer reached it before: that may have been our own network', () => {
+  it("gets its whole tolerance when no prober reached it before: that may have been the probers' network", () => {
     const steps = from(
       [
         [1, w.withVictim(w.vanished)],
@@ -54,7 +54,7 @@ describe('a member that is stuck', () => {
     expect(act?.nowMs).toBe(T0 + 9_000 + POLICY.faultToleranceMs);
   });
 
-  it('is not a member that answers one of two observers', () => {
+  it('is not a member that answers one of two probers', () => {
     const rounds = [
       w.round('probe-a', { 1: works, 2: works, 3: stuck }),
       w.round('probe-b', { 1: works, 2: works, 3: { ...works, canary: OK } }),
@@ -64,7 +64,7 @@ describe('a member that is stuck', () => {
     expect(conditionOf(steps)?.condition).toBe('Unreachable');
   });
 
-  it('is well again when its canary is answered late', () => {
+  it('is healthy again when its canary is answered late', () => {
     const steps = from(
       [
         [1, w.withVictim(stuck)],
@@ -91,7 +91,7 @@ describe('a member that is stuck', () => {
     expect(act?.nodes[2]).toMatchObject({ condition: 'Zombie' });
   });
 
-  it('is asked for the same partition again, and once more before an act', () => {
+  it('is asked for the same partition again, and once more before an action', () => {
     const { state } = from([[1, w.withVictim(stuck)]], 3).at(-1)!;
     const inventory = w.observationAt(T0 + 3_000, w.HEALTHY_THREE).inventory;
     expect(questionsFor(activeGroupState(state), inventory, T0 + 4_000)).toMatchObject({

@@ -14,7 +14,7 @@ describe('tolerances', () => {
     expect(firstAct(withVictim(w.zombie))?.nowMs).toBe(T0 + 6_000);
   });
 
-  /** Node 3 hangs from 1 s on and answers well in the given seconds; the first act, in s. */
+  /** Member 3 hangs from 1 s on and responds in the given seconds. @returns the time of the first action, in s */
   const firstActS = (wellS: readonly (readonly [number, number])[], untilS = 40): number | null => {
     const scenes = [{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }];
     for (const [fromS, toS] of wellS) {
@@ -25,9 +25,9 @@ describe('tolerances', () => {
     return act === undefined ? null : (act.nowMs - T0) / 1_000;
   };
 
-  it('stand still while it answers well now and then, and go on where they stood', () => {
+  it('pause while the member responds intermittently, and then continue', () => {
     expect(firstActS([])).toBe(11);
-    // From the last bad round until the next one nothing counts.
+    // The time between one bad round and the next does not count.
     expect(firstActS([[9, 10]])).toBe(13);
     expect(
       firstActS([
@@ -73,7 +73,7 @@ describe('tolerances', () => {
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 11_000);
   });
 
-  it('are over again with the next bad round of a member that was past them, until it has answered for long enough', () => {
+  it('expire again with the next bad round of a member that had exceeded them, until it has responded for long enough', () => {
     const policy = { ...POLICY, mode: 'shadow' } as const;
     const conditionsAt = (badS: number): readonly (string | undefined)[] =>
       w
@@ -101,7 +101,7 @@ describe('tolerances', () => {
     expect(after.nodes[2]?.suspicion?.sinceMs).toBe(T0 + 30_000);
   });
 
-  it('looks again so that a silent round ends when the tolerance does', () => {
+  it('schedules a probe so that a silent round ends when the tolerance does', () => {
     const steps = w.play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + 10_400, {
       state: w.quorate(),
     });

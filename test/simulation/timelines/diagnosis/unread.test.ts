@@ -1,4 +1,4 @@
-/** Instances that Auto Scaling lists and EC2 tells nothing of: nothing is concluded from that. */
+/** Nothing is concluded about instances that Auto Scaling lists and EC2 does not describe. */
 import { expect, it } from 'vitest';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import {
@@ -23,7 +23,7 @@ const lacking = (scene: Scene): Scene => ({
 });
 const from = (scene: Scene) => [{ fromMs: T0 + 1_000, scene }];
 
-it('keeps its seat and is no ghost, although the others list it', () => {
+it('keeps its slot and is no ghost, although the others list it', () => {
   const steps = play(from(lacking(HEALTHY_THREE)), UNTIL_MS, { state: quorate() });
   const { state, nodes, cluster } = steps.at(-1)!;
   expect(activeGroupState(state).seats).toHaveLength(3);
@@ -32,7 +32,7 @@ it('keeps its seat and is no ghost, although the others list it', () => {
   expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);
 });
 
-it('is no witness that a majority is lost, nor a sound member beside a sick one', () => {
+it('is no evidence of a quorum loss, and does not count as healthy beside an unhealthy member', () => {
   const scene = lacking({ sights: { 1: works(1, 2, 3), 2: hung } });
   const steps = play(from(scene), UNTIL_MS, { state: quorate(), policy: EVICTIONS_ONLY });
   expect(steps.at(-1)!.cluster.condition).toBe('Unknown');

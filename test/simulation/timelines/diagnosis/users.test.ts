@@ -1,4 +1,4 @@
-/** Users' calls fail and no member is to blame: it is said, and nothing is done. */
+/** When requests fail although all members are healthy, Quorate reports it and takes no action. */
 import { describe, expect, it } from 'vitest';
 import { requestsFailingSince } from '../../../../src/core/diagnosis/request-failures.ts';
 import { INITIAL_STATE } from '../../../../src/core/model/state.ts';
@@ -22,7 +22,9 @@ const unserved = { ...works(1, 2, 3), application: zombie.application };
 const ALL: Scene = { sights: { 1: unserved, 2: unserved, 3: unserved } };
 const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
 
-/** Seconds after the fault; `null`: not before the one where it fails alone is replaced. */
+/**
+ * @returns the seconds from the fault to the report; `null` if there is none before the only failing member is replaced
+ */
 const saidAfter = (scene: Scene, state = quorate(), untilS = 300): number | null => {
   const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
   expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
@@ -30,7 +32,7 @@ const saidAfter = (scene: Scene, state = quorate(), untilS = 300): number | null
   return first === undefined ? null : (first.nowMs - T0 - 1_000) / 1_000;
 };
 
-describe('users fail and no member is to blame', () => {
+describe('failing requests with healthy members are reported', () => {
   it('after half a minute when the application fails on every member', () => {
     expect(saidAfter(ALL)).toBe(30);
   });
@@ -58,7 +60,7 @@ describe('users fail and no member is to blame', () => {
     expect(saidAfter(scene, quorate(), 60)).toBeLessThanOrEqual(32);
   });
 
-  it('after three minutes when they are still sent to the one where it fails', () => {
+  it('after three minutes when requests still go to the failing member', () => {
     expect(saidAfter(ONE)).toBe(180);
   });
 
@@ -72,11 +74,11 @@ describe('users fail and no member is to blame', () => {
     expect(saidAfter({ ...HEALTHY_THREE, instances })).toBe(180);
   });
 
-  it('not when they were never served: the check may be wrong', () => {
+  it('not when requests never succeeded: the check may be wrong', () => {
     expect(saidAfter(ALL, INITIAL_STATE)).toBeNull();
   });
 
-  it('not while a member is sick that the others wait for', () => {
+  it('not while the others wait for an unhealthy member', () => {
     const scene = withVictim(hung);
     const sights = { 1: unserved, 2: unserved, 3: scene.sights[3]! };
     const steps = play([{ fromMs: T0 + 1_000, scene: { sights } }], T0 + 100_000, {
@@ -85,7 +87,7 @@ describe('users fail and no member is to blame', () => {
     expect(steps.every((each) => requestsFailingSince(sideAfter(each)!) === null)).toBe(true);
   });
 
-  it('no longer when they are served again', () => {
+  it('no longer when requests succeed again', () => {
     const scenes = [
       { fromMs: T0 + 1_000, scene: ALL },
       { fromMs: T0 + 60_000, scene: HEALTHY_THREE },

@@ -9,12 +9,12 @@ import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY, withVictim } = w;
 
-/** Who sees node 3 how; a `null` round has failed. */
+/** Each prober's responses from member 3. `null` is a failed round. */
 interface Shown {
   readonly a: ProbeResponses | null;
   readonly b: ProbeResponses | null;
   readonly targets?: Readonly<Record<number, 'healthy' | 'unhealthy'>>;
-  /** All others work; with five nodes I3 is not in the way. */
+  /** All other members are healthy. With five members, I3 does not block. */
   readonly others?: Readonly<Record<number, ProbeResponses>>;
 }
 
@@ -50,12 +50,12 @@ const firstActS = (steps: readonly (StepResult & { nowMs: number })[]): number |
   return act === undefined ? null : (act.nowMs - T0) / 1_000;
 };
 
-describe('an observer with packet loss', () => {
+describe('a prober with packet loss', () => {
   it.each([
     ['silence', w.hung],
     ['wrong answers', w.zombie],
     ['no connection', w.vanished],
-  ])('does not make a short pause ripe: %s', (_name, sight) => {
+  ])('does not make a short pause evictable: %s', (_name, sight) => {
     const story = {
       1: { a: OK, b: sight },
       60: { a: w.hung, b: sight },
@@ -70,11 +70,11 @@ describe('an observer with packet loss', () => {
     expect(steps.at(-1)?.nodes[2]?.suspicion?.ripeAtMs).toBe(T0 + 70_000);
   });
 
-  it('does not lend its wrong answers to the silence that another one meets', () => {
+  it('does not add its wrong responses to the silence that another prober sees', () => {
     expect(firstActS(played({ 1: { a: w.hung, b: w.zombie } }, 30))).toBe(11);
   });
 
-  it('no longer counts after one round that is good for every observer', () => {
+  it('no longer counts after one round that is good for every prober', () => {
     const story = {
       1: { a: OK, b: w.hung },
       30: { a: OK, b: OK },
@@ -83,7 +83,7 @@ describe('an observer with packet loss', () => {
     expect(firstActS(played(story, 60))).toBe(41);
   });
 
-  it('is forgiven after as long as a fault is tolerated, and not after one good answer', () => {
+  it('is reset after as long as a fault is tolerated, and not after one good response', () => {
     const wavers = {
       1: { a: w.hung, b: w.hung },
       4: { a: OK, b: w.hung },
@@ -124,11 +124,11 @@ describe('the load balancer as a witness', () => {
   const alone = { a: w.hung, b: null };
   const unreached = { a: w.vanished, b: w.vanished };
 
-  it('is believed beside one observer when only the victim is in trouble', () => {
+  it('is trusted beside one prober when only the victim is unhealthy', () => {
     expect(firstActS(played({ 1: { ...alone, targets: { 3: 'unhealthy' } } }, 30))).toBe(11);
   });
 
-  it('is replaced by the members themselves where one observer is blind and it finds all unhealthy', () => {
+  it('is replaced by peer checks when one prober is blind and it finds all members unhealthy', () => {
     const targets = Object.fromEntries(ALL.map((n) => [n, 'unhealthy' as const]));
     const scene = sceneOf({ ...alone, targets });
     let state = five();
@@ -151,7 +151,7 @@ describe('the load balancer as a witness', () => {
     expect(acts[0]).toBe(11);
   });
 
-  it('is believed also when Auto Scaling has taken the victim out of it for that', () => {
+  it('is trusted also when Auto Scaling has deregistered the victim for that reason', () => {
     const scene = sceneOf(unreached);
     const leaving = {
       lifecycle: 'Terminating',
@@ -165,24 +165,24 @@ describe('the load balancer as a witness', () => {
     expect(firstActS(steps)).toBe(11);
   });
 
-  it('is not believed beside one observer when it finds a working node unhealthy too', () => {
+  it('is not trusted beside one prober when it also finds a working member unhealthy', () => {
     const targets = { 3: 'unhealthy', 4: 'unhealthy' } as const;
     expect(firstActS(played({ 1: { ...alone, targets } }, 30))).toBeNull();
   });
 
-  it('is not believed beside one observer while another node is sick: one can fail the check of all', () => {
+  it('is not trusted beside one prober while another member is unhealthy: one can fail the check of all', () => {
     const targets = { 3: 'unhealthy' } as const;
     const sick = { ...alone, targets, others: { 5: w.hung } };
     expect(firstActS(played({ 1: sick }, 30))).toBeNull();
   });
 
-  it('is believed beside two observers, because a lost host takes the check of others with it', () => {
+  it('is trusted beside two probers, because a lost host also fails the checks of others', () => {
     const targets = { 2: 'unhealthy', 3: 'unhealthy', 4: 'unhealthy' } as const;
     expect(firstActS(played({ 1: { ...unreached, targets } }, 30))).toBe(11);
     expect(firstActS(played({ 1: unreached }, 30))).toBeNull();
   });
 
-  it('says nothing about a node that an observer sees working', () => {
+  it('is ignored for a member that a prober sees working', () => {
     const lossy = { a: OK, b: w.hung, targets: { 3: 'unhealthy' } as const };
     const steps = played({ 1: lossy }, 60);
     expect(firstActS(steps)).toBeNull();
@@ -193,7 +193,7 @@ describe('the load balancer as a witness', () => {
   });
 });
 
-describe('what was not seen', () => {
+describe('unobserved time', () => {
   const hungFor = (seconds: number): State =>
     w
       .play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + seconds * 1_000, {

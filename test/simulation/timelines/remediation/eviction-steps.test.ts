@@ -36,13 +36,13 @@ const describeProgress = ({ nodes, cluster, symptoms, plan, state }: StepResult)
     outcome: null,
   });
 
-describe('the ladder', () => {
+describe('the eviction sequence', () => {
   const start = () => firstAct(withVictim(w.hung))!;
   const confirmed = (outcomes: ActionOutcome[] = [done('deregister'), done('kill')]): State =>
     recordOutcome(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
   const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
 
-  it('begins with a last look, deregistration and kill under a new fence number', () => {
+  it('begins with a final check, deregistration and kill under a new fencing token', () => {
     const { plan, state } = start();
     expect(plan).toMatchObject({ kind: 'act', lastLook: true });
     expect(acts(plan)).toEqual(['deregister', 'kill']);
@@ -64,7 +64,7 @@ describe('the ladder', () => {
     expect(replaced?.nowMs).toBe(T0 + 11_000 + POLICY.killDeadlineMs);
   });
 
-  it('replaces once every core member has dropped the victim in two rounds', () => {
+  it('replaces once every member of the majority has dropped the victim in two rounds', () => {
     const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
     const first = next(confirmed(), T0 + 13_000, gone);
     expect(acts(first.plan)).toEqual([]);
@@ -73,7 +73,7 @@ describe('the ladder', () => {
     expect(inFlightOf(second.state)?.evictedAtMs).toBe(T0 + 14_000);
   });
 
-  it('takes the word of a majority only for proof that the victim is out', () => {
+  it("accepts only a majority's lists as proof that the victim is out", () => {
     const alone: w.Scene = { sights: { 1: w.works(1, 2), 2: w.hung, 3: w.killed } };
     const steps = w.play([{ fromMs: T0 + 13_000, scene: alone }], T0 + 16_000, {
       state: confirmed(),
@@ -81,7 +81,7 @@ describe('the ladder', () => {
     expect(inFlightOf(steps.at(-1)!.state)?.evictedAtMs).toBeNull();
   });
 
-  /** Every act from then on, a tick a second, each of them taken by AWS. */
+  /** Every action from then on, at one tick a second. AWS accepts each action. */
   const climbed = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) => {
     const told: { readonly s: number; readonly kind: string; readonly plan: Plan }[] = [];
     let current = state;
@@ -112,7 +112,7 @@ describe('the ladder', () => {
     });
   });
 
-  it('goes on at once when the host has no agent, and says so', () => {
+  it('continues at once when the host has no agent, and reports it', () => {
     const state = confirmed([
       done('deregister'),
       done('kill', { outcome: 'failed', detail: 'InvalidInstanceId', commandId: null }),
@@ -134,15 +134,12 @@ describe('the ladder', () => {
     expect(plan).toMatchObject({ reason: expect.stringContaining('refused: late') });
   });
 
-  it.each(['unknown', 'deferred'] as const)(
-    'asks again, under the same fence number, when the kill was %s',
-    (outcome) => {
-      const state = confirmed([done('deregister'), done('kill', { outcome, commandId: null })]);
-      const { plan } = next(state, T0 + 13_000, withVictim(w.hung));
-      expect(acts(plan)).toEqual(['kill']);
-      expect(plan).toMatchObject({ lastLook: false, acts: [{ fence: 1 }] });
-    },
-  );
+  it.each(['unknown', 'deferred'] as const)('retries under the same fencing token when the kill was %s', (outcome) => {
+    const state = confirmed([done('deregister'), done('kill', { outcome, commandId: null })]);
+    const { plan } = next(state, T0 + 13_000, withVictim(w.hung));
+    expect(acts(plan)).toEqual(['kill']);
+    expect(plan).toMatchObject({ lastLook: false, acts: [{ fence: 1 }] });
+  });
 
   const replacing = (outcome: ActionOutcome['outcome'] = 'done'): State => {
     const gone = { ...withVictim(w.killed, [1, 2]), more: killed };
@@ -168,7 +165,7 @@ describe('the ladder', () => {
     expect(drained).toEqual(['replace']);
   });
 
-  it('leaves the instance to people who detached it meanwhile', () => {
+  it('leaves the instance alone when an operator has detached it meanwhile', () => {
     const afterKill = confirmed([done('deregister'), done('kill', { commandId: 'command-1' })]);
     const results = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
     const detached = { ...going({ lifecycle: 'Detached' }), more: { commands: results } };
@@ -177,7 +174,7 @@ describe('the ladder', () => {
     expect([acts(first.plan), acts(plan), inFlightOf(state)]).toEqual([[], [], null]);
   });
 
-  it('ends with the termination of the instance, not with the newcomer', () => {
+  it('ends when the instance is terminated, not when its replacement joins', () => {
     const waiting = next(replacing(), T0 + 20_000, going({ lifecycle: 'Terminating:Wait' }));
     expect(evictionsOf(waiting.state)).toHaveLength(1);
     const ended = next(waiting.state, T0 + 22_000, going({ ec2State: 'terminated', lifecycle: 'Terminated' }));
@@ -185,7 +182,7 @@ describe('the ladder', () => {
     expect(ended.state.kills).toHaveLength(1);
   });
 
-  it('has its peers shut it out when its instance is gone and they list it still', () => {
+  it('has the peers fence the victim when its instance is gone and they still list it', () => {
     const scene = (listed: readonly number[]): w.Scene => ({
       sights: { 1: w.works(...listed), 2: w.works(...listed), 4: w.works(...listed) },
       instances: [1, 2, 4]
@@ -204,16 +201,16 @@ describe('the ladder', () => {
     expect(describeProgress(waiting)).toContain('eviction 1 of i-3 is waiting for its peers to fence it');
     const dropped = next(waiting.state, T0 + 16_000, scene([1, 2, 4]));
     expect(inFlightOf(dropped.state)).toBeNull();
-    // No host may refuse the address any more: EC2 gives it to the next instance.
+    // The fence must be lifted on every host, because EC2 gives the address to the next instance.
     expect(acts(next(dropped.state, T0 + 17_000, scene([1, 2, 4])).plan)).toEqual(['lift', 'lift']);
-    // Not for another instance that has been given the address.
+    // Another instance that has been given the address is not fenced.
     const reused = scene([1, 2, 3, 4]);
     const heir = w.instance(4, { address: w.addressOf(3) });
     const instances = reused.instances!.map((each) => (each.instanceId === 'i-4' ? heir : each));
     expect(inFlightOf(next(asked, T0 + 16_000, { ...reused, instances }).state)).toBeNull();
   });
 
-  it('asks again when the answer to replace was lost and nothing is happening', () => {
+  it('retries when the response to replace was lost and nothing happens', () => {
     expect(acts(next(replacing('unknown'), T0 + 15_000, going({})).plan)).toEqual(['replace']);
     expect(acts(next(replacing('unknown'), T0 + 15_000, going({ lifecycle: 'Terminating' })).plan)).toEqual([]);
   });
@@ -224,26 +221,26 @@ describe('the ladder', () => {
     expect(acts(next(overdue, T0 + 621_000, going({ lifecycle: 'Terminating:Wait' })).plan)).toEqual(['terminate']);
   });
 
-  it('stands down when the last look finds the victim working', () => {
+  it('is cancelled when the final check finds the victim healthy', () => {
     const { state } = start();
     const settled = recordOutcome(POLICY, state, { kind: 'stoodDown', reason: 'works', untouched: true }, T0 + 12_000);
     expect(inFlightOf(settled)).toBeNull();
     expect(settled.kills).toHaveLength(0);
   });
 
-  it('looks again after a death between commit and act', () => {
+  it('repeats the final check after a crash between commit and action', () => {
     const { plan } = next(start().state, T0 + 13_000, withVictim(w.hung));
     expect(plan).toMatchObject({ kind: 'act', lastLook: true });
     expect(acts(plan)).toEqual(['deregister', 'kill']);
   });
 
-  it('says so while it judges anew after a death and a gap', () => {
+  it('reports that it diagnoses again after a crash and a gap', () => {
     const stepped = next(start().state, T0 + 30_000, withVictim(w.hung));
     expect(acts(stepped.plan)).toEqual([]);
     expect(describeProgress(stepped)).toContain('eviction 1 of i-3 was interrupted and is being re-evaluated');
   });
 
-  it('puts a node back that works again after a death between commit and act', () => {
+  it('registers a recovered member again after a crash between commit and action', () => {
     const { plan, state } = next(start().state, T0 + 13_000, w.HEALTHY_THREE);
     expect(acts(plan)).toEqual(['register']);
     const answered = (outcome: ActionOutcome['outcome']) =>
@@ -254,12 +251,12 @@ describe('the ladder', () => {
         T0 + 14_000,
       );
     expect(inFlightOf(answered('done'))).toBeNull();
-    // Until AWS has answered it is not done.
+    // The registration is not done until AWS has answered.
     expect(acts(next(answered('deferred'), T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
     expect(acts(next(state, T0 + 14_000, w.HEALTHY_THREE).plan)).toEqual(['register']);
   });
 
-  it('holds an eviction in flight while paused', () => {
+  it('blocks an eviction in flight while paused', () => {
     const pause = { by: 'ops', reason: 'stop', atMs: T0, untilMs: null };
     const { plan, state } = next(confirmed(), T0 + 18_000, {
       ...withVictim(w.hung),

@@ -1,4 +1,4 @@
-/** Rung 3: peers shut out a victim whose own host does nothing. */
+/** Eviction step 3: peers fence a victim whose own host does not respond. */
 
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, Plan } from '../../../../src/core/model/actions.ts';
@@ -15,7 +15,7 @@ import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
 
-/** What the hosts answer to orders of this kind, by instance id; nothing: they are silent. */
+/** The hosts' results for commands of one kind, by instance id. A host without an entry is silent. */
 type Answers = Readonly<Record<string, CommandStatus>>;
 const DONE: CommandStatus = { status: 'succeeded', detail: 'refuses it' };
 const REFUSED: CommandStatus = { status: 'failed', detail: 'refused: late by 3 s' };
@@ -32,7 +32,7 @@ interface Played {
   readonly plans: readonly Plan[];
 }
 
-/** Plays ticks of a second; AWS takes every order, hosts answer to it 3 s later. */
+/** Plays one tick a second. AWS accepts every command, and hosts answer 3 s later. */
 const play = (
   scene: (s: number) => w.Scene,
   [fromS, toS]: readonly [number, number],
@@ -78,7 +78,7 @@ const play = (
 
 const wordsOf = ({ told }: Played): readonly string[] => told.map(({ s, what }) => `${s} ${what}`);
 
-/** Node `victim` vanished from 1 s on; until `outAtS` the others list it. */
+/** Member `victim` is unreachable from 1 s on. The others list it until `outAtS`. */
 const vanishing =
   (victim: number, outAtS: number, sight: ProbeResponses = w.vanished) =>
   (s: number): w.Scene => {
@@ -102,7 +102,7 @@ describe('the fence by peers', () => {
     expect(wordsOf(play(vanishing(3, 99), [1, 15])).slice(2)).toEqual(['11 fence i-1', '14 fence i-2']);
   });
 
-  it('asks also the part of a split that waits for the victim before it gives the master up', () => {
+  it('includes the partition of a split that waits for the victim before it drops the master', () => {
     const split = (s: number): w.Scene => {
       const scene = vanishing(3, 99)(s);
       return { ...scene, sights: { ...scene.sights, 1: w.works(1, 3) } };
@@ -120,7 +120,7 @@ describe('the fence by peers', () => {
       '11 fence i-2',
       '11 fence i-3',
       '16 fence i-3',
-      // The ladder goes on meanwhile.
+      // The eviction continues meanwhile.
       '18 replace',
       '21 fence i-3',
     ]);
@@ -177,7 +177,7 @@ describe('the fence by peers', () => {
     expect(inFlightOf(played.state)?.rungs.at(-1)?.detail).toContain('10.0.0.5 would go on following it');
   });
 
-  it('stands while the victim may live, is renewed, and is lifted when its instance is gone', () => {
+  it('stays while the victim may be alive, is renewed, and is lifted when its instance is gone', () => {
     const { state } = play(vanishing(3, 13), [1, 20]);
     const alive = play(vanishing(3, 13), [21, 340], { state });
     expect(alive.told.filter(({ what }) => what.startsWith('fence'))).toEqual([{ s: 311, what: 'fence i-1 i-2' }]);
@@ -218,7 +218,7 @@ describe('the fence by peers', () => {
     expect(told.map(({ s, what }) => `${s} ${what}`)).toEqual(['21 lift i-1', '22 lift i-2']);
   });
 
-  it('is forgotten once the hosts have let go by themselves', () => {
+  it('is forgotten once it has expired on the hosts', () => {
     const { state } = play(vanishing(3, 13), [1, 20]);
     const gone = (s: number): w.Scene => ({
       ...vanishing(3, 13)(s),
@@ -231,7 +231,7 @@ describe('the fence by peers', () => {
   });
 });
 
-it('is asked of no more hosts at once than SSM takes', () => {
+it('is sent to no more hosts at once than SSM accepts', () => {
   const hosts = Array.from(
     { length: 120 },
     (_, n): FencedHost => ({
@@ -254,11 +254,11 @@ it('is asked of no more hosts at once than SSM takes', () => {
   expect(ofMaster(20, true)).toHaveLength(1);
 });
 
-it('is about every address that EC2 gives the victim, as long as no other instance has it', () => {
+it('covers every address that EC2 gives the victim, as long as no other instance has it', () => {
   const addressed = (s: number): w.Scene => {
     const { sights, instances = [] } = vanishing(3, 13)(s);
     const [first, second, third] = instances as [Instance, Instance, Instance];
-    // A public address moves on while the fence stands.
+    // A public address moves to another instance while the fence is in place.
     const heir = s < 12 ? second : { ...second, otherAddresses: ['54.0.0.4'] };
     const victim = { ...third, otherAddresses: ['54.0.0.3', '54.0.0.4'] };
     return { sights, instances: [first, heir, victim] };

@@ -1,4 +1,4 @@
-/** Members that fall sick while the instance of an earlier victim still drains, or at the same time. */
+/** Members that fail while the instance of an earlier victim still drains, or at the same time. */
 
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
@@ -19,18 +19,18 @@ const BOOT_S = 10;
 
 interface Story {
   readonly size: number;
-  /** By node number: the second in which it falls sick. */
+  /** By member number: the second in which it fails. */
   readonly sickAtS: Readonly<Record<number, number>>;
   readonly sick?: ProbeResponses;
   readonly untilS: number;
-  /** Until then AWS has no time for a replacement. */
+  /** AWS defers replacements until this second. */
   readonly busyUntilS?: number;
-  /** In these seconds AWS's list of the group lacks the third node, which EC2 still runs. */
+  /** In these seconds the group's list lacks the third instance, which EC2 still runs. */
   readonly missing?: readonly [fromS: number, toS: number];
   readonly policy?: typeof POLICY;
-  /** SSM never tells what became of an order. */
+  /** SSM never reports the result of a command. */
   readonly isMute?: true;
-  /** Nodes that only our own probers find sick. */
+  /** Members that only the probers find unhealthy. */
   readonly unconfirmed?: readonly number[];
 }
 
@@ -40,7 +40,10 @@ interface Told {
   readonly acts: readonly string[];
 }
 
-/** A fleet that obeys: a killed member is off every list a second later, and its instance drains before it ends. */
+/**
+ * Plays a fleet in which every action succeeds: a killed member is off every list a second later, and its instance
+ * drains before it ends.
+ */
 const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told => {
   const { policy = POLICY, unconfirmed = [], busyUntilS = 0, missing = [0, 0] } = more;
   const killedAtS = new Map<number, number>();
@@ -127,14 +130,14 @@ describe('a member that hangs while an earlier victim drains', () => {
     expect(kills).toEqual(['11 kill 3', '70 kill 2']);
   });
 
-  it('leaves the first one its replacement, and both end with their instances', () => {
+  it('does not disturb the first replacement, and both evictions end with their instances', () => {
     const { state, acts } = play({ size: 3, sickAtS: { 3: 1, 2: 60 }, untilS: 400 });
     expect(acts.filter((each) => each.includes('replace'))).toEqual(['13 replace 3', '72 replace 2']);
     expect([inFlightOf(state), finishingOf(state), state.fences]).toEqual([null, [], []]);
   });
 });
 
-describe('a member that falls sick just after another one was killed', () => {
+describe('a member that fails just after another one was killed', () => {
   const sickAtS = { 2: 1, 4: 13 };
 
   it('is evicted as fast as the first one', () => {
@@ -142,24 +145,24 @@ describe('a member that falls sick just after another one was killed', () => {
     expect(kills).toEqual(['11 kill 2', '23 kill 4']);
   });
 
-  it('is not waited for when its peers get no answer from it: it can give no copies (I4)', () => {
+  it('is not waited for when it does not answer its peers, because it cannot hand over its data (I4)', () => {
     const { kills } = play({ size: 5, sickAtS, sick: w.zombie, untilS: 60 });
     expect(kills).toEqual(['6 kill 2', '18 kill 4']);
   });
 
-  it('waits for the cooldown when only our own probers find it sick (I9)', () => {
+  it('waits for the cooldown when only the probers find it unhealthy (I9)', () => {
     const { kills } = play({ size: 5, sickAtS, unconfirmed: [4], untilS: 60 });
     expect(kills).toEqual(['11 kill 2', '41 kill 4']);
   });
 
-  it('is left alone when it is the fourth in a row: kills do not cure that (I9)', () => {
+  it('is left alone when it is the fourth in a row: kills do not fix that (I9)', () => {
     const one = { 2: 1, 4: 13, 5: 25, 6: 37 };
     const { kills } = play({ size: 11, sickAtS: one, untilS: 90 });
     expect(kills).toEqual(['11 kill 2', '23 kill 4', '35 kill 5']);
   });
 });
 
-it('asks again for a replacement that AWS had no time for', () => {
+it('retries a replacement that AWS deferred', () => {
   const { acts } = play({ size: 3, sickAtS: { 3: 1 }, busyUntilS: 30, untilS: 40 });
   expect(acts.findLast((each) => each.includes('replace'))).toBe('31 replace 3');
 });
@@ -180,12 +183,12 @@ describe('members that hang at the same time', () => {
     expect(kills).toEqual(['11 kill 2', '12 kill 4']);
   });
 
-  it('never cost the rest its majority (I3)', () => {
+  it('never cost the remaining members their quorum (I3)', () => {
     const { kills } = play({ size: 5, sickAtS: { 2: 1, 3: 1, 4: 1 }, untilS: 40 });
     expect(kills).toEqual([]);
   });
 
-  it('wait for each other when only our own probers find the second one sick', () => {
+  it('wait for each other when only the probers find the second one unhealthy', () => {
     const { kills } = play({ size: 5, sickAtS: { 2: 1, 4: 1 }, unconfirmed: [4], untilS: 40 });
     expect(kills).toEqual(['11 kill 2', '14 kill 4']);
   });

@@ -1,4 +1,7 @@
-/** The word of a host for a member that fails: without memory its JVM does not get well, and nothing else makes Quorate hurry. */
+/**
+ * Host reports about a failing member. A JVM that is out of memory does not recover; no other report shortens the
+ * tolerance.
+ */
 import { describe, expect, it } from 'vitest';
 import type { CommandStatus } from '../../../../src/core/model/observed/commands.ts';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
@@ -8,10 +11,13 @@ import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
-/** SSM dispatches and reports in 3 s, and the script counts for one. */
+/** SSM dispatches and reports in 3 s, and the script measures for 1 s. */
 const ANSWER_S = 4;
 
-/** Node 3 fails from the first second on, or from `silentS` on: until then only its application does. @returns when its host was asked, and when it was killed */
+/**
+ * Member 3 fails from the first second on. With `silentS`, only its application fails until then.
+ * @returns when its host was queried, and when the member was killed
+ */
 const play = (
   said: CommandStatus,
   { sight = w.hung, policy = POLICY, silentS = 0, healsAtS = 99, answerS = ANSWER_S } = {},
@@ -32,7 +38,7 @@ const play = (
   return { askedS, killedS: null };
 };
 
-/** It served at first. */
+/** The member serves requests at first. */
 const unserved = (s: number): ProbeResponses => ({
   ...w.works(1, 2, 3),
   ...(s > 1 && { application: w.zombie.application }),
@@ -42,11 +48,11 @@ const EXHAUSTED = { status: 'succeeded', detail: 'exhausted' } as const;
 const RUNNING = { status: 'succeeded', detail: 'running' } as const;
 
 describe('a member that does not answer', () => {
-  it('is evicted as soon as its host says that its JVM has no memory left', () => {
+  it('is evicted as soon as its host reports that its JVM is out of memory', () => {
     expect(play(EXHAUSTED)).toEqual({ askedS: [1], killedS: 5 });
   });
 
-  it('has its host asked before that, when its application fails, and is evicted once it is silent', () => {
+  it('has its host queried earlier, when its application fails, and is evicted once it is silent', () => {
     expect(play(EXHAUSTED, { silentS: 5 })).toEqual({ askedS: [2], killedS: 6 });
     expect(play(EXHAUSTED, { silentS: 99 })).toEqual({ askedS: [2], killedS: null });
     expect(play(RUNNING, { silentS: 9 })).toEqual({ askedS: [2, 9, 13, 17], killedS: 19 });
@@ -57,11 +63,11 @@ describe('a member that does not answer', () => {
     ['nothing yet', { status: 'pending' }],
     ['nothing that can be read', { status: 'failed', detail: 'exhausted' }],
     ['what an older document says', { status: 'succeeded', detail: '' }],
-  ] as const)('has its whole tolerance when its host says %s', (_, said) => {
+  ] as const)('gets its whole tolerance when its host reports %s', (_, said) => {
     expect(play(said).killedS).toBe(1 + POLICY.silenceToleranceMs / 1_000);
   });
 
-  it('is asked about again, because its memory may fill', () => {
+  it('is queried again, because its memory may fill', () => {
     expect(play(RUNNING).askedS).toEqual([1, 5, 9]);
   });
 
@@ -77,13 +83,13 @@ describe('a member that does not answer', () => {
     expect(play(EXHAUSTED, { ...told, sight }).killedS).toBe(killedS);
   });
 
-  it('is not asked about where people have not opted in', () => {
+  it('is not queried in a fleet that has not opted in', () => {
     const scene = { ...w.withVictim(w.hung), inventory: { groupTagged: false } };
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 9_000, { state: w.quorate() });
     expect(steps.flatMap(({ questions }) => questions)).toEqual([]);
   });
 
-  it('is not asked about in shadow mode', () => {
+  it('is not queried in shadow mode', () => {
     expect(play(EXHAUSTED, { policy: { ...POLICY, mode: 'shadow' } })).toEqual({
       askedS: [],
       killedS: null,
@@ -91,9 +97,9 @@ describe('a member that does not answer', () => {
   });
 });
 
-describe('a member that works, and whose memory no metrics tell', () => {
+describe('a healthy member without memory metrics', () => {
   const MINUTE_S = 60;
-  /** A look every 5 s. Its host counts as it is told to. @returns when it was asked, and the last state */
+  /** Probes every 5 s, while the host reports `words`. @returns when the host was queried, and the last state */
   const watch = (
     words: (s: number) => string,
     minutes: number,
@@ -117,7 +123,7 @@ describe('a member that works, and whose memory no metrics tell', () => {
     return { askedS, state, plan: null };
   };
 
-  it('has its host asked every five minutes', () => {
+  it('has its host queried every five minutes', () => {
     const { askedS, state } = watch(() => 'running classes=5000', 16);
     expect(askedS).toEqual([280, 580, 880]);
     expect(activeGroupState(state).nodes['i-3']?.filling?.classes.map(({ full }) => full)).toEqual([
@@ -126,16 +132,16 @@ describe('a member that works, and whose memory no metrics tell', () => {
     expect(state.asked).toBeUndefined();
   });
 
-  it('is replaced in good order before it is full', () => {
+  it('is replaced gracefully before it runs out of memory', () => {
     const { plan } = watch((s) => `running classes=${3_000 + Math.round(s / 2)}`, 166);
     expect(plan?.reason).toMatch(/gracefully \(runs out of Metaspace in /);
   });
 
-  it('is never killed by that word alone', () => {
+  it('is never killed on that report alone', () => {
     expect(watch(() => 'exhausted', 30).plan).toBeNull();
   });
 
-  it('is not asked about in shadow mode, nor where metrics tell its heap', () => {
+  it('is not queried in shadow mode, or when metrics report its heap', () => {
     const policy = { ...POLICY, mode: 'shadow' } as const;
     expect(watch(() => 'running', 16, { policy }).askedS).toEqual([]);
     const pool = { usedBytes: 5, maxBytes: null };

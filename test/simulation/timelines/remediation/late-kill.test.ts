@@ -29,7 +29,7 @@ const confirmed = (): State =>
     { kind: 'acted', confirmed: true, outcomes: [deregistered, throttled] },
     T0 + 12_000,
   );
-/** What is asked for in each second from 13 on, when SSM answers so. */
+/** The plan in each second from 13 on, given SSM's responses. */
 const asked = (lastS: number, answer: (atS: number) => ActionOutcome): Readonly<Record<number, Plan>> => {
   const plans: Record<number, Plan> = {};
   let state = confirmed();
@@ -43,8 +43,8 @@ const asked = (lastS: number, answer: (atS: number) => ActionOutcome): Readonly<
   return plans;
 };
 
-describe('a kill that was taken late', () => {
-  it('has its whole time, and is not asked for for ever', () => {
+describe('a kill that SSM accepted late', () => {
+  it('gets its whole deadline, and is not retried for ever', () => {
     const plans = asked(22, () => throttled);
     for (const s of [13, 14, 15, 16]) {
       expect(plans[s]).toMatchObject({
@@ -55,7 +55,7 @@ describe('a kill that was taken late', () => {
     expect(w.actsOf(plans[22])).toEqual(['fence']);
   });
 
-  it('makes the peers wait as long as one that was taken at once', () => {
+  it('delays the fence as long as a kill that was accepted at once', () => {
     const plans = asked(18, (s) => (s < 14 ? throttled : taken));
     const kinds = [13, 14, 15, 16, 17].map((s) => w.actsOf(plans[s]).join());
     expect(kinds).toEqual(['kill', 'kill', '', '', '']);

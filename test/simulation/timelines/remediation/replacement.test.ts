@@ -1,4 +1,4 @@
-/** Members that still work are replaced in good order; and the wait for copies after a loss. */
+/** The graceful replacement of working members, and the wait for backups after a loss. */
 
 import { describe, expect, it } from 'vitest';
 import { inFlightOf } from '../../../../src/core/model/evictions.ts';
@@ -21,7 +21,7 @@ const SAFE: ProbeResponses['safe'] = { answer: 'ok', value: true, tookMs: 5 };
 const UNSAFE = { answer: 'ok', value: false, tookMs: 5 } as const;
 
 interface Course {
-  /** When AWS lets the third stand by, and when it has drained it. */
+  /** When AWS moves the third instance to Standby, and when it has drained. */
   readonly standbyS?: number;
   readonly drainedS?: number;
   readonly spareS?: number;
@@ -29,7 +29,10 @@ interface Course {
   readonly outS?: number;
 }
 
-/** The third is to be retired; a spare works from `spareS` on, copies are made at `safeS`, the third is gone from `outS`. */
+/**
+ * The third instance is scheduled for retirement. A spare works from `spareS` on, backups are in sync at `safeS`, and
+ * the third member is gone from `outS` on.
+ */
 const retiring =
   ({ standbyS = 2, drainedS = 12, spareS = 5, safeS = 20, outS = 999 }: Course) =>
   (s: number): w.Scene => {
@@ -52,11 +55,11 @@ const retiring =
   };
 
 describe('an instance that AWS will retire', () => {
-  it('goes in good order: standing by, a spare, all copies made, drained, stopped, replaced', () => {
+  it('is replaced gracefully: standby, spare, backups in sync, drained, stopped, replaced', () => {
     const { words, last } = play(retiring({ outS: 28 }), [1, 32]);
     expect(words).toEqual([
       '1 enterStandby',
-      // The spare takes its seat after 10 s in the core; copies are safe from 20 s on, twice.
+      // The spare takes its slot after 10 s in the cluster. Backups are confirmed in sync twice from 20 s on.
       '23 stop',
       // Two rounds prove that no member lists it. Instances in standby are not counted, so the desired capacity stays.
       '29 replace i-3',
@@ -88,7 +91,7 @@ describe('an instance that AWS will retire', () => {
     expect(words).toEqual([]);
   });
 
-  it('keeps its seat beside those that Auto Scaling counts, and so does a member that is lost meanwhile', () => {
+  it('keeps its slot beside those that Auto Scaling counts, as does a member that is lost meanwhile', () => {
     const { state } = play(retiring({}), [1, 22]);
     const lost = (s: number): w.Scene => {
       const scene = retiring({})(s);
@@ -99,18 +102,18 @@ describe('an instance that AWS will retire', () => {
     expect(held).toEqual(['i-1', null, 'i-3', 'i-4']);
   });
 
-  it('has 15 s to answer its calls when Auto Scaling does not say that it is drained', () => {
+  it('gets 15 s to finish its requests when Auto Scaling does not report it as drained', () => {
     const { words } = play(retiring({ drainedS: 999 }), [1, 40]);
     expect(words).toEqual(['1 enterStandby', '37 stop']);
   });
 
-  it('asks again for as long as AWS has not taken it, and not once it has', () => {
+  it('retries until AWS accepts the request, and not afterwards', () => {
     const policy = { ...POLICY, spareDeadlineMs: 100_000 };
     const never = retiring({ standbyS: 999, spareS: 999 });
     expect(play(never, [1, 5], { policy, refused: ['enterStandby'] }).words).toEqual(
       [1, 2, 3, 4, 5].map((s) => `${s} enterStandby`),
     );
-    // Not before a reading shows it, whatever works in the core meanwhile.
+    // Nothing follows until the inventory shows the change, whichever members join meanwhile.
     expect(play(never, [1, 60], { policy }).words).toEqual(['1 enterStandby']);
   });
 
@@ -128,7 +131,7 @@ describe('an instance that AWS will retire', () => {
     expect(patient.words.slice(1, 4)).toEqual(['23 stop', '152 deregister', '152 kill']);
   });
 
-  it('stays until the copies are made, for as long as it takes when data is preferred', () => {
+  it('stays until backups are in sync, without a deadline when data is preferred', () => {
     const never = retiring({ safeS: 9_999 });
     expect(play(never, [1, 60], { isMute: true }).words.slice(1)).toEqual(['47 stop']);
     const policy = { ...POLICY, prefer: 'data' } as const;
@@ -154,8 +157,8 @@ describe('an instance that AWS will retire', () => {
   });
 });
 
-describe('a retiring member that falls sick', () => {
-  it('waits for the eviction of a sick member, and is evicted itself when it falls sick', () => {
+describe('a retiring member that fails', () => {
+  it('waits for the eviction of an unhealthy member, and is evicted itself when it fails', () => {
     const scene = (s: number): w.Scene => {
       const usual = retiring({})(s);
       return s < 18 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
@@ -165,7 +168,7 @@ describe('a retiring member that falls sick', () => {
     expect(state).toMatchObject({ evictions: [{ begunBy: 'tolerance' }] });
   });
 
-  /** It falls sick at 18 s; from 40 s on EC2 has terminated it, and Auto Scaling lists it or not. */
+  /** The member fails at 18 s. From 40 s on EC2 has terminated it, and Auto Scaling may still list it. */
   const sickening =
     (lifecycle: string | null) =>
     (s: number): w.Scene => {
@@ -178,20 +181,20 @@ describe('a retiring member that falls sick', () => {
       return { ...sick, instances, inventory: { desired: 3, departed: ['i-3'] } };
     };
 
-  it('is over with its eviction: the group has its newcomer already', () => {
+  it('ends with its eviction, because the group already has the replacement', () => {
     expect(play(sickening(null), [1, 39]).state.retirement).not.toBeNull();
     const { state, words } = play(sickening(null), [1, 45]);
     expect(state).toMatchObject({ retirement: null, evictions: [], retireAfterMs: 0 });
     expect(words.filter((word) => word.includes('resize') || word.includes('shrink'))).toEqual([]);
   });
 
-  it('is taken out of the group when EC2 took it and Auto Scaling lets it stand by for ever', () => {
+  it('is removed from the group when EC2 has ended it and Auto Scaling keeps it in Standby', () => {
     const { state, told } = play(sickening('Standby'), [1, 45]);
     expect(inFlightOf(state)).toBeNull();
     expect(told.filter(({ s }) => s >= 42)).toContainEqual({ s: 43, what: 'replace i-3' });
   });
 
-  it('goes on in good order when it was sick only until the last look', () => {
+  it('continues gracefully when it has recovered by the final check', () => {
     const moment = (s: number): w.Scene => {
       const usual = retiring({})(s);
       return s < 18 || s > 28 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
@@ -202,7 +205,7 @@ describe('a retiring member that falls sick', () => {
     expect(acts).toEqual(['enterStandby', 'stop']);
   });
 
-  it('is not put back into the load balancer when a look finds it well half way', () => {
+  it('is not registered again when a probe finds it healthy midway', () => {
     const sick = (s: number): w.Scene => {
       const usual = retiring({})(s);
       return s < 18 || s > 28 ? usual : { ...usual, sights: { ...usual.sights, 3: w.hung } };
@@ -223,7 +226,7 @@ describe('after a loss (I4)', () => {
     Object.fromEntries(lists.map((n) => [n, { ...w.works(...lists), safe }]));
   const instances = five.map((n) => w.instance(n));
   const established = w.play([{ fromMs: T0 - 20_000, scene: { sights: all(five, null) } }], T0).at(-1)!.state;
-  /** The fifth dies by itself at 1 s, the fourth is sick from 2 s on. */
+  /** The fifth member crashes at 1 s, and the fourth is unhealthy from 2 s on. */
   const scene =
     (safeS: number, sick: ProbeResponses, safe: ProbeResponses['safe']) =>
     (s: number): w.Scene => ({
@@ -240,7 +243,7 @@ describe('after a loss (I4)', () => {
   const killsFrom = (safeS: number, { policy = POLICY, sick = w.zombie, safe = SAFE } = {}) =>
     play(scene(safeS, sick, safe), [1, 80], { state: established, policy }).told.filter(({ what }) => what === 'kill');
 
-  it('asks for safety until all copies are made, and the next kill waits for that', () => {
+  it('checks backups until they are in sync, and the next kill waits for that', () => {
     expect(killsFrom(18)).toMatchObject([{ s: 19 }]);
   });
 
@@ -254,7 +257,7 @@ describe('after a loss (I4)', () => {
     expect(killsFrom(999, { policy: DATA_FIRST })).toEqual([]);
   });
 
-  it('does not wait for a member that cannot hand its copies over, unless data is preferred', () => {
+  it('does not wait for a member that cannot hand over its data, unless data is preferred', () => {
     expect(killsFrom(18, { sick: w.hung })).toMatchObject([{ s: 12 }]);
     expect(killsFrom(18, { sick: w.hung, policy: DATA_FIRST })).toMatchObject([{ s: 19 }]);
   });

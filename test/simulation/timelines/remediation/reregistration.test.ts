@@ -1,4 +1,4 @@
-/** What was begun in good order and comes to nothing is undone: back in service, and the group has its size. */
+/** A graceful replacement that fails is rolled back: the member returns to service, and the group to its size. */
 import { describe, expect, it } from 'vitest';
 import type { Impairment } from '../../../../src/core/model/observed/inventory.ts';
 import { play } from '../../../support/core/graceful-replacement.ts';
@@ -6,14 +6,16 @@ import * as w from '../../../support/core/world.ts';
 
 const { T0, POLICY } = w;
 
-/** 100 s for a spare: what began at 1 s is given up at 101 s. */
+/** The spare has 100 s, so a replacement that began at 1 s is abandoned at 101 s. */
 const policy = { ...POLICY, spareDeadlineMs: 100_000 };
 const given = (words: readonly string[]) => words.filter((word) => word !== '1 enterStandby');
 
 const RETIREMENT: Impairment = { kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 };
 
 interface Course {
-  /** When AWS puts the third back in service, which makes the desired capacity 4; and 3 again. */
+  /**
+   * When AWS returns the third instance to service, which raises the desired capacity to 4, and when that is 3 again.
+   */
   readonly backS?: number;
   readonly restoredS?: number;
   /** A spare was launched; when it works, and when it is being taken out. */
@@ -41,8 +43,8 @@ const failing =
     return { sights: Object.fromEntries([...sights, ...lame]), instances, inventory: { desired } };
   };
 
-describe('a replacement in good order that comes to nothing', () => {
-  it('puts the member back, and takes out by name the spare that does not work', () => {
+describe('a graceful replacement that fails', () => {
+  it('returns the member to service, and terminates the failed spare by id', () => {
     const course = { backS: 104, restoredS: 106, spare: { leavesS: 106 } };
     const { words, state } = play(failing(course), [1, 107], { policy });
     expect(given(words)).toEqual([
@@ -60,7 +62,7 @@ describe('a replacement in good order that comes to nothing', () => {
     expect(state.retirement).toBeNull();
   });
 
-  it('answers the order of a person', () => {
+  it("answers the operator's command", () => {
     const order = { id: 'o-1', kind: 'replace', instanceId: 'i-3', by: 'ops', reason: 'old' };
     const scene = (s: number): w.Scene => ({
       ...failing({ backS: 103, restoredS: 104 })(s),
@@ -72,12 +74,12 @@ describe('a replacement in good order that comes to nothing', () => {
     ]);
   });
 
-  it('waits until Auto Scaling has drained it: only then is there a way back', () => {
+  it('waits until Auto Scaling has drained the instance, because only then can it exit Standby', () => {
     const { words } = play(failing({ drainedS: 110 }), [1, 110], { policy });
     expect(given(words)).toEqual(['110 exitStandby']);
   });
 
-  it('remembers the size of the group from before the way back, whatever a person set meanwhile', () => {
+  it("remembers the group's size from before the rollback, whatever an operator set meanwhile", () => {
     const scene = (s: number): w.Scene => ({
       ...failing({})(s),
       inventory: { desired: s < 50 ? 3 : 5 },
@@ -86,21 +88,21 @@ describe('a replacement in good order that comes to nothing', () => {
     expect(state.retirement).toMatchObject({ phase: 'undo', desired: 5 });
   });
 
-  it('goes on when the spare works after all and the way back is refused, for want of room', () => {
+  it('continues when the spare works after all and the rollback is refused for lack of capacity', () => {
     const course = failing({ spare: { worksS: 95 } });
     const { words, state } = play(course, [1, 112], { policy, refused: ['exitStandby'] });
     expect(given(words).slice(0, 2)).toEqual(['102 exitStandby', '103 exitStandby']);
     expect(state.retirement?.phase).toBe('safe');
   });
 
-  it('does not go on once the way back may have been taken, although the reply was lost', () => {
+  it('does not continue once the rollback may have been accepted, although the reply was lost', () => {
     const course = failing({ backS: 110, restoredS: 111, spare: { worksS: 95, leavesS: 111 } });
     const { words, state } = play(course, [1, 112], { policy, lost: ['exitStandby'] });
     expect(given(words).at(-1)).toBe('110 replace i-4 shrink');
     expect(state.retirement).toBeNull();
   });
 
-  it('leaves the group as it is when a person put the member back', () => {
+  it('leaves the group as it is when an operator has returned the member to service', () => {
     const course = failing({ backS: 40, spare: { worksS: 5 } });
     const unsafe = { answer: 'ok', value: false, tookMs: 5 } as const;
     const scene = (s: number): w.Scene => {
@@ -114,7 +116,7 @@ describe('a replacement in good order that comes to nothing', () => {
     expect(state.retirement).toBeNull();
   });
 
-  it('takes an instance that EC2 stopped out of the group, where another has its place', () => {
+  it('removes an instance that EC2 stopped from the group, which already has its replacement', () => {
     const scene = (s: number): w.Scene => {
       const { instances = [], ...rest } = failing({})(s);
       const third = { lifecycle: 'Standby', ec2State: 'stopped' };
@@ -125,9 +127,9 @@ describe('a replacement in good order that comes to nothing', () => {
     expect(given(words)).toEqual(['21 replace i-3']);
   });
 
-  it('is resumed by the next invocation: no planned act is lost or left half done', () => {
+  it('is resumed by the next invocation: no planned action is lost or left half done', () => {
     const course = failing({ backS: 104, restoredS: 106, spare: { leavesS: 106 } });
-    // Every act is committed and tried, and its answer never heard.
+    // Every action is committed and sent, and its response is lost.
     const { words, state } = play(course, [1, 107], {
       policy,
       lost: ['enterStandby', 'exitStandby', 'replace'],

@@ -1,4 +1,4 @@
-/** Members that fail and that no other one lists: their process is started again, or has failed for good. */
+/** Failed members that no peer lists: their process is restarting, or has failed permanently. */
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome } from '../../../../src/core/model/actions.ts';
 import type { CommandResult } from '../../../../src/core/model/observed/commands.ts';
@@ -11,23 +11,23 @@ import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY } = w;
 
-/** From joining the others until it answers probes. */
+/** From joining the cluster until the member answers probes. */
 const JOINING_S = 3;
 
 interface Story {
   readonly size?: number;
-  /** By node number: when its process ends, and when the next one has joined. */
+  /** By member number: when its process ends, and when the next one has joined. */
   readonly away: Readonly<Record<number, readonly [fromS: number, toS: number]>>;
-  /** By node number: when it hangs, listed by the others. */
+  /** By member number: when it hangs while the others still list it. */
   readonly hangsAtS?: Readonly<Record<number, number>>;
-  /** By node number: when the inventory leaves it out. */
+  /** By member number: when the inventory omits it. */
   readonly missing?: Readonly<Record<number, readonly [fromS: number, toS: number]>>;
-  /** When AWS tells nothing of the group. */
+  /** When the inventory cannot be read. */
   readonly unread?: readonly [fromS: number, toS: number];
-  /** What hosts say; without it they say nothing. */
+  /** What hosts report. Absent: they do not answer. */
   readonly service?: string | ((s: number, n: number) => string);
   readonly pausedUntilS?: number;
-  /** What comes of taking a member out of the load balancer. */
+  /** The outcome of a deregistration. */
   readonly deregistered?: (s: number) => Partial<ActionOutcome>;
   /** What the next process answers while it joins. */
   readonly joining?: ProbeResponses;
@@ -122,9 +122,9 @@ const play = ({ size = 3, away, hangsAtS = {}, missing = {}, service, untilS, ..
 
 const OUT_AND_BACK = ['6 deregister 3', '34 register 3'];
 
-describe('a member whose process is started again', () => {
+describe('a member whose process restarts', () => {
   it.each([['running'], ['starting'], ['unknown'], [undefined]])(
-    'leaves the load balancer at its tolerance and returns when it works, while its host says %s',
+    'is deregistered at its tolerance and registered again when it works, while its host reports %s',
     (service) => {
       const { acts, state } = play({
         away: { 3: [1, 31] },
@@ -141,7 +141,7 @@ describe('a member whose process is started again', () => {
     expect(acts).toEqual(OUT_AND_BACK);
   });
 
-  it('is not harmed when all of them are, one after the other', () => {
+  it('is not harmed in a rolling restart', () => {
     const away = Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, [n * 50, n * 50 + 30] as const]));
     const { acts, state } = play({ size: 5, away, service: 'running', untilS: 310 });
     expect(acts.filter((each) => !each.includes('register'))).toEqual([]);
@@ -149,19 +149,19 @@ describe('a member whose process is started again', () => {
     expect(activeGroupState(state).cluster).toBe('Quorate');
   });
 
-  it('is not killed when nothing was seen of it before', () => {
+  it('is not killed when it was never observed before', () => {
     const scene = w.withVictim(w.killed, [1, 2]);
     const steps = w.play([{ fromMs: T0, scene }], T0 + 60_000);
     expect(steps.flatMap(({ plan }) => w.actsOf(plan))).not.toContain('kill');
   });
 
-  it('is put back in a fleet of two', () => {
+  it('is registered again in a fleet of two', () => {
     const { acts, state } = play({ size: 2, away: { 2: [1, 10] }, service: 'running', untilS: 40 });
     expect(acts).toEqual(['6 deregister 2', '13 register 2']);
     expect(activeGroupState(state).cluster).toBe('Quorate');
   });
 
-  it('is not killed when AWS has told nothing of the group meanwhile', () => {
+  it('is not killed when the inventory was unreadable meanwhile', () => {
     const { acts } = play({ away: { 3: [1, 20] }, unread: [1, 7], untilS: 30 });
     expect(acts.filter((each) => each.includes('kill'))).toEqual([]);
   });
@@ -172,12 +172,12 @@ describe('a member whose process is started again', () => {
     expect(acts).toEqual([]);
   });
 
-  it('is put back when the inventory has left it out meanwhile', () => {
+  it('is registered again when the inventory has omitted it meanwhile', () => {
     const { acts } = play({ size: 2, away: { 2: [0, 40] }, missing: { 2: [15, 60] }, untilS: 80 });
     expect(acts.at(-1)).toMatch(/^\d+ register 2$/);
   });
 
-  it('does not hold up the eviction of a member that hurts the others', () => {
+  it('does not delay the eviction of a member that affects the others', () => {
     const story = { size: 5, away: { 3: [1, 90] }, hangsAtS: { 4: 20 }, untilS: 50 } as const;
     const { acts } = play({ ...story, service: 'starting' });
     expect(acts.slice(0, 3)).toEqual(['6 deregister 3', '30 deregister 4', '30 kill 4']);
@@ -186,18 +186,18 @@ describe('a member whose process is started again', () => {
 });
 
 describe('a member that does not come back', () => {
-  it('is replaced as soon as its host says that its service has failed', () => {
+  it('is replaced as soon as its host reports that its service has failed', () => {
     const { acts } = play({ away: { 3: [1, 999] }, service: 'failed', untilS: 20 });
     expect(acts).toEqual(['6 deregister 3', '9 deregister 3', '9 kill 3', '12 replace 3']);
   });
 
-  it('is replaced when the time is over that a start takes here', () => {
+  it("is replaced when this fleet's startup grace has ended", () => {
     const policy = { ...POLICY, startupGraceMs: 60_000 };
     const { acts } = play({ away: { 3: [1, 999] }, service: 'starting', untilS: 70, policy });
     expect(acts).toEqual(['6 deregister 3', '61 deregister 3', '61 kill 3', '64 replace 3']);
   });
 
-  it('is left alone when a person has stopped its service, and that is said', () => {
+  it('is left alone and reported when an operator has stopped its service', () => {
     const policy = { ...POLICY, startupGraceMs: 60_000 };
     const { acts, sentence } = play({
       away: { 3: [1, 999] },
@@ -224,7 +224,7 @@ describe('a member that does not come back', () => {
 
 const startedAt = (atS: number) => (s: number) => (s < atS ? 'inactive' : `running age=${s - atS}`);
 
-describe('a member that a person has stopped', () => {
+describe('a member that an operator has stopped', () => {
   const kills = (story: Story) => play(story).acts.filter((each) => each.includes('kill'));
 
   it.each([280, 600])('has the whole grace from its start at %i s', (atS) => {
@@ -232,7 +232,7 @@ describe('a member that a person has stopped', () => {
     expect(kills(story)).toEqual([`${atS + 300 + ANSWER_S} kill 3`]);
   });
 
-  it('stays when its host cannot tell for once', () => {
+  it('stays when its host fails to report once', () => {
     const service = (s: number) => (s > 300 ? 'unknown' : 'inactive');
     expect(kills({ away: { 3: [1, 999] }, service, untilS: 400 })).toEqual([]);
   });
@@ -247,13 +247,13 @@ describe('a member that a person has stopped', () => {
     expect(kills({ ...story, ...(service && { service }) })).toEqual(expected);
   });
 
-  it('is theirs to put back when they have taken it out of the load balancer', () => {
+  it('is not registered again when the operator has deregistered it', () => {
     const deregistered = () => ({ wasUnregistered: true as const });
     const { acts, state } = play({ away: { 3: [1, 31] }, deregistered, untilS: 60 });
     expect([acts, state.aside]).toEqual([['6 deregister 3'], []]);
   });
 
-  it('is put back when our own call may have taken it out', () => {
+  it("is registered again when Quorate's own call may have deregistered it", () => {
     const deregistered = (s: number) =>
       s === 6 ? { outcome: 'unknown' as const } : { wasUnregistered: true as const };
     expect(play({ away: { 3: [1, 31] }, deregistered, untilS: 60 }).acts.at(-1)).toBe('34 register 3');
@@ -270,36 +270,36 @@ describe('a member that a person has stopped', () => {
   });
 });
 
-describe('two of three members that are away at once', () => {
+describe('two of three members that are down at once', () => {
   const away = { 2: [1, 31], 3: [1, 31] } as const;
 
-  it('are waited for while the third one serves and their hosts say that they come', () => {
+  it('are waited for while the third one serves and their hosts report that they are starting', () => {
     const { acts, state } = play({ away, service: 'running', untilS: 60 });
     expect(acts.filter((each) => !each.includes('register'))).toEqual([]);
     expect(activeGroupState(state).cluster).toBe('Quorate');
   });
 
-  it('have their startup grace when their hosts say nothing', () => {
+  it('get their startup grace when their hosts do not answer', () => {
     const { acts } = play({ away: { 2: [1, 999], 3: [1, 999] }, untilS: 310 });
     expect(acts.find((each) => each.includes('kill'))).toBe('301 kill 2');
   });
 });
 
-describe('a cluster that people have stopped as a whole', () => {
+describe('a cluster that operators have stopped entirely', () => {
   const away = { 1: [1, 999], 2: [1, 999], 3: [1, 999] } as const;
   const policy = { ...POLICY, failover: 'act' } as const;
   // The load balancer agrees that they are gone.
   const instances = [1, 2, 3].map((n) => w.instance(n, { target: 'unhealthy' }));
   const told = (service: string) => play({ away, service, untilS: 60, policy, scene: { instances } });
 
-  it('is not rebuilt, and that is said', () => {
+  it('is not rebuilt, and that is reported', () => {
     const { acts, state, sentence } = told('inactive');
     expect([acts, state.failover]).toEqual([[], null]);
     expect(sentence).toContain('the services of 3 members were stopped on their hosts');
   });
 
   it.each(['starting', 'running classes=900 heap=100 collections=1 age=2'])(
-    'is waited for while it is started again, and hosts say %s',
+    'is waited for while it restarts and hosts report %s',
     (service) => {
       const { acts, state, sentence } = told(service);
       expect([acts, state.failover]).toEqual([[], null]);
@@ -317,7 +317,7 @@ describe('a cluster that people have stopped as a whole', () => {
     expect(play(story).state.failover !== null).toBe(isRebuilt);
   });
 
-  it.each(['failed', 'running age=90000', 'running'])('is rebuilt when hosts say %s', (service) => {
+  it.each(['failed', 'running age=90000', 'running'])('is rebuilt when hosts report %s', (service) => {
     expect(told(service).state.failover).not.toBeNull();
   });
 });

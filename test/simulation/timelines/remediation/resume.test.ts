@@ -1,4 +1,4 @@
-/** Evictions that stopped half way: what a later tick makes of them, seconds or days after. */
+/** How a later tick handles an interrupted eviction, seconds or days afterwards. */
 
 import { describe, expect, it } from 'vitest';
 import type { ActionOutcome, PlanOutcome } from '../../../../src/core/model/actions.ts';
@@ -23,15 +23,15 @@ const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
   hosts: [],
 });
 
-/** Decided at T0 + 11 s; it is not known whether anything was done. */
+/** An eviction that was decided at T0 + 11 s. Whether any action was performed is unknown. */
 const committed = (): State => firstAct(withVictim(w.hung))!.state;
-/** The same with the last look behind it, at T0 + 12 s. */
+/** The same eviction after its final check, at T0 + 12 s. */
 const confirmed = (): State => {
   const outcomes = [done('deregister'), done('kill')];
   return recordOutcome(POLICY, committed(), { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
 };
 const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
-/** Ticks of a second each, until one acts or the time is over. */
+/** Ticks once a second until a tick acts or the time is over. */
 const until = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) =>
   w.play([{ fromMs: T0 + fromS * 1_000, scene }], T0 + toS * 1_000, { state }).find(({ plan }) => plan.kind === 'act');
 const DAY_S = 86_400;
@@ -51,14 +51,14 @@ describe('an eviction that was committed and perhaps not begun', () => {
     });
   });
 
-  it('asks every rail again', () => {
+  it('checks every safety rule again', () => {
     const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
     const { plan, state } = next(committed(), T0 + 13_000, scene);
     expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }, { rail: 'I3' }] });
     expect(inFlightOf(state)).not.toBeNull();
   });
 
-  it('is not undone while no observer can see', () => {
+  it('is not undone while all probers are blind', () => {
     const rounds = [{ observer: 'probe-a', failed: 'timed out' }];
     const { plan, state } = next(committed(), T0 + 13_000, {
       ...withVictim(w.hung),
@@ -74,13 +74,13 @@ describe('an eviction that was committed and perhaps not begun', () => {
     const steps = w.play([{ fromMs: T0 + 12_000, scene: lossy }], T0 + 30_000, {
       state: committed(),
     });
-    // For a while it may be one that answers now and then; only the last look can tell.
+    // For a while the member may be responding intermittently, which only the final check can show.
     const undone = steps.find(({ plan }) => plan.kind === 'act' && !plan.lastLook);
     expect(undone?.nowMs).toBe(T0 + 17_000);
     expect(acts(undone!.plan)).toEqual(['register']);
   });
 
-  it('ends without an act when its instance is being taken out by others', () => {
+  it('ends without an action when others are removing its instance', () => {
     const leaving = {
       ...withVictim(w.hung),
       instances: [1, 2].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Detaching' })),
@@ -106,11 +106,11 @@ describe('an eviction that was perhaps begun, of a member whose process is gone 
     });
   };
 
-  it('only deregisters it while the host says that it is starting', () => {
+  it('only deregisters it while the host reports that it is starting', () => {
     expect(new Set(actsWhenHostSays('starting'))).toEqual(new Set(['deregister']));
   });
 
-  it.each(['inactive', 'failed'])('goes on when the host says %s', (word) => {
+  it.each(['inactive', 'failed'])('continues when the host reports %s', (word) => {
     expect(actsWhenHostSays(word)).toContain('kill');
   });
 });
@@ -121,25 +121,25 @@ describe('an eviction whose host finds another process', () => {
   const told = (scene: w.Scene) => ({ ...scene, more: { commands } });
   const heard = () => next(confirmed(), T0 + 13_000, told(withVictim(w.hung))).state;
 
-  it('puts the member back that was started again and works', () => {
+  it('registers the restarted, healthy member again', () => {
     const act = until(heard(), [14, 60], w.HEALTHY_THREE);
     expect(acts(act!.plan)).toEqual(['register']);
     expect(act?.nowMs).toBe(T0 + 14_000);
   });
 
-  it('gives the process that is there now a tolerance of its own', () => {
+  it('gives the new process its own tolerance', () => {
     const act = until(heard(), [14, 60], withVictim(w.hung));
     expect(act?.plan).toMatchObject({ lastLook: true, acts: [{ kind: 'deregister' }, {}] });
     expect(act?.plan).toMatchObject({ acts: [{}, { startedBeforeMs: T0 + 14_000 }] });
   });
 });
 
-describe('an eviction that was interrupted after the last look', () => {
+describe('an eviction that was interrupted after the final check', () => {
   const later = T0 + 60_000;
   const unpaused = (scene: w.Scene) => next(w.withHere(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
   const stoodDown: PlanOutcome = { kind: 'stoodDown', reason: 'works', untouched: false };
 
-  it('looks once more before it goes on', () => {
+  it('repeats the final check before it continues', () => {
     expect(unpaused(withVictim(w.hung)).plan).toMatchObject({
       kind: 'act',
       lastLook: true,
@@ -147,7 +147,7 @@ describe('an eviction that was interrupted after the last look', () => {
     });
   });
 
-  it('puts back a node that works again, and then only', () => {
+  it('registers the member again only if it has recovered', () => {
     const settled = recordOutcome(POLICY, unpaused(withVictim(w.hung)).state, stoodDown, later);
     expect(inFlightOf(settled)).toMatchObject({ confirmedAtMs: null, rungs: [] });
     expect(settled.fences).toEqual([]);
@@ -161,7 +161,7 @@ describe('an eviction that was interrupted after the last look', () => {
     expect(acts(failing!.plan)).toEqual(['deregister', 'kill']);
   });
 
-  it('asks again as long as no look is clear', () => {
+  it('repeats the final check while its result is unclear', () => {
     const { state } = unpaused(withVictim(w.hung));
     const prevented: PlanOutcome = {
       kind: 'prevented',
@@ -173,7 +173,7 @@ describe('an eviction that was interrupted after the last look', () => {
     expect(plan).toMatchObject({ lastLook: true, acts: [{ kind: 'fence' }] });
   });
 
-  it('does not look at what AWS is terminating already', () => {
+  it('does not probe an instance that AWS is already terminating', () => {
     const { plan } = unpaused({
       ...withVictim(w.hung),
       instances: [1, 2].map((n) => w.instance(n)).concat(w.instance(3, { lifecycle: 'Terminating:Wait' })),
@@ -181,7 +181,7 @@ describe('an eviction that was interrupted after the last look', () => {
     expect(plan).toMatchObject({ lastLook: false, acts: [{ kind: 'fence' }] });
   });
 
-  it('takes no last look at a victim that its peers were asked to shut out: the eviction must go on', () => {
+  it('skips the final check once peers were asked to fence the victim: the eviction must continue', () => {
     const fenced = recordOutcome(
       POLICY,
       unpaused(withVictim(w.hung)).state,
@@ -199,7 +199,7 @@ describe('an eviction that was interrupted after the last look', () => {
     expect(back.plan).toMatchObject({ lastLook: false });
   });
 
-  it('keeps a quorate core quorate when the victim has come back and another is gone', () => {
+  it('preserves quorum when the victim has recovered and another member is gone', () => {
     const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.works(1, 2, 3) } };
     const { plan } = next(confirmed(), T0 + 18_000, scene);
     expect(plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I13' }] });
@@ -207,7 +207,7 @@ describe('an eviction that was interrupted after the last look', () => {
 });
 
 describe('an instance that the inventory leaves out', () => {
-  it('keeps its seat and its streak of work for one reading', () => {
+  it('keeps its slot and its healthy streak for one reading', () => {
     const missed = next(w.quorate(), T0 + 1_000, without3(w.HEALTHY_THREE));
     expect(missed.cluster.condition).toBe('Degraded');
     const back = next(missed.state, T0 + 4_000, w.HEALTHY_THREE);
@@ -231,7 +231,7 @@ describe('an instance that the inventory leaves out', () => {
   });
 });
 
-describe('a rung that AWS refuses', () => {
+describe('an eviction step that AWS refuses', () => {
   const commands = [w.result(3, 'command-1', { status: 'succeeded', detail: 'killed' })];
   const gone = { ...withVictim(w.killed, [1, 2]), more: { commands } };
   const refused = (): State => {

@@ -1,4 +1,7 @@
-/** Auto Scaling with health check type ELB would replace healthy members while one sick member fails users on all of them. */
+/**
+ * With health check type ELB, Auto Scaling would replace healthy members while one unhealthy member makes requests fail
+ * on all of them.
+ */
 import { describe, expect, it } from 'vitest';
 import { withReading } from '../../../../src/core/diagnosis/forecast/memory.ts';
 import type { Action } from '../../../../src/core/model/actions.ts';
@@ -15,13 +18,13 @@ const OK = w.works(1, 2, 3);
 const FAILING: ProbeResponses = { ...OK, application: w.NO_ANSWER };
 
 interface Course {
-  /** Nodes whose application fails, by second. */
+  /** The members whose application fails, by second. */
   readonly failing: (s: number) => readonly number[];
-  /** Whether node 3 hangs. */
+  /** Whether member 3 hangs. */
   readonly isHung?: (s: number) => boolean;
   /** Health check type. */
   readonly type?: 'EC2';
-  /** By others. */
+  /** Processes that others have suspended. */
   readonly suspended?: readonly string[];
   readonly marked?: readonly number[];
   readonly unhealthy?: (s: number) => readonly number[];
@@ -33,7 +36,7 @@ interface Course {
   readonly missesSchedule?: (s: number) => boolean;
 }
 
-/** Auto Scaling does what it is asked, and every reading is fresh. */
+/** Auto Scaling applies every request, and every reading is fresh. */
 const play = ({ failing, type, marked = [], unhealthy = () => [], untilS = 60, ...more }: Course) => {
   const { isHung = () => false } = more;
   const sightOf = (n: number, s: number): ProbeResponses =>
@@ -87,7 +90,7 @@ const suspendedAt = (s: number, state: State, isMissed: boolean): State => {
 const from = (fromS: number, toS: number) => (s: number) => (s >= fromS && s < toS ? [1, 2, 3] : []);
 
 describe("Auto Scaling's health checks", () => {
-  it('are held still from the second round on that fails users on several members, until it is over', () => {
+  it('are suspended from the second round in which requests fail on several members, until that ends', () => {
     const { acts, state } = play({ failing: from(5, 20) });
     expect(acts).toEqual([
       [6, { kind: 'suspend', side: 'blue', processes: HASTY, untilMs: atS(606) }],
@@ -107,9 +110,9 @@ describe("Auto Scaling's health checks", () => {
     expect(words).toEqual(['6 suspend', '7 suspend', '12 suspend', '17 suspend']);
   });
 
-  it('stay still over a good round, and the schedule that would end it is put off', () => {
+  it('stay suspended over a good round, and the resume schedule is postponed', () => {
     const now = (s: number) => (s % 7 === 0 ? [] : [1, 2]);
-    // It may have to be evicted each time.
+    // Each hang may lead to an eviction.
     const isHung = (s: number) => s % 60 < 6;
     const { words } = play({ failing: now, isHung, untilS: 700 });
     expect(words).toEqual(['2 suspend', '242 suspend', '482 suspend']);
@@ -130,7 +133,7 @@ describe("Auto Scaling's health checks", () => {
     expect(play(course).words).toEqual([]);
   });
 
-  it('are held still as well when only the load balancer finds several members unhealthy', () => {
+  it('are also suspended when only the load balancer finds several members unhealthy', () => {
     expect(play({ failing: () => [], unhealthy: () => [1, 2] }).words[0]).toBe('2 suspend');
   });
 
@@ -160,7 +163,7 @@ describe("Auto Scaling's health checks", () => {
     expect(acts[1]).toMatchObject([29, { kind: 'markHealthy', node: { instanceId: 'i-2' } }]);
   });
 
-  it('go on when they would replace no member that works', () => {
+  it('are not suspended when they would replace no working member', () => {
     const { acts } = play({ failing: from(5, 20), marked: [2] });
     expect(acts.slice(1)).toMatchObject([
       [29, { kind: 'markHealthy', node: { instanceId: 'i-2' } }],
@@ -168,7 +171,7 @@ describe("Auto Scaling's health checks", () => {
     ]);
   });
 
-  it('are asked to stop again while AWS does not show it', () => {
+  it('are suspended again while AWS does not show the suspension', () => {
     const scene: w.Scene = {
       sights: { 1: FAILING, 2: FAILING, 3: OK },
       inventory: { isCheckedByBalancer: true },
@@ -178,7 +181,7 @@ describe("Auto Scaling's health checks", () => {
     expect(asked.map(({ nowMs }) => nowMs)).toEqual([atS(2), atS(7), atS(12)]);
   });
 
-  it('are let go by name where users have left that side', () => {
+  it('are resumed by name in a group that no longer receives traffic', () => {
     const held = play({ failing: from(5, 99), untilS: 10 }).state;
     const state = {
       ...held,

@@ -1,4 +1,4 @@
-/** A fleet of two: there is no majority to keep, and doing nothing leaves users with a member that hangs. */
+/** A fleet of two has no quorum to preserve, and inaction leaves users with a hung member. */
 import { describe, expect, it } from 'vitest';
 import type { PeerCheck } from '../../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
@@ -14,7 +14,7 @@ interface Pair {
   readonly second: ProbeResponses;
   readonly peer?: PeerCheck['answer'];
   readonly isSeenTwice?: boolean;
-  /** Its host says that its JVM has no memory left. */
+  /** The member's host reports that its JVM is out of memory. */
   readonly isExhausted?: true;
 }
 
@@ -45,7 +45,7 @@ const EXHAUSTED = {
   isExhausted: true,
 };
 
-/** Without the question to a host, which changes nothing. */
+/** The actions without host queries, which change nothing. */
 const actsOf = (pair: Pair): readonly string[] =>
   w
     .play([{ fromMs: T0 + 1_000, scene: sceneOf(pair) }], T0 + 60_000, {
@@ -59,12 +59,12 @@ describe('one of two members', () => {
     expect(actsOf({ second: w.hung }).slice(0, 2)).toEqual(['deregister', 'kill']);
   });
 
-  it('of Hazelcast 2.x or 3.x, where no peer can tell, is killed by the word of its host', () => {
+  it("of Hazelcast 2.x or 3.x, which have no peer check, is killed on its host's report", () => {
     const pair: Pair = { second: w.hung, peer: 'none', isExhausted: true };
     expect(actsOf(pair).slice(0, 2)).toEqual(['deregister', 'kill']);
   });
 
-  it('where neither can tell is killed when a person orders it', () => {
+  it("without either confirmation is killed on an operator's command", () => {
     const order = {
       id: 'o',
       kind: 'evict',
@@ -81,7 +81,7 @@ describe('one of two members', () => {
     expect(words).toEqual(['30 deregister', '30 kill']);
   });
 
-  it('that AWS will retire is replaced in good order, and stopped only once the spare works', () => {
+  it('that AWS will retire is replaced gracefully, and stopped only once the spare works', () => {
     const impairments = [{ kind: 'scheduledEvent', code: 'retire', atMs: T0 + 9e8 }] as const;
     const scene = (s: number): w.Scene => {
       const lists = s < 60 ? BOTH : [1, 2, 3];
@@ -111,17 +111,17 @@ describe('one of two members', () => {
     expect(actsOf(pair)).toEqual([]);
   });
 
-  it('is put back when it works again and the kill came to nothing', () => {
+  it('is registered again when it recovers and the kill had no effect', () => {
     const scene = (s: number): w.Scene => sceneOf(s < 13 ? { second: w.hung } : { second: well, peer: 'ok' });
     const { words } = play(scene, [1, 40], { state: established, isMute: true });
     expect([words[0], words.at(-1)]).toEqual(['11 deregister', '21 register']);
   });
 
-  it('is never shut out by its peer: hosts refuse that in so small a cluster', () => {
+  it('is never fenced by its peer: hosts refuse that in so small a cluster', () => {
     expect(actsOf({ second: w.hung })).not.toContain('fence');
   });
 
-  it('whose instance is gone is left to the heart-beat of the other one, and that is said', () => {
+  it("whose instance is gone is left to its peer's heartbeat timeout, and that is reported", () => {
     const gone: w.Scene = {
       ...sceneOf({ second: w.vanished }),
       instances: [w.instance(1)],

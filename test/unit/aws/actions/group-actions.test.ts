@@ -1,4 +1,4 @@
-/** What is done to a whole group, on the side that the act names. */
+/** Actions on a whole Auto Scaling group, blue or green. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
 import type { GroupAction } from '../../../../src/core/model/actions.ts';
@@ -34,7 +34,7 @@ const ACTS: Readonly<Record<string, readonly [GroupAction, Readonly<Record<strin
 };
 
 describe.each(Object.entries(ACTS))('%s', (action, [act, input]) => {
-  it('names the group of its side, and how that shall be', async () => {
+  it('sends the name of its group and the desired setting', async () => {
     expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done' });
     expect(inputsOf(action)).toEqual([expect.objectContaining({ AutoScalingGroupName: 'shop-green', ...input })]);
   });
@@ -51,7 +51,7 @@ describe.each(Object.entries(ACTS))('%s', (action, [act, input]) => {
     expect(inputsOf(action)).toHaveLength(1);
   });
 
-  it('touches nothing when the fleet has no such side any more', async () => {
+  it('changes nothing when the fleet no longer has that group', async () => {
     const performed = await perform(act, { ...FLEET });
     expect(performed).toMatchObject({ outcome: 'failed' });
     expect(performed.detail).toMatch(/has no green side/);
@@ -59,13 +59,13 @@ describe.each(Object.entries(ACTS))('%s', (action, [act, input]) => {
   });
 });
 
-it('resumes nothing when nothing is named: without names Auto Scaling would resume all', async () => {
+it('resumes nothing for an empty list, for which Auto Scaling would resume all processes', async () => {
   const act: GroupAction = { kind: 'unsuspend', side: 'green', processes: [] };
   expect(await perform(act)).toMatchObject({ outcome: 'done' });
   expect(inputsOf('ResumeProcesses')).toEqual([]);
 });
 
-describe('a mark that is taken back', () => {
+describe('marking an instance healthy again', () => {
   const act: GroupAction = {
     kind: 'markHealthy',
     side: 'green',
@@ -78,13 +78,13 @@ describe('a mark that is taken back', () => {
     expect(inputsOf('SetInstanceHealth')).toMatchObject([{ InstanceId: 'i-0a', HealthStatus: 'Healthy' }]);
   });
 
-  it('is asked for again when the right to do it is missing', async () => {
+  it('is retried when the IAM permission is missing', async () => {
     answer({ SetInstanceHealth: xmlError('AccessDenied', 'no', 403) });
     expect(await perform(act)).toMatchObject({ outcome: 'failed' });
   });
 });
 
-it('takes out an instance in standby by name, and leaves the size as it is', async () => {
+it('removes an instance in standby by id, and leaves the group size unchanged', async () => {
   answer({ TerminateInstanceInAutoScalingGroup: xml('TerminateInstanceInAutoScalingGroup', '') });
   const node = { instanceId: 'i-0a', address: '10.0.0.1' };
   expect(await perform({ kind: 'dismiss', side: 'green', node })).toMatchObject({

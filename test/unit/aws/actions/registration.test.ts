@@ -28,14 +28,14 @@ const perform = async (act: Action) => await actuator().perform(act, 'blue', Abo
 describe('deregister', () => {
   const act: Action = { kind: 'deregister', target };
 
-  it('takes the target out with the port it is registered with', async () => {
+  it('deregisters the target with its registered port', async () => {
     expect(await perform(act)).toMatchObject({ outcome: 'done', detail: 'deregistered from blue' });
     expect(inputsOf('DeregisterTargets')).toMatchObject([
       { TargetGroupArn: BLUE, 'Targets.member.1.Id': A, 'Targets.member.1.Port': '8080' },
     ]);
   });
 
-  it('takes it out of every target group that holds it', async () => {
+  it('deregisters the target from every target group that contains it', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ targetGroups: [BLUE, GREEN] }) });
     await perform(act);
     expect(inputsOf('DeregisterTargets').map((input) => input['TargetGroupArn'])).toEqual([BLUE, GREEN]);
@@ -81,7 +81,7 @@ describe('deregister', () => {
     expect(inputsOf('DeregisterTargets')).toEqual([]);
   });
 
-  it('is as certain as its worst part', async () => {
+  it('returns the worst outcome of its calls', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ targetGroups: [BLUE, GREEN] }) });
     answer({ DeregisterTargets: [xml('DeregisterTargets', ''), 'loseReply'] });
     expect(await perform(act)).toMatchObject({ outcome: 'unknown' });
@@ -94,7 +94,7 @@ it('register puts the target back into every target group', async () => {
   expect(inputsOf('RegisterTargets').map((input) => input['TargetGroupArn'])).toEqual([BLUE, GREEN]);
 });
 
-it('register has failed when the instance does not run any more, and says so', async () => {
+it('register fails with a reason when the instance is no longer running', async () => {
   answer({ RegisterTargets: xmlError('InvalidTarget', 'not in a running state') });
   const told = await perform({ kind: 'register', target });
   expect(told).toMatchObject({ outcome: 'failed' });

@@ -28,7 +28,7 @@ describe('the active instance refresh', () => {
   const own = (seconds: number): string => `<Preferences><InstanceWarmup>${seconds}</InstanceWarmup></Preferences>`;
   const standard = (seconds: number): string => `<DefaultInstanceWarmup>${seconds}</DefaultInstanceWarmup>`;
 
-  it('has what a command to cancel it needs, and its start', async () => {
+  it('includes its start time and what a cancel command needs', async () => {
     const start = '<StartTime>2026-11-23T09:59:00Z</StartTime>';
     answer({ DescribeInstanceRefreshes: refreshXml(start + own(45)) });
     expect((await reader()()).refresh).toEqual({

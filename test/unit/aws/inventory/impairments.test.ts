@@ -31,8 +31,8 @@ const wellXml = `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`;
 const eventXml = (code: string, description: string, notBefore = ''): string =>
   `${wellXml}<eventsSet><item><code>${code}</code><description>${description}</description>${notBefore}</item></eventsSet>`;
 
-describe('what AWS has against an instance', () => {
-  it('is a status check that failed, and nothing less', async () => {
+describe('an instance impairment', () => {
+  it('is reported only for a failed status check', async () => {
     answer({
       DescribeInstanceStatus: statusXml({
         [A]: `${checkXml('system', 'impaired')}${checkXml('instance', 'impaired')}`,
@@ -49,14 +49,14 @@ describe('what AWS has against an instance', () => {
   });
 
   it.each(['initializing', 'insufficient-data', 'not-applicable', 'levitating'])(
-    'is not a check that says %s',
+    'is not reported for a check with status %s',
     async (word) => {
       answer({ DescribeInstanceStatus: statusXml({ [A]: checkXml('instance', word) }) });
       expect(await impairments()).toEqual({});
     },
   );
 
-  it('is a scheduled event that is still ahead, with its time', async () => {
+  it('is reported for an upcoming scheduled event, with its time', async () => {
     const notBefore = '<notBefore>2026-12-01T08:00:00.000Z</notBefore>';
     answer({
       DescribeInstanceStatus: statusXml({
@@ -80,12 +80,12 @@ describe('what AWS has against an instance', () => {
     ['denied', ec2Error('UnauthorizedOperation', 'no', 403)],
     ['about an id that EC2 has forgotten', ec2Error('InvalidInstanceID.NotFound', 'no such id')],
     ['silent', 'silent'],
-  ])('is nothing, and the rest is good, when the call is %s', async (_, wire) => {
+  ])('is absent, and the rest of the inventory is valid, when the call is %s', async (_, wire) => {
     answer({ DescribeInstanceStatus: wire });
     expect(await impairments()).toEqual({});
   });
 
-  it('is asked for 100 ids at a time', async () => {
+  it('is requested for 100 ids at a time', async () => {
     const ids = Array.from({ length: 120 }, (_, index) => `i-${`${index}`.padStart(17, '0')}`);
     answer({ DescribeAutoScalingGroups: groupXml({ ids }) });
     answer({ DescribeInstances: instancesXml(ids.map((id) => instanceXml(id))) });
@@ -109,7 +109,7 @@ describe('a spot notice', () => {
     return ec2Xml('DescribeSpotInstanceRequests', set);
   };
 
-  it('is asked for spot instances only, and gives the time of the interruption', async () => {
+  it('is requested for spot instances only, and includes the interruption time', async () => {
     answer({ DescribeInstances: instancesXml([spot(A), spot(B), instanceXml(C)]) });
     answer({
       DescribeSpotInstanceRequests: requestsXml({
@@ -138,7 +138,7 @@ describe('a spot notice', () => {
     expect(inputsOf('DescribeSpotInstanceRequests')).toEqual([]);
   });
 
-  it('is nothing when AWS does not say', async () => {
+  it('is absent when AWS does not report it', async () => {
     answer({ DescribeInstances: instancesXml([spot(A), instanceXml(B), instanceXml(C)]) });
     answer({ DescribeSpotInstanceRequests: ec2Error('UnauthorizedOperation', 'no', 403) });
     expect(await impairments()).toEqual({});

@@ -1,4 +1,4 @@
-/** Instances that people or programs keep, as their tags say it. */
+/** Instances that operators or programs protect with the keep tag. */
 import { describe, expect, it } from 'vitest';
 import { keptBy } from '../../../../src/aws/inventory/kept-tag.ts';
 
@@ -18,7 +18,7 @@ describe('an instance is kept', () => {
     });
   });
 
-  it('for the reason that stands beside it, on one line', () => {
+  it('with the reason from its second tag, on one line', () => {
     const tags = [
       { Key: UNTIL, Value: '2026-11-23T11:00:00Z' },
       { Key: 'quorate:keep-reason', Value: 'ana@desk:\nheap dump' },
@@ -26,7 +26,7 @@ describe('an instance is kept', () => {
     expect(keptBy(tags, NOW_MS).kept?.reason).toBe('ana@desk: heap dump');
   });
 
-  it.each(['', 'soon', '2h'])('when the time cannot be read, "%s", and that is told', (Value) => {
+  it.each(['', 'soon', '2h'])('with a warning when the time "%s" cannot be parsed', (Value) => {
     const tags = [
       { Key: UNTIL, Value },
       { Key: 'quorate:keep-reason', Value: 'heap dump' },

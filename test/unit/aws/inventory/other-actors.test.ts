@@ -18,7 +18,7 @@ const others = async (): Promise<readonly OtherActor[] | string> => {
 
 describe('an instance refresh', () => {
   it.each(['Pending', 'InProgress', 'Cancelling', 'RollbackInProgress', 'Baking'])(
-    'that is %s is at work',
+    'that is %s is active',
     async (status) => {
       answer({ DescribeInstanceRefreshes: refreshesXml([status, 33], ['Successful', 100]) });
       expect(await others()).toEqual([{ kind: 'instanceRefresh', detail: `instance refresh r-0 is ${status} (33 %)` }]);
@@ -29,7 +29,7 @@ describe('an instance refresh', () => {
   );
 
   it.each(['Successful', 'Failed', 'Cancelled', 'RollbackFailed', 'RollbackSuccessful'])(
-    'that is %s is over',
+    'that is %s has ended',
     async (status) => {
       answer({ DescribeInstanceRefreshes: refreshesXml([status, 50]) });
       expect(await others()).toEqual([]);
@@ -40,7 +40,7 @@ describe('an instance refresh', () => {
     ['denied', xmlError('AccessDenied', 'no', 403), /not known: AWS denied autoscaling:Describe/],
     ['throttled for long', xmlError('Throttling', 'Rate exceeded'), /not known: .* was throttled/],
     ['silent', 'silent', /not known: .* gave no answer in time/],
-  ])('may be at work when the call is %s, and the rest is good', async (_, wire, detail) => {
+  ])('may be active when the call is %s, and the rest of the inventory is valid', async (_, wire, detail) => {
     answer({ DescribeInstanceRefreshes: wire });
     expect(await others()).toEqual([{ kind: 'instanceRefresh', detail: expect.stringMatching(detail) }]);
   });
@@ -72,7 +72,7 @@ describe('suspended processes', () => {
   });
 });
 
-describe('a deployment that says so by a tag', () => {
+describe('a deployment announced by a tag', () => {
   const tagged = (value: string): void =>
     answer({
       DescribeAutoScalingGroups: groupXml({
@@ -87,18 +87,21 @@ describe('a deployment that says so by a tag', () => {
     // As `date +%s` prints it, and in ms.
     `${Date.parse('2026-11-23T10:30:00Z') / 1000}`,
     `${Date.parse('2026-11-23T10:30:00Z')}`,
-  ])('is at work until %s', async (value) => {
+  ])('is active until %s', async (value) => {
     tagged(value);
     expect(await others()).toEqual([{ kind: 'deployment', detail: `tag quorate:deploying-until says ${value}` }]);
   });
 
-  it.each([NOW, '2026-11-23T10:30:00+01:00', '2025-01-01T00:00:00Z', '1763892000'])('is over at %s', async (value) => {
-    tagged(value);
-    expect(await others()).toEqual([]);
-  });
+  it.each([NOW, '2026-11-23T10:30:00+01:00', '2025-01-01T00:00:00Z', '1763892000'])(
+    'has ended at %s',
+    async (value) => {
+      tagged(value);
+      expect(await others()).toEqual([]);
+    },
+  );
 
   it.each(['', 'soon', 'true', '20261123', '2026-11-23', '2026-11-23T12:00:00', '2026-13-45T99:00:00Z'])(
-    'counts, and is told, when its time is "%s"',
+    'counts as active, with a warning, when its time is "%s"',
     async (value) => {
       tagged(value);
       expect(await others()).toEqual([

@@ -9,7 +9,7 @@ import { xml } from '../../../support/aws/wire-server.ts';
 
 const { clients, wire } = useWire(goodAnswers);
 
-/** The state of a group's one target, or what else is the case with the group. */
+/** For each group, the state of its only target, or another condition of the group. */
 type Scene = Readonly<Partial<Record<'old' | 'new', string>>>;
 
 const INSTANCES = { old: A, new: B };
@@ -66,7 +66,7 @@ describe('the followed group', () => {
     expect(await read(scene, followed)).toBe(expected);
   });
 
-  it('is in doubt when a deployment forgot to tag the group that serves', async () => {
+  it('is ambiguous when a deployment did not tag the serving group', async () => {
     expect(await read({ old: 'unused', new: 'healthy' }, IDLE, 'new')).toBe('old, traffic: unclear');
   });
 });

@@ -1,4 +1,4 @@
-/** Where a Network Load Balancer's listener sends users, and what keeps it from being changed, over the wire. */
+/** Reads and switches a Network Load Balancer's listener through the real SDK, and checks what blocks a switch. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
 import { createMoveReader } from '../../../../src/aws/actions/failover-reader.ts';
@@ -34,7 +34,7 @@ const perform = async (act: GroupAction) => {
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
 
-describe('where users are sent', () => {
+describe('the current routing', () => {
   it.each([
     ['to blue', [BLUE], 'blue'],
     ['to green', [GREEN], 'green'],
@@ -45,7 +45,7 @@ describe('where users are sent', () => {
     expect(inputsOf('DescribeListeners')[0]).toMatchObject({ 'ListenerArns.member.1': ARN });
   });
 
-  it('is not known of a listener that is not there', async () => {
+  it('is unknown when the listener does not exist', async () => {
     answer({ DescribeListeners: NONE });
     expect(await read()).toMatchObject({ ok: false, error: expect.stringMatching(/correct `r/) });
   });
@@ -54,7 +54,7 @@ describe('where users are sent', () => {
 describe('switch', () => {
   const act: GroupAction = { kind: 'switch', side: 'green' };
 
-  it('leads the listener to the one target group of the side', async () => {
+  it("points the listener at the group's only target group", async () => {
     answer({ DescribeListeners: listener(BLUE) });
     expect(await perform(act)).toMatchObject({ outcome: 'done' });
     expect(inputsOf('ModifyListener')).toMatchObject([
@@ -68,14 +68,14 @@ describe('switch', () => {
     ['is throttled', { DescribeListeners: xmlError('Throttling', 'slow') }, 'deferred'],
     ['has no target group', { DescribeAutoScalingGroups: groupsXml([BLUE], []) }, 'failed'],
     ['has two target groups', { DescribeAutoScalingGroups: groupsXml([BLUE], [GREEN, `${GREEN}0`]) }, 'failed'],
-  ])('changes nothing where a side %s', async (_, answers, outcome) => {
+  ])('changes nothing when a group %s', async (_, answers, outcome) => {
     answer({ DescribeListeners: listener(BLUE), ...answers });
     expect(await perform(act)).toMatchObject({ outcome });
     expect(inputsOf('ModifyListener')).toEqual([]);
   });
 });
 
-it('has no rule for verifying to make, and none to end', async () => {
+it('neither creates nor deletes a verification rule', async () => {
   expect(await perform({ kind: 'preview', side: 'green' })).toMatchObject({ outcome: 'failed' });
   expect(await perform({ kind: 'endPreview', side: 'green' })).toMatchObject({ outcome: 'done' });
 });

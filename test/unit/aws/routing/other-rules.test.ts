@@ -1,4 +1,7 @@
-/** Rules and listeners beside the one that leads users, which lead to the same side: they are led along, or nothing begins. */
+/**
+ * Other rules and listeners that forward to the active group. They are switched with the main rule, or the failover
+ * does not start.
+ */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
 import { createMoveReader } from '../../../../src/aws/actions/failover-reader.ts';
@@ -51,8 +54,8 @@ const withPath = { DescribeRules: rulesXml({}, path({ [BLUE]: 1 })) };
 const tagged = { DescribeTags: tagsXml({ [PATH_RULE]: 'shop' }) };
 const toGreen: GroupAction = { kind: 'switch', side: 'green' };
 
-describe('a path rule that leads to the same side', () => {
-  it('is named while it may not be changed', async () => {
+describe('a path rule that forwards to the same group', () => {
+  it('is reported while it may not be changed', async () => {
     answer({ ...withPath, DescribeTags: tagsXml({ [PATH_RULE]: 'another' }) });
     expect(await read()).toEqual({
       ok: true,
@@ -60,7 +63,7 @@ describe('a path rule that leads to the same side', () => {
     });
   });
 
-  it("is led along before the users when it carries the fleet's tag", async () => {
+  it("is switched before the main rule when it has the fleet's tag", async () => {
     answer({ ...withPath, ...tagged });
     expect(await read()).toEqual({ ok: true, value: { side: 'blue', preview: null } });
     expect(await perform(toGreen)).toMatchObject({ outcome: 'done' });
@@ -92,13 +95,13 @@ describe('a path rule that leads to the same side', () => {
     expect(changes()).toEqual([PATH_RULE, LISTENER]);
   });
 
-  it('keeps users where they are when it cannot be changed', async () => {
+  it('prevents the switch when it cannot be changed', async () => {
     answer({ ...withPath, ...tagged, ModifyRule: xmlError('AccessDenied', 'no', 403) });
     expect(await perform(toGreen)).toMatchObject({ outcome: 'failed' });
     expect(changes()).toEqual([PATH_RULE]);
   });
 
-  it('is seen to have gone ahead, and is led back', async () => {
+  it('is detected as already switched, and is switched back', async () => {
     answer({ DescribeRules: rulesXml({}, path({ [GREEN]: 1 })), ...tagged });
     expect(await read()).toMatchObject({ value: { side: 'blue', isHalf: true } });
     expect(await perform({ kind: 'switch', side: 'blue' })).toMatchObject({ outcome: 'done' });
@@ -109,19 +112,19 @@ describe('a path rule that leads to the same side', () => {
 describe('another listener of the load balancer', () => {
   const rules = { DescribeListeners: listenersXml(LISTENER, PLAIN), DescribeRules: rulesXml({}) };
 
-  it('is led along by its own tag', async () => {
+  it('is switched when it has its own tag', async () => {
     answer({ ...rules, DescribeTags: tagsXml({ [PLAIN]: 'shop' }) });
     expect(await perform(toGreen)).toMatchObject({ outcome: 'done' });
     expect(changes()).toEqual([PLAIN, LISTENER]);
   });
 
-  it('is not looked for where that is denied', async () => {
+  it('is not searched for when access is denied', async () => {
     answer({ ...rules, DescribeListeners: xmlError('AccessDenied', 'no', 403) });
     expect(await read()).toEqual({ ok: true, value: { side: 'blue', preview: null } });
   });
 });
 
-describe('a load balancer of its own for an admin port', () => {
+describe('a separate load balancer for an admin port', () => {
   const admin = (arn: string) => arn.replace('targetgroup/', 'targetgroup/admin-');
   const inner = LISTENER.replace('/app/web/', '/net/inner/');
   const innerBalancer = inner.replace(':listener/', ':loadbalancer/').replace(/\/[^/]+$/, '');
@@ -136,18 +139,18 @@ describe('a load balancer of its own for an admin port', () => {
     DescribeListeners: [listenersXml(LISTENER), networkListenerXml(inner, admin(BLUE))],
   };
 
-  it('is found by the target groups, and named while it may not be changed', async () => {
+  it('is found through the target groups, and reported while it may not be changed', async () => {
     answer(answers);
     expect(await read()).toMatchObject({ value: { side: 'blue', stranded: [inner] } });
   });
 
-  it('is not led to by the rule for verifying, which AWS would refuse', async () => {
+  it('is left out of the verification rule, which AWS would otherwise refuse', async () => {
     answer({ ...answers, DescribeTags: tagsXml({ [inner]: 'shop' }) });
     expect(await perform({ kind: 'preview', side: 'green' })).toMatchObject({ outcome: 'done' });
     expect(JSON.stringify(inputsOf('CreateRule'))).not.toContain('admin-');
   });
 
-  it('is led along to its own counterpart', async () => {
+  it('is switched to its own counterpart', async () => {
     answer({ ...answers, DescribeTags: tagsXml({ [inner]: 'shop' }) });
     expect(await perform(toGreen)).toMatchObject({ outcome: 'done' });
     expect(inputsOf('ModifyListener')).toEqual([

@@ -1,4 +1,4 @@
-/** Where users are sent, and what becomes of it: read and changed over the wire. */
+/** Reads and switches traffic routing through the real SDK. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
 import { createMoveReader } from '../../../../src/aws/actions/failover-reader.ts';
@@ -43,7 +43,7 @@ const perform = async (act: GroupAction, fleet: Fleet = TWO_SIDES) => {
 const ALL_CHANGES = ['CreateRule', 'DeleteRule', 'ModifyListener', 'ModifyRule'];
 const changes = () => ALL_CHANGES.filter((action) => inputsOf(action).length > 0);
 
-describe('where users are sent', () => {
+describe('the current routing', () => {
   it.each<[string, WireAnswer, Routing]>([
     ['all to blue', rulesXml({}), { side: 'blue', preview: null }],
     ['all to green', rulesXml({ weights: { [GREEN]: 1 } }), { side: 'green', preview: null }],
@@ -67,7 +67,7 @@ describe('where users are sent', () => {
     expect(inputsOf('DescribeRules')[0]).toMatchObject({ ListenerArn: LISTENER });
   });
 
-  it('is told by the rule that the fleets file names', async () => {
+  it('is read from the rule that the fleets file names', async () => {
     answer({
       DescribeRules: rulesXml({ weights: { [OTHER]: 1 }, arn: PREVIEW }, { priority: '7' }),
     });
@@ -111,7 +111,7 @@ describe('where users are sent', () => {
   it.each([
     ['/check', undefined],
     ['/earlier', { cause: 'request', reason: expect.stringContaining('path to verify was changed') }],
-  ])('tells whether the request matches a verification rule for %s', async (path, obstacle) => {
+  ])('reports whether the request matches a verification rule for %s', async (path, obstacle) => {
     const rule = { arn: PREVIEW, priority: '1', header: 'shop', weights: { [GREEN]: 1 }, path };
     answer({ DescribeRules: rulesXml({}, rule) });
     expect(await read()).toEqual({ ok: true, value: { side: 'blue', preview: 'green', obstacle } });
@@ -178,7 +178,7 @@ describe('switch', () => {
     expect(changes()).toEqual(['ModifyRule']);
   });
 
-  it('changes nothing when users are there already', async () => {
+  it('changes nothing when traffic already goes to that group', async () => {
     answer({ DescribeRules: rulesXml({ weights: { [GREEN]: 1 } }) });
     expect(await perform(act)).toMatchObject({ outcome: 'done' });
     expect(changes()).toEqual([]);
@@ -196,7 +196,7 @@ describe('switch', () => {
   });
 });
 
-describe('with a target group for an admin port beside that of the users', () => {
+describe('with an additional target group for an admin port', () => {
   const admin = (arn: string) => arn.replace('targetgroup/', 'targetgroup/admin-');
   const both = (arn: string) => [arn, admin(arn)];
   const answers = {
@@ -209,7 +209,7 @@ describe('with a target group for an admin port beside that of the users', () =>
   it.each([
     ['switch', 'ModifyListener', 'DefaultActions'],
     ['preview', 'CreateRule', 'Actions'],
-  ] as const)('%s leads to the counterpart of the one that users use now', async (kind, call, of) => {
+  ] as const)('%s forwards to the counterpart of the target group that serves users', async (kind, call, of) => {
     answer(answers);
     expect(await perform({ kind, side: 'green' })).toMatchObject({ outcome: 'done' });
     const [input = {}] = inputsOf(call);
@@ -232,19 +232,19 @@ describe('with a target group for an admin port beside that of the users', () =>
     expect(await ledTo((arn) => targetGroupXml(arn, portOf(arn), '', pathOf(arn)))).toBe(GREEN);
   });
 
-  it('of two with its port the counterpart is the one with its health check', async () => {
+  it('the health check identifies the counterpart when two have the same port', async () => {
     const pathOf = (arn: string) => (arn.includes('admin-') ? '/admin' : '/health');
     expect(await ledTo((arn) => targetGroupXml(arn, 8080, '', pathOf(arn)))).toBe(GREEN);
   });
 
-  it('one that was deleted and is still attached counts for nothing', async () => {
+  it('a deleted target group that is still attached is ignored', async () => {
     const gone = xmlError('TargetGroupNotFound', 'One or more target groups not found');
-    // Nothing is left to tell apart, so nothing has to be alike.
+    // Only one candidate remains, so its settings need not match.
     const unlike = (arn: string) => targetGroupXml(arn, arn === BLUE ? 8080 : 8081);
     expect(await ledTo((arn) => (arn.includes('admin-') ? gone : unlike(arn)))).toBe(GREEN);
   });
 
-  it('is not known where to lead when two of the other side are alike', async () => {
+  it('the counterpart is unknown when two target groups of the other group are alike', async () => {
     const DescribeTargetGroups = answers.DescribeTargetGroups.map((_, at) =>
       targetGroupXml([...both(BLUE), ...both(GREEN)][at] ?? '', 8080),
     );
@@ -263,7 +263,7 @@ describe('preview', () => {
   const known = (weights: Readonly<Record<string, number>>) =>
     ({ arn: PREVIEW, priority: '1', header: 'shop', weights }) as const;
 
-  it('adds a tagged rule for our header at the first free place', async () => {
+  it('adds a tagged rule for the verification header at the first free priority', async () => {
     answer({
       DescribeRules: rulesXml({}, { priority: '1', arn: RULE }, { priority: '3', arn: OTHER }),
     });
@@ -305,7 +305,7 @@ describe('preview', () => {
     expect(await perform(act)).toMatchObject({ outcome });
   });
 
-  it('names five target groups at most, however many other rules are led along later', async () => {
+  it('names at most five target groups, however many other rules are switched later', async () => {
     const six = (arn: string) => [0, 1, 2, 3, 4, 5].map((n) => `${arn}${n}`);
     const [users = '', ...others] = six(BLUE);
     const paths = others.map((arn, n) => {
@@ -323,20 +323,20 @@ describe('preview', () => {
     expect(named).toHaveLength(5);
   });
 
-  it('is there already when it comes twice', async () => {
+  it('is idempotent', async () => {
     answer({ DescribeRules: rulesXml({}, known({ [GREEN]: 1 })) });
     expect(await perform(act)).toMatchObject({ outcome: 'done' });
     expect(changes()).toEqual([]);
   });
 
-  it('takes the place of one that leads to the other side', async () => {
+  it('replaces a rule that forwards to the other group', async () => {
     answer({ DescribeRules: rulesXml({}, known({ [BLUE]: 1 })) });
     expect(await perform(act)).toMatchObject({ outcome: 'done' });
     expect(inputsOf('DeleteRule')).toMatchObject([{ RuleArn: PREVIEW }]);
     expect(inputsOf('CreateRule')).toHaveLength(1);
   });
 
-  it('does not lead calls past an authentication', async () => {
+  it('does not let requests bypass authentication', async () => {
     answer({ DescribeRules: rulesXml({ actions: AUTHENTICATE }) });
     const performed = await perform(act);
     expect(performed.outcome).toBe('failed');
@@ -344,14 +344,14 @@ describe('preview', () => {
     expect(changes()).toEqual([]);
   });
 
-  it("needs a place before the users' rule", async () => {
+  it('needs a free priority ahead of the main rule', async () => {
     answer({ DescribeRules: rulesXml({ arn: OTHER }, { priority: '1', arn: RULE }) });
     const performed = await perform(act, BY_RULE);
     expect(performed.outcome).toBe('failed');
     expect(performed.detail).toMatch(/no priority is free before the rule/);
   });
 
-  it('ends with its rule, however often it is ended', async () => {
+  it('deletes its rule, however often it is ended', async () => {
     const end: GroupAction = { kind: 'endPreview', side: 'green' };
     answer({ DescribeRules: rulesXml({}, known({ [GREEN]: 1 })) });
     expect(await perform(end)).toMatchObject({ outcome: 'done' });

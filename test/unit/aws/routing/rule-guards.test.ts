@@ -1,4 +1,4 @@
-/** The verification rule admits only the probers, and they learn its token. */
+/** Checks that the verification rule admits only the probers, and that they receive its token. */
 import { expect, it, vi } from 'vitest';
 import { lambdaProber } from '../../../../src/aws/lambda/lambda-prober.ts';
 import { enclosingBlock } from '../../../../src/aws/routing/prober-source.ts';

@@ -5,7 +5,7 @@ const denied = (message: string) =>
   sentenceOf('events:PutEvents', { kind: 'refused', code: 'AccessDeniedException', message });
 
 describe('a call that AWS denied', () => {
-  it('names who can mend it: the role, or the policy of what it is about', () => {
+  it('names what to fix: the role or the resource policy', () => {
     const user = 'User: arn:aws:sts::123456789012:assumed-role/watch-vm/i-0a is not authorized';
 
     expect(denied(`${user} because no identity-based policy allows it`)).toMatch(

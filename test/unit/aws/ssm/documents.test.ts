@@ -9,13 +9,13 @@ describe.each(DOCUMENTS)('the document %s', (name) => {
   const document = readDocument(name);
   const script = scriptOf(name);
 
-  it('runs scripts of ours, the common one first', () => {
+  it("runs Quorate's scripts, the common one first", () => {
     const parts = document.mainSteps.flatMap(({ inputs }) => inputs.runCommand);
     expect(parts.every((part) => part.endsWith('\n') && !part.includes('file('))).toBe(true);
     expect(parts.findIndex((part) => part.startsWith('#!/bin/bash'))).toBe(0);
   });
 
-  it('gives every parameter to agents that know no environment variables, and uses no other', () => {
+  it('passes every parameter to agents without environment variable support, and uses no other', () => {
     const fallbacks = Object.keys(document.parameters).map(
       (each) => `if [ -z "\${SSM_${each}+x}" ]; then export SSM_${each}="{{${each}}}"; fi`,
     );

@@ -1,4 +1,4 @@
-/** What S3 says of an object: it is nothing that can be used, or it cannot be read just now. The rest is a contract test. */
+/** Classifies S3 errors for an object as permanent or transient. A contract test covers the rest of the bucket. */
 import { createServer, type Server } from 'node:http';
 import { S3Client } from '@aws-sdk/client-s3';
 import { afterEach, expect, it } from 'vitest';
@@ -38,7 +38,7 @@ it.each([
   [400, 'ThrottlingException', true],
   [500, 'InternalError', true],
   [0, 'no answer', true],
-])('%i %s: passing is %s', async (status, code, isPassing) => {
+])('%i %s: transient is %s', async (status, code, isPassing) => {
   const got = await get(status, code);
   expect(got.ok).toBe(false);
   expect('isPassing' in got).toBe(isPassing);

@@ -1,4 +1,4 @@
-/** The state table as a whole: which fleets are in it, and its end. */
+/** Operations on the whole state table: listing its fleets, and deleting it. */
 import { describe, expect, it } from 'vitest';
 import { deleteTable, readFleetNames } from '../../../../src/aws/store/state-table.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
@@ -14,7 +14,7 @@ const read = async () => await readFleetNames('quorate', clients().retried.dynam
 const remove = async () => await deleteTable('quorate', clients().once.dynamo);
 
 describe('the fleets of a table', () => {
-  it('are those of all pages, and nothing that stands beside them', async () => {
+  it("are collected from all pages, without the table's other items", async () => {
     answer({ Scan: [page(['fleet#web', 'courier#web'], 'courier#web'), page(['fleet#api'])] });
     expect(await read()).toEqual(['api', 'web']);
     expect(inputsOf('Scan')).toHaveLength(2);
@@ -26,8 +26,8 @@ describe('the fleets of a table', () => {
   });
 });
 
-describe('its end', () => {
-  it('is there already when it comes twice', async () => {
+describe('deleting the table', () => {
+  it('is idempotent', async () => {
     answer({ DeleteTable: jsonError('ResourceNotFoundException', 'Table: quorate not found') });
     await expect(remove()).resolves.toBeUndefined();
     expect(inputsOf('DeleteTable')).toEqual([{ TableName: 'quorate' }]);

@@ -1,4 +1,4 @@
-/** A failover as other programs hear of it. */
+/** The events that a failover publishes. */
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { EVENT_SCHEMAS } from '../../../../src/aws/telemetry/event-schemas.ts';
@@ -112,7 +112,7 @@ const told = (name: keyof typeof REPORTS) => {
 };
 
 describe('a failover', () => {
-  it('is told before anything is done, with what is expected to be lost', () => {
+  it('is reported before any action, with the expected loss', () => {
     expect(told('begun')).toMatchObject([
       {
         name: 'FailoverStarted',
@@ -122,7 +122,7 @@ describe('a failover', () => {
     ]);
   });
 
-  it('is told act by act, whatever each is done to', () => {
+  it('reports each action, whatever its target', () => {
     expect(told('acting')).toMatchObject([
       {
         name: 'FailoverStepped',
@@ -135,7 +135,7 @@ describe('a failover', () => {
     ]);
   });
 
-  it('is told phase by phase, and why it turns back', () => {
+  it('reports each phase, and the reason for a rollback', () => {
     expect(told('about to switch')).toMatchObject([
       { detail: { phase: 'switch', act: null } },
       { name: 'UsersMoving' },
@@ -144,7 +144,7 @@ describe('a failover', () => {
     expect(eventsOf(during(FAILOVER, FAILOVER), [])).toEqual([]);
   });
 
-  it('announces once that users are moved, which of them are logged out, and that they have arrived', () => {
+  it('announces once each the coming switch, who is logged out, and the completed switch', () => {
     const announced = (name: keyof typeof REPORTS) => told(name).slice(1);
     const from = { fleet: 'shop', fence: 9, from: 'blue', to: 'green', atMs: QUIET.atMs };
     expect(announced('about to switch')).toMatchObject([
@@ -172,7 +172,7 @@ describe('a failover', () => {
     ]);
   });
 
-  it('ends with what became of the sessions', () => {
+  it('ends with the outcome for the sessions', () => {
     expect(told('over')).toMatchObject([
       {
         name: 'FailoverEnded',
@@ -185,7 +185,7 @@ describe('a failover', () => {
     ]);
   });
 
-  it('ends undone, with the reason, and says nothing of sessions that it did not carry', () => {
+  it('ends rolled back, with the reason, and omits sessions that it did not copy', () => {
     expect(told('undone')).toMatchObject([
       {
         name: 'FailoverEnded',
@@ -194,7 +194,7 @@ describe('a failover', () => {
     ]);
   });
 
-  it('that is aborted after the switch ends, and the way back begins', () => {
+  it('that is aborted after the switch ends, and the failback begins', () => {
     expect(told('on its way back')).toMatchObject([
       { name: 'FailoverStarted', detail: { fence: 10, because: 'aborted by ops' } },
       { name: 'FailoverStepped', detail: { fence: 10, phase: 'copy' } },

@@ -16,7 +16,7 @@ describe('events of a tick', () => {
     expect(eventsOf(QUIET, [])).toEqual([]);
   });
 
-  it('tell the changes, the start of an eviction and each step', () => {
+  it('report the changes, the start of an eviction and each step', () => {
     expect(eventsOf(STARTING, [])).toMatchObject([
       {
         name: 'NodeConditionChanged',
@@ -43,7 +43,7 @@ describe('events of a tick', () => {
     expect(namesOf(later)).toEqual([]);
   });
 
-  it('tell once that the member is out, and how long it took', () => {
+  it('report once that the member has left, and how long it took', () => {
     expect(eventsOf(provenAfter(4_000), [])).toMatchObject([
       { name: 'MemberEvicted', detail: { instanceId: 'i-c', afterMs: 14_000 } },
     ]);
@@ -51,7 +51,7 @@ describe('events of a tick', () => {
     expect(namesOf(later)).toEqual([]);
   });
 
-  it('tell the end of an eviction, also of one that another invocation began', () => {
+  it('report the end of an eviction, even if another invocation began it', () => {
     expect(eventsOf(ENDED, [])).toMatchObject([
       { name: 'EvictionEnded', detail: { fence: 7, ended: 'completed', tookMs: 90_000 } },
     ]);
@@ -59,17 +59,17 @@ describe('events of a tick', () => {
     expect(eventsOf(unconfirmed, [])).toMatchObject([{ detail: { ended: 'stoodDown' } }]);
   });
 
-  it('tell a hold once, whatever its reason counts', () => {
+  it('report a block once, although the numbers in its reason change', () => {
     expect(namesOf(HELD)).toEqual(['ActHeld']);
     expect(namesOf(HELD, holdKeysOf(HELD))).toEqual([]);
   });
 
-  it('tell once that users fail and no member is to blame', () => {
+  it('report once that requests are failing while all members are healthy', () => {
     expect(namesOf(FAILING)).toEqual(['UsersFailing']);
     expect(namesOf({ ...FAILING, usersFail: { sinceMs: 1, isNew: false } })).toEqual([]);
   });
 
-  it('tell people once that a member runs out of memory', () => {
+  it('notify once that a member is running out of memory', () => {
     expect(namesOf(FILLING)).toEqual(['NodeConditionChanged', 'MemoryRunsOut']);
     expect(namesOf({ ...FILLING, changes: [] })).toEqual([]);
   });
@@ -87,7 +87,7 @@ describe('docs/events', () => {
 
   it.each(Object.entries(EVENT_SCHEMAS))('has the schema of %s', async (name, schema) => {
     const text = `${JSON.stringify({ title: name, ...toJsonSchema(schema) }, null, 2)}\n`;
-    // `npx vitest run test/unit/aws/telemetry/report-events.test.ts -u` writes them anew.
+    // `npx vitest run test/unit/aws/telemetry/report-events.test.ts -u` regenerates the files.
     await expect(text).toMatchFileSnapshot(resolve(folder, `${name}.schema.json`));
   });
 

@@ -28,17 +28,17 @@ describe('the metrics of a fleet', () => {
     ['one of three, which cannot be judged', judged('Unknown', ['a'], 3), 1],
     ['no node seen', judged('Blind', [], 3), undefined],
     ['a fleet that was never formed', judged('Unknown', [], 0), undefined],
-  ])('tell that one more loss ends the quorum: %s', (_, report, risk) => {
+  ])('report that one more loss would break quorum: %s', (_, report, risk) => {
     expect(valuesOf([report])['QuorumAtRisk']).toBe(risk);
   });
 
-  it('have no beat while nothing can be seen or judged, and one if a single tick could', () => {
+  it('include a heartbeat only if at least one tick could observe and evaluate the fleet', () => {
     const blind = judged('Blind', [], 3);
     expect(valuesOf([blind, judged('Unknown', [], 3)])['Heartbeat']).toBe(0);
     expect(valuesOf([blind, QUIET, blind])['Heartbeat']).toBe(1);
   });
 
-  it('hold the longest time from when a tick was due until it had seen', () => {
+  it("report the longest delay from a tick's due time to its observation", () => {
     const at = (ms: number): TickReport => ({
       ...QUIET,
       atMs: ms,
@@ -49,7 +49,7 @@ describe('the metrics of a fleet', () => {
     expect(valuesOf([at(0), at(120_000)])['TickDelayMs']).toEqual([0]);
   });
 
-  it('tell how old the last generation of a vault is, and call taking one no act', () => {
+  it('report the age of the latest snapshot, and do not count taking one as an action', () => {
     expect(valuesOf([QUIET])).not.toHaveProperty('VaultAgeS');
     const word = { takenAtMs: QUIET.atMs - 90_000, entries: 3, bytes: 9, tookMs: 4, error: null };
     const kept: TickReport = { ...QUIET, vault: { askedAtMs: 1, word } };
@@ -71,12 +71,12 @@ describe('the metrics of a fleet', () => {
     expect(valuesOf([acted])).not.toHaveProperty('ActsStarted');
   });
 
-  it('know when the next tick is due also after they were sent', () => {
+  it("keep the next tick's due time after they are sent", () => {
     const sent = emptied(tallied(EMPTY_TALLY, QUIET));
     expect(tallied(sent, { ...QUIET, atMs: QUIET.atMs + 3_500 }).delayMs).toBe(1_000);
   });
 
-  it('of a frugal fleet are its heart-beat alone, and all that matters when something does', () => {
+  it('of a low-cost fleet are only the heartbeat, plus the relevant metrics during trouble', () => {
     expect(valuesOf([QUIET], true)).toEqual({ Heartbeat: 1 });
     expect(valuesOf([HELD], true)).toEqual({
       Heartbeat: 1,

@@ -1,4 +1,4 @@
-/** Alarms and notices as AWS sends them; the fields that Quorate does not read are those of real ones. */
+/** Alarms and notices as AWS sends them. The fields that Quorate does not read are copied from real events. */
 
 export const ACCOUNT = '123456789012';
 export const REGION = 'eu-central-1';
@@ -41,7 +41,7 @@ const dataOf = (parts: AlarmParts) => {
   };
 };
 
-/** The alarm's own action. */
+/** The event of an alarm that invokes the function directly. */
 export const direct = (parts: AlarmParts) => ({
   source: 'aws.cloudwatch',
   alarmArn: arnOf(parts),

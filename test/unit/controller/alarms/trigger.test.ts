@@ -47,7 +47,7 @@ describe('an alarm', () => {
     'through EventBridge and SNS': message(JSON.stringify(throughBus(about))),
   };
 
-  it.each(Object.entries(forms))('%s makes the loop look', async (_, event) => {
+  it.each(Object.entries(forms))('%s triggers a tick', async (_, event) => {
     const { alarm, ticks, told, api } = setUp();
 
     const woken = await alarm(event);
@@ -108,7 +108,7 @@ describe('an alarm', () => {
     expect(api.acts).toEqual([]);
   });
 
-  it('begins nothing while the store is down: another invocation may be watching', async () => {
+  it('starts nothing while the store is down, because another invocation may be watching', async () => {
     const { alarm, ticks, api } = setUp();
     api.store.down = true;
 
@@ -160,7 +160,7 @@ describe('the fleet that an alarm is about', () => {
     'a metric of an expression, through SNS': [throughTopic({ atMs: T0, configuration: topicMath }), ['api']],
   };
 
-  it.each(Object.entries(cases))('is told by %s', async (_, [event, fleets]) => {
+  it.each(Object.entries(cases))('is identified by %s', async (_, [event, fleets]) => {
     const { alarm } = setUp();
 
     const woken = await alarm(event);
@@ -168,7 +168,7 @@ describe('the fleet that an alarm is about', () => {
     expect([woken.answer, Object.keys(woken.fleets)]).toEqual(['woken', fleets]);
   });
 
-  it('is told by an instance that the fleet knows, of notices too', async () => {
+  it('is identified by a known instance, also for notices', async () => {
     const { alarm, web, api } = setUp();
     await alarm(direct({ atMs: T0, dimensions: { AutoScalingGroupName: 'web-servers' } }));
 
@@ -185,7 +185,7 @@ describe('the fleet that an alarm is about', () => {
     expect(api.reports).toEqual([]);
   });
 
-  it('is unknown here: refused, with a hint how to name one', async () => {
+  it('is refused when unknown, with a hint on how to name one', async () => {
     const { alarm, told } = setUp();
 
     const unknown = [

@@ -1,4 +1,4 @@
-/** The gate's remaining clauses, each on a played situation in which one fact is changed. */
+/** The permit's remaining clauses, each tested on a simulated assessment with one fact changed. */
 import { describe, expect, it } from 'vitest';
 import { isAllGone } from '../../../../src/core/failover/verify.ts';
 import type { Assessment } from '../../../../src/core/model/actions.ts';
@@ -23,13 +23,13 @@ import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '..
 
 type Change = (situation: Assessment) => Assessment;
 
-/** Played once, without any kill, up to second 12. */
+/** The assessment at second 12 of a story in which kills are disabled. */
 const situationOf = (nodes: Story['nodes'], more: Partial<Story> = {}): Assessment =>
   play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
 const NOW_MS = T0 + 12_000;
 const third = ({ nodes }: Assessment): Diagnosis => nodes[2]!;
 
-/** Applies a rule to the facts of the changed situation. */
+/** Applies a rule to the facts of the changed assessment. */
 const ask = <T>(
   rule: (situation: Assessment, member: MemberFacts) => T,
   changed: Assessment,
@@ -96,7 +96,7 @@ const evicting = (n: number, change: Partial<Eviction> = {}): Change =>
   });
 const SUSPICION = { evidence: 'silence', sinceMs: T0, ripeAtMs: T0 + 99_000, cause: '' } as const;
 
-it('the gate has nothing against an instance that is no longer known', () => {
+it('the permit does not block an action on an instance that is no longer known', () => {
   expect(blocksDestruction(situationOf({}), 'i-9')).toEqual([]);
 });
 

@@ -1,4 +1,4 @@
-/** The gate itself: which actions it checks, whoever planned them, and when an old group may go. */
+/** The permit itself: which actions it checks, whoever planned them, and when an old group may be removed. */
 import { describe, expect, it } from 'vitest';
 import { mayRetireGroup } from '../../../../src/core/failover/old-group.ts';
 import { type Action, type Assessment, actionPlan, blocksOf } from '../../../../src/core/model/actions.ts';
@@ -42,7 +42,7 @@ const railsAgainst = (
   return blocksOf(plan).map(({ rail }) => rail);
 };
 
-/** The operations under way that explain the actions. */
+/** The operations in progress that explain the actions. */
 const recordsOf = (acts: readonly Action[]): Partial<State> =>
   acts.some((act) => act.kind === 'stop' || (act.kind === 'replace' && act.shrink))
     ? { retirement: { orderId: null } as GracefulReplacement }
@@ -125,7 +125,7 @@ it('a plan destroys at most one responsive member, and any number of silent ones
   expect(railsAgainst(hung, [kill(2), kill(3)])).toEqual([]);
 });
 
-it('a spare that is not running is taken back at once; as a member it would have its grace', () => {
+it('a spare that is not running is removed immediately; as a member it would have a grace period', () => {
   const down = situationOf({ nodes: { 3: { 1: 'down' } }, untilS: 10 });
   expect([railsAgainst(down, [replace(3, true)]), railsAgainst(down, [replace(3, false)])]).toEqual([[], ['I15']]);
 });
@@ -184,7 +184,7 @@ describe('the old group after a failover', () => {
     return mayRetireGroup(situation, failoverTo(change), old && { ...old, memory: activeGroupState(old.state) });
   };
 
-  it('may go after a verified copy', () => {
+  it('may be removed after a verified copy', () => {
     expect([mayGo({}, responsive), mayGo({}, null)]).toEqual([true, true]);
   });
 
@@ -207,11 +207,11 @@ describe('the old group after a failover', () => {
     expect(mayGo({}, responsive, { changed: [{ what: 'courier', job: 1, isRestoring: true }] })).toBe(false);
   });
 
-  /** Their instances were launched before this time, and their processes first seen after it. */
+  /** The members' instances were launched before this time, and their processes were first seen after it. */
   const MINUTE_AGO = { startedAtMs: T0 - 60_000 };
   const BEFORE_LAUNCH = { startedAtMs: T0 - 86_400_000 };
 
-  it('may go when its responsive members were launched during the failover, and so never had the sessions', () => {
+  it('may be removed when its responsive members were launched during the failover, and so never had the sessions', () => {
     expect(mayGo({ passes: 0 }, responsive, BEFORE_LAUNCH)).toBe(true);
   });
 
@@ -238,11 +238,11 @@ describe('the old group after a failover', () => {
     expect(mayGo({ passes: 0 }, responsive, MINUTE_AGO)).toBe(false);
   });
 
-  it('stays in a move back, although its members started during the failover', () => {
+  it('stays in a failback, although its members started during the failover', () => {
     expect(mayGo({ passes: 0 }, responsive, { ...BEFORE_LAUNCH, wasCopied: true })).toBe(false);
   });
 
-  it('may go when the fleets file names no maps to copy, unless it is stalled or cannot be read', () => {
+  it('may be removed when the fleets file names no maps to copy, unless it is stalled or cannot be read', () => {
     const healthy = situationOf({ nodes: {}, untilS: 0 });
     const groups = [healthy, null, responsive];
     expect(groups.map((old) => mayGo({ passes: 0 }, old, {}, false))).toEqual([true, false, false]);

@@ -169,20 +169,20 @@ describe('members that cannot report on backups', () => {
     expect(stallsAt(290, { 2: { 100: 'hung', 101: 'healthy' } })).toEqual([]);
   });
 
-  it('are not those that say no', () => {
+  it('do not include members that report backups out of sync', () => {
     expect(play({ nodes: { 3: { 320: STALLED } }, backups: () => false, untilS: 330 }).kills).toEqual([]);
   });
 });
 
-describe('the question about backups', () => {
+describe('the backup check', () => {
   const askedAt = (story: Story): readonly number[] =>
     play(story).steps.flatMap(({ state }, at) => (isAskingForBackups(activeGroupState(state)) ? [at - 20] : []));
 
-  it('is asked at startup and after a membership change, until it is answered', () => {
+  it('is requested at startup and after a membership change, until it is answered', () => {
     expect(askedAt({ nodes: { 4: { 30: 'healthy' } }, untilS: 60 })).toEqual([-19, 30, 31]);
   });
 
-  it('is not asked during a stall, in which it would hang on every member', () => {
+  it('is not requested during a stall, in which it would hang on every member', () => {
     const story = {
       ...FIVE,
       nodes: { 2: { 1: 'down' }, 3: { 10: STALLED } },
@@ -192,7 +192,7 @@ describe('the question about backups', () => {
     expect(askedAt(story).at(-1)).toBe(9);
   });
 
-  it('is not asked of a single member, which has no backups whatever it says', () => {
+  it('is not requested from a single member, which has no backups whatever it reports', () => {
     const { last, steps } = play({ size: 1, nodes: {}, untilS: 0 });
     expect(activeGroupState(last.state).backups?.members).toEqual([]);
     expect(steps.some(({ state }) => isAskingForBackups(activeGroupState(state)))).toBe(false);
@@ -220,7 +220,7 @@ describe('an island', () => {
     ]);
   });
 
-  it('that was apart before Quorate first looked is spared', () => {
+  it("that was partitioned before Quorate's first probe is spared", () => {
     const { acts, blocks } = play({
       nodes: { 3: { [-20]: 'island' } },
       policy: { startupGraceMs: 30_000 },
@@ -244,7 +244,7 @@ describe('an island', () => {
     expect(play({ ...story, gap: [0, 15], untilS: 60 }).kills).toEqual([]);
   });
 
-  it('is not the side that has more members outside the group', () => {
+  it('is not the partition that has more members outside the group', () => {
     const outsiders = (s: number, viewer: number) => (s < 1 || viewer === 3 ? [7, 8, 9] : []);
     const { acts, last } = play({ nodes: { 3: { 1: 'island' } }, outsiders, untilS: 40 });
     expect([acts, last.cluster.condition, last.cluster.core]).toEqual([[], 'Split', ['i-3']]);
@@ -258,14 +258,14 @@ describe('an eviction whose kill failed', () => {
     kill: (s: number) => (s < 10 ? REFUSED() : ({ status: 'succeeded', detail: 'killed' } as const)),
   } as const;
 
-  it('stops at the gate when another member fails meanwhile, and does not hold up that eviction', () => {
+  it('is blocked by the permit when another member fails meanwhile, and does not delay that eviction', () => {
     const { acts, blocks } = play({ ...story, untilS: 60 });
     expect(acts.filter((each) => each.endsWith(' 3'))).toEqual(['6 deregister 3', '6 kill 3']);
     expect(acts.join()).toContain('kill 2');
     expect(blocks).toEqual(['I13 i-3']);
   });
 
-  it("goes on by an operator's command", () => {
+  it("continues on an operator's command", () => {
     expect(play({ ...story, orders: { 50: ['evict', 3] }, untilS: 70 }).acts.join()).toContain('replace 3');
   });
 });

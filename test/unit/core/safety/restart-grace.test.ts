@@ -16,7 +16,7 @@ describe('a member whose process is gone', () => {
     ['starting', '61 kill 3'],
     [undefined, '61 kill 3'],
     ['inactive', undefined],
-  ])('and whose host says %s is first harmed by: %s', (word, first) => {
+  ])('and whose host reports %s is first harmed by: %s', (word, first) => {
     expect(harms({ nodes, host: () => word, untilS: 70 })[0]).toBe(first);
   });
 
@@ -57,7 +57,7 @@ describe('a member whose process is gone', () => {
     expect(harms({ nodes, host: () => 'starting', orders: { 20: ['evict', 3] }, untilS: 25 })[0]).toBe('20 kill 3');
   });
 
-  it('makes no block while it has its grace', () => {
+  it('causes no block during its grace period', () => {
     expect(play({ nodes, policy, untilS: 50 }).steps.every(({ plan }) => plan.kind !== 'hold')).toBe(true);
   });
 });
@@ -104,7 +104,7 @@ describe("Quorate's own kill", () => {
     expect(harms(story)).toEqual(['6 kill 3']);
   });
 
-  it('makes no block on the way to the replacement', () => {
+  it('causes no block before the replacement', () => {
     const { steps, acts } = play({ nodes: { 3: { 1: 'hung' } }, untilS: 20 });
     expect(acts.at(-1)).toBe('14 replace 3');
     expect(steps.every(({ plan }) => plan.kind !== 'hold')).toBe(true);

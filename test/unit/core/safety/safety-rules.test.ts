@@ -6,7 +6,7 @@ import { step } from '../../../support/members/evaluated.ts';
 
 const { T0, POLICY, firstAct, withVictim } = w;
 
-describe('rails', () => {
+describe('safety rules', () => {
   const ripe = T0 + 15_000;
   const holdsOf = (scene: w.Scene, policy = POLICY, state: State = w.quorate()) => {
     const last = w.play([{ fromMs: T0 + 1_000, scene }], ripe, { state, policy }).at(-1);
@@ -14,7 +14,7 @@ describe('rails', () => {
   };
 
   it.each(['FROZEN', 'PASSIVE', 'NO_MIGRATION'])(
-    'I5: the cluster state %s, which a person has chosen, holds evictions and failovers',
+    'I5: the cluster state %s, which an operator has set, blocks evictions and failovers',
     (clusterState) => {
       const value = { nodeState: 'ACTIVE', clusterState, clusterSize: 3 };
       const there = {
@@ -35,7 +35,7 @@ describe('rails', () => {
     },
   );
 
-  it('I2: an inventory error holds', () => {
+  it('I2: an inventory error blocks actions', () => {
     const scene = {
       ...withVictim(w.hung),
       more: { inventory: { ok: false, error: 'Throttling' } as const },
@@ -50,7 +50,7 @@ describe('rails', () => {
     expect(cluster).toMatchObject({ condition: 'Unknown', because: 'Throttling' });
   });
 
-  it('I2: a blind round names nothing and restarts the timers', () => {
+  it('I2: a round without results blames no member and restarts the timers', () => {
     const scene = {
       ...withVictim(w.hung),
       more: { rounds: [{ observer: 'probe-a', failed: 'timed out' }] },
@@ -66,7 +66,7 @@ describe('rails', () => {
     expect(next.plan.kind).toBe('watch');
   });
 
-  it('I2: a late tick holds', () => {
+  it('I2: a late tick blocks actions', () => {
     const state = w
       .play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + 10_000, {
         state: w.quorate(),
@@ -79,7 +79,7 @@ describe('rails', () => {
     expect(step(POLICY, state, late).plan).toMatchObject({ kind: 'hold', holds: [{ rail: 'I2' }] });
   });
 
-  it('I2: one observer alone holds, and acts with AWS as a witness', () => {
+  it('I2: one prober alone is not enough, unless AWS confirms it', () => {
     const one = (target: 'healthy' | 'unhealthy'): w.Scene => {
       const scene = withVictim(w.hung);
       return {
@@ -94,13 +94,13 @@ describe('rails', () => {
     expect(firstAct(one('unhealthy'))).toBeDefined();
   });
 
-  it('I3: two sick of three is no majority', () => {
+  it('I3: two unhealthy members of three is no quorum', () => {
     const scene: w.Scene = { sights: { 1: w.works(1, 2, 3), 2: w.hung, 3: w.hung } };
     expect(holdsOf(scene)).toContain('I3');
   });
 
-  it('I3: newcomers do not count towards the majority', () => {
-    // Seats 1-3; 1 works, 2 and 3 hang, 4 and 5 have just joined.
+  it('I3: new members do not count towards quorum', () => {
+    // The slots are 1-3. Member 1 is healthy, 2 and 3 hang, and 4 and 5 have just joined.
     const lists = [1, 2, 3, 4, 5];
     const scene: w.Scene = {
       sights: {
@@ -141,24 +141,24 @@ describe('rails', () => {
     expect(holdsOf(withVictim(w.hung), DEFAULT_POLICY)).toEqual(['I5']);
   });
 
-  it('I5: a pause holds until it ends', () => {
+  it('I5: a pause blocks actions until it ends', () => {
     const pause = { by: 'ops', reason: 'release', atMs: T0, untilMs: T0 + 20_000 };
     const scene = { ...withVictim(w.hung), more: { pause } };
     expect(holdsOf(scene)).toEqual(['I5']);
     expect(firstAct(scene)?.nowMs).toBe(T0 + 20_000);
   });
 
-  it('I9: a seat is not killed twice within its window', () => {
+  it('I9: a slot gets no second kill within its window', () => {
     const state = { ...w.quorate(), kills: [{ atMs: T0 - 300_000, seat: 3, instanceId: 'i-old' }] };
     expect(holdsOf(withVictim(w.hung), POLICY, state)).toEqual(['I9']);
   });
 
-  it('I9: taking up the eviction of the same instance again is no second kill in its seat', () => {
+  it('I9: resuming the eviction of the same instance is not a second kill in its slot', () => {
     const state = { ...w.quorate(), kills: [{ atMs: T0 - 300_000, seat: 3, instanceId: 'i-3' }] };
     expect(holdsOf(withVictim(w.hung), POLICY, state)).toEqual(['act']);
   });
 
-  it('I9: a budget of nothing blocks without an end', () => {
+  it('I9: a limit of zero blocks indefinitely', () => {
     const policy = { ...POLICY, fleetKillsMax: 0 };
     const steps = w.play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], ripe, {
       state: w.quorate(),
@@ -167,7 +167,7 @@ describe('rails', () => {
     expect(steps.at(-1)?.plan).toMatchObject({ holds: [{ rail: 'I9', untilMs: null }] });
   });
 
-  it('I9: three kills an hour are the budget of the fleet', () => {
+  it("I9: the fleet's limit is three kills an hour", () => {
     const kills = [1, 2, 9].map((seat) => ({ atMs: T0 - 1_000_000, seat, instanceId: 'i-old' }));
     expect(holdsOf(withVictim(w.hung), POLICY, { ...w.quorate(), kills })).toEqual(['I9']);
   });
@@ -184,7 +184,7 @@ describe('rails', () => {
     expect(holdsOf(scene)).toContain('I12');
   });
 
-  it('I1: a second sick node waits for the first eviction', () => {
+  it('I1: a second unhealthy member waits for the first eviction', () => {
     const scene: w.Scene = {
       sights: Object.fromEntries([1, 2, 3, 4, 5].map((n) => [n, n > 3 ? w.hung : w.works(1, 2, 3, 4, 5)])),
     };

@@ -21,7 +21,10 @@ interface Change {
   readonly report?: Partial<ReplicationReport>;
   readonly failover?: Partial<Failover>;
   readonly policy?: Partial<Policy>;
-  /** What the applications of the new group answer to the second prober; the first one gets `first`, by default good answers. */
+  /**
+   * The responses of the new group's applications to the second prober. The first prober gets `first`, which defaults
+   * to good responses.
+   */
   readonly second?: readonly Probe<null>[];
   readonly first?: readonly Probe<null>[];
   readonly old?: Story['nodes'];
@@ -104,7 +107,7 @@ describe('through the load balancer', () => {
   });
 });
 
-describe('at the nodes', () => {
+describe('directly at the members', () => {
   const { CLOSED, NO_ANSWER } = w;
   it.each<[string, boolean, Change]>([
     ['they answer, whatever the load balancer says', true, { targets: [], previews: [] }],

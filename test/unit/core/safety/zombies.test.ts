@@ -46,7 +46,7 @@ describe('a silent member that its peers drop after 10 s', () => {
       { size: 5, nodes: { ...nodes, 2: { 9: 'down' } }, backups: () => null },
       'another member is missing',
     ],
-  ])('is only deregistered, and that is said, when %s', (_, more, why) => {
+  ])('is only deregistered, and that is reported, when %s', (_, more, why) => {
     const { acts, blocks, reasons } = play({ nodes, untilS: 20, ...more });
     expect(acts.filter((each) => each.endsWith(' 3'))).toEqual(['11 deregister 3']);
     expect(blocks).toContain('I13 i-3');

@@ -1,4 +1,4 @@
-/** Sizes that the cost is reckoned with must be those of the row and the line as they are now. */
+/** Checks that the sizes in the cost model match the current state row and log line. */
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { packed, unpacked } from '../../../../src/aws/store/packed-text.ts';
@@ -14,7 +14,7 @@ import { inSync, play, T0 } from '../../../support/core/world.ts';
 
 const { clients } = useWire(() => ({ PutMetricData: json({}) }));
 
-/** As AWS and Hazelcast name things: of one length, and with nothing in common. */
+/** A realistic AWS or Hazelcast id: of fixed length, and unlike any other. */
 const hexOf = (text: string, length: number): string =>
   createHash('sha256').update(text).digest('hex').slice(0, length);
 const instanceId = (n: number): string => `i-${hexOf(`instance ${n}`, 17)}`;
@@ -26,7 +26,7 @@ const COUNTS = [
   { fromMs: T0 - 180_000, requests: 49_504, errors: 26, responseMs: 115 },
 ];
 
-/** The state of a fleet that has been well for a while, each of its nodes since a time of its own. */
+/** The state of a fleet that has been healthy for a while, each member since a different time. */
 const stateOf = (nodes: number): string => {
   const all = Array.from({ length: nodes }, (_, index) => index + 1);
   const sights = Object.fromEntries(all.map((n) => [n, inSync(...all)]));
@@ -50,11 +50,11 @@ const stateOf = (nodes: number): string => {
     });
 };
 
-/** Names of the row's attributes, its key, lease and successor. */
+/** The size of the row's attribute names, key, lease and successor. */
 const BESIDE_BYTES = 200;
-/** CloudWatch's own, for each event. */
+/** The overhead that CloudWatch adds to each log event. */
 const BESIDE_LINE_BYTES = 26;
-/** What the log itself adds (src/system/log.ts). */
+/** The fields that the logger adds (src/system/log.ts). */
 const ENVELOPE = {
   level: 'INFO',
   timestamp: '2026-11-25T23:50:29.635Z',
@@ -65,13 +65,13 @@ const ENVELOPE = {
 const SENTENCE = 'Quorate: 3 of 3 members healthy (quorum: 2); watching.';
 
 describe('the measured sizes', () => {
-  it.each([3, 10, 20])('of the row, with %i nodes', (nodes) => {
+  it.each([3, 10, 20])('of the row, with %i members', (nodes) => {
     const bytes = (packed(stateOf(nodes)).B?.length ?? 0) + BESIDE_BYTES;
     expect(bytes).toBeLessThanOrEqual(rowBytes(nodes));
     expect(bytes).toBeGreaterThan(rowBytes(nodes) / 2);
   });
 
-  it('of the row leave room in an item, and it can be read back, with as many nodes as a list may have', () => {
+  it('of the row fit in an item, which can be read back, with the maximum number of members', () => {
     const names = Array.from({ length: 1_000 }, (_, n) => `10.77.${n >> 8}.${n & 255}`);
     const text = JSON.stringify(names.map((name) => ({ name, view: names, lastView: names })));
     const row = packed(text);
@@ -79,7 +79,7 @@ describe('the measured sizes', () => {
     expect(unpacked(row)).toBe(text);
   });
 
-  it.each([3, 20])("of a quiet tick's line in the log, with %i nodes", async (nodes) => {
+  it.each([3, 20])("of a quiet tick's log line, with %i members", async (nodes) => {
     const lines: string[] = [];
     const note = (message: string, fields: Readonly<Record<string, unknown>>): void => {
       lines.push(JSON.stringify({ ...ENVELOPE, message, ...fields }));
@@ -102,10 +102,10 @@ describe('the measured sizes', () => {
     expect(bytes).toBeGreaterThan(lineBytes(nodes) * 0.8);
   });
 
-  it('of a round grow with the nodes, and shrink with the memory that brings a CPU', () => {
+  it('of a round grow with the members, and shrink as more memory adds CPU', () => {
     expect(roundMs(3, 512)).toBeGreaterThan(roundMs(3, 1_024));
     expect(roundMs(10, 512)).toBeGreaterThan(roundMs(3, 512));
-    // Below the deadline of one probe (policy.ts): a round that the CPU slows down would see silence where there is none.
+    // The round must stay below the probe deadline (policy.ts), or a slow CPU would cause false timeouts.
     expect(roundMs(10, 512)).toBeLessThan(500);
   });
 });

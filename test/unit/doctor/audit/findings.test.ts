@@ -1,4 +1,4 @@
-/** Planted mistakes, one at a time, and all of them together: each is found, with what it costs and how to mend it. */
+/** Injects misconfigurations, one at a time and all together. Each must be reported with its impact and its fix. */
 import { describe, expect, it } from 'vitest';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';
 import type { Facts } from '../../../../src/doctor/audit/facts.ts';
@@ -88,14 +88,14 @@ describe('an audit', () => {
     expect(hooked.cases).not.toEqual(auditOf(WELL).cases);
   });
 
-  it('wants no REST API of members that let Quorate in as a client', () => {
+  it('does not require the REST API of members that accept Quorate as a client', () => {
     const asItComes = { ...WELL, ...wellBut.hosts('rest=true', 'rest=false') };
     expect(namesIn(asItComes)).toEqual([]);
     const mute = wellBut.controller({ isMute: true });
     expect(namesIn({ ...asItComes, ...mute })).toEqual(['members cannot be read', 'no canary']);
   });
 
-  it('gives a flag where it counts, and the limit of Metaspace by what is used', () => {
+  it('recommends a flag where it takes effect, and a Metaspace limit based on usage', () => {
     const [slow] = auditOf({ ...WELL, ...PLANTED['heart-beat time-out'] }).findings;
     expect([slow?.flags, slow?.remedy]).toEqual([[], expect.stringContaining('configuration')]);
     const bare = known(
@@ -189,12 +189,12 @@ describe('an audit', () => {
     expect(auditOf({ ...of('3.x'), ...hosts }).unread).toMatchObject([{ what: expect.stringContaining(what) }]);
   });
 
-  it('wants no shutdown policy of members of 2.x, which know none', () => {
+  it('requires no shutdown policy of 2.x members, which have none', () => {
     const fleet = { ...WELL.fleet, member: { ...WELL.fleet.member, version: '2.x' as const } };
     expect(namesIn({ ...WELL, ...PLANTED['shutdown policy'], fleet })).toEqual([]);
   });
 
-  it('takes a flag for PermGen for no limit since Java 8', () => {
+  it('does not count a PermGen flag as a limit from Java 8 on', () => {
     const changes = wellBut.hosts('MaxMetaspaceSize', 'MaxPermSize');
     expect(namesIn({ ...WELL, ...changes })).toEqual(['no limit of Metaspace']);
   });
@@ -262,7 +262,7 @@ describe('an audit', () => {
   });
 });
 
-it("says in seconds what the incident's own settings cost", () => {
+it("reports in seconds what the incident's own settings cost", () => {
   const { findings } = auditOf({
     ...WELL,
     ...wellBut.hosts('seconds=60', 'seconds=300'),

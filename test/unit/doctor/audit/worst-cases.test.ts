@@ -3,26 +3,26 @@ import { describe, expect, it } from 'vitest';
 import { type RecoverySettings, WELL_SET } from '../../../../src/doctor/audit/recovery-settings.ts';
 import { withoutQuorate, worstCase } from '../../../../src/doctor/audit/worst-cases.ts';
 
-/** The lab's: the incident's heart-beat, a load balancer that asks every 5 s. */
+/** The lab's settings: the incident's heartbeat, and a load balancer health check every 5 s. */
 const LAB: RecoverySettings = {
   ...WELL_SET,
   heartbeatS: 300,
   endsOutOfMemory: false,
   check: { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 },
 };
-/** Before 4.0 only the load balancer says that a host is gone. */
+/** Before Hazelcast 4.0, only the load balancer reports that a host is gone. */
 const OLD: RecoverySettings = { ...LAB, asksPeers: false };
-/** Auto Scaling believes a check of 5 s x 2, and drains for as long as AWS does by default. */
+/** Auto Scaling uses an ELB health check of 5 s x 2, with the default deregistration delay of AWS. */
 const ELB: RecoverySettings = { ...LAB, believesBalancer: true, deregistrationS: 300 };
 
-/** Within a fifth. */
+/** Expects the estimate to be within 20% of the measurement. */
 const expectNear = (reckoned: number | null, measured: number): void => {
   expect(reckoned).toBeGreaterThan(0.8 * measured);
   expect(reckoned).toBeLessThan(1.2 * measured);
 };
 
 describe('the worst case', () => {
-  // Seconds until users' calls succeeded again, in the longest run of each.
+  // Seconds until requests succeeded again, in the longest run of each scenario.
   it.each([
     ['the-incident', 'hangs', OLD, 15.3],
     ['the-incident-host', 'vanishes', OLD, 17.5],
@@ -36,7 +36,7 @@ describe('the worst case', () => {
     expectNear(worstCase(chain, fault).relievedS, relievedS);
   });
 
-  // Until the fleet was whole, and how long the newcomer took to boot.
+  // Seconds until the fleet recovered, and the boot time of the replacement.
   it.each([
     ['paged-eviction', 'hangs', 46.7, 7],
     ['metaspace-zombie', 'metaspace', 46.9, 14.2],

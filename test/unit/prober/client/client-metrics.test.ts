@@ -5,7 +5,7 @@ import { packMetrics } from '../../../support/members/pack-metrics.ts';
 
 const PACKED = packMetrics({ migrationActive: 1, migrationQueueSize: 12 });
 
-describe('what a member measures of itself', () => {
+describe("a member's own metric", () => {
   it('is found by its name', () => {
     expect(metricIn(PACKED, 'partitions', 'migrationQueueSize')).toBe(12);
     expect(metricIn(PACKED, 'members', 'partitions')).toBeCloseTo(0, 5);
@@ -13,7 +13,7 @@ describe('what a member measures of itself', () => {
     expect(metricIn(PACKED, 'partitions', 'none')).toBeNull();
   });
 
-  it('is nothing where the bytes are damaged, cut off or of another kind', () => {
+  it('is absent when the bytes are damaged, truncated or in another format', () => {
     const damaged = fc
       .tuple(fc.nat(PACKED.length - 1), fc.nat(255), fc.nat(PACKED.length))
       .map(([at, byte, length]) => {

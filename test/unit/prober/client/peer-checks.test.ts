@@ -29,12 +29,12 @@ describe('a peer witness', () => {
     return answer;
   };
 
-  it('is asked through the peer for a key of the other', async () => {
+  it('reads a key of the other member through the peer', async () => {
     expect(await cross()).toBe('ok');
     expect(member.asked[0]).toMatchObject({ address: PEER.address, owner: NODE.address });
   });
 
-  it('is silent as long as nothing comes back, and is not asked again meanwhile', async () => {
+  it('is silent while there is no response, and sends no second request meanwhile', async () => {
     member.answers = 'holds';
     expect(await cross()).toBe('silent');
     expect(await cross()).toBe('silent');
@@ -43,7 +43,7 @@ describe('a peer witness', () => {
     expect(await cross()).toBe('ok');
   });
 
-  it('that could not be asked says nothing', async () => {
+  it('that could not be queried reports nothing', async () => {
     member.connects = false;
     expect(await cross()).toBe('none');
     member.connects = true;
@@ -51,7 +51,7 @@ describe('a peer witness', () => {
     expect(await cross()).toBe('none');
   });
 
-  it('is asked for the same partition once more after 30 s, and either reply counts', async () => {
+  it('requests the same partition again after 30 s, and either reply counts', async () => {
     member.answers = 'holds';
     await cross();
     await vi.advanceTimersByTimeAsync(30_000);
@@ -63,7 +63,7 @@ describe('a peer witness', () => {
     expect(await cross()).toBe('ok');
   });
 
-  it('holds no round longer than its deadline while it connects, and connects once', async () => {
+  it('delays no round past its deadline while it connects, and connects once', async () => {
     member.connects = 'hangs';
     const spy = vi.spyOn(member, 'ask');
     expect([await cross(), await cross()]).toEqual(['none', 'none']);

@@ -1,4 +1,4 @@
-/** What the core is told about canary replies and backups. */
+/** How canary replies and backup checks become findings for src/core. */
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { type Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
@@ -58,8 +58,8 @@ describe('a silent canary', () => {
   });
 });
 
-describe('the question about backups', () => {
-  it('tells a "no" from a missing answer', () => {
+describe('the backup check', () => {
+  it('distinguishes a "no" from a missing response', () => {
     const no = findingOf({ safe: { answer: 'ok', value: false, tookMs: 5 } });
     expect(no.copies).toEqual({ areMade: false, ageMs: 5 });
     const silent = findingOf({ safe: { answer: 'silent', cause: 'answerTimeout', tookMs: 900 } });

@@ -43,7 +43,7 @@ describe('the recorded memory', () => {
     }
   });
 
-  it('of OpenTelemetry tells when classes come and go', () => {
+  it('of OpenTelemetry shows classes being loaded and unloaded', () => {
     const page = recorded('opentelemetry-g1-java25.txt');
     expect(readPrometheus(page.replace(/(jvm_class_unloaded_total\{.*) 0\.0/, '$1 4000'))).toMatchObject({
       value: { metaspace: { hasGarbage: true } },
@@ -60,7 +60,7 @@ describe('the recorded memory', () => {
     });
   });
 
-  it('of a pool that there is not is an error', () => {
+  it('of an unknown pool is an error', () => {
     expect(readJolokia(recorded('jolokia-404.json'))).toMatchObject({ cause: 'status' });
   });
 });

@@ -6,12 +6,12 @@ import { createWorld, entryOf } from './world.ts';
 const key = (n: number): Buffer => Buffer.from(`key ${n}`);
 const NOW_MS = 1_800_000_000_000;
 
-describe('an answer that was lost', () => {
+describe('a lost response', () => {
   const benchOf = () => {
     const world = createWorld();
     const tally = { moved: 0, expired: 0, conflicts: 0 };
     let isLost = true;
-    /** Done, and the answer is lost. */
+    /** Performs the work, then loses the response. */
     const lost =
       <T extends unknown[], R>(work: (...given: T) => Promise<R>) =>
       async (...given: T): Promise<R | { ok: false; error: string }> => {
@@ -38,7 +38,7 @@ describe('an answer that was lost', () => {
     return { world, tally, put, hear, there: () => String(world.fresh.get('key 1')?.value) };
   };
 
-  it('to the first write: what is there is known again, and goes on', async () => {
+  it('to the first write: the written entry is recognized, and copying continues', async () => {
     const { tally, put, hear, there } = benchOf();
     expect(await put('first')).toMatchObject({ ok: false });
     hear();
@@ -46,7 +46,7 @@ describe('an answer that was lost', () => {
     expect([there(), tally.conflicts]).toEqual(['second', 0]);
   });
 
-  it('to a later one: it is asked what is there', async () => {
+  it('to a later write: the entry is read back', async () => {
     const { world, tally, put, hear, there } = benchOf();
     hear();
     await put('first');
@@ -61,8 +61,8 @@ describe('an answer that was lost', () => {
   });
 });
 
-describe('an entry that ended on the new side by itself', () => {
-  it('is no log-out, and comes back when it lives on', async () => {
+describe('an entry that expired in the new group', () => {
+  it('is not a logout, and is copied again if it is still alive', async () => {
     const world = createWorld();
     let nowMs = NOW_MS;
     const tally = { moved: 0, expired: 0, conflicts: 0 };
@@ -94,7 +94,7 @@ describe('an entry that ended on the new side by itself', () => {
   });
 });
 
-describe('a courier whose row is not its own any more', () => {
+describe('a replicator that no longer owns its row', () => {
   it('writes nothing, and forgets nothing', async () => {
     const world = createWorld();
     let mayWrite = true;

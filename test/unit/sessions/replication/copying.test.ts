@@ -1,4 +1,4 @@
-/** The promises of the courier, whatever happens in whatever order: see `copy-entry.ts`. */
+/** Checks the guarantees of session replication for any order of events: see `copy-entry.ts`. */
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
 import { createChanges } from '../../../../src/sessions/replication/changes.ts';
@@ -17,16 +17,16 @@ interface Step {
   readonly key: string;
 }
 
-/** What must be true of a key in the end, as far as anything must. */
+/** The constraints on a key's final state. */
 interface Truth {
-  /** A user on the new side has changed it: that is how it stays, whatever comes. */
+  /** A user changed the entry in the new group. That value must never be overwritten. */
   theirs: boolean;
   there: string | null;
-  /** It went without a word. */
+  /** The entry disappeared without an event. */
   lost: boolean;
-  /** It came and went on the new side alone: whatever comes after it is right. */
+  /** The entry was created and removed in the new group only, so any later state is valid. */
   free: boolean;
-  /** On the old side, by a user. */
+  /** A user removed the entry in the old group. */
   wasRemoved: boolean;
 }
 
@@ -76,7 +76,7 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
   const turn = async (): Promise<void> => await scheduler.schedule(Promise.resolve());
   const world = createWorld(turn);
   const engine = engineOf(world);
-  // There before the courier listened.
+  // These entries exist before replication subscribes to events.
   for (const key of KEYS) world.old.set(key, entryOf(`first ${key}`));
   const truths = new Map(
     KEYS.map((key): [string, Truth] => [
@@ -97,7 +97,7 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
       Object.assign(truth, { theirs: true, there: null, free: !world.writes.includes(key) });
     } else if (what === 'recover') {
       if (world.isHung(partition)) world.recover(partition);
-      // Nothing is done on the old side through a member that hangs.
+      // No operation reaches the old group through a hung member.
     } else if (!world.isHung(partition)) {
       if (what === 'hang') world.hang(partition);
       if (what === 'lose') truth.lost ||= world.old.has(key);
@@ -123,14 +123,14 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
     }
   };
   await scheduler.waitFor(Promise.all([users(), engine.pass(), follows()]));
-  // In the end all members answer again, and everything that was told is heard.
+  // Lets all members respond again, and delivers all pending events.
   const settle = async (): Promise<void> => {
     for (let partition = 0; partition < PARTITIONS; partition += 1) {
       if (world.isHung(partition)) world.recover(partition);
       while (world.told[partition]!.length > 0) engine.hear(partition);
     }
     while (await engine.follow());
-    // Events alone keep both sides level, once everything was read from members that answered throughout.
+    // Events alone keep the groups in sync, but only if no member hung while the entries were read.
     if (script.some(({ what }) => what === 'hang')) await engine.pass();
   };
   await scheduler.waitFor(settle());
@@ -139,7 +139,7 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
 
 const judge = ({ old, fresh }: World, key: string, { theirs, there, lost, free, wasRemoved }: Truth): void => {
   if (free) return;
-  // Ended on both sides: who is put after that has logged in anew.
+  // The session ended in both groups, so a later put is a new login.
   if (theirs && there === null && wasRemoved) return;
   const text = (entries: typeof old): string | null => entries.get(key)?.value.toString() ?? null;
   const found = text(fresh);
@@ -156,8 +156,8 @@ const judge = ({ old, fresh }: World, key: string, { theirs, there, lost, free, 
   }
 };
 
-describe('whatever happens in whatever order', () => {
-  it('no log-out comes back, no live entry is lost, and nothing that users of the new side did is undone', async () => {
+describe('for any order of events', () => {
+  it('no logout is reverted, no live entry is lost, and no user change in the new group is undone', async () => {
     await fc.assert(fc.asyncProperty(fc.scheduler(), steps, play), { numRuns: 1_000 });
   });
 });

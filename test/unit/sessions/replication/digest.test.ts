@@ -11,7 +11,7 @@ describe('a digest', () => {
     expect([high, low]).toEqual([whole.readUInt32LE(0), whole.readUInt32LE(4)]);
   });
 
-  it('tells two values apart in either half', () => {
+  it('distinguishes two values in either half', () => {
     const one = digestOf(bytes(40));
     expect(isSame(one, digestOf(bytes(40)))).toBe(true);
     expect(isSame(one, { ...one, high: one.high ^ 1 })).toBe(false);

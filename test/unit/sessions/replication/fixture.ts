@@ -1,4 +1,4 @@
-/** A courier and all that it needs, in memory, on a clock that jumps. */
+/** A session replicator and its dependencies, in memory and on a virtual clock. */
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
 import type { CourierJob } from '../../../../src/sessions/replication/job.ts';
 import { carry } from '../../../../src/sessions/replication/replicate.ts';
@@ -12,9 +12,9 @@ export interface Bench {
   readonly clock: VirtualClock;
   readonly world: World;
   readonly memory: MemoryRow;
-  /** One invocation, from now on. `null`: it reaches no member. */
+  /** Starts one invocation now. With `null`, it reaches no member. */
   readonly invoke: (job?: Partial<CourierJob>, there?: World | null) => ReturnType<typeof carry>;
-  /** Lets `ms` pass, then does something. */
+  /** Calls `what` after `ms`. */
   readonly later: (ms: number, what: () => void) => Promise<void>;
   readonly word: () => ReplicationReport;
 }

@@ -31,7 +31,7 @@ describe('a map in OBJECT format, which returns other bytes than it was given', 
     expect(bench.word()).toMatchObject({ conflicts: 0, readBack: { equal: 4, different: 0 } });
   });
 
-  it('keeps what a user wrote on the new side', async () => {
+  it('keeps what a user wrote in the new group', async () => {
     const bench = objectBench();
     const { world } = bench;
     await copy(bench, () => {
@@ -58,7 +58,7 @@ describe('a map in OBJECT format, which returns other bytes than it was given', 
   });
 });
 
-describe('a MapStore that both sides share', () => {
+describe('a MapStore that both groups share', () => {
   it('does not keep an outdated value, which write-behind leaves in the store', async () => {
     const bench = benchOf();
     const { world } = bench;
@@ -80,7 +80,7 @@ describe('a MapStore that both sides share', () => {
     expect(world.fresh.get('a')?.ttlMs).toBe(HOUR.ttlMs);
   });
 
-  it('does not keep a session that the new side loaded at startup, before its logout', async () => {
+  it('does not keep a session that the new group loaded at startup, before its logout', async () => {
     const bench = benchOf();
     const { world } = bench;
     for (const key of ['a', 'logged out']) world.fresh.set(key, entryOf('loaded'));
@@ -88,7 +88,7 @@ describe('a MapStore that both sides share', () => {
     expect([thereOf(world, 'a'), thereOf(world, 'logged out')]).toEqual(['first a', null]);
   });
 
-  it('reports a conflict when a loaded session cannot be checked against the old side', async () => {
+  it('reports a conflict when a loaded session cannot be checked against the old group', async () => {
     const bench = benchOf();
     const { world } = bench;
     for (const key of ['a', 'logged out']) world.fresh.set(key, entryOf('loaded'));
@@ -97,7 +97,7 @@ describe('a MapStore that both sides share', () => {
     expect(bench.word().conflicts).toBe(1);
   });
 
-  it('keeps a loaded entry that was updated on the new side', async () => {
+  it('keeps a loaded entry that was updated in the new group', async () => {
     const bench = benchOf();
     const { world } = bench;
     world.fresh.set('a', entryOf('loaded')).set('a', entryOf('theirs'));

@@ -16,7 +16,7 @@ import { createMemoryRow } from '../../../support/fakes/memory-row.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 
 const key = (n: number | string): Buffer => Buffer.from(`key ${n}`);
-/** What a member says for "never". */
+/** The value that a member returns for "never". */
 const NEVER = 2 ** 63;
 const NOW_MS = 1_800_000_000_000;
 const lineOf = (of: Digest, written: Written): Buffer => {
@@ -25,7 +25,7 @@ const lineOf = (of: Digest, written: Written): Buffer => {
   return line;
 };
 
-describe('the life that an entry has left', () => {
+describe('the remaining lifetime of an entry', () => {
   it.each([
     ['never ends', { ttlMs: NEVER, maxIdleMs: NEVER, endsAtMs: NEVER, updatedAtMs: -1 }, 0, 0],
     [
@@ -64,7 +64,7 @@ describe('the life that an entry has left', () => {
 });
 
 describe('the ledger', () => {
-  it('knows what it was told of 50,000 keys, also from its journal', () => {
+  it('remembers 50,000 keys, also when restored from its journal', () => {
     const [ledger, copy] = [createLedger(), createLedger()];
     const lines: Buffer[] = [];
     for (let n = 0; n < 50_000; n += 1) {
@@ -83,7 +83,7 @@ describe('the ledger', () => {
     expect(ledger.get(digestOf(key(50_000)))).toBeNull();
   });
 
-  it('passes over lines of the journal that it does not understand', () => {
+  it('skips journal lines that it cannot parse', () => {
     const ledger = createLedger();
     const written: Written = { fate: 'written', value: digestOf(key(1)), endsAtS: 0 };
     const line = lineOf(digestOf(key(1)), written);
@@ -109,7 +109,7 @@ describe('the journal', () => {
     return { journal, items, segments: recorder.segments() };
   };
 
-  it('is read back, also what was written after it was last told how much there is', async () => {
+  it('is read back, including what was written after its length was last recorded', async () => {
     const { journal, segments } = await noted('one', 1);
     expect(segments).toEqual([{ holder: 'one', items: 1 }]);
     for (const items of [1, 0]) {
@@ -133,7 +133,7 @@ describe('the journal', () => {
   });
 });
 
-describe('changes that are not carried yet', () => {
+describe('changes that are not copied yet', () => {
   const change = (what: 'put' | 'gone' | 'ended') => ({ map: 0, partition: 0, key: key(1), what }) as const;
   const taken = (...whats: readonly ('put' | 'gone' | 'ended')[]) => {
     const changes = createChanges();
@@ -141,7 +141,7 @@ describe('changes that are not carried yet', () => {
     return changes.take(10, () => true).map(({ wasRemoved, wasPut }) => ({ wasRemoved, wasPut }));
   };
 
-  it('are one for each key: what it came to, and whether it was removed on the way', () => {
+  it('are merged per key: the final value, and whether the key was removed in between', () => {
     expect(taken('put', 'put')).toEqual([{ wasRemoved: false, wasPut: true }]);
     expect(taken('put', 'gone')).toEqual([{ wasRemoved: true, wasPut: false }]);
     expect(taken('gone', 'put')).toEqual([{ wasRemoved: true, wasPut: true }]);
@@ -149,7 +149,7 @@ describe('changes that are not carried yet', () => {
     expect(taken('gone', 'ended')).toEqual([{ wasRemoved: true, wasPut: false }]);
   });
 
-  it('keep their age until they are carried', () => {
+  it('keep their age until they are copied', () => {
     const changes = createChanges();
     changes.hear(change('put'), 5);
     const [first] = changes.take(1, () => true);
@@ -162,7 +162,7 @@ describe('changes that are not carried yet', () => {
 });
 
 describe('the rate', () => {
-  it('is kept over time, and a pause is no debt', async () => {
+  it('is maintained over time, and an idle period is not made up for', async () => {
     const clock = new VirtualClock(0);
     const rate = createRate(1_000, clock);
     const spend = async (): Promise<void> => {
@@ -186,7 +186,7 @@ describe('a request', () => {
     undoes: 2,
   };
 
-  it('is taken as the controller writes it', () => {
+  it('is accepted as the controller writes it', () => {
     expect(readCourierRequest(request)).toEqual({ ok: true, value: request });
   });
 
@@ -198,7 +198,7 @@ describe('a request', () => {
     [{ ...request, from: { side: 'red', nodes: [node] } }, 'from.side'],
     [{ ...request, to: { side: 'green', nodes: [{ ...node, address: 'x' }] } }, 'address'],
     ['nothing', 'the request'],
-  ])('that is wrong is refused: %j', (event, why) => {
+  ])('that is invalid is refused: %j', (event, why) => {
     const read = readCourierRequest(event);
     expect(read.ok ? '' : read.error).toContain(why);
   });

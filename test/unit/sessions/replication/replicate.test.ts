@@ -3,8 +3,8 @@ import type { ReplicationReport } from '../../../../src/core/model/observed/fail
 import { benchOf, thereOf } from './fixture.ts';
 import { entryOf } from './world.ts';
 
-describe('one courier', () => {
-  it('carries everything, keeps both sides level, and ends when it shall', async () => {
+describe('one replicator', () => {
+  it('copies everything, keeps both groups in sync, and stops on request', async () => {
     const { clock, world, memory, invoke, later, word } = benchOf();
     const heard: ReplicationReport[] = [];
     await clock.run(
@@ -24,7 +24,7 @@ describe('one courier', () => {
     expect(word()).toMatchObject({ job: 7, phase: 'ended', moved: 5, unreachable: 0 });
   });
 
-  it('tells at once that the first pass is over', async () => {
+  it('reports immediately that the first pass is complete', async () => {
     const { clock, memory, invoke, later, word } = benchOf();
     const heard: ReplicationReport[] = [];
     await clock.run(
@@ -39,7 +39,7 @@ describe('one courier', () => {
     expect(heard).toMatchObject([{ phase: 'level', passes: 1, moved: 4 }]);
   });
 
-  it('leaves what is about to end, and counts it once', async () => {
+  it('skips an entry that is about to expire, and counts it once', async () => {
     const { clock, world, memory, invoke, later, word } = benchOf();
     world.old.set('e', entryOf('short', { ttlMs: 4_000, endsInMs: 4_000 }));
     const end = (): void => {
@@ -50,11 +50,11 @@ describe('one courier', () => {
     expect(word()).toMatchObject({ moved: 4, expired: 1, passes: 2 });
   });
 
-  it('counts what gives no answer, tries again, and is behind until it has carried it', async () => {
+  it('counts what does not respond, retries, and is behind until it has copied it', async () => {
     const { clock, world, memory, invoke, later, word } = benchOf();
     const { page } = world.source;
     world.source.page = async (map, partition, place) => {
-      // What is promoted takes its time.
+      // The promoted partition responds slowly.
       if (partition === 1) await clock.sleep(3_000);
       return await page(map, partition, place);
     };
@@ -87,7 +87,7 @@ describe('one courier', () => {
     expect(heard[3]).toMatchObject({ passes: 3, moved: 4, unreachable: 0, lagMs: 0 });
   });
 
-  it('takes a key that merely vanished for lost, not for a log-out', async () => {
+  it('treats a key that merely vanished as lost, not as a logout', async () => {
     const { clock, world, memory, invoke, later } = benchOf();
     const lose = (): void => {
       world.lose('a');
@@ -105,7 +105,7 @@ describe('one courier', () => {
     expect(thereOf(world, 'a')).toBe('first a');
   });
 
-  it('does not bring back who logged out, when a promoted copy has not heard of it', async () => {
+  it('does not restore a logged-out session that a promoted backup still holds', async () => {
     const { clock, world, memory, invoke, later } = benchOf();
     const comeBack = (): void => {
       world.old.set('a', entryOf('first a'));
@@ -124,7 +124,7 @@ describe('one courier', () => {
     expect(thereOf(world, 'a')).toBeNull();
   });
 
-  it('writes nothing while it cannot know whether the row is still its own', async () => {
+  it('writes nothing while it cannot confirm that it owns the row', async () => {
     const { clock, world, memory, invoke, later } = benchOf();
     const seen: (string | null)[] = [];
     await clock.run(

@@ -1,10 +1,13 @@
-/** A way that is gone back: users were on the new side for a while, and what they did there goes along. */
+/** Replication during a failback: users were in the new group for a while, and their changes are copied back. */
 import { describe, expect, it } from 'vitest';
 import type { CourierJob } from '../../../../src/sessions/replication/job.ts';
 import { type Bench, benchOf, NOW_MS, thereOf } from './fixture.ts';
 import { createWorld, entryOf, type World } from './world.ts';
 
-/** Job 7 has carried `a` to `d`; its clusters have changed places since, and the users' side is read now. */
+/**
+ * Job 7 has copied `a` to `d`. Source and target have since been swapped, so the group that served users is now the
+ * source.
+ */
 const afterThere = async (bench: Bench): Promise<World> => {
   const { clock, world, memory, invoke, later } = bench;
   await clock.run(
@@ -35,8 +38,8 @@ const goBack = async (bench: Bench, back: World, job = BACK) => {
   );
 };
 
-describe('on the way back', () => {
-  it('what users changed is carried, and who logged out is logged out', async () => {
+describe('during a failback', () => {
+  it("users' changes and logouts are copied", async () => {
     const bench = benchOf();
     const back = await afterThere(bench);
     back.old.set('a', entryOf('changed there'));
@@ -51,7 +54,7 @@ describe('on the way back', () => {
     expect(bench.word()).toMatchObject({ job: 8, phase: 'ended', conflicts: 0 });
   });
 
-  it('what was changed on the other side meanwhile stays: which is right is unknown', async () => {
+  it('an entry changed in the other group meanwhile stays, because the correct value is unknown', async () => {
     const bench = benchOf();
     const back = await afterThere(bench);
     for (const key of ['a', 'b']) back.fresh.set(key, entryOf(`late ${key}`));
@@ -63,7 +66,7 @@ describe('on the way back', () => {
     expect(bench.word()).toMatchObject({ conflicts: 2 });
   });
 
-  it('nothing is removed when a member is missing: what is not there may have been lost with it', async () => {
+  it('nothing is removed when a member is missing, because absent entries may have been lost with it', async () => {
     const bench = benchOf();
     const back = await afterThere(bench);
     back.old.set('a', entryOf('changed there'));
@@ -73,7 +76,7 @@ describe('on the way back', () => {
     expect(thereOf(back, 'b')).toBe('first b');
   });
 
-  it('nothing is known of another job than the last one', async () => {
+  it('only the history of the latest job is used', async () => {
     const bench = benchOf();
     const back = await afterThere(bench);
     back.old.set('a', entryOf('changed there'));
@@ -83,7 +86,7 @@ describe('on the way back', () => {
     expect(bench.word()).toMatchObject({ conflicts: 1 });
   });
 
-  it('another courier goes on after a death, and knows as much', async () => {
+  it('a successor continues after a crash, with the same knowledge', async () => {
     const bench = benchOf();
     const back = await afterThere(bench);
     const { clock, memory, invoke, later } = bench;
@@ -114,15 +117,15 @@ describe('on the way back', () => {
   });
 });
 
-describe('on the way back of several couriers', () => {
-  it('what one carried while it waited for the next one is known', async () => {
+describe('during a failback after several replicators', () => {
+  it('entries that one copied while it waited for its successor are known', async () => {
     const bench = benchOf();
     const { clock, world, memory, invoke, later } = bench;
     const next = later(14_000, () => {}).then(async () => await invoke());
     await clock.run(
       Promise.all([
         invoke({ untilMs: NOW_MS + 5_000 }),
-        // It says nothing any more, and still follows.
+        // The replicator has stopped reporting, but still copies changes.
         later(8_000, () => world.put('e', 'first e')),
         later(9_000, () => world.put('f', 'first f')),
         next,
@@ -141,8 +144,8 @@ describe('on the way back of several couriers', () => {
   });
 });
 
-describe('on the way back after a vault was restored', () => {
-  /** Of `a` to `d`, as a generation had them, job 7 made the new side; the old one has lived on. */
+describe('during a failback after a snapshot was restored', () => {
+  /** Job 7 restored `a` to `d` from a snapshot into the new group, while the old group kept running. */
   const restored = async (bench: Bench): Promise<World> => {
     const { world, clock, memory, invoke, later } = bench;
     await clock.run(
@@ -159,7 +162,7 @@ describe('on the way back after a vault was restored', () => {
     return back;
   };
 
-  it('who logged out is logged out where the old side still has what the vault had', async () => {
+  it("a logout is copied if the old group still has the snapshot's value", async () => {
     const bench = benchOf();
     const back = await restored(bench);
     back.fresh.set('b', entryOf('newer than the vault'));
@@ -169,7 +172,7 @@ describe('on the way back after a vault was restored', () => {
     expect(bench.word()).toMatchObject({ job: 8, phase: 'ended', conflicts: 1 });
   });
 
-  it('what users changed replaces what the vault had, and what is missing is put there', async () => {
+  it("users' changes replace the snapshot's values, and missing entries are added", async () => {
     const bench = benchOf();
     const back = await restored(bench);
     back.old.set('a', entryOf('changed there'));
@@ -182,7 +185,7 @@ describe('on the way back after a vault was restored', () => {
     expect(bench.word()).toMatchObject({ conflicts: 1 });
   });
 
-  it('what was about to be written when it ended is no log-out', async () => {
+  it('an entry that was about to be written when the job ended is not a logout', async () => {
     const bench = benchOf();
     const { putIfAbsent } = bench.world.target;
     Object.assign(bench.world.target, {

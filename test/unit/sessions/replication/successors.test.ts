@@ -3,7 +3,7 @@ import type { MemoryRow } from '../../../support/fakes/memory-row.ts';
 import { type Bench, benchOf, NOW_MS, thereOf } from './fixture.ts';
 import { entryOf, partitionOf } from './world.ts';
 
-/** Another invocation of the job carries for 15 s, and then the job ends. */
+/** Runs another invocation of the job for 15 s, then ends the job. */
 const carriedOn = async ({ clock, memory, invoke, later }: Bench): Promise<void> => {
   await clock.run(
     Promise.all([
@@ -16,7 +16,7 @@ const carriedOn = async ({ clock, memory, invoke, later }: Bench): Promise<void>
 };
 
 describe('two invocations', () => {
-  it('of one job: the second stands back while the first lives', async () => {
+  it('of one job: the second yields while the first is alive', async () => {
     const { clock, memory, invoke, later } = benchOf();
     const second = later(2_000, () => {}).then(async () => await invoke());
     const [, told] = await clock.run(
@@ -31,7 +31,7 @@ describe('two invocations', () => {
     expect(told).toEqual({ stoodBack: 'invocation-1 is carrying already' });
   });
 
-  it('never begin a job that shall end already', async () => {
+  it('never start a job that is already due to end', async () => {
     const { clock, world, memory, invoke } = benchOf();
     memory.instruction = { endJob: 7 };
     expect(await clock.run(invoke())).toEqual({ stoodBack: 'job 7 was asked to end' });
@@ -58,14 +58,14 @@ describe('two invocations', () => {
     await expect(clock.run(invoke({ job: 8 }))).resolves.toEqual({ stoodBack: 'job 8 has ended' });
   });
 
-  it('of two jobs: the newer one is not put off by a word that comes in between', async () => {
+  it('of two jobs: the newer one takes the row despite a concurrent report', async () => {
     const { clock, memory, invoke, later, word } = benchOf();
     const { claim } = memory.row;
     let claims = 0;
     memory.row.claim = async (own, before) => {
       claims += 1;
       const told = memory.standing!;
-      // The older one tells between being read and being taken from.
+      // The older invocation reports between the newer one's read and its claim.
       if (claims === 2) {
         memory.standing = { ...told, word: { ...told.word, beat: told.word.beat + 1 } };
       }
@@ -86,7 +86,7 @@ describe('two invocations', () => {
   });
 });
 
-/** A first courier that carried everything, and died: what it said and wrote is all that is left of it. */
+/** Runs a first replicator that copies everything and dies, leaving only its report and its writes. */
 const afterDeath = async (bench: Bench): Promise<void> => {
   const { clock, memory, invoke, later } = bench;
   let standing: MemoryRow['standing'] = null;
@@ -103,14 +103,14 @@ const afterDeath = async (bench: Bench): Promise<void> => {
   memory.instruction = { endJob: 0 };
 };
 
-describe('another one after a death', () => {
-  it('goes on where the first one stopped: what changed meanwhile, and nothing twice', async () => {
+describe('a successor after a crash', () => {
+  it('continues where the first one stopped: it copies later changes, and nothing twice', async () => {
     const bench = benchOf();
     await afterDeath(bench);
     const { world, word } = bench;
     world.put('a', 'second a');
     world.put('e', 'new');
-    // Users of the new side log out, and go on.
+    // Users in the new group log out and keep working.
     world.fresh.delete('b');
     world.put('b', 'stale');
     world.fresh.set('c', entryOf('went on'));
@@ -126,7 +126,7 @@ describe('another one after a death', () => {
     expect(word().beat).toBeGreaterThan(before.beat);
   });
 
-  it('knows what the first one wrote, even if it died with its first word', async () => {
+  it('knows what the first one wrote, even if it died at its first report', async () => {
     const bench = benchOf();
     const { world, memory } = bench;
     let left: Pick<typeof memory, 'standing' | 'items'> | null = null;
@@ -150,7 +150,7 @@ describe('another one after a death', () => {
     expect(bench.word()).toMatchObject({ conflicts: 0 });
   });
 
-  it('takes for a log-out what is missing with the member that had it all along, and with no other', async () => {
+  it('treats a missing entry as a logout only if its partition never changed owner', async () => {
     const bench = benchOf();
     await afterDeath(bench);
     const { world } = bench;
@@ -173,7 +173,7 @@ describe('another one after a death', () => {
       'of one whose time was over, without a successor',
       async ({ clock, invoke }) => await clock.run(invoke({ untilMs: NOW_MS + 5_000 })),
     ],
-  ])('finds the log-outs that were missed %s', async (_name, before) => {
+  ])('finds the logouts that were missed %s', async (_name, before) => {
     const bench = benchOf();
     await before(bench);
     const { world } = bench;
@@ -182,7 +182,7 @@ describe('another one after a death', () => {
     expect([thereOf(world, 'a'), thereOf(world, 'b')]).toEqual([null, 'first b']);
   });
 
-  it('writes nothing when the journal cannot be read: log-outs could come back', async () => {
+  it('writes nothing when the journal cannot be read, because logouts could be reverted', async () => {
     const bench = benchOf();
     await afterDeath(bench);
     const { clock, world, memory, invoke, word } = bench;
@@ -195,14 +195,14 @@ describe('another one after a death', () => {
     expect(world.writes).toEqual([]);
   });
 
-  it('takes over without a gap from one whose time is over', async () => {
+  it('takes over without a gap from an invocation whose time is up', async () => {
     const { clock, world, memory, invoke, later, word } = benchOf();
     const beats: number[] = [];
     const next = later(14_000, () => {}).then(async () => await invoke());
     await clock.run(
       Promise.all([
         invoke({ untilMs: NOW_MS + 5_000 }),
-        // It is silent, and still follows.
+        // The first invocation has stopped reporting, but still copies changes.
         later(8_000, () => beats.push(word().beat)),
         later(9_000, () => world.remove('a')),
         later(13_000, () => beats.push(word().beat)),
@@ -222,7 +222,7 @@ describe('another one after a death', () => {
     expect(memory.standing?.holder).toBe('invocation-2');
   });
 
-  it('is not waited for for ever', async () => {
+  it('is not waited for indefinitely', async () => {
     const { clock, invoke, word } = benchOf();
     await clock.run(invoke({ untilMs: NOW_MS + 5_000 }));
     expect(clock.nowMs()).toBeLessThan(NOW_MS + 60_000);

@@ -1,4 +1,4 @@
-/** Two small clusters in memory, with users on both sides, for the courier's engine. Values are texts, all of them different. */
+/** Two small in-memory clusters, each with users, for the replication engine. All values are distinct strings. */
 import type {
   Attempt,
   Change,
@@ -23,26 +23,26 @@ class VersionedMap extends Map<string, Entry> {
 }
 
 export interface World {
-  /** `isObjectFormat`: the new side returns other bytes than it was given. `store`: what its MapStore would load. */
+  /** `isObjectFormat`: the new group returns other bytes than it was given. `store`: what its MapStore would load. */
   readonly setUp: { isObjectFormat: boolean; readonly store: Map<string, Entry> };
   readonly source: { -readonly [Name in keyof Source]: Source[Name] };
   readonly target: Target;
   readonly old: Map<string, Entry>;
   readonly fresh: VersionedMap;
-  /** Changes that were told and not heard yet, by partition, oldest first. */
+  /** Change events not yet delivered, by partition, oldest first. */
   readonly told: Change[][];
   readonly put: (key: string, value: string) => void;
   readonly remove: (key: string) => void;
-  /** As a partition that is lost: without a word. */
+  /** Removes a key without an event, as a lost partition does. */
   readonly lose: (key: string) => void;
-  /** Another member owns it from now on. */
+  /** Moves the partition to another member. */
   readonly handOver: (partition: number) => void;
   readonly hang: (partition: number) => void;
   readonly recover: (partition: number) => void;
   readonly isHung: (partition: number) => boolean;
-  /** Who hears at once of what is told. */
+  /** Listeners that receive each change immediately. */
   readonly hearers: Set<(change: Change) => void>;
-  /** Keys that the courier wrote, or changed, on the new side. */
+  /** The keys that replication wrote or changed in the new group. */
   readonly writes: string[];
 }
 
@@ -63,7 +63,7 @@ const pageOf = (side: ReadonlyMap<string, Entry>, partition: number): Page => ({
   next: null,
 });
 
-/** @param turn lets others do something, before and after whatever a cluster is asked. */
+/** @param turn yields to other work before and after each cluster call */
 export const createWorld = (turn: () => Promise<void> = async () => {}): World => {
   const old = new Map<string, Entry>();
   const fresh = new VersionedMap();

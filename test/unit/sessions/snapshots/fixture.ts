@@ -1,4 +1,4 @@
-/** A cluster, its vault and a new cluster, in memory, on a clock that jumps. */
+/** A cluster, its snapshot bucket and a new cluster, in memory and on a virtual clock. */
 import type { SnapshotReport } from '../../../../src/core/model/observed/failover.ts';
 import type { KeptSource } from '../../../../src/sessions/replication/ports.ts';
 import { carry } from '../../../../src/sessions/replication/replicate.ts';
@@ -20,7 +20,10 @@ export interface Bench extends MemoryVault {
   readonly world: World;
   readonly memory: MemoryRow;
   readonly keep: (untilMs?: number) => Promise<SnapshotReport | { readonly stoodBack: string }>;
-  /** All members die, and the last generation is put into the new side. @returns the courier's last word */
+  /**
+   * Kills all members and restores the latest snapshot into the new group.
+   * @returns the last replication report
+   */
   readonly restore: () => Promise<MemoryRow['standing']>;
   readonly pass: (ms: number) => Promise<void>;
 }

@@ -1,11 +1,13 @@
-/** What the vault promises, and what it does not: a generation is taken, the members die, and it is put into a new cluster. */
+/**
+ * The guarantees and limits of snapshots: a snapshot is taken, the members die, and it is restored into a new cluster.
+ */
 import { describe, expect, it } from 'vitest';
 import { entryOf } from '../replication/world.ts';
 import { type Bench, benchOf, NOW_MS, namesIn } from './fixture.ts';
 
 const MINUTE_MS = 60_000;
 
-/** A generation was taken with the sessions of two users. */
+/** A bench with one snapshot of two users' sessions. */
 const kept = async (): Promise<Bench> => {
   const bench = benchOf();
   bench.world.put('a', 'first a');
@@ -19,8 +21,8 @@ const there = ({ world }: Bench): Readonly<Record<string, string>> =>
 
 const detailOf = async (bench: Bench): Promise<string> => (await bench.restore())?.word.detail ?? '';
 
-describe('a generation', () => {
-  it('brings back every session, and says how old it is', async () => {
+describe('a snapshot', () => {
+  it('restores every session, and reports its age', async () => {
     const bench = await kept();
     await bench.pass(4 * MINUTE_MS);
     const standing = await bench.restore();
@@ -29,7 +31,7 @@ describe('a generation', () => {
     expect(standing?.word.detail).toMatch(/^of 2027-01-15T\d{9}Z-keeper1, 240 s old$/);
   });
 
-  it('has not what came after it: writes are lost, and who logged out is logged in again', async () => {
+  it('lacks later changes: writes are lost, and logouts are reverted', async () => {
     const bench = await kept();
     bench.world.put('a', 'second a');
     bench.world.put('c', 'new');
@@ -38,7 +40,7 @@ describe('a generation', () => {
     expect(there(bench)).toEqual({ a: 'first a', b: 'first b' });
   });
 
-  it('overwrites nothing that is there already', async () => {
+  it('overwrites no existing entry', async () => {
     const bench = await kept();
     bench.world.fresh.set('a', entryOf('newer'));
     const standing = await bench.restore();
@@ -46,7 +48,7 @@ describe('a generation', () => {
     expect(standing?.word).toMatchObject({ moved: 1, conflicts: 1 });
   });
 
-  it('takes its age from the time that is left, and leaves out what is over', async () => {
+  it('subtracts its age from each remaining lifetime, and skips expired entries', async () => {
     const bench = benchOf();
     const life = (ms: number) => ({ ttlMs: ms, endsInMs: ms });
     bench.world.old.set('long', entryOf('1', life(10 * MINUTE_MS)));
@@ -66,8 +68,8 @@ describe('a generation', () => {
   });
 });
 
-describe('a generation that is not used is named', () => {
-  it('when its keeper died before the end: the one before it is', async () => {
+describe('a skipped snapshot is reported', () => {
+  it('when its writer died before finishing; the previous one is used', async () => {
     const bench = await kept();
     await bench.pass(MINUTE_MS);
     const { put } = bench.vault;
@@ -80,7 +82,7 @@ describe('a generation that is not used is named', () => {
     expect(detail).toMatch(/keeper1, 60 s old; \S+-keeper2 was not used: it was never finished/);
   });
 
-  it('when a part is damaged: nothing of it is, and the one before it is', async () => {
+  it('when a part is damaged; none of it is used, and the previous one is', async () => {
     const bench = await kept();
     await bench.pass(MINUTE_MS);
     bench.world.put('a', 'second a');
@@ -124,8 +126,8 @@ describe('a generation that is not used is named', () => {
   });
 });
 
-describe('a vault', () => {
-  it('that has nothing ends the courier at once; one that cannot be read lets it be tried again', async () => {
+describe('a snapshot bucket', () => {
+  it('ends the restore immediately when empty, and allows a retry when unreadable', async () => {
     const empty = await benchOf().restore();
     expect(empty?.word).toMatchObject({ phase: 'ended', detail: 'there is no generation to use' });
     const bench = await kept();
@@ -141,7 +143,7 @@ describe('a vault', () => {
     ['a part', 'part-0'],
     ['the manifest', 'manifest.json'],
   ])(
-    'whose newest generation cannot be read just now, for %s, is asked again, not for an older one',
+    'whose newest snapshot is temporarily unreadable, for %s, is retried without falling back to an older one',
     async (_, name) => {
       const bench = await kept();
       await bench.pass(MINUTE_MS);
@@ -161,7 +163,7 @@ describe('a vault', () => {
     },
   );
 
-  it('keeps two generations, and whatever is not ours', async () => {
+  it("keeps two snapshots, and all objects that are not Quorate's", async () => {
     const bench = await kept();
     bench.objects.set('notes/mine', { bytes: Buffer.alloc(1), modifiedAtMs: 0 });
     for (let n = 0; n < 3; n += 1) {
@@ -172,7 +174,7 @@ describe('a vault', () => {
     expect(folders.map((name) => name.replace(/^.*Z-/, ''))).toEqual(['notes', 'keeper3', 'keeper4']);
   });
 
-  it('deletes a manifest before its parts, and what was never finished when no courier can still write it', async () => {
+  it('deletes a manifest before its parts, and an unfinished snapshot once no writer can complete it', async () => {
     const bench = await kept();
     const half = '2027-01-15T000000000Z-dead0000/part-0';
     bench.objects.set(half, { bytes: Buffer.alloc(1), modifiedAtMs: bench.clock.nowMs() });

@@ -1,4 +1,4 @@
-/** A generation of more parts than are read at once. */
+/** Restores a snapshot that has more parts than are read at once. */
 import { expect, it } from 'vitest';
 import { createKeyLocks } from '../../../../src/sessions/replication/key-locks.ts';
 import { type Passing, pass } from '../../../../src/sessions/replication/pass.ts';
@@ -26,7 +26,7 @@ const wholeGeneration = async () => {
   return { vault, manifest: { schema: 1, beganAtMs: 0, parts: parts.all, schemas: [] } as const };
 };
 
-it('is carried whole in one pass, each part fetched once and let go', async () => {
+it('is restored completely in one pass, with each part fetched once and released', async () => {
   const { vault, manifest } = await wholeGeneration();
   const clock = new VirtualClock(0);
   const fetched: string[] = [];

@@ -1,4 +1,4 @@
-/** How a generation is taken: whole or not at all, one at a time, in bounded memory. */
+/** How a snapshot is taken: completely or not at all, one at a time, in bounded memory. */
 import { describe, expect, it } from 'vitest';
 import { digestOf } from '../../../../src/sessions/replication/digest.ts';
 import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
@@ -7,7 +7,7 @@ import { createMemoryVault } from '../../../support/fakes/memory-vault.ts';
 import { entryOf } from '../replication/world.ts';
 import { benchOf, NOW_MS, namesIn } from './fixture.ts';
 
-describe('a generation is taken', () => {
+describe('a snapshot is taken', () => {
   it('from every partition, or not at all', async () => {
     const bench = benchOf();
     for (const key of ['a', 'b']) bench.world.put(key, key);
@@ -39,7 +39,7 @@ describe('a generation is taken', () => {
     expect([...bench.world.fresh.keys()].toSorted()).toEqual(['a', 'b']);
   });
 
-  it('by one at a time, and not for longer than it may', async () => {
+  it('by one invocation at a time, and within its time limit', async () => {
     const bench = benchOf();
     bench.world.put('a', 'a');
     await bench.row.claim('somebody', 0, 0);
@@ -63,7 +63,7 @@ describe('a generation is taken', () => {
 const SIZE = 1024 * 1024;
 
 describe('memory', () => {
-  it('is bounded while a generation is taken: who reads waits for what is put away', async () => {
+  it('is bounded while a snapshot is taken: reading waits for uploads', async () => {
     const { vault } = createMemoryVault(() => 0);
     const underWay: (() => void)[] = [];
     const put: typeof vault.put = async (...object) => {
@@ -81,7 +81,7 @@ describe('memory', () => {
       return await writer.end();
     })();
     await new Promise((resolve) => setImmediate(resolve));
-    // One part is filled, and two wait to be put away.
+    // One part is being filled, and two are waiting for upload.
     expect(added * SIZE).toBeLessThanOrEqual(3 * PART_BYTES);
     const timer = setInterval(() => underWay.shift()?.(), 1);
     expect(await adding).toEqual({ ok: true, value: null });
