@@ -4,22 +4,22 @@
  */
 
 import { wake } from '../src/controller/alarms/trigger.ts';
-import { placeOf, watchUntilMs } from '../src/controller/invocation.ts';
+import { deploymentLocationOf, watchUntilMs } from '../src/controller/invocation.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
+import { unparsed, withMiddleware } from '../src/wiring/middleware.ts';
 
 const fleets = composeFleets();
 const log = createFunctionLog();
 
 export const handler = withMiddleware(
-  { read: asItIs, log, told: 'the alarm is dealt with' },
+  { read: unparsed, log, told: 'the alarm is dealt with' },
   async (event, context) =>
     await wake(event, {
       fleets,
       clock: systemClock,
-      ...placeOf(context.invokedFunctionArn),
+      ...deploymentLocationOf(context.invokedFunctionArn),
       id: context.awsRequestId,
       untilMs: watchUntilMs(systemClock.nowMs(), context.getRemainingTimeInMillis()),
       tell: (sentence) => log.info(sentence, {}),

@@ -3,15 +3,15 @@
  * outside the VPC, with the IAM permissions to act.
  */
 import * as v from 'valibot';
-import { carryOut } from '../src/api/command.ts';
+import { handleCommand } from '../src/api/command.ts';
 import { answerExercise } from '../src/doctor/exercises.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
+import { unparsed, withMiddleware } from '../src/wiring/middleware.ts';
 
 /** The caller waits up to ten controller ticks for the decision, and should retry after that. */
-const DECIDE_MS = 25_000;
+const DECISION_TIMEOUT_MS = 25_000;
 
 /** The doctor function's request to make harmless calls with this function's role. */
 const Exercise = v.object({ exercise: v.string() });
@@ -21,9 +21,9 @@ const isCheck = (event: unknown): boolean => v.is(Exercise, event);
 const fleets = composeFleets();
 
 export const handler = withMiddleware(
-  { read: asItIs, log: createFunctionLog(), told: 'a command is answered', isCheck },
+  { read: unparsed, log: createFunctionLog(), told: 'a command is answered', isCheck },
   async (event, { awsRequestId: id }) =>
     isCheck(event)
       ? await answerExercise(event, fleets)
-      : await carryOut(event, fleets, { id, untilMs: systemClock.nowMs() + DECIDE_MS }),
+      : await handleCommand(event, fleets, { id, untilMs: systemClock.nowMs() + DECISION_TIMEOUT_MS }),
 );

@@ -9,15 +9,15 @@ import { type CourierRequest, readCourierRequest } from '../src/sessions/replica
 import { sliceUntilMs } from '../src/sessions/replication/slice.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
-import { type Understood, withMiddleware } from '../src/wiring/middleware.ts';
-import { composeCourier, type Worked } from '../src/wiring/replication.ts';
+import { type ParsedEvent, withMiddleware } from '../src/wiring/middleware.ts';
+import { composeReplication, type ReplicationResult } from '../src/wiring/replication.ts';
 
-interface Job {
+interface ReplicationJob {
   readonly fleet: Fleet;
   readonly asked: CourierRequest;
 }
 
-const read = (event: unknown): Understood<Job, Worked> => {
+const read = (event: unknown): ParsedEvent<ReplicationJob, ReplicationResult> => {
   const request = readCourierRequest(event);
   if (!request.ok) return { answer: { stoodBack: `it refused the request: ${request.error}` } };
   const { value: asked } = request;
@@ -32,12 +32,12 @@ const isCheck = (event: unknown): boolean => {
   return request.ok && 'check' in request.value;
 };
 
-const work = composeCourier();
+const replicate = composeReplication();
 
 export const handler = withMiddleware(
   { read, log: createFunctionLog(), told: 'a courier is done', isCheck },
   async ({ fleet, asked }, context) => {
     const untilMs = sliceUntilMs(systemClock.nowMs(), context.getRemainingTimeInMillis());
-    return await work(fleet, asked, { holder: context.awsRequestId, untilMs });
+    return await replicate(fleet, asked, { holder: context.awsRequestId, untilMs });
   },
 );

@@ -7,7 +7,7 @@ import { answerDoctor, runDaily } from '../src/doctor/runs.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { auditFleets } from '../src/wiring/audits.ts';
 import { composeDoctors } from '../src/wiring/doctor.ts';
-import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
+import { unparsed, withMiddleware } from '../src/wiring/middleware.ts';
 
 /** The event of `awakeOf` in infra/stack/fleets.cjs. */
 const Daily = v.object({ awake: v.string() });
@@ -18,7 +18,7 @@ const isCheck = (event: unknown): boolean => v.is(Daily, event);
 const doctors = composeDoctors();
 
 export const handler = withMiddleware(
-  { read: asItIs, log: createFunctionLog(), told: 'doctor has run', isCheck },
+  { read: unparsed, log: createFunctionLog(), told: 'doctor has run', isCheck },
   async (event) =>
     isCheck(event) ? [...(await runDaily(doctors)), ...(await auditFleets())] : await answerDoctor(event, doctors),
 );

@@ -3,10 +3,10 @@
  * write nothing but pauses.
  */
 import { createFunctionLog } from '../src/system/log.ts';
-import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
+import { unparsed, withMiddleware } from '../src/wiring/middleware.ts';
 import { composePauses } from '../src/wiring/pauses.ts';
 
 export const handler = withMiddleware(
-  { read: asItIs, log: createFunctionLog(), told: 'a pause is answered' },
+  { read: unparsed, log: createFunctionLog(), told: 'a pause is answered' },
   composePauses(),
 );

@@ -6,11 +6,11 @@
 import { answerQuery } from '../src/api/query.ts';
 import { createFunctionLog } from '../src/system/log.ts';
 import { composeFleets } from '../src/wiring/controller.ts';
-import { asItIs, withMiddleware } from '../src/wiring/middleware.ts';
+import { unparsed, withMiddleware } from '../src/wiring/middleware.ts';
 
 const fleets = composeFleets();
 
 export const handler = withMiddleware(
-  { read: asItIs, log: createFunctionLog() },
+  { read: unparsed, log: createFunctionLog() },
   async (event) => await answerQuery(event, fleets),
 );

@@ -22,7 +22,7 @@ const OVERHEAD_BYTES = 600;
 const BATCH = 2_000;
 const MIB = 1024 * 1024;
 
-interface Carried {
+interface ReplicationMeasurement {
   readonly entries: number;
   readonly seconds: number;
   /** User and system CPU time of this process. */
@@ -58,7 +58,7 @@ const cpuSeconds = (): number => {
 };
 
 /** Runs in the measured process, in which nothing else has run. */
-const measure = async (way: Endpoints): Promise<Carried> => {
+const measure = async (way: Endpoints): Promise<ReplicationMeasurement> => {
   const memory = createMemoryRow();
   // Journal entries are discarded here, because in production they are stored outside the process.
   const journal = { ...memory.journal, append: async () => ({ ok: true, value: null }) as const };

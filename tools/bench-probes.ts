@@ -15,7 +15,7 @@ import { startCluster } from '../test/e2e/hazelcast/cluster.ts';
 import { PORT, type Release, withoutRest } from '../test/e2e/hazelcast/releases.ts';
 import { releaseNamed } from '../test/e2e/hazelcast/replication/clusters.ts';
 import { createMember } from '../test/support/members/client-member.ts';
-import { NO_QUESTIONS } from '../test/support/members/extra-probes.ts';
+import { NO_EXTRA_PROBES } from '../test/support/members/extra-probes.ts';
 import { fleetAt } from '../test/support/members/members.ts';
 
 const NET = 96;
@@ -25,7 +25,7 @@ const DEADLINE_MS = 1_000;
 const WARM_UP = 20;
 const PAUSE_MS = 50;
 
-interface Wanted {
+interface ProbeBenchmarkCase {
   readonly name: string;
   readonly members: readonly InstanceRef[];
   readonly port: number;
@@ -44,13 +44,13 @@ const cpuMs = (): number => {
  * Runs in the measured process, and covers the same work as the deployed prober: from the request to the serialised
  * response.
  */
-const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> => {
+const measure = async ({ name, members, port, rounds }: ProbeBenchmarkCase): Promise<void> => {
   const plain = fleetAt(port, { application: null });
   const member = { ...plain.member, cluster: CLUSTER, canary: 'quorate-canary' };
   const fleet = { ...plain, member };
   const nodes = members.map(({ instanceId, address }) => ({ instanceId, address }));
-  const heard: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
-  const known = Object.fromEntries(nodes.map(({ instanceId }) => [instanceId, heard]));
+  const probeHistory: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
+  const known = Object.fromEntries(nodes.map(({ instanceId }) => [instanceId, probeHistory]));
   const took: number[] = [];
   // On a busy machine the prober itself may stall.
   const failures: string[] = [];
@@ -66,7 +66,7 @@ const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> =
         nodes,
         balancerAddresses: [],
         probeDeadlineMs: DEADLINE_MS,
-        questions: { ...NO_QUESTIONS, turn },
+        questions: { ...NO_EXTRA_PROBES, turn },
         known,
       },
       new AbortController().signal,
@@ -90,7 +90,7 @@ const measure = async ({ name, members, port, rounds }: Wanted): Promise<void> =
   process.exit(0);
 };
 
-const measureApart = async (wanted: Wanted): Promise<void> => {
+const measureApart = async (wanted: ProbeBenchmarkCase): Promise<void> => {
   const child = fork(import.meta.filename, [], {
     env: { ...process.env, PROBED: JSON.stringify(wanted) },
   });
@@ -103,7 +103,7 @@ const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).
  * Starts stub members that respond to REST and client requests like real ones. Every tenth accepts connections but
  * never responds.
  */
-const standIns = async (
+const stubMembers = async (
   count: number,
 ): Promise<{ members: InstanceRef[]; port: number; readonly stop: () => void }> => {
   const all = Array.from({ length: count }, (_, n) => ({
@@ -176,7 +176,7 @@ const main = async (): Promise<void> => {
     await measureReal('3 members, REST API on', release, rounds);
     await measureReal('3 members, REST API off', withoutRest(release), rounds);
   }
-  const { members, port, stop } = await standIns(Number(values.nodes));
+  const { members, port, stop } = await stubMembers(Number(values.nodes));
   const name = `${members.length} stand-ins, each tenth hanging, deadline ${DEADLINE_MS} ms`;
   await measureApart({ name, members, port, rounds: Math.ceil(rounds / 10) });
   stop();
@@ -185,4 +185,4 @@ const main = async (): Promise<void> => {
 
 const told = process.env['PROBED'];
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- from this same program
-await (told === undefined ? main() : measure(JSON.parse(told) as Wanted));
+await (told === undefined ? main() : measure(JSON.parse(told) as ProbeBenchmarkCase));

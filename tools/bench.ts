@@ -80,7 +80,7 @@ const isIncomparable = ({ settings, offCapMs, result }: PlayedRun): boolean =>
   settings !== undefined && (offCapMs < WATCH_S * 1_000 || (result !== null && !result.conditions));
 
 /** Whether every run of the table was attempted. A run without a result counts, and the page shows it as such. */
-const isWhole = (report: Report): boolean => {
+const isTableComplete = (report: Report): boolean => {
   const runs = runsOf(report);
   const played = new Set(runs.filter((run) => !isIncomparable(run)).map(keyOf));
   const plan = planRuns({ runs: 1, only: [], sections: ['table'], controllers: [] });
@@ -128,7 +128,7 @@ const main = async (argv: readonly string[]): Promise<number> => {
   }
   if (!canRehearse()) return 2;
   const report = await measureAll(options, before);
-  if (options.publish || isWhole(report)) await publish(CHECKOUT, report);
+  if (options.publish || isTableComplete(report)) await publish(CHECKOUT, report);
   else console.log(pageOf(report));
   const missed = unmet(report);
   for (const what of missed) console.error(`goal not met: ${what}`);

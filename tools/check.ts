@@ -17,7 +17,7 @@ import { text } from 'node:stream/consumers';
 const CHECKOUT = resolve(import.meta.dirname, '..');
 const BIN = join(CHECKOUT, 'node_modules/.bin');
 
-interface Checked {
+interface CheckResult {
   readonly name: string;
   readonly ok: boolean;
   readonly seconds: number;
@@ -36,7 +36,7 @@ type Tool = ChildProcessByStdio<null, Readable, Readable>;
  * Returns the files that git tracks, so that a fleets file or local notes are not checked. Without git, everything is
  * checked.
  */
-const ownFiles = (): readonly string[] => {
+const trackedFiles = (): readonly string[] => {
   const args = ['ls-files', '-z', '*.ts', '*.cjs', '*.json'];
   const { status, stdout } = spawnSync('git', args, { cwd: CHECKOUT, encoding: 'utf8' });
   const files = (stdout ?? '').split('\0').filter((file) => file !== '');
@@ -54,15 +54,15 @@ const CHECKS: readonly { readonly name: string; readonly start: () => Tool }[] =
   // Format, import order, layers, cycles, sizes.
   {
     name: 'form',
-    start: () => spawn('biome', ['ci', '--error-on-warnings', '--colors=off', ...ownFiles()], OPTIONS),
+    start: () => spawn('biome', ['ci', '--error-on-warnings', '--colors=off', ...trackedFiles()], OPTIONS),
   },
   { name: 'dead code', start: () => spawn('knip', ['--treat-config-hints-as-errors'], OPTIONS) },
 ];
 
 /** All checks, two at a time on two cores. Never rejects: a tool that cannot be started has failed. */
-const checkAll = async (): Promise<readonly Checked[]> => {
+const checkAll = async (): Promise<readonly CheckResult[]> => {
   const waiting = [...CHECKS];
-  const done: Checked[] = [];
+  const done: CheckResult[] = [];
   const worker = async (): Promise<void> => {
     for (let next = waiting.shift(); next !== undefined; next = waiting.shift()) {
       const result = await check(next.name, next.start);
@@ -75,7 +75,7 @@ const checkAll = async (): Promise<readonly Checked[]> => {
   return done;
 };
 
-const check = async (name: string, start: () => Tool): Promise<Checked> => {
+const check = async (name: string, start: () => Tool): Promise<CheckResult> => {
   const startedMs = performance.now();
   const child = start();
   const outputs = Promise.all([text(child.stdout), text(child.stderr)]);

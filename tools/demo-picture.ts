@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { chromium } from 'playwright-core';
 import { findBrowser } from '../lab/setup/tools.ts';
-import { pageOf } from '../src/cli/incidents/report.ts';
+import { renderHtmlReport } from '../src/cli/incidents/report.ts';
 import { readRecording } from '../src/incidents/recording/read.ts';
 import { reportOf } from '../src/incidents/report/summary.ts';
 
@@ -17,7 +17,7 @@ export const takePicture = async (recording: string, path: string): Promise<void
     .toString()
     .split('\n')
     .filter((line) => !line.startsWith('{"type":"requests"'));
-  const html = await pageOf(await reportOf(readRecording([gzipSync(lines.join('\n'))])));
+  const html = await renderHtmlReport(await reportOf(readRecording([gzipSync(lines.join('\n'))])));
   const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking'];
   const browser = await chromium.launch({ executablePath, args });
   try {

@@ -1,16 +1,16 @@
 /** Types for the JSDoc annotations in this folder. `tsc -p infra/stack` checks them. */
 import type { LambdaClientConfig } from '@aws-sdk/client-lambda';
-import type { Deployment } from '../../src/config/deploy-field.ts';
+import type { DeployConfig } from '../../src/config/deploy-field.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';
 import type { IngressRule } from '../../src/deploy/ingress.ts';
 import type { WatchedFleets } from '../../src/deploy/watched-fleets.ts';
 
-export type { Deployment, Fleet, IngressRule };
+export type { DeployConfig, Fleet, IngressRule };
 
 /** The content of dist/fleets.json, which `putFleets` in src/deploy/watched-fleets.ts writes. */
 export interface BuiltFleets extends Omit<WatchedFleets, 'deploy' | 'path'> {
   readonly path?: string;
-  readonly deploy?: Deployment;
+  readonly deploy?: DeployConfig;
   readonly ingress: readonly IngressRule[];
 }
 

@@ -90,7 +90,7 @@ interface Sender {
 }
 
 /** Executes an `aws` command that the audit or doctor prints. @throws Error for another service, region or action. */
-export const carryOut = async (
+export const executeAwsCommand = async (
   command: string,
   clients: Pick<Clients, 'elb'> & Readonly<Record<string, Sender>>,
 ): Promise<void> => {

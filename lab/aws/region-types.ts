@@ -1,12 +1,12 @@
 /** The options of the lab's AWS region, and what it offers to scenarios. */
-import type { Balancer, Doors, Hypervisor, RuleSpec, WebAclSpec } from '../run/interfaces.ts';
+import type { Balancer, Hypervisor, RuleSpec, SecurityRules, WebAclSpec } from '../run/interfaces.ts';
 import type { Activities } from './autoscaling/activities.ts';
 import type { AutoScaling } from './autoscaling/auto-scaling.ts';
 import type { Template } from './cloudformation/intrinsics.ts';
 import type { Deployment, DeployOptions } from './cloudformation/template.ts';
 import type { Alarms } from './cloudwatch/alarms.ts';
 import type { Capacity } from './ec2/capacity.ts';
-import type { Ec2Status, Patience } from './ec2/ec2-status.ts';
+import type { DetectionDelays, Ec2Status } from './ec2/ec2-status.ts';
 import type { Instances } from './ec2/instances.ts';
 import type { InterruptSpot } from './ec2/spot.ts';
 import type { Targets } from './elb/targets.ts';
@@ -19,7 +19,7 @@ import type { Faults } from './gateway/faults.ts';
 import type { Listen } from './gateway/gateway.ts';
 import type { Journal } from './gateway/journal.ts';
 import type { startMoto } from './gateway/moto.ts';
-import type { Rights } from './iam/permissions.ts';
+import type { PermissionUsage } from './iam/permissions.ts';
 import type { Lambda } from './lambda/lambda.ts';
 import type { Pace } from './pace.ts';
 import type { Ssm } from './ssm/ssm.ts';
@@ -34,7 +34,7 @@ export interface RegionOptions {
   readonly hypervisor: Hypervisor;
   readonly balancer: Balancer;
   /** Enforces security groups; absent: they filter nothing. */
-  readonly enforce?: (doors: Doors) => Promise<void>;
+  readonly enforce?: (doors: SecurityRules) => Promise<void>;
   /** A Python with moto installed. */
   readonly python: string;
   /** Absent: moto starts from scratch, which takes 2 s of CPU time. */
@@ -54,7 +54,7 @@ export interface RegionOptions {
   readonly firstTickInMs?: number | null;
   readonly scheduleJitterMs?: number;
   /** How soon EC2 and Auto Scaling notice that an instance is unhealthy. */
-  readonly patience?: Partial<Patience>;
+  readonly patience?: Partial<DetectionDelays>;
   /** How soon EC2 and Auto Scaling act and forget; defaults to AWS's timings. */
   readonly pace?: Partial<Pace>;
   /** The account's quota *Concurrent executions*, 1,000 when absent; a new account may have 10. */
@@ -93,7 +93,7 @@ export interface Region {
   readonly oneOffs: OneOffs['due'];
   readonly alarms: Alarms;
   /** The permissions that the template's roles grant, and those that were used. */
-  readonly rights: Pick<Rights, 'granted' | 'used'>;
+  readonly rights: Pick<PermissionUsage, 'granted' | 'used'>;
   /** What EventBridge would post to the web, oldest first; nothing leaves the lab. */
   readonly posted: readonly Posted[];
   /** The emails to operators, oldest first; nothing leaves the lab. */

@@ -198,14 +198,14 @@ const createFront = (options: RegionOptions, send: Send, endpoints: () => Endpoi
   };
 };
 
-interface FunctionMeans extends Front {
+interface FunctionDependencies extends Front {
   readonly authority: Authority;
   readonly deliver: EventTargets['deliver'];
   readonly emit: EmitEvent;
 }
 
 /** The services that invoke functions. */
-const createFunctionParts = (options: RegionOptions, means: FunctionMeans) => {
+const createFunctionParts = (options: RegionOptions, means: FunctionDependencies) => {
   const { dispatch, lambda, sleep, random, deliver, onFailure } = means;
   const events = createAsyncEvents({ lambda, sleep, deliver, onFailure });
   const invocations = createInvocations({ ...means, events });

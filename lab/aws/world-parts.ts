@@ -47,7 +47,7 @@ export interface WorldParts {
   readonly security: Security;
 }
 
-export interface Means {
+export interface WorldDependencies {
   readonly sleep: Sleep;
   readonly withKnownId: WithKnownId;
   readonly carry: () => Promise<void>;
@@ -58,7 +58,7 @@ export interface Means {
 export const createWorldParts = (
   { hypervisor, balancer, enforce, pendingMs, patience, pace: given }: RegionOptions,
   { moto, forward, serve }: Dispatch,
-  { sleep, withKnownId, carry, onFailure }: Means,
+  { sleep, withKnownId, carry, onFailure }: WorldDependencies,
 ): WorldParts => {
   const emit = createEmit(moto, carry);
   const pace = { ...AWS_PACE, ...given };

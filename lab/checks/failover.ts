@@ -18,7 +18,7 @@ import { leftovers } from '../scenarios/standby.ts';
 import type { Call, Census } from '../traffic/clients/call.ts';
 import { until } from './ask.ts';
 
-export interface MoveResult {
+export interface FailoverResult {
   /** The member lists that the new group's members report, by address. */
   readonly newLists: Readonly<Record<string, readonly string[] | null>>;
   readonly oldAddresses: readonly string[];
@@ -89,7 +89,7 @@ const statusFromVpc = async (port: number, host: string = PLAN.endpoint): Promis
   return /^\d+$/.test(stdout.trim()) ? Number(stdout) : null;
 };
 
-const reachFromVpc = async ({ region, world }: Stage): Promise<MoveResult['fromVpc']> => {
+const reachFromVpc = async ({ region, world }: Stage): Promise<FailoverResult['fromVpc']> => {
   const { observers } = world.securityGroups;
   const { ec2 } = region.clients;
   await ec2.send(
@@ -112,8 +112,8 @@ const reachFromVpc = async ({ region, world }: Stage): Promise<MoveResult['fromV
 };
 
 /** Waits until all new members report the full member count. Before it has joined, a member lists only itself. */
-const newLists = async (stage: Stage): Promise<MoveResult['newLists']> => {
-  const look = async (): Promise<MoveResult['newLists']> => {
+const newLists = async (stage: Stage): Promise<FailoverResult['newLists']> => {
+  const look = async (): Promise<FailoverResult['newLists']> => {
     const lists = stage.truth.lists();
     const seen = addressesOf(stage, STANDBY).map((each): [string, readonly string[] | null] => [
       each,
@@ -121,7 +121,7 @@ const newLists = async (stage: Stage): Promise<MoveResult['newLists']> => {
     ]);
     return await Promise.resolve(Object.fromEntries(seen));
   };
-  const haveFormed = (lists: MoveResult['newLists']): boolean =>
+  const haveFormed = (lists: FailoverResult['newLists']): boolean =>
     Object.values(lists).filter((list) => list?.length === SIZE).length === SIZE;
   return await until(look, haveFormed, DEADLINE_MS);
 };
@@ -154,7 +154,7 @@ const healthy = ({ balancer, region }: Stage, group: string): number => {
 const loggedInSince = (atMs: number): number =>
   calls.filter(({ kind, failed, startMs }) => kind === 'login' && !failed && startMs >= atMs).length;
 
-const check = async (stage: Stage): Promise<MoveResult> => {
+const check = async (stage: Stage): Promise<FailoverResult> => {
   const { region, clients, hypervisor } = stage;
   await untilFormed(stage, SIZE);
   const oldAddresses = addressesOf(stage, GROUP);

@@ -4,10 +4,10 @@
  */
 
 import { type ScenarioResult, writeResults } from '../measure/result.ts';
-import { surplusRights } from '../measure/unused-permissions.ts';
+import { unusedPermissions } from '../measure/unused-permissions.ts';
 import { shortcomings } from '../measure/verdict.ts';
 import { createStory } from '../report/story.ts';
-import { type Ending, tallyOf } from '../report/tally.ts';
+import { type RunOutcome, tallyOf } from '../report/tally.ts';
 import { canRehearse, rehearseWithFiles } from '../run/launch.ts';
 import { reasonOf } from '../sandbox/command.ts';
 import { findScenario, packageOf, SCENARIOS, THEMES, unknownScenario } from '../scenarios/all.ts';
@@ -35,7 +35,7 @@ const playOne = async (
   name: string,
   options: LabOptions,
   { packages, run }: { readonly packages: Packages; readonly run: number },
-): Promise<Ending> => {
+): Promise<RunOutcome> => {
   try {
     const build = await packages.for({ ...options, ...packageOf(name) });
     const playing = { ...runOptionsOf(name, options, run), build };
@@ -48,12 +48,12 @@ const playOne = async (
   }
 };
 
-const resultsOf = (endings: readonly Ending[]): readonly ScenarioResult[] =>
+const resultsOf = (endings: readonly RunOutcome[]): readonly ScenarioResult[] =>
   endings.flatMap(({ result }) => (result === null ? [] : [result]));
 
-const playAll = async (names: readonly string[], options: LabOptions): Promise<Ending[]> => {
+const playAll = async (names: readonly string[], options: LabOptions): Promise<RunOutcome[]> => {
   const packages = createPackages();
-  const endings: Ending[] = [];
+  const endings: RunOutcome[] = [];
   for (const name of names) {
     for (let run = 0; run < options.runs; run += 1) {
       const ending = await playOne(name, options, { packages, run });
@@ -86,7 +86,7 @@ const main = async (): Promise<number> => {
   }
   if (playable.length === 0 || !canRehearse()) return 2;
   const endings = await playAll(playable, options);
-  const surplus = options.scenario === 'all' ? surplusRights(resultsOf(endings)) : [];
+  const surplus = options.scenario === 'all' ? unusedPermissions(resultsOf(endings)) : [];
   if (endings.length > 1) console.log(`\n${tallyOf(endings).join('\n')}`);
   for (const problem of surplus) console.error(`IAM permissions: ${problem}`);
   const isCured = endings.every(({ problems }) => problems.length === 0);

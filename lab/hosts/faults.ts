@@ -1,6 +1,6 @@
 /** Injects faults into a host: its process, its network, or its API server. */
 import { mustRun } from '../sandbox/command.ts';
-import type { Network, Way } from '../sandbox/network.ts';
+import type { Network, NetworkPath } from '../sandbox/network.ts';
 import type { LabHypervisor } from './hypervisor.ts';
 
 /** Filling Metaspace takes one to three seconds; two servers that do it at once on a busy machine took more than 30. */
@@ -114,15 +114,15 @@ type NetworkFaults = Pick<Faults, 'cutLink' | 'restoreLink' | 'partition' | 'hea
 const networkFaults = (network: Network): NetworkFaults => {
   const lossy = new Map<string, number>();
   const near = (instanceId: string): string => network.link(instanceId).interface;
-  const alone = (name: string): readonly Way[] => [{ from: name }, { to: name }];
-  const between = (one: string, other: string): readonly Way[] => [
+  const alone = (name: string): readonly NetworkPath[] => [{ from: name }, { to: name }];
+  const between = (one: string, other: string): readonly NetworkPath[] => [
     { from: one, to: other },
     { from: other, to: one },
   ];
-  const cut = async (ways: readonly Way[]): Promise<void> => {
+  const cut = async (ways: readonly NetworkPath[]): Promise<void> => {
     for (const way of ways) await network.cut(way);
   };
-  const mend = async (ways: readonly Way[]): Promise<void> => {
+  const mend = async (ways: readonly NetworkPath[]): Promise<void> => {
     for (const way of ways) await network.mend(way);
   };
   /** Matches by interface, because an address can be reused and an interface never is. */

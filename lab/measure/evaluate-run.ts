@@ -4,7 +4,7 @@ import { isDenial } from '../aws/iam/denial.ts';
 import { GROUP } from '../aws/world/world.ts';
 import { mayRestart, type Outcome, type Run } from '../run/run.ts';
 import { containerProblems } from '../run/stage/containers.ts';
-import { actsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { actionsOf, wasStarted } from '../run/stage/controller-acts.ts';
 import { removalsOf, witnessedKills } from '../run/stage/removals.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { isGoing } from '../run/watch-recovery.ts';
@@ -20,7 +20,7 @@ const SESSION_TTL_MS = 1_800_000;
 
 /** A member that Quorate has restarted is listed again, but still counts as having left. */
 const truthOf = ({ truth, region }: Stage): Pick<Stage['truth'], 'goneAtMs'> => {
-  const acts = actsOf(region.journal.find());
+  const acts = actionsOf(region.journal.find());
   const started = region.instances.all().filter(({ id }) => wasStarted(acts, id));
   return {
     goneAtMs: (address) =>
@@ -36,7 +36,7 @@ export const judge = async (
   const { scenario, options, calls } = run;
   const { cast, faultAtMs, faults, newcomer, census, copies } = outcome;
   const { victims } = cast;
-  const acts = actsOf(stage.region.journal.find());
+  const acts = actionsOf(stage.region.journal.find());
   const instances = stage.region.instances.all();
   const unexpected = options.controller === 'on' ? await surprises(stage, run, outcome) : [];
   const measured = measure({
@@ -174,7 +174,7 @@ const marksOf = (
 ): Marks => {
   const { region, routing } = stage;
   const truth = truthOf(stage);
-  const acts = actsOf(region.journal.find());
+  const acts = actionsOf(region.journal.find());
   const suspicion = ticks.find(
     ({ atMs, suspects }) => atMs >= faultAtMs && victims.some(({ instanceId }) => suspects.includes(instanceId)),
   );

@@ -6,7 +6,7 @@ import type { Call, Census } from '../traffic/clients/call.ts';
 import { impactOf } from './impact.ts';
 import { mitigatedAt } from './mitigation.ts';
 import type { ScenarioResult } from './result.ts';
-import { forcedLogouts, type SessionTruth, sessionFates } from './sessions.ts';
+import { forcedLogouts, type SessionTruth, sessionOutcomes } from './sessions.ts';
 
 /** The run's settings, copied into the result unchanged. */
 export type Setting = Pick<
@@ -41,7 +41,7 @@ export interface Marks {
 }
 
 /** An action from the API journal. */
-export interface JournalAct {
+export interface JournalAction {
   readonly atMs: number;
   readonly kind: string;
   readonly target: string;
@@ -71,7 +71,7 @@ export interface Evidence {
   readonly marks: Marks;
   readonly calls: readonly Call[];
   readonly census: Census;
-  readonly acts: readonly JournalAct[];
+  readonly acts: readonly JournalAction[];
   readonly truth: Truth;
 }
 
@@ -118,7 +118,7 @@ export const measure = (evidence: Evidence): ScenarioResult => {
     }),
     recoveredAtMs: sinceStart(marks.recoveredAtMs),
     calls: callCounts(calls, marks),
-    sessions: sessionFates(census, faultAtMs ?? marks.startedAtMs, truth),
+    sessions: sessionOutcomes(census, faultAtMs ?? marks.startedAtMs, truth),
     forcedLogouts: forcedLogouts(census),
     impact: impactOf(calls, census, faultAtMs ?? marks.startedAtMs, marks.endedAtMs),
     acts: acts.map(({ atMs, kind, target, outcome }) => ({

@@ -3,7 +3,7 @@
  * the fleet's own groups (I11). The other rules depend on what the controller knew, which is not visible from outside.
  * Pure.
  */
-import type { JournalAct } from './measure.ts';
+import type { JournalAction } from './measure.ts';
 
 /** Actions that remove one member. A fence names its victim, and lifting it restores the member. */
 const TAKING = [
@@ -31,14 +31,14 @@ export interface Grounds {
 }
 
 export const railsBroken = (
-  acts: readonly JournalAct[],
+  acts: readonly JournalAction[],
   { own, outAtMs, isSick, isFailover }: Grounds,
 ): readonly string[] => {
   const taking = acts.filter(
     ({ kind, target, outcome }) => TAKING.includes(kind) && INSTANCE.test(target) && outcome === 'done',
   );
   const foreign = taking.filter(({ target }) => !own.includes(target));
-  const isPutBack = (earlier: JournalAct, atMs: number): boolean =>
+  const isPutBack = (earlier: JournalAction, atMs: number): boolean =>
     acts.some(
       (each) =>
         each.kind === 'register' && each.target === earlier.target && each.atMs > earlier.atMs && each.atMs <= atMs,

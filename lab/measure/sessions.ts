@@ -11,9 +11,9 @@ export interface SessionTruth {
   readonly newClusterAddresses: readonly string[];
 }
 
-type Fate = 'kept' | 'moved' | 'expired' | 'unreachable' | 'lost' | 'noCopy';
+type SessionOutcome = 'kept' | 'moved' | 'expired' | 'unreachable' | 'lost' | 'noCopy';
 
-const fateOf = (session: Session, census: Census, truth: SessionTruth): Fate => {
+const fateOf = (session: Session, census: Census, truth: SessionTruth): SessionOutcome => {
   if (session.end === null) {
     if (census.unreachable.includes(session.id)) return 'unreachable';
     const servedBy = census.servedBy[session.id];
@@ -27,10 +27,10 @@ const fateOf = (session: Session, census: Census, truth: SessionTruth): Fate => 
 const wasOpenAt = (session: Session, atMs: number): boolean =>
   session.openedMs <= atMs && (session.end === null || (session.end.how === 'forced' && session.end.atMs >= atMs));
 
-export const sessionFates = (census: Census, faultAtMs: number, truth: SessionTruth): ScenarioResult['sessions'] => {
+export const sessionOutcomes = (census: Census, faultAtMs: number, truth: SessionTruth): ScenarioResult['sessions'] => {
   const before = census.sessions.filter((session) => wasOpenAt(session, faultAtMs));
   const fates = before.map((session) => fateOf(session, census, truth));
-  const count = (fate: Fate): number => fates.filter((each) => each === fate).length;
+  const count = (fate: SessionOutcome): number => fates.filter((each) => each === fate).length;
   return {
     before: before.length,
     kept: count('kept'),

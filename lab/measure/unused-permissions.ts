@@ -30,7 +30,7 @@ type Played = Pick<ScenarioResult, 'rights'>;
  * @param unplayed reasons by permission or policy. An entry that is used after all, or no longer granted, is reported.
  * @returns a description of each problem; empty when every permission is needed
  */
-export const surplusRights = (
+export const unusedPermissions = (
   results: readonly Played[],
   unplayed: Readonly<Record<string, string>> = UNPLAYED,
 ): readonly string[] => {

@@ -1,7 +1,7 @@
 /** Decides whether a run met the controller's guarantees. */
 
 import { findScenario } from '../scenarios/all.ts';
-import { SETTING_ASIDE } from '../scenarios/evidence.ts';
+import { DEREGISTRATION_ACTIONS } from '../scenarios/evidence.ts';
 import type { Scenario } from '../scenarios/scenario.ts';
 import { describeBreach } from '../user-judge/view.ts';
 import type { ScenarioResult } from './result.ts';
@@ -13,7 +13,7 @@ export const shortcomings = (result: ScenarioResult): readonly string[] => {
   return [
     ...(scenario?.mustSpare === true
       ? meddling(result, scenario.mayDrain === true)
-      : [...uncured(result, scenario?.mayStay === true), ...unremedied(result, scenario)]),
+      : [...unremediated(result, scenario?.mayStay === true), ...unremedied(result, scenario)]),
     ...(scenario?.mustNotFail === true ? failing(result) : []),
     ...harm(result, scenario?.bringsBack === true),
     ...(result.unexpected ?? []),
@@ -26,7 +26,7 @@ const unmet = (needs: readonly (readonly [boolean, string])[]): readonly string[
   needs.filter(([holds]) => !holds).map(([, sentence]) => sentence);
 
 /** @param mayStay no member has to be out of the cluster */
-const uncured = (result: ScenarioResult, mayStay: boolean): readonly string[] =>
+const unremediated = (result: ScenarioResult, mayStay: boolean): readonly string[] =>
   unmet([
     [mayStay || result.evictedAtMs !== null, 'the victim is still in the cluster'],
     [result.mitigatedAtMs !== null, 'requests still fail'],
@@ -50,7 +50,7 @@ const unremedied = (result: ScenarioResult, scenario: Scenario | undefined): rea
 };
 
 /** The host may be asked for an early kill. If it kills, the member leaves the cluster. */
-const DRAINING = [...SETTING_ASIDE, 'killIfSilent'];
+const DRAINING = [...DEREGISTRATION_ACTIONS, 'killIfSilent'];
 
 /** @param mayDrain a recovered fleet has the member registered again */
 const meddling = (result: ScenarioResult, mayDrain: boolean): readonly string[] => {

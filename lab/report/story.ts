@@ -13,7 +13,7 @@ export interface Player {
   readonly role: 'master' | 'member';
 }
 
-export interface StoryAct {
+export interface StoryAction {
   /** When the action was taken; now when absent. */
   readonly atMs?: number;
   readonly kind: string;
@@ -40,7 +40,7 @@ export interface Story {
   sentence(atMs: number, text: string): void;
   /** Which fault strikes which host. */
   fault(name: string, instanceId: string): void;
-  act(act: StoryAct): void;
+  act(act: StoryAction): void;
   summary(result: ScenarioResult): void;
   comparison(off: ScenarioResult, on: ScenarioResult): void;
 }

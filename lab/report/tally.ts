@@ -2,7 +2,7 @@
 import type { ScenarioResult } from '../measure/result.ts';
 import { seconds } from './text.ts';
 
-export interface Ending {
+export interface RunOutcome {
   readonly scenario: string;
   /** `null`: the run produced no result. */
   readonly result: ScenarioResult | null;
@@ -10,7 +10,7 @@ export interface Ending {
   readonly problems: readonly string[];
 }
 
-export const tallyOf = (endings: readonly Ending[]): readonly string[] => {
+export const tallyOf = (endings: readonly RunOutcome[]): readonly string[] => {
   const width = Math.max(...endings.map(({ scenario }) => scenario.length));
   const failed = endings.filter(({ problems }) => problems.length > 0).length;
   return [

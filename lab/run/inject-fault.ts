@@ -1,6 +1,6 @@
 /** Assigns the members' roles, injects the fault, and ends it if it is transient. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cast, Node, Scenario } from '../scenarios/scenario.ts';
+import type { Cast, FleetMember, Scenario } from '../scenarios/scenario.ts';
 import type { Run } from './run.ts';
 import { copiesOn } from './stage/copies.ts';
 import type { Stage } from './stage/stage.ts';
@@ -46,7 +46,7 @@ const castOf = (stage: Stage, scenario: Scenario): Cast => {
   const chosen = scenario.chooseVictims?.(stage);
   const place = scenario.strikes === 'master' ? 0 : 1;
   const count = chosen?.length ?? scenario.victims ?? 1;
-  const nodes = truth.cluster().map((address): Node => {
+  const nodes = truth.cluster().map((address): FleetMember => {
     const instance = region.instances.all().find((each) => each.address === address);
     if (instance === undefined) throw new Error(`a member at ${address}, where no instance is`);
     return { instanceId: instance.id, address };

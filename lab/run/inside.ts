@@ -1,11 +1,11 @@
 /** One run, inside the lab's namespaces. Reads the scenario from its argument, and writes the result to a file. */
 import { writeResults } from '../measure/result.ts';
 import { findScenario } from '../scenarios/all.ts';
-import type { Errand } from './launch.ts';
+import type { RunJob } from './launch.ts';
 import { play } from './play.ts';
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- written by launch.ts, the same program
-const argument = JSON.parse(process.argv[2] ?? '{}') as Errand;
+const argument = JSON.parse(process.argv[2] ?? '{}') as RunJob;
 
 try {
   const scenario = findScenario(argument.scenario, argument.play.isTuned);

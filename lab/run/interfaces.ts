@@ -111,7 +111,7 @@ export interface Allowed {
 }
 
 /** The connections that security groups allow: egress at the source, and ingress at the destination. */
-export interface Doors {
+export interface SecurityRules {
   /** Addresses that have a security group. Only allowed traffic leaves or reaches them. */
   readonly secured: readonly string[];
   readonly out: readonly Allowed[];

@@ -16,7 +16,7 @@ import type { PlayOptions } from './run.ts';
 const RUN_DEADLINE_MS = 1_200_000;
 
 /** The job that is passed to `inside.ts`. */
-export interface Errand {
+export interface RunJob {
   readonly scenario: string;
   readonly play: PlayOptions;
   /** File for the result. */
@@ -56,7 +56,7 @@ export const rehearseWithFiles = async (
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, `${scenario}-${options.controller}-`));
   const result = join(logs, 'result.json');
-  const errand: Errand = { scenario, play: { ...options, logs }, result };
+  const errand: RunJob = { scenario, play: { ...options, logs }, result };
   const story = told === 'file' ? await open(join(logs, 'story.txt'), 'w') : null;
   // The conditions lengthen both the preparation of a fault and its remediation.
   const deadlineMs = RUN_DEADLINE_MS + options.offCapMs + 2 * extraCapMsOf(options.conditions);

@@ -25,7 +25,7 @@ import { startController } from './stage/controller.ts';
 import type { TickLine } from './stage/controller-log.ts';
 import { watchNewcomers } from './stage/newcomers.ts';
 import { letGracePass, openStage, type Stage, untilFormed } from './stage/stage.ts';
-import { type Cure, isGoing, watchCure } from './watch-recovery.ts';
+import { isGoing, type RecoveryWatch, watchRecovery } from './watch-recovery.ts';
 
 const SIZE = 3;
 const LOGIN_PATIENCE_MS = 120_000;
@@ -36,7 +36,7 @@ const LOGIN_PATIENCE_MS = 120_000;
 const CALM_BEFORE_MS = 5_000;
 const CALM_SPREAD_MS = 2_500;
 /** A run with Quorate fails if the fault is not remediated by then. */
-const CURE_CAP_MS = 150_000;
+const REMEDIATION_CAP_MS = 150_000;
 const CENSUS_PATIENCE_MS = 10_000;
 
 /**
@@ -77,7 +77,7 @@ export const play = async (scenario: Scenario, options: PlayOptions): Promise<Sc
   });
   try {
     await untilFormed(stage, size);
-    if (standby) await leadByTwoRules(stage);
+    if (standby) await routeByTwoRules(stage);
     await scenario.arrange?.(stage);
     letGracePass(stage);
     story.cast(playersOf(stage));
@@ -118,7 +118,7 @@ const isContent = ({ region, routing }: Stage, tick: TickLine | undefined): bool
   (tick?.cluster === 'Degraded' && tick.suspects.every((id) => isGoing(region, id, routing.now())));
 
 /** Adds a second rule that forwards to the first group. A failover must switch that rule too. */
-const leadByTwoRules = async ({ region }: Stage): Promise<void> => {
+const routeByTwoRules = async ({ region }: Stage): Promise<void> => {
   const [targetGroupArn = ''] = region.usersGo();
   await createOtherRule(region.clients, PLAN.listener, targetGroupArn);
 };
@@ -154,12 +154,12 @@ const bringController = async (stage: Stage, { options, story, ticks }: Run): Pr
   return async () => await Promise.resolve();
 };
 
-const durationOf = ({ scenario, options }: Run): Pick<Cure, 'watchMs' | 'capMs'> => {
+const durationOf = ({ scenario, options }: Run): Pick<RecoveryWatch, 'watchMs' | 'capMs'> => {
   if (options.watchMs !== undefined) {
     const exactMs = (scenario.latentMs ?? 0) + options.watchMs;
     return { watchMs: exactMs, capMs: exactMs };
   }
-  const cureCapMs = (scenario.cureCapMs ?? CURE_CAP_MS) + extraCapMsOf(options.conditions);
+  const cureCapMs = (scenario.cureCapMs ?? REMEDIATION_CAP_MS) + extraCapMsOf(options.conditions);
   return {
     // What a scenario still watches for comes after a new instance has started.
     watchMs: scenario.watchMs === undefined ? 0 : scenario.watchMs + extraBootMsOf(options.conditions),
@@ -184,7 +184,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
   void letPass(stage, run, struck);
   const size = scenario.sizeAfter ?? scenario.size ?? SIZE;
   const isQuiet = (): boolean => !isQuorate || (isContent(stage, ticks.at(-1)) && (scenario.isOver?.(stage) ?? true));
-  const { recoveredAtMs } = await watchCure(story, stage, {
+  const { recoveredAtMs } = await watchRecovery(story, stage, {
     victims: struck.cast.victims,
     isPassing: scenario.passes !== undefined || scenario.serves === true,
     restarts: scenario.restarts === true,
@@ -202,7 +202,7 @@ const strikeAndWatch = async (stage: Stage, run: Run): Promise<Outcome> => {
     ),
   });
   if (options.toTheEnd !== undefined) {
-    await untilClosed(stage, CURE_CAP_MS);
+    await untilClosed(stage, REMEDIATION_CAP_MS);
     await untilRecorded(stage.region.clients.s3);
   }
   const endedAtMs = Date.now();

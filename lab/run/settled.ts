@@ -2,7 +2,7 @@
 
 import type { Cast, Scenario } from '../scenarios/scenario.ts';
 import type { Call } from '../traffic/clients/call.ts';
-import { isWhole, type Stage } from './stage/stage.ts';
+import { isFullyHealthy, type Stage } from './stage/stage.ts';
 
 /**
  * Nothing is left that could hurt users later. A further member that responds could: it may merge stale sessions, or be terminated at
@@ -12,7 +12,7 @@ export const isSettled = (stage: Stage, { latentMs }: Scenario, { victims }: Cas
   const { truth } = stage;
   const responding = [...truth.lists().values()].filter((list) => list !== null);
   const hasStruck = latentMs === undefined || victims.every(({ address }) => truth.firstGoneAtMs(address) !== null);
-  return hasStruck && responding.length === size && isWhole(stage, size);
+  return hasStruck && responding.length === size && isFullyHealthy(stage, size);
 };
 
 /** @returns a function to poll, which returns whether `holds` has been true, and no request has failed, for `forMs` */

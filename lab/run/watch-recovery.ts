@@ -3,14 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { isLeaving } from '../aws/autoscaling/group.ts';
 import { mitigatedAt } from '../measure/mitigation.ts';
 import type { Story } from '../report/story.ts';
-import type { Node } from '../scenarios/scenario.ts';
+import type { FleetMember } from '../scenarios/scenario.ts';
 import type { Call } from '../traffic/clients/call.ts';
-import { actsOf, wasStarted } from './stage/controller-acts.ts';
+import { actionsOf, wasStarted } from './stage/controller-acts.ts';
 import type { Newcomers } from './stage/newcomers.ts';
-import { isWhole, type Stage } from './stage/stage.ts';
+import { isFullyHealthy, type Stage } from './stage/stage.ts';
 
-export interface Cure {
-  readonly victims: readonly Node[];
+export interface RecoveryWatch {
+  readonly victims: readonly FleetMember[];
   /** A victim may count towards recovery, because it keeps serving or recovers by itself. */
   readonly isPassing: boolean;
   /** A victim that Quorate has restarted counts towards recovery too. */
@@ -33,20 +33,20 @@ export interface Cure {
   readonly isSettled: (nowMs: number) => boolean;
 }
 
-const LOOK_EVERY_MS = 100;
+const POLL_EVERY_MS = 100;
 /** Observation time after recovery, to show that it lasts and that the controller takes no further action. */
 const CALM_AFTER_MS = 5_000;
 /** Requests that began earlier than this have completed or timed out (after 2 s). */
 const CALLS_BACK_MS = 2_000;
 
 /** @returns when the fleet recovered; `null`: not in time. */
-export const watchCure = async (
+export const watchRecovery = async (
   story: Story,
   stage: Stage,
-  cure: Cure,
+  cure: RecoveryWatch,
 ): Promise<{ readonly recoveredAtMs: number | null }> => {
-  const tellActs = actTeller(story, stage);
-  const tellTargets = targetTeller(story, stage);
+  const tellActs = actionPrinter(story, stage);
+  const tellTargets = targetPrinter(story, stage);
   const tellGone = once(() =>
     story.note(
       cure.victims.length === 1
@@ -54,11 +54,11 @@ export const watchCure = async (
         : "The failed members are out of every peer's member list.",
     ),
   );
-  const tellRoute = routeTeller(story, stage);
+  const tellRoute = routePrinter(story, stage);
   const tellRelief = once(() => story.note('Requests have succeeded for three seconds.'));
   let recoveredAtMs: number | null = null;
   while (Date.now() - cure.faultAtMs < cure.capMs) {
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
     tellActs();
     tellTargets();
     const isElsewhere = tellRoute();
@@ -86,17 +86,17 @@ const once = (tell: () => void): (() => void) => {
 };
 
 /** Prints the actions that are new since the last call. */
-const actTeller = (story: Story, { region }: Stage): (() => void) => {
+const actionPrinter = (story: Story, { region }: Stage): (() => void) => {
   let told = 0;
   return () => {
-    const acts = actsOf(region.journal.find());
+    const acts = actionsOf(region.journal.find());
     for (const act of acts.slice(told)) story.act(act);
     told = acts.length;
   };
 };
 
 /** Prints when traffic is switched to another group. @returns whether it has been switched */
-const routeTeller = (story: Story, { routing }: Stage): (() => boolean) => {
+const routePrinter = (story: Story, { routing }: Stage): (() => boolean) => {
   const first = routing.now();
   let told = first;
   return () => {
@@ -108,7 +108,7 @@ const routeTeller = (story: Story, { routing }: Stage): (() => boolean) => {
 };
 
 /** Prints the number of healthy targets whenever it changes. */
-const targetTeller = (story: Story, { balancer, region }: Stage): (() => void) => {
+const targetPrinter = (story: Story, { balancer, region }: Stage): (() => void) => {
   const sentence = (): string => {
     const arns = region.usersGo();
     const targets = balancer
@@ -126,28 +126,28 @@ const targetTeller = (story: Story, { balancer, region }: Stage): (() => void) =
   };
 };
 
-const isGone = ({ truth }: Stage, { victims }: Cure): boolean =>
+const isGone = ({ truth }: Stage, { victims }: RecoveryWatch): boolean =>
   victims.every(({ address }) => truth.goneAtMs(address) !== null);
 
-const isRelieved = ({ calls, faultAtMs }: Cure): boolean =>
+const isRelieved = ({ calls, faultAtMs }: RecoveryWatch): boolean =>
   mitigatedAt(calls, faultAtMs, Date.now() - CALLS_BACK_MS) !== null;
 
-const isRecovered = (stage: Stage, cure: Cure): boolean =>
+const isRecovered = (stage: Stage, cure: RecoveryWatch): boolean =>
   hasPassed(cure) &&
-  isWhole(stage, cure.size) &&
+  isFullyHealthy(stage, cure.size) &&
   (cure.isPassing ||
     cure.victims.every((victim) => hasLeft(stage, victim) || (cure.restarts && isRestarted(stage, victim))));
 
-const isRestarted = ({ region }: Stage, { instanceId }: Node): boolean =>
-  wasStarted(actsOf(region.journal.find()), instanceId);
+const isRestarted = ({ region }: Stage, { instanceId }: FleetMember): boolean =>
+  wasStarted(actionsOf(region.journal.find()), instanceId);
 
-const hasPassed = ({ faultAtMs, lastsMs }: Cure): boolean => Date.now() - faultAtMs > lastsMs;
+const hasPassed = ({ faultAtMs, lastsMs }: RecoveryWatch): boolean => Date.now() - faultAtMs > lastsMs;
 
 /**
  * Whether the member has left the active cluster, and its instance is gone or leaving. Its group may still be waiting
  * for it to drain.
  */
-const hasLeft = ({ region, truth, routing }: Stage, { instanceId, address }: Node): boolean => {
+const hasLeft = ({ region, truth, routing }: Stage, { instanceId, address }: FleetMember): boolean => {
   const group = routing.now();
   return !truth.cluster(group).includes(address) && isGoing(region, instanceId, group);
 };

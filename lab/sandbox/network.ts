@@ -36,12 +36,12 @@ export interface Network {
   /** The link of a host or prober. @throws Error when there is none of this name. */
   link(name: string): Link;
   /** The router drops packets on this path, until it is restored or one of its ends is removed. */
-  cut(way: Way): Promise<void>;
-  mend(way: Way): Promise<void>;
+  cut(way: NetworkPath): Promise<void>;
+  mend(way: NetworkPath): Promise<void>;
 }
 
 /** One direction between two hosts or probers, by name. An absent end matches all. */
-export interface Way {
+export interface NetworkPath {
   readonly from?: string;
   readonly to?: string;
 }
@@ -176,7 +176,7 @@ const joinController = async (): Promise<void> => {
 /** @param others links that already exist */
 const hosts = (others: ReadonlyMap<string, Link>): Network => {
   const links = new Map(others);
-  const cuts = new Map<string, Way>();
+  const cuts = new Map<string, NetworkPath>();
   let last = 0;
   const linkOf = (name: string): Link => {
     const link = links.get(name);
@@ -221,7 +221,7 @@ const hosts = (others: ReadonlyMap<string, Link>): Network => {
   };
 };
 
-const ruleOf = ({ from, to }: Way, linkOf: (name: string) => Link): string => {
+const ruleOf = ({ from, to }: NetworkPath, linkOf: (name: string) => Link): string => {
   const source = from === undefined ? '' : `iif ${linkOf(from).interface}`;
   const target = to === undefined ? '' : `to ${linkOf(to).address}`;
   return `${CUT_AT} ${source} ${target} lookup ${NOWHERE}`;

@@ -1,6 +1,6 @@
 /** Enforces security groups in the VPC's router, with nftables in the lab's own network namespace. */
 
-import type { Allowed, Doors } from '../run/interfaces.ts';
+import type { Allowed, SecurityRules } from '../run/interfaces.ts';
 import { missingNftables } from '../setup/tools.ts';
 import { mustRun, reasonOf } from './command.ts';
 
@@ -8,7 +8,7 @@ import { mustRun, reasonOf } from './command.ts';
  * On a machine without a packet filter, prints a notice and lets all traffic through.
  * @param admitsPing represents a rule that allows ICMP, because the lab's security groups support only TCP
  */
-export const createPacketFilter = async (admitsPing = false): Promise<(doors: Doors) => Promise<void>> => {
+export const createPacketFilter = async (admitsPing = false): Promise<(doors: SecurityRules) => Promise<void>> => {
   try {
     await enforce({ secured: [], out: [], in: [] });
     return async (doors) => await enforce(doors, admitsPing);
@@ -20,7 +20,7 @@ export const createPacketFilter = async (admitsPing = false): Promise<(doors: Do
 };
 
 /** Replaces the rules atomically. Established connections stay open, as on AWS. */
-const enforce = async (doors: Doors, admitsPing = false): Promise<void> => {
+const enforce = async (doors: SecurityRules, admitsPing = false): Promise<void> => {
   const ping = admitsPing ? 'insert rule inet security forward icmp type echo-request accept\n' : '';
   await mustRun('nft', ['-f', '-'], { input: rulesetOf(doors) + ping });
 };
@@ -28,7 +28,7 @@ const enforce = async (doors: Doors, admitsPing = false): Promise<void> => {
 const TABLE = 'table inet security';
 
 /** Replies pass by connection tracking. Functions reach AWS services at the router itself. */
-export const rulesetOf = ({ secured, out, in: into }: Doors): string =>
+export const rulesetOf = ({ secured, out, in: into }: SecurityRules): string =>
   `
 add ${TABLE}
 delete ${TABLE}

@@ -1,7 +1,7 @@
 /** All scenarios, grouped by theme. */
 import type { Line } from '../apps/release-lines.ts';
 import { NEWEST } from '../apps/release-lines.ts';
-import type { Wanted } from '../setup/packages.ts';
+import type { PackageSpec } from '../setup/packages.ts';
 import { BALANCERS } from './balancers.ts';
 import { BOUNDED_HARM } from './bounded-harm.ts';
 import { CUT_OFF } from './cut-off.ts';
@@ -10,7 +10,7 @@ import { DISTURBED } from './disturbed.ts';
 import { doctorFindsMistakes } from './doctor.ts';
 import { DOORS } from './doors.ts';
 import { ec2Terminates, ec2TerminatesSuspended } from './ec2-terminates.ts';
-import { MOVING } from './failover.ts';
+import { FAILOVER_SCENARIOS } from './failover.ts';
 import { HOST } from './host.ts';
 import { IMPACT } from './impact.ts';
 import { INCIDENT } from './incident.ts';
@@ -21,7 +21,7 @@ import { RESTARTED } from './restarted.ts';
 import { RESTARTS } from './restarts.ts';
 import type { Scenario, Theme } from './scenario.ts';
 import { SINGLE_NODE } from './single-node.ts';
-import { totalLossVault } from './snapshots.ts';
+import { totalLossWithSnapshots } from './snapshots.ts';
 import { SPARE } from './spare.ts';
 import { SSM } from './ssm.ts';
 import { TAKEN_OUT } from './taken-out.ts';
@@ -42,8 +42,8 @@ export const THEMES: readonly Theme[] = [
   { title: 'SSM fails', scenarios: SSM },
   { title: 'AWS or the controller fails as well', scenarios: replacing(DISTURBED) },
   { title: 'The schedule is down: alarms and operator commands', scenarios: replacing(DOORS) },
-  { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossVault, ec2Terminates] },
-  { title: 'Failover and switchover', scenarios: replacing(MOVING) },
+  { title: 'Quorum loss and total loss', scenarios: [...QUORUM, totalLossWithSnapshots, ec2Terminates] },
+  { title: 'Failover and switchover', scenarios: replacing(FAILOVER_SCENARIOS) },
   { title: 'Failover behind common load balancer set-ups', scenarios: BALANCERS },
   { title: 'No member may be evicted', scenarios: SPARE },
   { title: 'Replacing members would lose data', scenarios: replacing(BOUNDED_HARM) },
@@ -76,7 +76,7 @@ export const lineOf = (name: string): Line => findScenario(name)?.line ?? NEWEST
 export const packageOf = (
   name: string,
 ): Pick<
-  Wanted,
+  PackageSpec,
   | 'line'
   | 'restart'
   | 'hasStandby'

@@ -8,7 +8,7 @@ import {
 } from '../aws/world/balancer-set-ups.ts';
 import { PLAN } from '../run/interfaces.ts';
 import { calls, said } from './evidence.ts';
-import { plannedMove } from './failover.ts';
+import { plannedSwitchover } from './failover.ts';
 import { quorumLoss } from './quorum.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { moved } from './standby.ts';
@@ -71,7 +71,7 @@ const behindLogin: Scenario = {
 };
 
 const behindFirstRule: Scenario = {
-  ...plannedMove,
+  ...plannedSwitchover,
   name: 'switchover-priority-1',
   title: 'A planned switchover behind a rule with priority 1',
   story:

@@ -4,14 +4,14 @@
  */
 import type { Stage } from '../run/stage/stage.ts';
 import { quorumDeadlocked } from './deadlock.ts';
-import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
+import { DEREGISTRATION_ACTIONS, onlyActions, soon } from './evidence.ts';
 import { isResolved, mailed, notPaged, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
 import { all } from './quorum.ts';
-import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
+import { at, type Cast, type FleetMember, type Played, type Scenario } from './scenario.ts';
 import { isSettled, leftovers } from './standby.ts';
 
-const everyone = ({ victims, peers }: Cast): readonly Node[] => [...victims, ...peers];
+const everyone = ({ victims, peers }: Cast): readonly FleetMember[] => [...victims, ...peers];
 
 /** The master makes the application's calls, because these scenarios never strike it. */
 const callerOf = ({ peers: [master] }: Cast): string => {
@@ -110,7 +110,7 @@ const allStarved: Scenario = {
     end: async () => await Promise.resolve(),
   },
   expect: (played) => [
-    ...onlyActs(played, SETTING_ASIDE),
+    ...onlyActions(played, DEREGISTRATION_ACTIONS),
     ...leftovers(played.stage),
     ...paged(played.stage),
     ...resolved(played.stage),
@@ -176,7 +176,7 @@ const hostsReboot: Scenario = {
     end: async (stage, { victims }) => await all(victims, (id) => powerOn(stage, id)),
   },
   expect: (played) => [
-    ...onlyActs(played, SETTING_ASIDE),
+    ...onlyActions(played, DEREGISTRATION_ACTIONS),
     ...leftovers(played.stage),
     ...paged(played.stage, /quorum/i),
     ...resolved(played.stage),

@@ -10,7 +10,7 @@ export const documentsOf = ({ region }: Stage, end: string): readonly string[] =
  * Stops all commands from reaching a host, as when it is cut off. AWS takes minutes to report the agent as lost, so
  * Quorate does not know.
  */
-export const loseOrders = (stage: Stage, instanceId: string): void => {
+export const loseCommands = (stage: Stage, instanceId: string): void => {
   for (const document of documentsOf(stage, '')) stage.region.ssm.hold(instanceId, document);
 };
 

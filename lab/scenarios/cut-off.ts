@@ -6,12 +6,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { NAMESPACES, type Zone } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { said, soon } from './evidence.ts';
-import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
+import { at, type Cast, type FleetMember, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
 const PROBERS = { a: NAMESPACES.prober('a'), b: NAMESPACES.prober('b') } as const;
 
-const zoneOf = ({ region }: Stage, { instanceId }: Node): Zone => region.instances.require(instanceId).zone;
+const zoneOf = ({ region }: Stage, { instanceId }: FleetMember): Zone => region.instances.require(instanceId).zone;
 
 /** The links from the members and probers of this zone to those of all other zones. */
 const linksOutOf = (stage: Stage, { victims, peers }: Cast, zone: Zone): readonly (readonly [string, string])[] => {
@@ -110,7 +110,7 @@ const FIVE = 5;
 const UNREACHED_FIRST_MS = 14_000;
 
 /** The youngest member, which no prober reaches, and the one of its two witnesses whose link to it is cut. */
-const unreachedOf = ({ peers }: Cast): readonly [Node, Node] => {
+const unreachedOf = ({ peers }: Cast): readonly [FleetMember, FleetMember] => {
   const [witness, unreached] = [peers[0], peers.at(-1)];
   if (witness === undefined || unreached === undefined) throw new Error('the fleet is too small');
   return [unreached, witness];

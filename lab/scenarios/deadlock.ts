@@ -1,7 +1,7 @@
 /** A deadlock takes the quorum for good. Quorate fails over, and keeps the old members until an operator retires them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { STANDBY } from '../aws/world/world.ts';
-import { actsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-acts.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { soon } from './evidence.ts';
 import { mailed, paged } from './notifications.ts';
@@ -14,7 +14,7 @@ import { type } from './typed.ts';
 const STALL_FAILOVER_S = 30;
 /** An ordinary failover has scaled the old group in by this long after the switch. */
 const KEPT_FOR_MS = 30_000;
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 const RETIRE = /quorate retire/;
 const DESTRUCTIVE = ['kill', 'stop', 'fence', 'replace', 'terminate'];
 
@@ -32,14 +32,14 @@ const notKept = ({ region, truth }: Stage, { victims, peers }: Cast): readonly s
           truth.goneAtMs(node.address) !== null || !inService.some(({ instanceId }) => instanceId === node.instanceId),
       )
       .map(({ instanceId }) => `${instanceId} did not keep running after the failover`),
-    ...actsOf(region.journal.find())
+    ...actionsOf(region.journal.find())
       .filter(({ kind }) => DESTRUCTIVE.includes(kind))
       .map(({ kind, target }) => `${kind} was done to ${target} before the old group was retired`),
   ];
 };
 
 const retireAfterSwitch = async (stage: Stage, cast: Cast): Promise<void> => {
-  while (stage.routing.now() !== STANDBY) await sleep(LOOK_EVERY_MS);
+  while (stage.routing.now() !== STANDBY) await sleep(POLL_EVERY_MS);
   await sleep(KEPT_FOR_MS);
   const status = await type('status');
   const gone = notKept(stage, cast);
@@ -52,7 +52,7 @@ const retireAfterSwitch = async (stage: Stage, cast: Cast): Promise<void> => {
 };
 
 const waitedForStall = ({ stage, faultAtMs }: Played): readonly string[] => {
-  const scaled = actsOf(stage.region.journal.find()).find(({ kind }) => kind === 'scale');
+  const scaled = actionsOf(stage.region.journal.find()).find(({ kind }) => kind === 'scale');
   const afterMs = (scaled?.atMs ?? Number.POSITIVE_INFINITY) - faultAtMs;
   return afterMs >= STALL_FAILOVER_S * 1_000 ? [] : [`the failover began after only ${afterMs} ms`];
 };

@@ -7,22 +7,22 @@ import { StartInstanceRefreshCommand, UpdateAutoScalingGroupCommand } from '@aws
 import { findGroup } from '../aws/autoscaling/auto-scaling.ts';
 import type { Group } from '../aws/autoscaling/group.ts';
 import { fullestFirst } from '../aws/autoscaling/group-choice.ts';
-import { carryOut } from '../aws/cli-commands.ts';
+import { executeAwsCommand } from '../aws/cli-commands.ts';
 import { SPOT_NOTICE_MS } from '../aws/ec2/spot.ts';
 import { AWS_PACE } from '../aws/pace.ts';
 import { changeUserData, GROUP } from '../aws/world/world.ts';
 import { readUserData } from '../hosts/user-data.ts';
 import { forcedLogouts } from '../measure/sessions.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { calls, onlyActs, ordered, soon } from './evidence.ts';
+import { calls, commandsOfKind, onlyActions, soon } from './evidence.ts';
 import { notPaged, paged } from './notifications.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { leftovers } from './standby.ts';
 
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 const until = async (holds: () => boolean): Promise<void> => {
-  while (!holds()) await sleep(LOOK_EVERY_MS);
+  while (!holds()) await sleep(POLL_EVERY_MS);
 };
 
 const groupOf = ({ region }: Stage): Group => findGroup(region.scaling, GROUP);
@@ -50,7 +50,7 @@ const nothingHarmed = (played: Played, broken?: string): readonly string[] => {
   const loggedOut = forcedLogouts(played.census);
   return [
     ...(loggedOut === 0 ? [] : [`${loggedOut} users were logged out`]),
-    ...ordered(played, 'kill')
+    ...commandsOfKind(played, 'kill')
       .filter(({ instanceId }) => instanceId !== broken)
       .map(({ instanceId }) => `${instanceId} was killed`),
     ...leftovers(played.stage),
@@ -58,7 +58,7 @@ const nothingHarmed = (played: Played, broken?: string): readonly string[] => {
 };
 
 const stopped = (played: Played, expected: number): readonly string[] => {
-  const { size } = new Set(ordered(played, 'stop').map(({ instanceId }) => instanceId));
+  const { size } = new Set(commandsOfKind(played, 'stop').map(({ instanceId }) => instanceId));
   return size === expected ? [] : [`Quorate stopped ${size} members, expected ${expected}`];
 };
 
@@ -121,7 +121,7 @@ const scaleIn = (leaving: number, drainS: number) => {
       ...nothingHarmed(played),
       ...noMessage(played),
       ...stopped(played, leaving - 1),
-      ...onlyActs(played, leaving > 1 ? ['deregister', 'stop'] : []),
+      ...onlyActions(played, leaving > 1 ? ['deregister', 'stop'] : []),
     ],
   } satisfies Partial<Scenario>;
 };
@@ -185,7 +185,7 @@ const healthyRefresh: Scenario = {
     ...nothingHarmed(played),
     ...noMessage(played),
     ...refreshEnded(played, 'Successful'),
-    ...onlyActs({ ...played, launched: [] }, ['suspend', 'unsuspend']),
+    ...onlyActions({ ...played, launched: [] }, ['suspend', 'unsuspend']),
   ],
 };
 
@@ -210,7 +210,7 @@ const releaseBroken: Scenario['strike'] = async (stage, { victim }) => {
     await sleep(WARMUP_S * 1_000 + PAST_WARMUP_MS);
     await until(() => cancelCommand(stage) !== undefined);
     await changeUserData(clients, GROUP, working);
-    await carryOut(cancelCommand(stage) ?? '', { ...clients });
+    await executeAwsCommand(cancelCommand(stage) ?? '', { ...clients });
   });
   const broken = instances.all().at(-1)?.id ?? '';
   return { [victim.instanceId]: startedAtMs, [broken]: launchedAtMs };

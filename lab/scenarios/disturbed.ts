@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DescribeInstanceRefreshesCommand, StartInstanceRefreshCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../aws/world/world.ts';
-import { isWhole, type Stage } from '../run/stage/stage.ts';
-import { calls, controllerOf, KILL, kills, LADDER, once, type Step, said, soon, wake } from './evidence.ts';
+import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
+import { calls, controllerOf, EVICTION_STEPS, KILL, kills, once, type Step, said, soon, wake } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { stoppedByHand } from './stopped.ts';
@@ -28,12 +28,12 @@ const lostReplies: Scenario = {
     'A member hangs. AWS executes each API call (deregister, kill, replace), but the first response is lost. The outcome is unknown, so ' +
     'Quorate checks the current state and retries. The host must kill once, and Auto Scaling must replace once.',
   disturb: async ({ region }) => {
-    for (const step of LADDER) region.faults.add({ ...step, kind: 'lost-reply', count: 1 });
+    for (const step of EVICTION_STEPS) region.faults.add({ ...step, kind: 'lost-reply', count: 1 });
     await Promise.resolve();
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...LADDER.filter((step) => !calls(played, step).some(({ fault }) => fault === 'lost-reply')).map(
+    ...EVICTION_STEPS.filter((step) => !calls(played, step).some(({ fault }) => fault === 'lost-reply')).map(
       ({ action }) => `${action} lost no reply`,
     ),
     ...said(played, /no usable reply to ssm:SendCommand .*it may have happened/),
@@ -65,7 +65,7 @@ const throttledLadder: Scenario = {
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...LADDER.flatMap((step) => {
+    ...EVICTION_STEPS.flatMap((step) => {
       const made = calls(played, step);
       const throttled = made.filter(({ fault }) => fault === 'throttle').length;
       const done = made.filter(({ status }) => status === 200).length;
@@ -92,7 +92,7 @@ const twoControllers: Scenario = {
   },
   expect: (played) => [
     ...oneOfEach(played),
-    ...LADDER.flatMap((step) => once(`hit by ${step.action}`, calls(played, step).length)),
+    ...EVICTION_STEPS.flatMap((step) => once(`hit by ${step.action}`, calls(played, step).length)),
     ...(played.stage.region.lambda.find(controllerOf(played.stage)).invocations.length >= 3
       ? []
       : ['fewer than three controllers took over from each other']),
@@ -166,7 +166,7 @@ const refreshUnderWay: Scenario = {
     const deadlineMs = Date.now() + REFRESH_WITHIN_MS + stage.extraBootMs;
     while (!(await isResting(stage))) {
       if (Date.now() > deadlineMs) throw new Error('the refresh did not replace its first instance');
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_EVERY_MS);
     }
     await sleep(SETTLED_AFTER_MS);
   },
@@ -178,7 +178,7 @@ const refreshUnderWay: Scenario = {
   ],
 };
 
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 /** Whether one of the three instances has been replaced and all members are healthy again. */
 const isResting = async (stage: Stage): Promise<boolean> => {
@@ -186,7 +186,7 @@ const isResting = async (stage: Stage): Promise<boolean> => {
     new DescribeInstanceRefreshesCommand({ AutoScalingGroupName: GROUP }),
   );
   const percentage = described.InstanceRefreshes?.[0]?.PercentageComplete ?? 0;
-  return percentage >= 33 && isWhole(stage, 3);
+  return percentage >= 33 && isFullyHealthy(stage, 3);
 };
 
 export const DISTURBED: readonly Scenario[] = [

@@ -1,7 +1,7 @@
 /** The schedule is down and no watcher runs, so an alarm or an operator starts the control loop. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Stage } from '../run/stage/stage.ts';
-import { functionOf, kills, LADDER, once, ordered, type Step, soon, wake } from './evidence.ts';
+import { commandsOfKind, EVICTION_STEPS, functionOf, kills, once, type Step, soon, wake } from './evidence.ts';
 import { command, commandUntilDone, UNDER_WAY } from './people.ts';
 import type { Cast, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
@@ -53,7 +53,7 @@ const wokenByAlarm: Scenario = {
     return await hang.strike(stage, cast);
   },
   expect: (played) => [
-    ...takenBy(played, 'alarm', LADDER),
+    ...takenBy(played, 'alarm', EVICTION_STEPS),
     ...once('killed by its host', kills(played).length),
     ...once('replaced by a newcomer', played.launched.length),
     ...watches(played, 'alarm', 1),
@@ -66,7 +66,7 @@ const wokenByAlarm: Scenario = {
 const reason = 'the scenario says so';
 
 /** Pauses the fleet, sends a command that is refused for that reason, and resumes the fleet. */
-const orderInVain = async (stage: Stage, { victim: { instanceId } }: Cast): Promise<void> => {
+const commandWhilePaused = async (stage: Stage, { victim: { instanceId } }: Cast): Promise<void> => {
   await command(stage, { kind: 'pause', reason, untilMs: null });
   await command(stage, { kind: 'evict', instanceId, reason });
   await command(stage, { kind: 'resume' });
@@ -88,7 +88,7 @@ const orderedEviction: Scenario = {
   strike: async (stage, cast) => {
     const { instanceId } = cast.victim;
     const isDeployed = functionOf(stage, 'command') !== '?';
-    if (isDeployed) await orderInVain(stage, cast);
+    if (isDeployed) await commandWhilePaused(stage, cast);
     const orderedAtMs = Date.now();
     soon(async () => {
       if (!isDeployed) return;
@@ -102,7 +102,7 @@ const orderedEviction: Scenario = {
   drainS: 10,
   isOver: (stage) => OTHER_ORDER.test(answersOf({ stage }, 'command').at(-1) ?? ''),
   expect: (played) => [
-    ...takenBy(played, 'command', LADDER),
+    ...takenBy(played, 'command', EVICTION_STEPS),
     ...once('killed by its host', kills(played).length),
     ...once('replaced by a newcomer', played.launched.length),
     ...answered(played, [
@@ -120,7 +120,7 @@ const OTHER_ORDER = /"ok":false.*was used for another command/;
 const DONE = /"ok":true,"answer":"done"/;
 
 /** The API calls of a graceful replacement. */
-const GOOD_ORDER: readonly Step[] = [
+const GRACEFUL_STEPS: readonly Step[] = [
   { action: 'EnterStandby' },
   { action: 'SendCommand', about: /stop-member"/ },
   { action: 'TerminateInstanceInAutoScalingGroup' },
@@ -152,8 +152,8 @@ const orderedReplacement: Scenario = {
   cureCapMs: DRAINED_CAP_MS,
   isOver: (stage) => DONE.test(answersOf({ stage }, 'command').at(-1) ?? ''),
   expect: (played) => [
-    ...takenBy(played, 'command', GOOD_ORDER),
-    ...(ordered(played, 'stop').length === 1 ? [] : ['the member was not asked once to leave in good order']),
+    ...takenBy(played, 'command', GRACEFUL_STEPS),
+    ...(commandsOfKind(played, 'stop').length === 1 ? [] : ['the member was not asked once to leave in good order']),
     ...once('replaced by a newcomer', played.launched.length),
     ...answered(played, [UNDER_WAY]),
   ],

@@ -1,7 +1,7 @@
 /** EC2 ends instances, as after a Spot interruption. Auto Scaling lists them as in service until it notices, two minutes later. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { actsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-acts.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { once } from './evidence.ts';
 import { all, totalLoss } from './quorum.ts';
@@ -23,7 +23,7 @@ const beganWithin = (what: string, afterMs: number | undefined, limitMs: number)
 const FAILOVER_WITHIN_MS = 30_000;
 
 const failedOverInTime = ({ stage, faultAtMs }: Played): readonly string[] => {
-  const scaled = actsOf(stage.region.journal.find()).find(({ kind }) => kind === 'scale');
+  const scaled = actionsOf(stage.region.journal.find()).find(({ kind }) => kind === 'scale');
   return beganWithin('the failover', scaled && scaled.atMs - faultAtMs, FAILOVER_WITHIN_MS);
 };
 
@@ -48,12 +48,12 @@ const LAUNCH_WITHIN_MS = 140_000;
 const DATABASE_DOWN_MS = 150_000;
 /** A run without Quorate has no suspension to wait for, and continues after this long. */
 const SUSPENDED_WITHIN_MS = 15_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 const untilSuspended = async ({ region }: Stage): Promise<void> => {
   const deadlineMs = Date.now() + SUSPENDED_WITHIN_MS;
   const isSuspended = (): boolean => region.journal.find({ action: 'SuspendProcesses' }).length > 0;
-  while (!isSuspended() && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+  while (!isSuspended() && Date.now() < deadlineMs) await sleep(POLL_EVERY_MS);
 };
 
 const launchedInTime = ({ stage, faultAtMs, launched }: Played): readonly string[] => {

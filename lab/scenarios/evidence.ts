@@ -4,7 +4,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { JournalEntry } from '../aws/gateway/journal.ts';
 import type { Invocation } from '../aws/ssm/ssm.ts';
-import { actsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-acts.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { mustRun } from '../sandbox/command.ts';
 import type { Played } from './scenario.ts';
@@ -21,7 +21,7 @@ export interface Step {
 export const KILL: Step = { action: 'SendCommand', about: /kill-member"/ };
 
 /** The eviction steps that make a mutating call. */
-export const LADDER: readonly Step[] = [
+export const EVICTION_STEPS: readonly Step[] = [
   { action: 'DeregisterTargets' },
   KILL,
   { action: 'TerminateInstanceInAutoScalingGroup' },
@@ -69,14 +69,14 @@ export const kills = (played: Played): readonly Invocation[] =>
  * Commands of this kind on any host: `kill`, `fence`, `lift` or `stop`. The kind is read from the comment that the
  * controller sets.
  */
-export const ordered = ({ stage }: Played, kind: string): readonly Invocation[] =>
+export const commandsOfKind = ({ stage }: Played, kind: string): readonly Invocation[] =>
   stage.region.ssm.all().filter(({ comment }) => comment.split(' ')[2] === kind);
 
 /**
  * Checks that only peers were asked to fence the victim: at least the master, or all peers if the victim is the master.
  */
 export const fenced = (played: Played): readonly string[] => {
-  const asked = new Set(ordered(played, 'fence').map(({ instanceId }) => instanceId));
+  const asked = new Set(commandsOfKind(played, 'fence').map(({ instanceId }) => instanceId));
   const needed = played.isMaster ? played.peers : played.peers.slice(0, 1);
   const left = needed.filter(({ instanceId }) => !asked.has(instanceId));
   return [
@@ -93,7 +93,7 @@ const FENCES = `ip route show type prohibit
 
 /** Fences are lifted after recovery. SSM dispatches and reports within 3 s, and a lost command is retried. */
 const LIFT_DEADLINE_MS = 20_000;
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 
 /**
  * Checks from outside the hosts that no fence remains in a network namespace. A fence stays until the victim's instance
@@ -107,7 +107,7 @@ export const noFenceLeft = async ({ stage, victims, peers }: Played): Promise<re
     const on = peers.filter(({ instanceId }) => stage.hypervisor.isOn(instanceId));
     const left = (await Promise.all(on.map(fencesOn))).flat();
     if (left.length === 0 || Date.now() >= untilMs) return left;
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 };
 
@@ -120,11 +120,17 @@ const fencesOn = async ({ instanceId }: Played['peers'][number]): Promise<readon
 };
 
 /** The actions that take an instance out of the load balancer and back, and keep Auto Scaling from replacing it meanwhile. */
-export const SETTING_ASIDE: readonly string[] = ['deregister', 'register', 'suspend', 'unsuspend', 'markHealthy'];
+export const DEREGISTRATION_ACTIONS: readonly string[] = [
+  'deregister',
+  'register',
+  'suspend',
+  'unsuspend',
+  'markHealthy',
+];
 
 /** Quorate took no other kind of action than these, and no instance was launched. */
-export const onlyActs = ({ stage, launched }: Played, kinds: readonly string[]): readonly string[] => [
-  ...actsOf(stage.region.journal.find())
+export const onlyActions = ({ stage, launched }: Played, kinds: readonly string[]): readonly string[] => [
+  ...actionsOf(stage.region.journal.find())
     .filter(({ kind }) => !kinds.includes(kind))
     .map(({ kind, target }) => `${kind} was done to ${target}`),
   ...(launched.length === 0 ? [] : [`${launched.length} instances were launched`]),

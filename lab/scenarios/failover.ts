@@ -5,10 +5,10 @@ import { CLUSTER, GROUP, STANDBY } from '../aws/world/world.ts';
 import { toService } from '../aws/world/world-security.ts';
 import { PLAN } from '../run/interfaces.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { controllerOf, each, KILL, ordered, type Step, said, soon, wake } from './evidence.ts';
+import { commandsOfKind, controllerOf, each, KILL, type Step, said, soon, wake } from './evidence.ts';
 import { all, quorumLoss } from './quorum.ts';
 import type { Played, Scenario } from './scenario.ts';
-import { courierOf, ended, leftovers, moved, order, stayed } from './standby.ts';
+import { ended, leftovers, moved, replicationFunctionOf, sendFleetCommand, stayed } from './standby.ts';
 
 const LONG_CAP_MS = 360_000;
 
@@ -65,7 +65,7 @@ const oldClusterRecovers: Scenario = {
     ...stayed(played),
     ...said(played, /the old cluster has recovered/),
     ...(played.launched.length > 0 ? [] : ['no new cluster was ever on its way']),
-    ...(ordered(played, 'kill').length > 0 ? ['a member that works was killed'] : []),
+    ...(commandsOfKind(played, 'kill').length > 0 ? ['a member that works was killed'] : []),
   ],
 };
 
@@ -132,7 +132,7 @@ const controllerKilled: Scenario = {
 };
 
 const COURIER_DEATHS = 2;
-const LOOK_EVERY_MS = 100;
+const POLL_EVERY_MS = 100;
 const LIVES_FOR_MS = 1_500;
 
 const courierKilled: Scenario = {
@@ -147,8 +147,8 @@ const courierKilled: Scenario = {
   disturb: async (stage) => {
     soon(async () => {
       for (let deaths = 0; deaths < COURIER_DEATHS; ) {
-        await sleep(LOOK_EVERY_MS);
-        const courier = courierOf(stage);
+        await sleep(POLL_EVERY_MS);
+        const courier = replicationFunctionOf(stage);
         if (courier === null || stage.region.lambda.find(courier).busy() === 0) continue;
         await sleep(LIVES_FOR_MS);
         if ((await stage.region.lambda.kill(courier)) > 0) deaths += 1;
@@ -157,7 +157,7 @@ const courierKilled: Scenario = {
     await Promise.resolve();
   },
   expect: (played) => {
-    const courier = courierOf(played.stage);
+    const courier = replicationFunctionOf(played.stage);
     const lives = courier === null ? [] : played.stage.region.lambda.find(courier).invocations;
     const deaths = lives.filter(({ functionError }) => functionError !== null).length;
     const last = lives.at(-1)?.payload ?? '';
@@ -191,7 +191,7 @@ const noCapacity: Scenario = {
 };
 
 /** A switchover of a healthy cluster, which no user may notice. */
-export const plannedMove: Scenario = {
+export const plannedSwitchover: Scenario = {
   name: 'planned-move',
   title: 'A planned switchover to a new cluster',
   story:
@@ -211,7 +211,7 @@ export const plannedMove: Scenario = {
   mayStay: true,
   cureCapMs: LONG_CAP_MS,
   isOver: (stage) => stage.routing.now() === STANDBY && leftovers(stage).length === 0,
-  strike: async (stage) => await Promise.resolve(order(stage, 'move')),
+  strike: async (stage) => await Promise.resolve(sendFleetCommand(stage, 'move')),
   expect: moved,
 };
 
@@ -220,7 +220,7 @@ const SWITCHED_WITHIN_MS = 240_000;
 const ABORTED_AFTER_MS = 3_000;
 
 const abortAfterSwitch: Scenario = {
-  ...plannedMove,
+  ...plannedSwitchover,
   name: 'abort-after-switch',
   title: 'A switchover is aborted after traffic has been switched',
   story:
@@ -228,12 +228,12 @@ const abortAfterSwitch: Scenario = {
     'switches traffic back in one step. No session is lost, and the new cluster is removed.',
   isOver: (stage) => wasElsewhere(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
   strike: async (stage) => {
-    const orderedAtMs = order(stage, 'move');
+    const orderedAtMs = sendFleetCommand(stage, 'move');
     soon(async () => {
       const deadlineMs = Date.now() + SWITCHED_WITHIN_MS + stage.extraBootMs;
-      while (stage.routing.now() !== STANDBY && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+      while (stage.routing.now() !== STANDBY && Date.now() < deadlineMs) await sleep(POLL_EVERY_MS);
       await sleep(ABORTED_AFTER_MS);
-      order(stage, 'abort');
+      sendFleetCommand(stage, 'abort');
     });
     return await Promise.resolve(orderedAtMs);
   },
@@ -251,8 +251,8 @@ const wasElsewhere = ({ region }: Stage): boolean =>
 const MUTE_FOR_MS = 60_000;
 const ABORT_WITHIN_MS = 240_000;
 
-const courierShutOff: Scenario = {
-  ...plannedMove,
+const replicationBlocked: Scenario = {
+  ...plannedSwitchover,
   name: 'courier-shut-off',
   title: 'A security group blocks session replication from reaching DynamoDB',
   story:
@@ -265,12 +265,12 @@ const courierShutOff: Scenario = {
   },
   isOver: (stage) => isAborted(stage) && stage.routing.now() === GROUP && leftovers(stage).length === 0,
   strike: async (stage) => {
-    const orderedAtMs = order(stage, 'move');
+    const orderedAtMs = sendFleetCommand(stage, 'move');
     soon(async () => {
       const deadlineMs = Date.now() + ABORT_WITHIN_MS + stage.extraBootMs;
-      while (!isCourierAsked(stage) && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+      while (!isReplicationInvoked(stage) && Date.now() < deadlineMs) await sleep(POLL_EVERY_MS);
       await sleep(MUTE_FOR_MS);
-      order(stage, 'abort');
+      sendFleetCommand(stage, 'abort');
     });
     return await Promise.resolve(orderedAtMs);
   },
@@ -280,15 +280,15 @@ const courierShutOff: Scenario = {
   ],
 };
 
-const isCourierAsked = ({ region }: Stage): boolean =>
+const isReplicationInvoked = ({ region }: Stage): boolean =>
   region.journal.find({ action: 'Invoke' }).some(({ parameters }) => /courier"/.test(parameters));
 
 const isAborted = ({ region }: Stage): boolean => region.journal.find({ action: 'UpdateAutoScalingGroup' }).length >= 2;
 
-export const MOVING: readonly Scenario[] = [
-  plannedMove,
+export const FAILOVER_SCENARIOS: readonly Scenario[] = [
+  plannedSwitchover,
   abortAfterSwitch,
-  courierShutOff,
+  replicationBlocked,
   standbyFailsToForm,
   standbyJoinsTheOldCluster,
   oldClusterRecovers,

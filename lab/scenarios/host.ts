@@ -1,13 +1,13 @@
 /** A host fails or disappears, so that its member cannot be reached. */
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
 import type { Stage } from '../run/stage/stage.ts';
-import { loseOrders } from './commands.ts';
-import { commands, each, fenced, named, noFenceLeft, once, ordered } from './evidence.ts';
+import { loseCommands } from './commands.ts';
+import { commands, commandsOfKind, each, fenced, named, noFenceLeft, once } from './evidence.ts';
 import { at, type Cast, FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 /** Drops all packets of the host, including SSM's. */
 export const vanish = async (stage: Stage, { victim }: Cast): Promise<number> => {
-  loseOrders(stage, victim.instanceId);
+  loseCommands(stage, victim.instanceId);
   return await at(stage.faults.cutLink(victim.instanceId));
 };
 
@@ -71,7 +71,7 @@ const leftInGoodOrder = (played: Played): readonly string[] => [
   ...(commands(played).some(({ document }) => document.endsWith('stop-member'))
     ? []
     : ['the member was not asked to leave in good order']),
-  ...(ordered(played, 'kill').length === 0 ? [] : ['a member that works was killed']),
+  ...(commandsOfKind(played, 'kill').length === 0 ? [] : ['a member that works was killed']),
   ...once('replaced by a newcomer', played.launched.length),
 ];
 
@@ -143,10 +143,10 @@ const leakingRelease: Scenario = {
   expect: (played) => [
     ...each(
       played.victims.map(({ instanceId }) => instanceId),
-      (id) => ordered(played, 'stop').some(({ instanceId }) => instanceId === id),
+      (id) => commandsOfKind(played, 'stop').some(({ instanceId }) => instanceId === id),
       'was not asked to leave in good order',
     ),
-    ...(ordered(played, 'kill').length === 0 ? [] : ['a member that works was killed']),
+    ...(commandsOfKind(played, 'kill').length === 0 ? [] : ['a member that works was killed']),
     ...(played.stage.region.mails.some(({ subject }) => subject.includes('since the last release'))
       ? []
       : ['people were not told that it is the release']),

@@ -2,12 +2,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RunInstancesCommand } from '@aws-sdk/client-ec2';
 import { CLUSTER, changeUserData, GROUP } from '../aws/world/world.ts';
-import { isWhole, type Stage } from '../run/stage/stage.ts';
+import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { SAYS_LOSS, SAYS_REQUESTS_FAIL } from '../user-judge/phrases.ts';
-import { onlyActs, SETTING_ASIDE, soon } from './evidence.ts';
+import { DEREGISTRATION_ACTIONS, onlyActions, soon } from './evidence.ts';
 import { isResolved, mailed, paged, resolved } from './notifications.ts';
 import { nothingReplaced } from './outage.ts';
-import { all, notMoved } from './quorum.ts';
+import { all, notFailedOver } from './quorum.ts';
 import { onHost } from './restarts.ts';
 import { at, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
@@ -15,15 +15,15 @@ import { isSettled } from './standby.ts';
 
 const THREE = 3;
 const JOINED_WITHIN_MS = 120_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 /** The longest fault below, and the time until its incident is closed. */
 const CURE_CAP_MS = 300_000;
 
 const untilOutsiderIsListed = async (stage: Stage): Promise<void> => {
   const deadlineMs = Date.now() + JOINED_WITHIN_MS + stage.extraBootMs;
-  while (stage.truth.cluster().length !== THREE + 1 || !isWhole(stage, THREE)) {
+  while (stage.truth.cluster().length !== THREE + 1 || !isFullyHealthy(stage, THREE)) {
     if (Date.now() > deadlineMs) throw new Error('the cluster of four did not form in time');
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 };
 
@@ -53,7 +53,7 @@ const restartAsLite = async (stage: Stage): Promise<void> => {
   const inGroup = stage.region.instances.all().filter(({ group }) => group === GROUP);
   await Promise.all(inGroup.map(async ({ id }) => await onHost(stage, id, script)));
   // The lab's last poll of the member lists may predate the restart.
-  await sleep(5 * LOOK_EVERY_MS);
+  await sleep(5 * POLL_EVERY_MS);
   await untilOutsiderIsListed(stage);
 };
 
@@ -138,7 +138,7 @@ const protectedSessions: Scenario = {
       BOOT_DELAY_MS: String(OUTAGE_MS),
     }),
   strike: hang.strike,
-  expect: (played) => [...notMoved(played), ...paged(played.stage, SAYS_REQUESTS_FAIL), ...resolved(played.stage)],
+  expect: (played) => [...notFailedOver(played), ...paged(played.stage, SAYS_REQUESTS_FAIL), ...resolved(played.stage)],
 };
 
 const WAVES = { runsMs: 9_000, periodMs: 15_000, periods: 8 };
@@ -162,7 +162,7 @@ const waves: Scenario = {
   },
   passes: { afterMs: WAVES.periods * WAVES.periodMs, end: async () => await Promise.resolve() },
   expect: (played) => [
-    ...onlyActs(played, SETTING_ASIDE),
+    ...onlyActions(played, DEREGISTRATION_ACTIONS),
     ...mailed(played.stage, SAYS_REQUESTS_FAIL, new RegExp(played.victim.instanceId)),
   ],
 };
@@ -185,7 +185,7 @@ const twoRestarts: Scenario = {
   strike: async (stage, { victims }) =>
     await at(all(victims, (id) => onHost(stage, id, 'systemctl restart api-server'))),
   passes: { afterMs: 5_000, end: async () => await Promise.resolve() },
-  expect: (played) => [...onlyActs(played, SETTING_ASIDE), ...paged(played.stage, SAYS_LOSS)],
+  expect: (played) => [...onlyActions(played, DEREGISTRATION_ACTIONS), ...paged(played.stage, SAYS_LOSS)],
 };
 
 export const IMPACT: readonly Scenario[] = [liteMembers, warmPool, protectedSessions, waves, twoRestarts];

@@ -17,7 +17,7 @@ import {
 import { RemoveTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { DeleteRolePolicyCommand, PutRolePolicyCommand } from '@aws-sdk/client-iam';
 import { SendMessageCommand } from '@aws-sdk/client-sqs';
-import { carryOut } from '../aws/cli-commands.ts';
+import { executeAwsCommand } from '../aws/cli-commands.ts';
 import { GROUP, STANDBY } from '../aws/world/world.ts';
 import { toService } from '../aws/world/world-security.ts';
 import { PLAN } from '../run/interfaces.ts';
@@ -274,7 +274,8 @@ export const playRound = async (
   for (const mistake of mistakes) planted.push(await mistake.plant(site));
   const failures = failuresIn(await examine());
   const clients = clientsOf(site);
-  for (const command of new Set(failures.flatMap(({ commands }) => commands))) await carryOut(command, clients);
+  for (const command of new Set(failures.flatMap(({ commands }) => commands)))
+    await executeAwsCommand(command, clients);
   for (const undo of planted.toReversed()) if (typeof undo === 'function') await undo();
   const found = failures.map(({ key }) => key);
   const expected = mistakes.flatMap(({ fails }) => fails);

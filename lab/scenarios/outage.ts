@@ -1,6 +1,6 @@
 /** Requests fail on every server, but all members are healthy. */
-import { onlyActs } from './evidence.ts';
-import { isToldOver, LAST, told } from './paged.ts';
+import { onlyActions } from './evidence.ts';
+import { isRecoveryMailed, LAST, mailedInOrder } from './paged.ts';
 import { all } from './quorum.ts';
 import { at, type Played, type Scenario } from './scenario.ts';
 import { isResumed } from './single-node.ts';
@@ -11,7 +11,7 @@ const OUTAGE_MS = 60_000;
 
 /** Checks that Quorate only changed Auto Scaling's health checks, and has restored them. */
 export const nothingReplaced = (played: Played): readonly string[] => [
-  ...onlyActs(played, ['suspend', 'unsuspend', 'markHealthy']),
+  ...onlyActions(played, ['suspend', 'unsuspend', 'markHealthy']),
   ...leftovers(played.stage),
 ];
 
@@ -28,7 +28,7 @@ export const databaseDown: Scenario = {
   serves: true,
   mayStay: true,
   hasElbChecks: true,
-  isOver: (stage) => isResumed(stage) && isToldOver(stage),
+  isOver: (stage) => isResumed(stage) && isRecoveryMailed(stage),
   strike: async ({ faults }, { victims, peers }) =>
     await at(all([...victims, ...peers], (id) => faults.database(id, 'down'))),
   passes: {
@@ -36,7 +36,12 @@ export const databaseDown: Scenario = {
     end: async ({ faults }, { victims, peers }) => await all([...victims, ...peers], (id) => faults.database(id, 'up')),
   },
   expect: (played) => [
-    ...told(played, /: requests are failing/, /needs you: requests are failing, but all members are healthy/, LAST),
+    ...mailedInOrder(
+      played,
+      /: requests are failing/,
+      /needs you: requests are failing, but all members are healthy/,
+      LAST,
+    ),
     ...nothingReplaced(played),
   ],
 };

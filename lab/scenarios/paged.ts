@@ -8,7 +8,7 @@ import type { Stage } from '../run/stage/stage.ts';
 import { documentsOf } from './commands.ts';
 import { soon } from './evidence.ts';
 import { all, quorumLoss } from './quorum.ts';
-import { at, type Cast, type Node, type Played, type Scenario } from './scenario.ts';
+import { at, type Cast, type FleetMember, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { misread, type Typed, type, typeAndWait } from './typed.ts';
 
@@ -16,23 +16,25 @@ export const LAST = /: recovered/;
 const TEST = /this is only a test/;
 
 /** The subjects of incident notifications, without test messages. */
-const heardOf = ({ region }: Stage): readonly string[] =>
+const incidentSubjectsOf = ({ region }: Stage): readonly string[] =>
   region.mails.map(({ subject }) => subject).filter((subject) => !TEST.test(subject));
 
-export const isToldOver = (stage: Stage): boolean => heardOf(stage).some((subject) => LAST.test(subject));
+export const isRecoveryMailed = (stage: Stage): boolean =>
+  incidentSubjectsOf(stage).some((subject) => LAST.test(subject));
 
 /** Checks that exactly these subjects were mailed, in this order. */
-export const told = ({ stage }: Played, ...subjects: readonly RegExp[]): readonly string[] => {
-  const heard = heardOf(stage);
+export const mailedInOrder = ({ stage }: Played, ...subjects: readonly RegExp[]): readonly string[] => {
+  const heard = incidentSubjectsOf(stage);
   const isRight = heard.length === subjects.length && subjects.every((each, n) => each.test(heard[n] ?? ''));
   return isRight ? [] : [`people heard ${heard.length} messages: ${heard.join(' | ')}`];
 };
 
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 
 /** The notification that requests fail names no remedy, so an operator waits for the next message. */
 const untilPaged = async (stage: Stage): Promise<void> => {
-  while (heardOf(stage).every((subject) => subject.endsWith(': requests are failing'))) await sleep(LOOK_EVERY_MS);
+  while (incidentSubjectsOf(stage).every((subject) => subject.endsWith(': requests are failing')))
+    await sleep(POLL_EVERY_MS);
 };
 
 /** Runs every query and every harmless command. Commands that briefly block Quorate come last. */
@@ -69,7 +71,7 @@ const askWhenPaged = (stage: Stage, cast: Cast, then = async (): Promise<unknown
     isAsked = true;
   });
 
-const isOver = (stage: Stage): boolean => isAsked && isToldOver(stage);
+const isOver = (stage: Stage): boolean => isAsked && isRecoveryMailed(stage);
 
 const tested = ({ stage }: Played): readonly string[] =>
   stage.region.mails.some(({ subject }) => TEST.test(subject)) ? [] : ['no test message came'];
@@ -87,7 +89,7 @@ const pagedEviction: Scenario = {
     return await hang.strike(stage, cast);
   },
   expect: (played) => [
-    ...told(played, /: evicting unhealthy member i-/, LAST),
+    ...mailedInOrder(played, /: evicting unhealthy member i-/, LAST),
     ...tested(played),
     ...misread(typed, {
       status: /Degraded.*\nnow +(evicting|replacing) i-.*\nyou +nothing to do/,
@@ -116,7 +118,7 @@ const pagedLoss: Scenario = {
     return await at(all(cast.victims, (id) => stage.faults.hang(id)));
   },
   expect: (played) => [
-    ...told(
+    ...mailedInOrder(
       played,
       /: requests are failing/,
       /needs you: quorum lost/,
@@ -147,7 +149,7 @@ const untilHeld = async ({ region }: Stage): Promise<number> => {
 
 const HUNG_MS = 60_000;
 /** Pauses a member as `quorate rehearse` does, but with no caller left when the time is up. */
-const holdStill = async (stage: Stage, { instanceId }: Node, forMs: number): Promise<number> => {
+const pauseMember = async (stage: Stage, { instanceId }: FleetMember, forMs: number): Promise<number> => {
   const [DocumentName = ''] = documentsOf(stage, 'hang-member');
   const order = {
     DocumentName,
@@ -183,10 +185,10 @@ const pagedShadow: Scenario = {
   isOver,
   strike: async (stage, cast) => {
     askWhenPaged(stage, cast);
-    return await holdStill(stage, cast.victim, HUNG_MS);
+    return await pauseMember(stage, cast.victim, HUNG_MS);
   },
   expect: (played) => [
-    ...told(played, /would evict unhealthy member i-.*shadow/, /needs you: i-.* is unhealthy/, LAST),
+    ...mailedInOrder(played, /would evict unhealthy member i-.*shadow/, /needs you: i-.* is unhealthy/, LAST),
     ...tested(played),
     ...misread(typed, {
       status:

@@ -8,7 +8,7 @@ import type { Stage } from '../run/stage/stage.ts';
 import {
   at,
   type Cast,
-  type Node,
+  type FleetMember,
   type Played,
   QUORUM_GOAL_MS,
   type Scenario,
@@ -18,7 +18,7 @@ import { isSettled, leftovers, moved } from './standby.ts';
 
 const MAJORITY_OF_THREE = 2;
 /** Covers boot, session copy, traffic switch, drain, and removal of the old group. */
-const MOVE_CAP_MS = 240_000;
+const FAILOVER_CAP_MS = 240_000;
 
 /**
  * Two of three members hang, including the master. The remaining member holds two thirds of the sessions. No recovery
@@ -37,13 +37,16 @@ export const quorumLoss: Scenario = {
   victims: MAJORITY_OF_THREE,
   standby: {},
   countsCopies: true,
-  cureCapMs: MOVE_CAP_MS,
+  cureCapMs: FAILOVER_CAP_MS,
   isOver: isSettled,
   strike: async ({ faults }, { victims }) => await at(all(victims, (id) => faults.hang(id))),
   expect: moved,
 };
 
-export const all = async (nodes: readonly Node[], strike: (instanceId: string) => Promise<unknown>): Promise<void> => {
+export const all = async (
+  nodes: readonly FleetMember[],
+  strike: (instanceId: string) => Promise<unknown>,
+): Promise<void> => {
   await Promise.all(nodes.map(({ instanceId }) => strike(instanceId)));
 };
 
@@ -65,7 +68,7 @@ const quorumLossMetaspace: Scenario = {
 const FIVE = 5;
 const MAJORITY_OF_FIVE = 3;
 const SAFE_WITHIN_MS = 30_000;
-const LOOK_EVERY_MS = 100;
+const POLL_EVERY_MS = 100;
 
 /** Kills the members in sequence, each once the previous member's data has been re-replicated. */
 const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<number> => {
@@ -79,7 +82,7 @@ const killInTurn = async (stage: Stage, { victims, peers }: Cast): Promise<numbe
 };
 
 /** Waits until the members list exactly each other, and each reports that its backups are in sync. */
-const untilSafe = async ({ truth }: Stage, nodes: readonly Node[]): Promise<void> => {
+const untilSafe = async ({ truth }: Stage, nodes: readonly FleetMember[]): Promise<void> => {
   const wanted = nodes.map(({ address }) => address).toSorted();
   const deadlineMs = Date.now() + SAFE_WITHIN_MS;
   for (;;) {
@@ -87,7 +90,7 @@ const untilSafe = async ({ truth }: Stage, nodes: readonly Node[]): Promise<void
     const isSmaller = lists.every((list) => list === wanted.join());
     if (isSmaller && (await Promise.all(wanted.map(isSafe))).every(Boolean)) return;
     if (Date.now() > deadlineMs) throw new Error('the copies were not made in time');
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 };
 
@@ -103,7 +106,7 @@ const isSafe = async (address: string): Promise<boolean> => {
 };
 
 /** Checks that the standby group is still empty. */
-export const notMoved = ({ stage }: Played): readonly string[] => [
+export const notFailedOver = ({ stage }: Played): readonly string[] => [
   ...leftovers(stage),
   ...(stage.routing.now() === GROUP ? [] : ['users were sent away from a cluster that worked']),
 ];
@@ -121,7 +124,7 @@ const quorumLossRepairable: Scenario = {
   size: FIVE,
   victims: MAJORITY_OF_FIVE,
   strike: killInTurn,
-  expect: notMoved,
+  expect: notFailedOver,
 };
 
 const THREE = 3;

@@ -1,21 +1,22 @@
 /** Quorate starts a member again on its own host, and replaces the instance only if that does not last. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actsOf, wasStarted } from '../run/stage/controller-acts.ts';
-import { isWhole, type Stage } from '../run/stage/stage.ts';
-import { kills, once, ordered, soon } from './evidence.ts';
+import { actionsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
+import { commandsOfKind, kills, once, soon } from './evidence.ts';
 import { totalLoss } from './quorum.ts';
 import { at, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { leftovers } from './standby.ts';
 
 const THREE = 3;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 /** A member counts as stable after 10 s, and its backups are in sync by then. */
 const SETTLED_AFTER_MS = 15_000;
 
 const hangAgain = async (stage: Stage, instanceId: string): Promise<void> => {
-  const isBack = (): boolean => wasStarted(actsOf(stage.region.journal.find()), instanceId) && isWhole(stage, THREE);
-  while (!isBack()) await sleep(LOOK_EVERY_MS, undefined, { ref: false });
+  const isBack = (): boolean =>
+    wasStarted(actionsOf(stage.region.journal.find()), instanceId) && isFullyHealthy(stage, THREE);
+  while (!isBack()) await sleep(POLL_EVERY_MS, undefined, { ref: false });
   await sleep(SETTLED_AFTER_MS);
   await stage.faults.hang(instanceId);
 };
@@ -32,7 +33,7 @@ const failsAgain: Scenario = {
     return await at(stage.faults.hang(instanceId));
   },
   expect: (played) => [
-    ...once('started again', ordered(played, 'start').length),
+    ...once('started again', commandsOfKind(played, 'start').length),
     ...(kills(played).length === 2 ? [] : [`it was killed ${kills(played).length} times, not twice`]),
     ...once('replaced by a newcomer', played.launched.length),
   ],

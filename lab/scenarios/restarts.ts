@@ -3,9 +3,9 @@
  * deregistered from the load balancer.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actsOf } from '../run/stage/controller-acts.ts';
-import { isWhole, type Stage } from '../run/stage/stage.ts';
-import { onlyActs, SETTING_ASIDE } from './evidence.ts';
+import { actionsOf } from '../run/stage/controller-acts.ts';
+import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
+import { DEREGISTRATION_ACTIONS, onlyActions } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
 const ORDER_DEADLINE_MS = 120_000;
@@ -25,13 +25,13 @@ const RESTART_ALWAYS = `unit=/run/systemd/system/api-server.service.d
   systemctl daemon-reload`;
 
 /** Checks that the same instances serve, and that they were only deregistered and registered again. */
-const onlySetAside = (played: Played): readonly string[] => {
-  const acts = actsOf(played.stage.region.journal.find());
+const onlyDeregistered = (played: Played): readonly string[] => {
+  const acts = actionsOf(played.stage.region.journal.find());
   const left = played.victims.filter(
     ({ instanceId }) => acts.findLast(({ target }) => target === instanceId)?.kind !== 'register',
   );
   return [
-    ...onlyActs(played, SETTING_ASIDE),
+    ...onlyActions(played, DEREGISTRATION_ACTIONS),
     ...left.map(({ instanceId }) => `${instanceId} was not taken out of service and put back`),
   ];
 };
@@ -53,7 +53,7 @@ const restartedMember: Scenario = {
     await onHost(stage, victim.instanceId, `${slowNextBoot(BOOT_MS)}\n${RESTART_ALWAYS}`),
   strike: async ({ faults }, { victim }) => await at(faults.killProcess(victim.instanceId)),
   passes: { afterMs: BOOT_MS, end: async () => await Promise.resolve() },
-  expect: onlySetAside,
+  expect: onlyDeregistered,
 };
 
 const THREE = 3;
@@ -62,16 +62,16 @@ const ROLLING_BOOT_MS = 10_000;
 const BACK_WITHIN_MS = 120_000;
 /** Time for the other members to re-replicate the restarted member's data. */
 const COPIED_AFTER_MS = 10_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 /** Restarts the members as a rolling deployment does: each once the previous one serves again. */
 const restartInTurn = async (stage: Stage, { victims }: Cast): Promise<Readonly<Record<string, number>>> => {
   const struck: Record<string, number> = {};
   for (const { instanceId } of victims) {
     const deadlineMs = Date.now() + BACK_WITHIN_MS + stage.extraBootMs;
-    while (!isWhole(stage, THREE)) {
+    while (!isFullyHealthy(stage, THREE)) {
       if (Date.now() > deadlineMs) throw new Error('a member did not come back in time');
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_EVERY_MS);
     }
     await sleep(Object.keys(struck).length === 0 ? 0 : COPIED_AFTER_MS);
     const script = `${slowNextBoot(ROLLING_BOOT_MS)}\nsystemctl restart api-server`;

@@ -8,7 +8,7 @@ import type { Call, Census } from '../traffic/clients/call.ts';
 import type { ClientsOptions } from '../traffic/clients/clients.ts';
 
 /** A member of the fleet, with its AWS identifiers. */
-export interface Node {
+export interface FleetMember {
   readonly instanceId: string;
   readonly address: string;
 }
@@ -16,12 +16,12 @@ export interface Node {
 /** The members' roles when the fault is injected. */
 export interface Cast {
   /** The member that fails or, if none does, that the scenario is about. */
-  readonly victim: Node;
+  readonly victim: FleetMember;
   /** All members that fail, starting with `victim`. */
-  readonly victims: readonly Node[];
+  readonly victims: readonly FleetMember[];
   readonly isMaster: boolean;
   /** The other members, oldest first. */
-  readonly peers: readonly Node[];
+  readonly peers: readonly FleetMember[];
 }
 
 /** What an expectation can inspect after the run. */

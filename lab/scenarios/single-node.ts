@@ -1,8 +1,8 @@
 /** A member fails, and its host executes commands normally. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-acts.ts';
 import type { Stage } from '../run/stage/stage.ts';
-import { kills, named, once, ordered } from './evidence.ts';
+import { commandsOfKind, kills, named, once } from './evidence.ts';
 import { fullCollection } from './real-gc.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 
@@ -32,11 +32,11 @@ export const hang: Omit<Scenario, 'name' | 'title' | 'story'> = {
 /** The fence would hide a kill that does not find the member. */
 const killedWithoutFence = (played: Played): readonly string[] => [
   ...once('killed', kills(played).length),
-  ...(ordered(played, 'fence').length === 0 ? [] : ['the peers were asked to fence the victim']),
+  ...(commandsOfKind(played, 'fence').length === 0 ? [] : ['the peers were asked to fence the victim']),
 ];
 
 const isKilledEarly = ({ stage }: Played): boolean => {
-  const kinds = actsOf(stage.region.journal.find()).map(({ kind }) => kind);
+  const kinds = actionsOf(stage.region.journal.find()).map(({ kind }) => kind);
   return kinds.includes('killIfSilent') && !kinds.includes('kill');
 };
 
@@ -228,7 +228,7 @@ const mostlyStopped: Scenario = {
 /** The members must split before Quorate evicts the one that no peer reaches, which it does after 10 s. */
 const ISLAND_HEARTBEAT_S = 7;
 const SPLIT_DEADLINE_MS = 60_000;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 const island: Scenario = {
   name: 'island',
@@ -252,7 +252,7 @@ const island: Scenario = {
     const deadlineMs = Date.now() + SPLIT_DEADLINE_MS;
     while (!isSplit(stage, cast)) {
       if (Date.now() > deadlineMs) throw new Error('the members did not give each other up in time');
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_EVERY_MS);
     }
     const beganAtMs = Date.now();
     for (const peer of peers) await stage.faults.heal(victim.instanceId, peer.instanceId);

@@ -9,7 +9,7 @@ import type { Played, Scenario } from './scenario.ts';
 import { moved } from './standby.ts';
 
 const TAKEN_WITHIN_MS = 90_000;
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 /** Users keep logging in and out during this time, and no snapshot contains those changes. */
 const SINCE_MS = 8_000;
 
@@ -23,22 +23,23 @@ const untilTaken = async (stage: Stage): Promise<void> => {
   const untilMs = Date.now() + TAKEN_WITHIN_MS;
   while ((await generations(stage)).length === 0) {
     if (Date.now() > untilMs) throw new Error('no generation was taken in time');
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
   await sleep(SINCE_MS);
 };
 
-interface Told {
+interface RestoreReport {
   readonly restored: number;
   readonly ageS: number;
   readonly beganAtMs: number;
 }
 
-const TOLD = /snapshot: (\d+) sessions restored, of (\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)(\d{3})Z-\w+, ([\d.]+) s old/;
+const RESTORE_REPORT =
+  /snapshot: (\d+) sessions restored, of (\d{4}-\d\d-\d\dT\d\d)(\d\d)(\d\d)(\d{3})Z-\w+, ([\d.]+) s old/;
 
 /** What the controller reported about the restore. The snapshot's time is read from its name. */
-const toldIn = (sentences: readonly string[]): Told | null => {
-  const found = TOLD.exec(sentences.join('\n'));
+const restoreReportIn = (sentences: readonly string[]): RestoreReport | null => {
+  const found = RESTORE_REPORT.exec(sentences.join('\n'));
   if (found === null) return null;
   const [, restored, hour = '', minute = '', second = '', ms = '', ageS] = found;
   const beganAtMs = Date.parse(`${hour}:${minute}:${second}.${ms}Z`);
@@ -49,7 +50,7 @@ const toldIn = (sentences: readonly string[]): Told | null => {
 const MARGIN_MS = 1_000;
 
 const expected = (played: Played): readonly string[] => {
-  const told = toldIn(played.sentences);
+  const told = restoreReportIn(played.sentences);
   if (told === null) return [...moved(played), 'it was not told what came back and how old it was'];
   const { faultAtMs, census } = played;
   const wasOpen = ({ openedMs, end }: Session): boolean =>
@@ -69,7 +70,7 @@ const expected = (played: Played): readonly string[] => {
   return [...moved(played), ...wrong.filter(([isSo]) => isSo).map(([, words]) => words)];
 };
 
-export const totalLossVault: Scenario = {
+export const totalLossWithSnapshots: Scenario = {
   ...totalLoss,
   name: 'total-loss-vault',
   title: 'All members crash, and sessions are restored from a snapshot',

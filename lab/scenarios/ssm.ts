@@ -1,7 +1,7 @@
 /** A member hangs, and SSM fails too: the victim's or a peer's host executes commands late or not at all. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { failFences, holdKills } from './commands.ts';
-import { commands, fenced, KILL, kills, noFenceLeft, once, ordered, soon } from './evidence.ts';
+import { commands, commandsOfKind, fenced, KILL, kills, noFenceLeft, once, soon } from './evidence.ts';
 import { FENCE_GOAL_MS, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
@@ -105,7 +105,7 @@ const lateSsm: Scenario = {
 };
 
 const refusedAsLate = (played: Played): readonly string[] => {
-  const said = ordered(played, 'kill')[0]?.stdout.trim() ?? 'nothing';
+  const said = commandsOfKind(played, 'kill')[0]?.stdout.trim() ?? 'nothing';
   return /^refused: late by \d+ s$/m.test(said)
     ? []
     : [`the host did not refuse the order as late, but said "${said}"`];
@@ -116,11 +116,11 @@ const orderExpiry = async (stage: Played['stage']): Promise<number> => {
     const [order] = stage.region.journal.find(KILL);
     const notAfter = /"NotAfter":\["(\d+)"\]/.exec(order?.parameters ?? '')?.[1];
     if (notAfter !== undefined) return Number(notAfter);
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 };
 
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 
 const isFenceFailed = ({ region }: Played['stage'], host: string): boolean =>
   region.ssm
@@ -146,13 +146,13 @@ const fenceHalfApplied: Scenario = {
     const end = failFences(stage, first.instanceId);
     // The host fails only once, because a fence does not start with a host that always fails.
     soon(async () => {
-      while (!isFenceFailed(stage, first.instanceId)) await sleep(LOOK_EVERY_MS);
+      while (!isFenceFailed(stage, first.instanceId)) await sleep(POLL_EVERY_MS);
       end();
     });
     await Promise.resolve();
   },
   expect: async (played) => {
-    const asked = ordered(played, 'fence').map(({ instanceId }) => instanceId);
+    const asked = commandsOfKind(played, 'fence').map(({ instanceId }) => instanceId);
     const unasked = played.peers.filter(({ instanceId }) => !asked.includes(instanceId));
     return [
       ...unasked.map(({ instanceId }) => `${instanceId} was never asked to refuse it`),

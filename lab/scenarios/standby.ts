@@ -13,7 +13,7 @@ const SIDES = [GROUP, STANDBY];
 export const isSettled = (stage: Stage): boolean => leftovers(stage).length === 0;
 
 /** The part of a group that these checks read. */
-interface Side {
+interface GroupState {
   readonly name: string;
   readonly desired: number;
   readonly min: number;
@@ -23,15 +23,15 @@ interface Side {
 }
 
 /** The part of a stage that these checks read. */
-export interface Sides {
+export interface FailoverStage {
   readonly region: Pick<Stage['region'], 'rules'> & {
-    readonly scaling: { readonly groups: { values(): Iterable<Side> } };
+    readonly scaling: { readonly groups: { values(): Iterable<GroupState> } };
   };
   readonly routing: Pick<Stage['routing'], 'now'>;
 }
 
 /** @returns a description of everything that a failover has left behind */
-export const leftovers = ({ region, routing }: Sides): readonly string[] => {
+export const leftovers = ({ region, routing }: FailoverStage): readonly string[] => {
   const users = routing.now();
   const groups = [...region.scaling.groups.values()];
   const idle = groups.filter(({ name }) => SIDES.includes(name) && name !== users);
@@ -90,7 +90,7 @@ export const moved = (played: Played): readonly string[] => ended(played, STANDB
 export const stayed = (played: Played): readonly string[] => ended(played, GROUP, 0);
 
 /** Sends an operator command for the whole fleet. @returns when it was sent; the run shows its outcome */
-export const order = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number => {
+export const sendFleetCommand = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number => {
   command(stage, { kind, reason: 'the scenario says so' }).catch((error: unknown) =>
     console.error(`order ${kind}:`, error),
   );
@@ -98,5 +98,5 @@ export const order = (stage: Stage, kind: 'move' | 'failover' | 'abort'): number
 };
 
 /** The session replication function; `null` if it is not deployed. */
-export const courierOf = ({ region }: Stage): string | null =>
+export const replicationFunctionOf = ({ region }: Stage): string | null =>
   [...region.lambda.functions.keys()].find((name) => name.endsWith('courier')) ?? null;

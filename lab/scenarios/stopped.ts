@@ -5,7 +5,7 @@ import type { JournalEntry } from '../aws/gateway/journal.ts';
 import { FLEET } from '../aws/world/world-balancing.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { holdKills } from './commands.ts';
-import { controllerOf, functionOf, KILL, once, ordered, soon } from './evidence.ts';
+import { commandsOfKind, controllerOf, functionOf, KILL, once, soon } from './evidence.ts';
 import type { Played, Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 
@@ -14,13 +14,13 @@ import { hang } from './single-node.ts';
  * peers and the instance.
  */
 const STOPPED_MS = 20_000;
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 
 const isKillAsked = (stage: Stage): boolean =>
   stage.region.journal.find({ who: controllerOf(stage), ...KILL }).length > 0;
 
 const stopAndResume = async (stage: Stage): Promise<void> => {
-  while (!isKillAsked(stage)) await sleep(LOOK_EVERY_MS);
+  while (!isKillAsked(stage)) await sleep(POLL_EVERY_MS);
   await updateItemByHand(printedCommand('docs/runbook.md', 'SET pause'), stage.region.clients.dynamodb);
   await sleep(STOPPED_MS);
   const resume = { kind: 'resume', fleet: FLEET, by: 'lab', requestId: 'resume' };
@@ -62,7 +62,7 @@ export const stoppedByHand: Scenario = {
   },
   expect: (played) => [
     ...stoppedMeanwhile(played),
-    ...(ordered(played, 'kill').length > 0 ? [] : ['no eviction was under way']),
+    ...(commandsOfKind(played, 'kill').length > 0 ? [] : ['no eviction was under way']),
     ...once('replaced by a newcomer', played.launched.length),
   ],
 };

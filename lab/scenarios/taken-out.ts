@@ -5,14 +5,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DetachInstancesCommand, EnterStandbyCommand } from '@aws-sdk/client-auto-scaling';
 import { GROUP } from '../aws/world/world.ts';
-import { isWhole, type Stage } from '../run/stage/stage.ts';
+import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { said, soon } from './evidence.ts';
 import { at, type Cast, type Played, type Scenario } from './scenario.ts';
 import { hang } from './single-node.ts';
 import { type } from './typed.ts';
 
 const THREE = 3;
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 
 /** Auto Scaling launches a replacement. */
 const takenOut = ({ victim }: Cast) => ({
@@ -57,21 +57,21 @@ const detachedMember: Scenario = {
 
 const REPLACED_WITHIN_MS = 90_000;
 /** Time for the new member to receive its backups and count as stable. */
-const SEATED_AFTER_MS = 15_000;
+const STABLE_AFTER_MS = 15_000;
 
 /** Resolves when the instance is in standby, and four members have been healthy together for a while. */
 const standBy = async ({ region, ...stage }: Stage, cast: Cast): Promise<void> => {
   await region.clients.autoScaling.send(new EnterStandbyCommand(takenOut(cast)));
   const deadlineMs = Date.now() + REPLACED_WITHIN_MS + stage.extraBootMs;
-  while (stage.truth.cluster().length === THREE || !isWhole({ region, ...stage }, THREE)) {
+  while (stage.truth.cluster().length === THREE || !isFullyHealthy({ region, ...stage }, THREE)) {
     if (Date.now() > deadlineMs) throw new Error('no other member took its place in time');
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
-  await sleep(SEATED_AFTER_MS);
+  await sleep(STABLE_AFTER_MS);
 };
 
 /** The command that Quorate recommends to operators. */
-const orderIn = ({ victim }: Cast): string => `quorate evict ${victim.instanceId}`;
+const recommendedCommand = ({ victim }: Cast): string => `quorate evict ${victim.instanceId}`;
 
 const hangsInStandby: Scenario = {
   ...hang,
@@ -86,13 +86,14 @@ const hangsInStandby: Scenario = {
     soon(async () => {
       const order = new RegExp(`^You: .*quorate evict .*${cast.victim.instanceId}`, 'm');
       while (!stage.region.mails.some(({ text }) => order.test(text))) {
-        await sleep(LOOK_EVERY_MS);
+        await sleep(POLL_EVERY_MS);
       }
       await type('evict', cast.victim.instanceId, '--reason', 'it hangs', '--yes', '--no-wait');
     });
     return await hang.strike(stage, cast);
   },
-  expect: (played) => said(played, new RegExp(`the cluster waits for it: npx --no-install ${orderIn(played)}`)),
+  expect: (played) =>
+    said(played, new RegExp(`the cluster waits for it: npx --no-install ${recommendedCommand(played)}`)),
 };
 
 export const TAKEN_OUT: readonly Scenario[] = [detachedMember, hangsInStandby];

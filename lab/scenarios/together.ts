@@ -1,10 +1,10 @@
 /** Several members fail, either at the same time or while the first one's instance is still draining. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isWhole, type Stage } from '../run/stage/stage.ts';
-import { ordered } from './evidence.ts';
+import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
+import { commandsOfKind } from './evidence.ts';
 import { vanish } from './host.ts';
 import { command } from './people.ts';
-import { all, notMoved } from './quorum.ts';
+import { all, notFailedOver } from './quorum.ts';
 import {
   at,
   type Cast,
@@ -21,7 +21,7 @@ const THREE = 3;
 
 /** Checks that each victim's host, and no other, got a kill command. */
 const killedBoth = (played: Played): readonly string[] => {
-  const asked = ordered(played, 'kill').map(({ instanceId }) => instanceId);
+  const asked = commandsOfKind(played, 'kill').map(({ instanceId }) => instanceId);
   const wanted = played.victims.map(({ instanceId }) => instanceId);
   return [...new Set(asked)].toSorted().join() === wanted.toSorted().join()
     ? []
@@ -60,8 +60,8 @@ const twoHostsVanish: Scenario = {
 /** Covers a boot, and the time until the new member fills its slot. */
 const REPLACED_WITHIN_MS = 120_000;
 /** The newcomer counts as a stable member after 10 s. */
-const SEATED_AFTER_MS = 15_000;
-const LOOK_EVERY_MS = 200;
+const STABLE_AFTER_MS = 15_000;
+const POLL_EVERY_MS = 200;
 
 /**
  * Hangs the second member once the first is evicted and its replacement is healthy, but before the first instance has
@@ -75,11 +75,11 @@ const hangAfter = async (
   if (first === undefined || second === undefined) throw new Error('two victims are needed');
   const firstAtMs = await at(takeOut(stage, first.instanceId));
   const deadlineMs = firstAtMs + REPLACED_WITHIN_MS + stage.extraBootMs;
-  while (stage.truth.goneAtMs(first.address) === null || !isWhole(stage, THREE)) {
+  while (stage.truth.goneAtMs(first.address) === null || !isFullyHealthy(stage, THREE)) {
     if (Date.now() > deadlineMs) throw new Error('the first member was not replaced in time');
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
-  await sleep(SEATED_AFTER_MS);
+  await sleep(STABLE_AFTER_MS);
   const instance = stage.region.instances.find(first.instanceId);
   if (instance?.state !== 'running') throw new Error('the first instance has ended already');
   const secondAtMs = await at(stage.faults.hang(second.instanceId));
@@ -118,7 +118,7 @@ const hangsWhileReplacing: Scenario = {
       cast,
       async (_, instanceId) => await command(stage, { kind: 'replace', instanceId, reason: 'the scenario says so' }),
     ),
-  expect: notMoved,
+  expect: notFailedOver,
 };
 
 export const TOGETHER: readonly Scenario[] = [twoOfFive, twoHostsVanish, secondHangs, hangsWhileReplacing];

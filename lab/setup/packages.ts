@@ -19,7 +19,7 @@ import { prepare, prepareProject, SPRING_PROJECT } from './prepare.ts';
 
 const BUILD_DEADLINE_MS = 180_000;
 
-export interface Wanted {
+export interface PackageSpec {
   readonly controller: Controller;
   readonly profile: ScenarioResult['profile'];
   /** `false`: without `policy.restart`. */
@@ -49,7 +49,7 @@ export interface Wanted {
 
 export interface Packages {
   /** Downloads and builds what a run needs. @returns the folder to deploy; `null`: nothing is deployed */
-  for(wanted: Wanted): Promise<string | null>;
+  for(wanted: PackageSpec): Promise<string | null>;
 }
 
 export const createPackages = (): Packages => {
@@ -67,12 +67,12 @@ export const createPackages = (): Packages => {
   };
 };
 
-const make = async (wanted: Wanted): Promise<string | null> => {
+const make = async (wanted: PackageSpec): Promise<string | null> => {
   if (wanted.controller === 'on') return await packageQuorate(wanted);
   return wanted.controller === 'detach' ? await bundleDetach() : null;
 };
 
-const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
+const nameOf = (wanted: Omit<PackageSpec, 'controller'>): string => {
   const { profile, line, hasStandby, hasVault = false, prefer, restraint } = wanted;
   const moved = [hasStandby ? 'standby' : [], hasVault ? 'vault' : []].flat();
   const pager = wanted.hasPager === true ? 'pager' : [];
@@ -88,7 +88,7 @@ const nameOf = (wanted: Omit<Wanted, 'controller'>): string => {
 };
 
 /** @returns the folder with a package of Quorate's current code. @throws Error with the packaging output. */
-export const packageQuorate = async (wanted: Omit<Wanted, 'controller'>): Promise<string> => {
+export const packageQuorate = async (wanted: Omit<PackageSpec, 'controller'>): Promise<string> => {
   const { profile, line } = wanted;
   console.log(`packaging Quorate (${profile} profile, Hazelcast ${line}) ...`);
   const out = join(PATHS.work, `package-${nameOf(wanted)}`);
@@ -117,7 +117,7 @@ export const fleetsFor = async ({
   hasPager = false,
   stallFailoverS,
   fleetFields = {},
-}: Omit<Wanted, 'controller'>): Promise<string> => {
+}: Omit<PackageSpec, 'controller'>): Promise<string> => {
   const file = join(PATHS.lab, `setup/fleets/${profile}.yml`);
   const document = parseDocument(await readFile(file, 'utf8'));
   document.setIn(['fleets', 'api', 'member', 'version'], LINES[line].inFleets);
@@ -125,7 +125,7 @@ export const fleetsFor = async ({
   if (host !== 'unit') document.deleteIn(['fleets', 'api', 'member', 'service']);
   if (restraint === 'shadow') document.setIn(['fleets', 'api', 'mode'], 'shadow');
   if (prefer !== undefined) document.setIn(['fleets', 'api', 'prefer'], prefer);
-  for (const [name, value] of Object.entries({ ...(hasStandby && MOVING), ...fleetFields })) {
+  for (const [name, value] of Object.entries({ ...(hasStandby && STANDBY_FIELDS), ...fleetFields })) {
     document.setIn(['fleets', 'api', name], document.createNode(value));
   }
   document.setIn(['fleets', 'api', 'policy', 'restart'], restart);
@@ -151,7 +151,7 @@ const describeSpring = (document: Document, hasStandby: boolean): void => {
 };
 
 /** The session map is that of lab/apps/member. */
-const MOVING = {
+const STANDBY_FIELDS = {
   standby: { group: STANDBY, cluster: STANDBY },
   routing: { listener: PLAN.listener },
   sessions: { maps: ['sessions'] },

@@ -17,7 +17,7 @@ const MEMBER_SOURCE = join(PATHS.lab, 'apps/member');
 const REQUIREMENTS = join(PATHS.lab, 'setup/requirements.txt');
 
 /** Receives one line of progress. */
-export type Say = (line: string) => void;
+export type ProgressListener = (line: string) => void;
 
 interface Part {
   readonly folder: string;
@@ -31,7 +31,10 @@ interface Part {
  * @param lines the release lines to build. An older line is needed only for a scenario that runs on it.
  * @throws Error with the failing tool's output; the next run starts that part again.
  */
-export const prepare = async (lines: readonly Line[] = [NEWEST], say: Say = console.log): Promise<void> => {
+export const prepare = async (
+  lines: readonly Line[] = [NEWEST],
+  say: ProgressListener = console.log,
+): Promise<void> => {
   await exclusively(async () => {
     await Promise.all([makeMembers(lines, say), makeIfChanged(ENVIRONMENT, say)]);
   });
@@ -54,7 +57,7 @@ export interface MavenProject {
 }
 
 /** Builds a project unless its sources are unchanged. @throws Error with Maven's output */
-export const prepareProject = async (project: MavenProject, say: Say = console.log): Promise<void> =>
+export const prepareProject = async (project: MavenProject, say: ProgressListener = console.log): Promise<void> =>
   await exclusively(async () => await makeIfChanged(await partOf(project), say));
 
 export const SPRING_PROJECT: MavenProject = {
@@ -76,7 +79,7 @@ const exclusively = async (work: () => Promise<void>): Promise<void> => {
 };
 
 /** The builds run in sequence, because they share Maven's download folder. */
-const makeMembers = async (lines: readonly Line[], say: Say): Promise<void> => {
+const makeMembers = async (lines: readonly Line[], say: ProgressListener): Promise<void> => {
   for (const line of lines) await makeIfChanged(await partOf(memberOf(line)), say);
 };
 
@@ -105,7 +108,7 @@ const filesBelow = async (folder: string): Promise<readonly string[]> => {
   return files.map((file) => join(file.parentPath, file.name)).sort();
 };
 
-const makeIfChanged = async (part: Part, say: Say): Promise<void> => {
+const makeIfChanged = async (part: Part, say: ProgressListener): Promise<void> => {
   const stampFile = join(part.folder, 'made-from.sha256');
   const stamp = await stampOf(part.sources);
   if ((await readFile(stampFile, 'utf8').catch(() => '')) === stamp) return;

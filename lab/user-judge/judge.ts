@@ -40,7 +40,7 @@ const lastClosingMs = ({ messages }: Run, atMs: number): number =>
   messages.findLast((each) => each.kind === 'closing' && each.atMs <= atMs)?.atMs ?? -Infinity;
 
 /** The seconds at which a message of one of these kinds was due, and the open incident had none. */
-const untold = (
+const missedMessages = (
   run: Run,
   kinds: readonly SeenMessage['kind'][],
   isDue: (atMs: number, closedAtMs: number) => boolean,
@@ -56,7 +56,7 @@ const untold = (
 
 /** Failures before a closing message belong to the incident that it closed. */
 const noMessage = (run: Run): readonly Finding[] =>
-  untold(
+  missedMessages(
     run,
     ['notice', 'page'],
     (toMs, closedAtMs) => run.traffic.share(toMs - NOTIFY.ofMs, toMs, closedAtMs) > NOTIFY.share,
@@ -67,7 +67,7 @@ const noMessage = (run: Run): readonly Finding[] =>
 
 /** Requests fail at both ends of the 60 s, so that short breaks excuse nothing and a shorter outage needs no page. */
 const noPage = (run: Run): readonly Finding[] =>
-  untold(run, ['page'], (toMs) => {
+  missedMessages(run, ['page'], (toMs) => {
     const { traffic } = run;
     const fromMs = toMs - PAGE.forMs;
     return (

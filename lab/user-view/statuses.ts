@@ -8,7 +8,7 @@ const FAILING_FOR_MS = 25_000;
 /** The judge looks this far back for the beginning of an outage. */
 const LOOK_BACK_MS = 90_000;
 const SAMPLE_EVERY_MS = 10_000;
-const LOOK_EVERY_MS = 250;
+const POLL_EVERY_MS = 250;
 
 /** Whether requests began to fail 25 s ago or earlier, and some have failed in the last 10 s. */
 export const isLongOutage = (calls: readonly Call[], nowMs: number): boolean => {
@@ -46,7 +46,7 @@ export const sampleStatuses = ({
         samples.push({ atMs: messages[seenMessages]?.atMs ?? Date.now(), text });
       }
       seenMessages = messages.length;
-      await sleep(LOOK_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
+      await sleep(POLL_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
     }
   };
   const looping = loop();

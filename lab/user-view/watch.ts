@@ -6,7 +6,7 @@ import { GROUP } from '../aws/world/world.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import { perSecond, steadyCalls } from '../report/recording.ts';
 import type { Outcome, Run } from '../run/run.ts';
-import { actsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { actionsOf, wasStarted } from '../run/stage/controller-acts.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { reasonOf, run as runProgram } from '../sandbox/command.ts';
 import { ENVIRONMENT } from '../scenarios/typed.ts';
@@ -22,7 +22,7 @@ type Breaches = NonNullable<ScenarioResult['breaches']>;
 
 /** A run can end before its incident is closed, and a loss may be paged or denied until then. */
 const CLOSED_WITHIN_MS = 45_000;
-const LOOK_EVERY_MS = 250;
+const POLL_EVERY_MS = 250;
 
 /**
  * @param build the folder of the deployed package
@@ -82,12 +82,12 @@ const messagesOf = ({ region }: Stage): readonly SeenMessage[] =>
 export const untilClosed = async (stage: Stage, withinMs: number): Promise<void> => {
   const deadlineMs = Date.now() + withinMs;
   const isClosed = (): boolean => messagesOf(stage).findLast(({ kind }) => kind !== 'reminder')?.kind === 'closing';
-  while (!isClosed() && Date.now() < deadlineMs) await sleep(LOOK_EVERY_MS);
+  while (!isClosed() && Date.now() < deadlineMs) await sleep(POLL_EVERY_MS);
 };
 
 /** A member that the fault itself removes leaves at the fault, even if no peer is left to drop it. */
 const departuresOf = ({ region, truth }: Stage, { scenario }: Run, { faults }: Outcome): readonly number[] => {
-  const acts = actsOf(region.journal.find());
+  const acts = actionsOf(region.journal.find());
   return region.instances.all().flatMap(({ id, address }) => {
     const struckAtMs = scenario.removesItself ? faults[id] : undefined;
     const goneAtMs = wasStarted(acts, id) ? truth.firstGoneAtMs(address) : truth.goneAtMs(address);

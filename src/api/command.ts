@@ -17,39 +17,39 @@ import type { InstanceId } from '../core/model/observed/identity.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../core/model/state.ts';
 import { type DecideContext, decide } from './decide.ts';
 import { PauseRequest, pause, ResumeRequest, resume } from './pauses.ts';
-import { type CommandReply, fleetIn, type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
+import { type ApiRefusal, type CommandReply, fleetIn, invalidRequest, refusal, storeRefusal } from './reply.ts';
 import { By, FleetName, InstanceName, Reason, RequestId } from './text-fields.ts';
 
-const every = { fleet: FleetName, by: By, requestId: RequestId };
+const commonFields = { fleet: FleetName, by: By, requestId: RequestId };
 
 const CommandSchema = v.variant('kind', [
   v.strictObject({
     kind: v.picklist(['evict', 'replace', 'restart']),
-    ...every,
+    ...commonFields,
     instanceId: InstanceName,
     reason: Reason,
   }),
   v.strictObject({
     kind: v.picklist(['failover', 'move']),
-    ...every,
+    ...commonFields,
     reason: Reason,
     allowEmptyMaps: v.optional(v.boolean()),
   }),
-  v.strictObject({ kind: v.picklist(['abort', 'retire']), ...every, reason: Reason }),
-  v.strictObject({ kind: v.literal('notify'), ...every }),
+  v.strictObject({ kind: v.picklist(['abort', 'retire']), ...commonFields, reason: Reason }),
+  v.strictObject({ kind: v.literal('notify'), ...commonFields }),
   PauseRequest,
   ResumeRequest,
 ]);
-export type Command = v.InferOutput<typeof CommandSchema>;
+export type CommandRequest = v.InferOutput<typeof CommandSchema>;
 
 /** Rejects only on a programming error: an unavailable store is returned as a refusal. */
-export const carryOut = async (
+export const handleCommand = async (
   event: unknown,
   fleets: readonly Watchable[],
   context: DecideContext,
 ): Promise<CommandReply> => {
   const parsed = v.safeParse(CommandSchema, event);
-  if (!parsed.success) return wrongRequest(parsed.issues);
+  if (!parsed.success) return invalidRequest(parsed.issues);
   const command = parsed.output;
   const fleet = fleetIn(fleets, command.fleet);
   if ('ok' in fleet) return fleet;
@@ -66,15 +66,15 @@ export const carryOut = async (
         const about = storedAs(kind, 'instanceId' in command ? command.instanceId : null);
         const allows = 'allowEmptyMaps' in command && command.allowEmptyMaps === true;
         const more = allows ? ({ allowsEmptyMaps: true } as const) : {};
-        const order = { id, ...about, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
-        return (await placeOrder(fleet, order)) ?? (await decide(fleet, order, context));
+        const operatorCommand = { id, ...about, ...more, by, reason, atMs: fleet.deps.clock.nowMs() };
+        return (await enqueueCommand(fleet, operatorCommand)) ?? (await decide(fleet, operatorCommand, context));
       }
       case 'notify':
         return await notify(fleet, command);
       case 'pause':
-        return paused(fleet.name, command.requestId, await pause(command, fleet.deps));
+        return commandReplyOfPause(fleet.name, command.requestId, await pause(command, fleet.deps));
       case 'resume':
-        return paused(fleet.name, command.requestId, await resume(command, fleet.deps));
+        return commandReplyOfPause(fleet.name, command.requestId, await resume(command, fleet.deps));
     }
   } catch (error) {
     return storeRefusal(error);
@@ -92,7 +92,7 @@ const storedAs = (
     : { kind, instanceId };
 };
 
-const ON_ITS_WAY =
+const TEST_NOTIFICATION_SENT =
   'a test notification was sent by email, and to Slack and PagerDuty if configured. It arrives within a minute';
 
 const notify = async (
@@ -102,7 +102,7 @@ const notify = async (
   try {
     if (reporter.notify === undefined) return refusal('refused', 'notifications are not available here');
     await reporter.notify(by);
-    return { ok: true, answer: 'done', requestId, message: ON_ITS_WAY };
+    return { ok: true, answer: 'done', requestId, message: TEST_NOTIFICATION_SENT };
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     return { ...refusal('unknown', `nobody was told: ${error.message}`), statesOutcome: true };
@@ -110,7 +110,11 @@ const notify = async (
 };
 
 /** Refuses a fleet that was never watched. Otherwise a fleet that is not deployed yet would appear to be paused. */
-const paused = (fleet: string, requestId: string, reply: Awaited<ReturnType<typeof pause>>): CommandReply => {
+const commandReplyOfPause = (
+  fleet: string,
+  requestId: string,
+  reply: Awaited<ReturnType<typeof pause>>,
+): CommandReply => {
   if (reply === 'unwatched') return refusal('refused', `fleet ${fleet} has never been watched`);
   return reply.ok ? { ok: true, answer: 'done', requestId, message: reply.message } : reply;
 };
@@ -123,50 +127,52 @@ const STORE_DEADLINE_MS = 5_000;
  * @returns `null` if the row contains the command, whether added now or earlier.
  * @throws StoreUnavailable, StateUnreadable
  */
-const placeOrder = async (fleet: Watchable, order: OperatorCommand): Promise<Refusal | null> => {
+const enqueueCommand = async (fleet: Watchable, operatorCommand: OperatorCommand): Promise<ApiRefusal | null> => {
   const row = await loadRow(fleet);
-  const known = knownAs(row, order);
-  if (known !== 'new') return known === 'same' ? null : takenId(order);
-  const instanceId = order.member ?? order.instanceId;
+  const known = matchByRequestId(row, operatorCommand);
+  if (known !== 'new') return known === 'same' ? null : refusalForReusedId(operatorCommand);
+  const instanceId = operatorCommand.member ?? operatorCommand.instanceId;
   const foreign =
     instanceId === null || instanceId === RETAINED_GROUP
       ? null
-      : await refusalOfForeign(fleet, row.state ?? INITIAL_STATE, instanceId);
+      : await refusalForForeignInstance(fleet, row.state ?? INITIAL_STATE, instanceId);
   if (foreign !== null) return foreign;
-  await fleet.deps.store.addOrder(fleet.name, order, AbortSignal.timeout(STORE_DEADLINE_MS));
+  await fleet.deps.store.addOrder(fleet.name, operatorCommand, AbortSignal.timeout(STORE_DEADLINE_MS));
   // Another request may have used the same id in the same second. The stored command wins.
-  return knownAs(await loadRow(fleet), order) === 'other' ? takenId(order) : null;
+  return matchByRequestId(await loadRow(fleet), operatorCommand) === 'other'
+    ? refusalForReusedId(operatorCommand)
+    : null;
 };
 
 /**
  * Compares the command with the queued command of the same id, which has all fields, or else with the record of its
  * decision.
  */
-const knownAs = ({ orders, state }: Row, order: OperatorCommand): 'new' | 'same' | 'other' => {
-  const waiting = orders.find(({ id }) => id === order.id);
-  const decided = state?.orders.find(({ id }) => id === order.id);
+const matchByRequestId = ({ orders, state }: Row, operatorCommand: OperatorCommand): 'new' | 'same' | 'other' => {
+  const waiting = orders.find(({ id }) => id === operatorCommand.id);
+  const decided = state?.orders.find(({ id }) => id === operatorCommand.id);
   const known = waiting ?? decided;
   if (known === undefined) return 'new';
   const isSame =
-    known.kind === order.kind &&
-    known.instanceId === order.instanceId &&
-    known.member === order.member &&
-    (waiting === undefined || waiting.reason === order.reason);
+    known.kind === operatorCommand.kind &&
+    known.instanceId === operatorCommand.instanceId &&
+    known.member === operatorCommand.member &&
+    (waiting === undefined || waiting.reason === operatorCommand.reason);
   return isSame ? 'same' : 'other';
 };
 
-const takenId = ({ id }: OperatorCommand): Refusal =>
+const refusalForReusedId = ({ id }: OperatorCommand): ApiRefusal =>
   refusal('refused', `request id ${id} was used for another command: choose a new one`);
 
 /**
  * Instance ids must come from AWS (I12): an id that is neither in the group nor was detached from it is never passed
  * on.
  */
-const refusalOfForeign = async (
+const refusalForForeignInstance = async (
   { name, deps }: Watchable,
   state: State,
   instanceId: InstanceId,
-): Promise<Refusal | null> => {
+): Promise<ApiRefusal | null> => {
   const signal = AbortSignal.timeout(INVENTORY_DEADLINE_MS);
   const known = Object.keys(activeGroupState(state).nodes);
   const inventory = await deps.inventory.read(state.active, signal, known, followedIn(state));

@@ -29,30 +29,30 @@ const POLL_MS = 500;
  * An invocation that has just started holds no lease until its first tick ends. This delay keeps it from being replaced
  * for that reason.
  */
-const STAND_IN_AFTER_MS = 3_000;
+const FALLBACK_LOOP_AFTER_MS = 3_000;
 
 /** @throws StateUnreadable */
 export const decide = async (
   fleet: Watchable,
-  order: OperatorCommand,
+  command: OperatorCommand,
   context: DecideContext,
 ): Promise<CommandReply> => {
-  const standIn = createStandIn(fleet, context);
+  const standIn = createFallbackLoop(fleet, context);
   try {
-    return await untilDecided(fleet, order, { ...context, standIn });
+    return await untilDecided(fleet, command, { ...context, standIn });
   } finally {
     await standIn.end();
   }
 };
 
-interface StandIn {
+interface FallbackLoop {
   readonly begin: () => void;
   readonly isOn: () => boolean;
   /** Stops the loop after the current tick. @throws any error that the loop threw */
   readonly end: () => Promise<void>;
 }
 
-const createStandIn = ({ name, policy, deps }: Watchable, { id, untilMs }: DecideContext): StandIn => {
+const createFallbackLoop = ({ name, policy, deps }: Watchable, { id, untilMs }: DecideContext): FallbackLoop => {
   const ending = new AbortController();
   let running: Promise<void> | null = null;
   const failures: unknown[] = [];
@@ -79,28 +79,28 @@ const createStandIn = ({ name, policy, deps }: Watchable, { id, untilMs }: Decid
 
 const untilDecided = async (
   fleet: Watchable,
-  order: OperatorCommand,
-  { untilMs, signal, standIn }: DecideContext & { readonly standIn: StandIn },
+  command: OperatorCommand,
+  { untilMs, signal, standIn }: DecideContext & { readonly standIn: FallbackLoop },
 ): Promise<CommandReply> => {
   const { clock } = fleet.deps;
   let watchedAtMs = clock.nowMs();
   let decided: OperatorCommandRecord | null = null;
   const isOver = (): boolean => signal?.aborted === true || clock.nowMs() >= untilMs;
   while (!isOver()) {
-    const row = await lookAtRow(fleet);
-    decided = row?.state?.orders.find(({ id }) => id === order.id) ?? decided;
+    const row = await tryLoadRow(fleet);
+    decided = row?.state?.orders.find(({ id }) => id === command.id) ?? decided;
     const isWatched = row !== null && isLive(row.lease, clock.nowMs());
-    const isOthers = isWatched && !standIn.isOn();
-    if (decided !== null && (isOthers || !isUnderWay(row, decided))) break;
+    const isWatchedByOther = isWatched && !standIn.isOn();
+    if (decided !== null && (isWatchedByOther || !isInProgress(row, decided))) break;
     if (isWatched) watchedAtMs = clock.nowMs();
-    else if (clock.nowMs() - watchedAtMs >= STAND_IN_AFTER_MS) standIn.begin();
+    else if (clock.nowMs() - watchedAtMs >= FALLBACK_LOOP_AFTER_MS) standIn.begin();
     await clock.sleep(POLL_MS, signal);
   }
-  return replyOf(order, decided);
+  return replyOf(command, decided);
 };
 
 /** `null`: the store is unavailable, and the caller retries until the time is up. @throws StateUnreadable */
-const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
+const tryLoadRow = async (fleet: Watchable): Promise<Row | null> => {
   try {
     return await loadRow(fleet);
   } catch (error) {
@@ -109,7 +109,7 @@ const lookAtRow = async (fleet: Watchable): Promise<Row | null> => {
   }
 };
 
-const isUnderWay = (row: Row | null, { id, status, instanceId, member }: OperatorCommandRecord): boolean => {
+const isInProgress = (row: Row | null, { id, status, instanceId, member }: OperatorCommandRecord): boolean => {
   const state = row?.state ?? null;
   if (instanceId === null) return state?.failover?.orderId === id;
   if (state?.retained?.retiring?.orderId === id) return true;

@@ -13,17 +13,17 @@ export const NO_REASON = 'no reason given';
  * A request from CI appends this suffix to `by`, because deployed functions reject unknown fields. Earlier versions
  * stored the suffix.
  */
-export const CI_MARK = ' (CI)';
+export const CI_SUFFIX = ' (CI)';
 
 /** Removes the CI suffix from a name, so that the suffix never affects who owns a pause. */
 export const ownerOf = (by: string): Pick<Pause, 'by' | 'isCi'> =>
-  by.endsWith(CI_MARK) ? { by: by.slice(0, -CI_MARK.length), isCi: true } : { by };
+  by.endsWith(CI_SUFFIX) ? { by: by.slice(0, -CI_SUFFIX.length), isCi: true } : { by };
 
 /** The pauses that have not expired, latest expiry first. */
 export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Pause[] =>
   pause === null
     ? []
-    : each(pause)
+    : flattenPauses(pause)
         .filter((one) => endOf(one) > nowMs)
         .toSorted(longestFirst);
 
@@ -31,9 +31,9 @@ export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Paus
  * A manually written pause contains the earlier pauses, each with its own `others`
  * (docs/runbook.md, "Pause with the AWS CLI").
  */
-const each = ({ others = [], ...first }: Pause): readonly Pause[] => [
+const flattenPauses = ({ others = [], ...first }: Pause): readonly Pause[] => [
   { ...first, ...ownerOf(first.by) },
-  ...others.flatMap(each),
+  ...others.flatMap(flattenPauses),
 ];
 
 const endOf = ({ untilMs }: Pause): number => untilMs ?? Number.MAX_SAFE_INTEGER;
@@ -56,15 +56,17 @@ export const pauseOf = (pauses: readonly Pause[]): Pause | null => {
  *
  * @returns `known` itself if nothing changes, or `tooMany` if the limit is reached
  */
-export const withPause = (known: Pause | null, wanted: Pause): Pause | 'tooMany' | null => {
-  const pauses = pausesInForce(known, wanted.atMs);
-  const same = pauses.find(({ by, reason }) => by === wanted.by && reason === wanted.reason && reason !== NO_REASON);
-  if (same !== undefined && endOf(same) >= endOf(wanted)) return known;
+export const withPause = (known: Pause | null, requested: Pause): Pause | 'tooMany' | null => {
+  const pauses = pausesInForce(known, requested.atMs);
+  const same = pauses.find(
+    ({ by, reason }) => by === requested.by && reason === requested.reason && reason !== NO_REASON,
+  );
+  if (same !== undefined && endOf(same) >= endOf(requested)) return known;
   const others = pauses.filter((one) => one !== same);
   if (others.length >= PAUSES_MAX) return 'tooMany';
   // A pause is identified by its request time, so that time must be unique.
   const takenMs = new Set(others.map(({ atMs }) => atMs));
-  let { atMs } = wanted;
+  let { atMs } = requested;
   while (takenMs.has(atMs)) atMs += 1;
-  return pauseOf([{ ...wanted, atMs }, ...others]);
+  return pauseOf([{ ...requested, atMs }, ...others]);
 };

@@ -12,15 +12,15 @@ import type { Clock, Row, StateStore } from '../controller/ports.ts';
 import type { Pause } from '../core/model/observed/commands.ts';
 import type { GroupColor } from '../core/model/observed/identity.ts';
 import { ownerOf, pauseOf, pausesInForce, withPause } from './pause-list.ts';
-import { type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
+import { type ApiRefusal, invalidRequest, refusal, storeRefusal } from './reply.ts';
 import { By, FleetName, Reason, RequestId } from './text-fields.ts';
 
-const every = { fleet: FleetName, by: By, requestId: RequestId };
+const commonFields = { fleet: FleetName, by: By, requestId: RequestId };
 const Ms = v.pipe(v.number(), v.finite());
 
 export const PauseRequest = v.strictObject({
   kind: v.literal('pause'),
-  ...every,
+  ...commonFields,
   reason: Reason,
   /**
    * When the pause expires, in ms since the epoch. The time is absolute, so that a repeated request does not extend the
@@ -31,7 +31,7 @@ export const PauseRequest = v.strictObject({
 
 export const ResumeRequest = v.strictObject({
   kind: v.literal('resume'),
-  ...every,
+  ...commonFields,
   /** The `atMs` of the pause to lift. Absent: any pause. */
   pausedAtMs: v.optional(Ms),
   /**
@@ -47,7 +47,7 @@ const Request = v.variant('kind', [PauseRequest, ResumeRequest, v.strictObject({
 export type PauseEvent = v.InferOutput<typeof Request>;
 
 /** A pause or resume request without its request id. */
-export type Changing =
+export type PauseChangeRequest =
   | Omit<v.InferOutput<typeof PauseRequest>, 'requestId'>
   | Omit<v.InferOutput<typeof ResumeRequest>, 'requestId'>;
 
@@ -69,9 +69,9 @@ export interface Fleets {
   readonly fleets: readonly string[];
 }
 
-export type PauseReply = Paused | Fleets | Refusal;
+export type PauseReply = Paused | Fleets | ApiRefusal;
 
-export interface PauseParts {
+export interface PauseDeps {
   readonly store: Pick<StateStore, 'load' | 'setPause'>;
   readonly clock: Pick<Clock, 'nowMs'>;
 }
@@ -80,13 +80,13 @@ export interface PauseParts {
  * Rejects only on a programming error.
  * @param fleets lists the fleets of the deployment, or of the store
  */
-export const answerPause = async (
+export const handlePauseRequest = async (
   event: unknown,
   fleets: () => Promise<readonly string[]>,
-  parts: PauseParts,
+  parts: PauseDeps,
 ): Promise<PauseReply> => {
   const parsed = v.safeParse(Request, event);
-  if (!parsed.success) return wrongRequest(parsed.issues);
+  if (!parsed.success) return invalidRequest(parsed.issues);
   const request = parsed.output;
   try {
     if (request.kind === 'fleets') return { ok: true, fleets: await fleets() };
@@ -100,18 +100,18 @@ export const answerPause = async (
 };
 
 /** `unwatched`: no fleet with that name was ever watched, so writing a row for it would pause nothing. */
-type Changed = Paused | Refusal | 'unwatched';
+type PauseChangeResult = Paused | ApiRefusal | 'unwatched';
 
 /** @throws StoreUnavailable, StateUnreadable */
 export const pause = async (
   { fleet, by, reason, untilMs }: v.InferOutput<typeof PauseRequest>,
-  parts: PauseParts,
-): Promise<Changed> => {
+  parts: PauseDeps,
+): Promise<PauseChangeResult> => {
   const atMs = parts.clock.nowMs();
   if (untilMs !== null && untilMs <= atMs) {
     return refusal('refused', 'that pause would be over already: its untilMs has passed');
   }
-  return await change(fleet, parts, (known, state) => {
+  return await updatePause(fleet, parts, (known, state) => {
     const isChecked = state?.summary?.hasElbHealthChecks === true;
     const next = withPause(known, { ...ownerOf(by), reason, atMs, untilMs });
     return next === 'tooMany'
@@ -129,41 +129,41 @@ export const pause = async (
 /** @throws StoreUnavailable, StateUnreadable */
 export const resume = async (
   { fleet, by, pausedAtMs, own, reason }: v.InferOutput<typeof ResumeRequest>,
-  parts: PauseParts,
-): Promise<Changed> =>
-  await change(fleet, parts, (known) => {
+  parts: PauseDeps,
+): Promise<PauseChangeResult> =>
+  await updatePause(fleet, parts, (known) => {
     const pauses = pausesInForce(known, parts.clock.nowMs());
-    const isMeant = (each: Pause): boolean =>
+    const matchesRequest = (each: Pause): boolean =>
       (pausedAtMs ?? each.atMs) === each.atMs &&
       (reason ?? each.reason) === each.reason &&
       (own !== true || each.by === ownerOf(by).by);
     // An expired pause counts too: the script that requested it does not mean to lift the remaining pause.
-    const isUnclear = own === true && pausesInForce(known, 0).filter(isMeant).length > 1;
-    const lifted = isUnclear ? [] : pauses.filter(isMeant);
-    const left = pauseOf(pauses.filter((each) => !lifted.includes(each)));
-    if (lifted.length === 0 && pausedAtMs !== undefined && left !== null) {
-      const whose = `by ${left.by}: ${left.reason}`;
+    const isAmbiguous = own === true && pausesInForce(known, 0).filter(matchesRequest).length > 1;
+    const lifted = isAmbiguous ? [] : pauses.filter(matchesRequest);
+    const remaining = pauseOf(pauses.filter((each) => !lifted.includes(each)));
+    if (lifted.length === 0 && pausedAtMs !== undefined && remaining !== null) {
+      const whose = `by ${remaining.by}: ${remaining.reason}`;
       return refusal('refused', `another pause has taken its place, ${whose}`);
     }
-    return { ok: true, message: resumed(fleet, lifted, left), pause: left, lifted };
+    return { ok: true, message: resumeMessage(fleet, lifted, remaining), pause: remaining, lifted };
   });
 
-const resumed = (fleet: string, lifted: readonly Pause[], left: Pause | null): string => {
-  if (left !== null) return `fleet ${fleet} stays paused by ${left.by}: ${left.reason}`;
+const resumeMessage = (fleet: string, lifted: readonly Pause[], remaining: Pause | null): string => {
+  if (remaining !== null) return `fleet ${fleet} stays paused by ${remaining.by}: ${remaining.reason}`;
   return `fleet ${fleet} ${lifted.length === 0 ? 'was not paused' : 'resumed'}`;
 };
 
 const STORE_DEADLINE_MS = 3_000;
 /** The loop writes at most once a second, so a second attempt almost always succeeds. */
-const TRIES = 5;
+const ATTEMPTS_MAX = 5;
 
 /** Reloads the row after a write conflict, so that no pause overwrites another. */
-const change = async (
+const updatePause = async (
   fleet: string,
-  { store, clock }: PauseParts,
-  next: (known: Pause | null, state: Row['state']) => Paused | Refusal,
-): Promise<Changed> => {
-  for (let tries = 0; tries < TRIES; tries += 1) {
+  { store, clock }: PauseDeps,
+  next: (known: Pause | null, state: Row['state']) => Paused | ApiRefusal,
+): Promise<PauseChangeResult> => {
+  for (let tries = 0; tries < ATTEMPTS_MAX; tries += 1) {
     const { version, state, pause: known } = await store.load(fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
     if (version === 0) return 'unwatched';
     const reply = next(known, state);

@@ -3,16 +3,16 @@ import * as v from 'valibot';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
-import { type OrdersReport, ordersOf } from '../views/commands.ts';
+import { type CommandsReport, commandsReportOf } from '../views/commands.ts';
 import { type ExplainReport, explain } from '../views/explain.ts';
 import { type FailoverReport, failoverReport } from '../views/failover.ts';
 import { manualPlanOf } from '../views/manual.ts';
 import { type PlanReport, planOf } from '../views/plan.ts';
 import { type ProbeReport, probeReport } from '../views/probe.ts';
 import { type RestartReport, restartReport } from '../views/restart.ts';
-import { statusOf, withUnwatched } from '../views/status.ts';
+import { statusOf, withMemoryCaveats } from '../views/status.ts';
 import { statusReport } from '../views/status-report.ts';
-import { fleetIn, type Refusal, refusal, storeRefusal, wrongRequest } from './reply.ts';
+import { type ApiRefusal, fleetIn, invalidRequest, refusal, storeRefusal } from './reply.ts';
 import { FleetName, InstanceName } from './text-fields.ts';
 
 const QuerySchema = v.variant('kind', [
@@ -40,47 +40,47 @@ export type QueryReply =
   | { readonly ok: true; readonly kind: 'explain'; readonly report: ExplainReport }
   | { readonly ok: true; readonly kind: 'probe'; readonly report: ProbeReport }
   | { readonly ok: true; readonly kind: 'failover'; readonly report: FailoverReport }
-  | { readonly ok: true; readonly kind: 'orders'; readonly report: OrdersReport }
+  | { readonly ok: true; readonly kind: 'orders'; readonly report: CommandsReport }
   | { readonly ok: true; readonly kind: 'restart'; readonly report: RestartReport }
-  | Refusal;
+  | ApiRefusal;
 
 /** Rejects only on a programming error: an unavailable store is returned as a refusal. */
 export const answerQuery = async (event: unknown, fleets: readonly Watchable[]): Promise<QueryReply> => {
   const parsed = v.safeParse(QuerySchema, event);
-  if (!parsed.success) return wrongRequest(parsed.issues);
+  if (!parsed.success) return invalidRequest(parsed.issues);
   const query = parsed.output;
   const fleet = fleetIn(fleets, query.fleet);
   if ('ok' in fleet) return fleet;
   try {
-    return await answer(query, fleet);
+    return await runQuery(query, fleet);
   } catch (error) {
     return storeRefusal(error);
   }
 };
 
-const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
+const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
   const { kind } = query;
   switch (kind) {
     case 'status': {
       const row = await loadRow(fleet);
-      const told = statusOf(fleet.name, row, fleet.deps.clock.nowMs());
-      const report = statusReport(await withUnwatched(told, fleet.deps.store));
+      const fleetStatus = statusOf(fleet.name, row, fleet.deps.clock.nowMs());
+      const report = statusReport(await withMemoryCaveats(fleetStatus, fleet.deps.store));
       return { ok: true, kind, report };
     }
     case 'orders':
-      return { ok: true, kind, report: ordersOf(fleet.name, await loadRow(fleet)) };
+      return { ok: true, kind, report: commandsReportOf(fleet.name, await loadRow(fleet)) };
     case 'plan': {
-      const look = await evaluateOnce(fleet);
-      return { ok: true, kind, report: planOf(look, await manualPlanOf(look, fleet.deps.cli)) };
+      const evaluation = await evaluateOnce(fleet);
+      return { ok: true, kind, report: planOf(evaluation, await manualPlanOf(evaluation, fleet.deps.cli)) };
     }
     case 'failover': {
       const { standby, verifyBy } = fleet.policy;
       const preview = standby && verifyBy === 'balancer';
-      const look = await evaluateOnce(fleet, { move: true, preview });
-      const { state } = look.stepped;
+      const evaluation = await evaluateOnce(fleet, { move: true, preview });
+      const { state } = evaluation.stepped;
       const members = readableMembersOf(state, state.active);
       const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;
-      const report = failoverReport(look, query.order, {
+      const report = failoverReport(evaluation, query.order, {
         maps: fleet.sessions?.maps ?? [],
         allowsEmptyMaps: query.allowEmptyMaps === true,
         check,
@@ -88,31 +88,36 @@ const answer = async (query: Query, fleet: Watchable): Promise<QueryReply> => {
       return { ok: true, kind, report };
     }
     case 'explain': {
-      const look = await evaluateOnce(fleet);
-      const report = explain(look, query.instanceId ?? null);
-      return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
+      const evaluation = await evaluateOnce(fleet);
+      const report = explain(evaluation, query.instanceId ?? null);
+      return report === null ? refusalForUnknownMember(fleet, evaluation.stepped.nodes) : { ok: true, kind, report };
     }
     case 'restart': {
-      const look = await evaluateOnce(fleet);
-      const report = restartReport(look, query.instanceId);
-      return report === null ? noMembers(fleet, look.stepped.nodes) : { ok: true, kind, report };
+      const evaluation = await evaluateOnce(fleet);
+      const report = restartReport(evaluation, query.instanceId);
+      return report === null ? refusalForUnknownMember(fleet, evaluation.stepped.nodes) : { ok: true, kind, report };
     }
     case 'probe':
       return await probe(fleet, query.instanceId ?? null);
   }
 };
 
-const NOTHING_KNOWN = { state: null, pause: null, orders: [] };
+const BLANK_ROW = { state: null, pause: null, orders: [] };
 
 const probe = async (fleet: Watchable, instanceId: InstanceId | null): Promise<QueryReply> => {
-  const observation = await observeOnce(fleet, NOTHING_KNOWN);
+  const observation = await observeOnce(fleet, BLANK_ROW);
   const { inventory } = observation;
   if (!inventory.ok) return refusal('unknown', `no nodes to probe: ${inventory.error}`);
   const report = probeReport(fleet.name, observation, inventory.value, instanceId);
-  return report === null ? noMembers(fleet, inventory.value.instances) : { ok: true, kind: 'probe', report };
+  return report === null
+    ? refusalForUnknownMember(fleet, inventory.value.instances)
+    : { ok: true, kind: 'probe', report };
 };
 
-const noMembers = ({ name }: Watchable, nodes: readonly { readonly instanceId: InstanceId }[]): Refusal => {
+const refusalForUnknownMember = (
+  { name }: Watchable,
+  nodes: readonly { readonly instanceId: InstanceId }[],
+): ApiRefusal => {
   const known = nodes.map(({ instanceId }) => instanceId).join(', ');
   return refusal('refused', `it is not in fleet ${name}, which has: ${known || 'no instances'}`);
 };

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { StateUnreadable, StoreUnavailable } from '../controller/errors.ts';
 
-export const Refusal = v.object({
+export const ApiRefusal = v.object({
   ok: v.literal(false),
   /**
    * `wrong`: the request is invalid. `refused`: the fleet's settings or a safety rule forbid it. `unknown`: the outcome
@@ -13,7 +13,7 @@ export const Refusal = v.object({
   /** The message begins with what did not happen, so the CLI adds no prefix. */
   statesOutcome: v.exactOptional(v.literal(true)),
 });
-export type Refusal = v.InferOutput<typeof Refusal>;
+export type ApiRefusal = v.InferOutput<typeof ApiRefusal>;
 
 export const CommandReply = v.union([
   v.object({
@@ -23,28 +23,28 @@ export const CommandReply = v.union([
     requestId: v.string(),
     message: v.string(),
   }),
-  Refusal,
+  ApiRefusal,
 ]);
 export type CommandReply = v.InferOutput<typeof CommandReply>;
 
-export const refusal = (why: Refusal['why'], message: string): Refusal => ({
+export const refusal = (why: ApiRefusal['why'], message: string): ApiRefusal => ({
   ok: false,
   why,
   message,
 });
 
 /** Reports the first problem: the field and what was expected, but never the value that was sent. */
-export const wrongRequest = (issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]) =>
-  refusal('wrong', `the request's ${v.getDotPath(issues[0]) ?? 'form'} is not ${wanted(issues[0])}`);
+export const invalidRequest = (issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]) =>
+  refusal('wrong', `the request's ${v.getDotPath(issues[0]) ?? 'form'} is not ${expectationOf(issues[0])}`);
 
 /** Valibot's built-in messages begin with "Invalid" and repeat the received value. */
-const wanted = ({ type, message, expected }: v.BaseIssue<unknown>): string => {
+const expectationOf = ({ type, message, expected }: v.BaseIssue<unknown>): string => {
   if (type === 'strict_object') return expected === 'never' ? 'known here' : 'there';
   return message.startsWith('Invalid') ? (expected ?? type).replaceAll(/["()]/g, '') : message;
 };
 
 /** @throws every error that does not come from the store */
-export const storeRefusal = (error: unknown): Refusal => {
+export const storeRefusal = (error: unknown): ApiRefusal => {
   if (error instanceof StoreUnavailable || error instanceof StateUnreadable) {
     return refusal('unknown', error.message);
   }
@@ -52,7 +52,7 @@ export const storeRefusal = (error: unknown): Refusal => {
 };
 
 /** Returns the named fleet, or a refusal if there is none. */
-export const fleetIn = <F extends { readonly name: string }>(fleets: readonly F[], name: string): F | Refusal => {
+export const fleetIn = <F extends { readonly name: string }>(fleets: readonly F[], name: string): F | ApiRefusal => {
   const known = fleets.map((fleet) => fleet.name).join(', ');
   return fleets.find((fleet) => fleet.name === name) ?? refusal('wrong', `there is no fleet ${name}, only: ${known}`);
 };

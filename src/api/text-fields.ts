@@ -19,7 +19,7 @@ export const InstanceName = matching(/^i-[0-9A-Za-z]{1,40}$/, INSTANCE);
  * Matches one line in any language, with at least one visible character and no bidirectional control characters,
  * because the text is shown in terminals, logs and events. Each character takes at most 4 bytes in the row.
  */
-const line = (lengthMax: number): RegExp =>
+const singleLinePattern = (lengthMax: number): RegExp =>
   new RegExp(
     String.raw`^(?=.*[\p{L}\p{N}\p{P}\p{S}])[^\p{Cc}\p{Cs}\p{Zl}\p{Zp}\p{Bidi_Control}]{1,${lengthMax}}$`,
     'u',
@@ -27,6 +27,6 @@ const line = (lengthMax: number): RegExp =>
 
 export const REASON_MAX = 200;
 export const BY_MAX = 100;
-export const Reason = matching(line(REASON_MAX), REASON);
-export const By = matching(line(BY_MAX), BY);
+export const Reason = matching(singleLinePattern(REASON_MAX), REASON);
+export const By = matching(singleLinePattern(BY_MAX), BY);
 export const RequestId = matching(/^[\w.-]{1,64}$/, REQUEST_ID);

@@ -15,9 +15,9 @@ process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE') throw error;
   process.exit();
 });
-const ending = new AbortController();
+const shutdown = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   // Only the first signal is handled: a second one terminates the process immediately.
-  process.once(signal, () => ending.abort());
+  process.once(signal, () => shutdown.abort());
 }
-process.exitCode = await run(process.argv.slice(2), processTerminal, ending.signal);
+process.exitCode = await run(process.argv.slice(2), processTerminal, shutdown.signal);

@@ -1,24 +1,24 @@
 /** Defines the command line: command names and options. Each command is implemented in its own file. */
 import { existsSync } from 'node:fs';
 import { Argument, Command, CommanderError } from 'commander';
-import { type Refusal, refusal } from '../api/reply.ts';
+import { type ApiRefusal, refusal } from '../api/reply.ts';
 import { ConfigInvalid, QuorateError } from '../controller/errors.ts';
 import { HOME, versionOf } from '../deploy/home.ts';
-import { addIncidents } from './incidents/commands.ts';
+import { addIncidentCommands } from './incidents/commands.ts';
 import { history } from './inspect/history.ts';
 import { explain, plan, probe } from './inspect/queries.ts';
 import { status } from './inspect/status.ts';
-import { addOrders, LOCAL, type Run } from './operate/action-commands.ts';
+import { addActionCommands, LOCAL, type Run } from './operate/action-commands.ts';
 import { addNotify } from './operate/notify.ts';
-import { addKeep, addPauses } from './operate/pause-commands.ts';
+import { addKeep, addPauseCommands } from './operate/pause-commands.ts';
 import { check } from './setup/check.ts';
 import { type CostOptions, cost } from './setup/cost.ts';
-import { addDeploying } from './setup/deploy-commands.ts';
+import { addDeployCommands } from './setup/deploy-commands.ts';
 import { addInit } from './setup/init/command.ts';
-import { guarded } from './shared/answer.ts';
+import { sanitisedTerminal } from './shared/answer.ts';
 import type { BackendOptions } from './shared/backend.ts';
 import { DEFAULT_FLEETS, WrongUsage } from './shared/options.ts';
-import { refusalOfError, tellInvalid, tellRefusal } from './shared/refusal.ts';
+import { printConfigProblems, printRefusal, refusalOfError } from './shared/refusal.ts';
 import { findFleetsFile, type GivenOptions, resolveOptions, resolveTarget } from './shared/target.ts';
 import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
@@ -27,7 +27,7 @@ const TEMPLATE = 'cloudformation-template-update-stack.json';
 const packagedTemplate = (): string =>
   existsSync(`.quorate/${TEMPLATE}`) ? `.quorate/${TEMPLATE}` : `.serverless/${TEMPLATE}`;
 
-const EXITS = `
+const EXIT_CODES_HELP = `
 Exit codes: 0 fine, 1 unhealthy or refused, 2 wrong usage, 3 cannot tell.`;
 
 /**
@@ -36,7 +36,7 @@ Exit codes: 0 fine, 1 unhealthy or refused, 2 wrong usage, 3 cannot tell.`;
  */
 export const run = async (args: readonly string[], anyTerminal: Terminal, signal: AbortSignal): Promise<Exit> => {
   // `--json` is read directly, because a usage error may stop parsing before that option is reached.
-  const terminal = { ...guarded(anyTerminal), isJson: args.includes('--json'), signal };
+  const terminal = { ...sanitisedTerminal(anyTerminal), isJson: args.includes('--json'), signal };
   let exit: Exit = EXIT.fine;
   const setExit = (code: Exit): void => {
     exit = code;
@@ -46,7 +46,7 @@ export const run = async (args: readonly string[], anyTerminal: Terminal, signal
     await program.parseAsync(args, { from: 'user' });
     return exit;
   } catch (error) {
-    return tell(error, terminal);
+    return reportError(error, terminal);
   }
 };
 
@@ -63,7 +63,7 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
     .option('--profile <name>', 'AWS profile, as for the AWS CLI')
     .option('--json', 'print the result as JSON')
     .version(versionOf(HOME), '--version', 'print the version')
-    .addHelpText('afterAll', EXITS)
+    .addHelpText('afterAll', EXIT_CODES_HELP)
     // The command list shows names only: each command's own help lists its arguments.
     .configureHelp({ showGlobalOptions: true, subcommandTerm: (command) => command.name() })
     .showHelpAfterError('(run with --help for usage)')
@@ -74,16 +74,16 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
         if (terminal.isJson !== true) text.trimEnd().split('\n').forEach(terminal.error);
       },
     });
-  const running: Run = {
+  const runContext: Run = {
     ...about,
     optionsOf: async (access) => await resolveTarget(program.opts<GivenOptions>(), access),
     offlineOptionsOf: () => resolveOptions(program.opts<GivenOptions>()),
   };
-  const { optionsOf } = running;
+  const { optionsOf } = runContext;
   program.commandsGroup('Set up:');
-  addInit(program, running);
-  addCheck(program, running);
-  addDeploying(program, running);
+  addInit(program, runContext);
+  addCheck(program, runContext);
+  addDeployCommands(program, runContext);
   program
     .command('doctor')
     .description('check that each emergency path would work now')
@@ -91,17 +91,17 @@ export const createProgram = (about: Pick<Run, 'terminal' | 'setExit'>): Command
       const { doctor } = await import('./inspect/doctor.ts');
       setExit(await doctor(await optionsOf(), terminal));
     });
-  addNotify(program, running);
+  addNotify(program, runContext);
   program.commandsGroup('Inspect (read-only):');
-  addLooks(program, running);
-  addIncidents(program, running);
+  addInspectCommands(program, runContext);
+  addIncidentCommands(program, runContext);
   program.commandsGroup('Pause and resume:');
-  addPauses(program, running);
-  addKeep(program, running);
+  addPauseCommands(program, runContext);
+  addKeep(program, runContext);
   program.commandsGroup('Take action:');
-  addOrders(program, running);
+  addActionCommands(program, runContext);
   program.commandsGroup('More:').helpCommand('help [command]', 'show help for a command');
-  addMore(program, running);
+  addMore(program, runContext);
   return program;
 };
 
@@ -147,8 +147,8 @@ const addCheck = (program: Command, { terminal, setExit }: Run): void => {
 };
 
 /** Adds the read-only commands. */
-const addLooks = (program: Command, running: Run): void => {
-  const { terminal, setExit, optionsOf } = running;
+const addInspectCommands = (program: Command, runContext: Run): void => {
+  const { terminal, setExit, optionsOf } = runContext;
   program
     .command('status')
     .description('show fleet health, current actions and next steps')
@@ -160,7 +160,7 @@ const addLooks = (program: Command, running: Run): void => {
     .action(async (own: { since: string }) =>
       setExit(await history({ ...(await optionsOf({ isStoreOnly: true })), ...own }, terminal)),
     );
-  addRounds(program, running);
+  addProbeCommands(program, runContext);
   program
     .command('audit')
     .description('find settings that slow recovery or lose sessions')
@@ -171,7 +171,7 @@ const addLooks = (program: Command, running: Run): void => {
 };
 
 /** Adds the commands that run a probe round. */
-const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+const addProbeCommands = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   const optionsWith = async (own: { local?: boolean }): Promise<BackendOptions> => ({
     ...(await optionsOf()),
     ...own,
@@ -199,30 +199,30 @@ const addRounds = (program: Command, { terminal, setExit, optionsOf }: Run): voi
     );
 };
 
-const wrongUsage = ({ code, message }: CommanderError): Refusal =>
+const wrongUsage = ({ code, message }: CommanderError): ApiRefusal =>
   refusal(
     'wrong',
     code === 'commander.help' ? 'no command was given: quorate --help lists them' : message.replace(/^error: /, ''),
   );
 
 /** @throws any error that the user cannot fix */
-const tell = (error: unknown, terminal: Terminal): Exit => {
+const reportError = (error: unknown, terminal: Terminal): Exit => {
   if (error instanceof CommanderError) {
     if (error.exitCode === 0) return EXIT.fine;
     // Without `--json`, Commander has already printed the error.
-    return terminal.isJson === true ? tellRefusal(wrongUsage(error), terminal) : EXIT.usage;
+    return terminal.isJson === true ? printRefusal(wrongUsage(error), terminal) : EXIT.usage;
   }
   // An invalid file is a usage error: nothing is known about the fleet's health yet.
   if (error instanceof ConfigInvalid) {
-    tellInvalid(error, terminal);
+    printConfigProblems(error, terminal);
     return EXIT.usage;
   }
   if (error instanceof WrongUsage) {
-    return tellRefusal(refusal('wrong', error.message), terminal, '');
+    return printRefusal(refusal('wrong', error.message), terminal, '');
   }
   if (error instanceof QuorateError) {
     const reply = refusalOfError(error);
-    return tellRefusal(reply, terminal, reply.why === 'refused' ? '' : undefined);
+    return printRefusal(reply, terminal, reply.why === 'refused' ? '' : undefined);
   }
   throw error;
 };

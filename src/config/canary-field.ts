@@ -5,20 +5,20 @@ import * as v from 'valibot';
 import { text } from './schema-parts.ts';
 import { allowed } from './wording.ts';
 
-const STANDARD = 'quorate-canary';
+const DEFAULT_MAP = 'quorate-canary';
 const ALLOWED = 'the name of a map, or off';
 
 const NO = /^(off|no|n|none|never|false|disabled?|0)$/i;
 const YES = /^(on|yes|y|true|enabled?|1)$/i;
 
 export const canaryField = v.pipe(
-  v.optional(v.union([text(/^[A-Za-z0-9][\w.-]{0,127}$/, ALLOWED), v.boolean()], allowed(ALLOWED)), STANDARD),
-  v.description(`Map that the canary probes, or off. On 2.x it must have no MapStore. Default ${STANDARD}.`),
+  v.optional(v.union([text(/^[A-Za-z0-9][\w.-]{0,127}$/, ALLOWED), v.boolean()], allowed(ALLOWED)), DEFAULT_MAP),
+  v.description(`Map that the canary probes, or off. On 2.x it must have no MapStore. Default ${DEFAULT_MAP}.`),
 );
 
 /** `null`: the canary is off. */
-export const canaryMap = (said: string | boolean): string | null => {
-  const word = String(said);
-  if (NO.test(word)) return null;
-  return YES.test(word) ? STANDARD : word;
+export const canaryMap = (setting: string | boolean): string | null => {
+  const spelling = String(setting);
+  if (NO.test(spelling)) return null;
+  return YES.test(spelling) ? DEFAULT_MAP : spelling;
 };

@@ -8,7 +8,7 @@ import { fleetsSchema } from './fleets-schema.ts';
 import type { Path } from './yaml-place.ts';
 import type { YamlSource } from './yaml-source.ts';
 
-type Issue = v.BaseIssue<unknown>;
+type CoercionIssue = v.BaseIssue<unknown>;
 
 const YES_OR_NO: Readonly<Record<string, boolean>> = {
   yes: true,
@@ -19,33 +19,33 @@ const YES_OR_NO: Readonly<Record<string, boolean>> = {
   false: false,
 };
 
-export const asMeant = (source: YamlSource): unknown => {
+export const coercedValueOf = (source: YamlSource): unknown => {
   const value = structuredClone(source.value);
-  dropShared(value);
-  const issues = (): readonly Issue[] => v.safeParse(fleetsSchema, value).issues ?? [];
-  const mended = issues().flatMap((issue) => {
-    const meant = meantBy(issue, source);
+  dropExtensionFields(value);
+  const issues = (): readonly CoercionIssue[] => v.safeParse(fleetsSchema, value).issues ?? [];
+  const coercions = issues().flatMap((issue) => {
+    const meant = coercionFor(issue, source);
     return meant === null ? [] : [{ issue, meant }];
   });
-  for (const { issue, meant } of mended) put(issue, meant.value);
+  for (const { issue, meant } of coercions) put(issue, meant.value);
   const stillWrong = new Set(issues().map((issue) => pathOf(issue).join('.')));
-  for (const { issue } of mended) {
+  for (const { issue } of coercions) {
     if (stillWrong.has(pathOf(issue).join('.'))) put(issue, issue.input);
   }
   return value;
 };
 
 /** Extension fields as in Docker Compose: top-level blocks that fleets merge in with `<<`. */
-const SHARED = /^x-/;
+const EXTENSION_FIELD = /^x-/;
 
-const dropShared = (value: unknown): void => {
+const dropExtensionFields = (value: unknown): void => {
   for (const name of Object.keys(value ?? {})) {
-    if (SHARED.test(name)) Reflect.deleteProperty(Object(value), name);
+    if (EXTENSION_FIELD.test(name)) Reflect.deleteProperty(Object(value), name);
   }
 };
 
 /** @returns the replacement value; an undefined `value` removes the field */
-const meantBy = (issue: Issue, source: YamlSource): { readonly value: unknown } | null => {
+const coercionFor = (issue: CoercionIssue, source: YamlSource): { readonly value: unknown } | null => {
   const { input, expected, type } = issue;
   const path = pathOf(issue);
   if (typeof input === 'number' && /\bstring\b/.test(expected ?? '')) {
@@ -55,15 +55,15 @@ const meantBy = (issue: Issue, source: YamlSource): { readonly value: unknown } 
     return { value: Number(input) };
   }
   if (typeof input === 'string' && expected === 'boolean') {
-    const said = YES_OR_NO[input.toLowerCase()];
-    return said === undefined ? null : { value: said };
+    const flag = YES_OR_NO[input.toLowerCase()];
+    return flag === undefined ? null : { value: flag };
   }
   // An empty fleet is a mistake, so it is not dropped.
   const isFleet = path.length === 2 && path[0] === 'fleets';
   return input === null && type === 'strict_object' && !isFleet ? { value: undefined } : null;
 };
 
-const put = ({ path }: Issue, value: unknown): void => {
+const put = ({ path }: CoercionIssue, value: unknown): void => {
   const last = path?.at(-1);
   if (last === undefined) return;
   const block = Object(last.input);
@@ -71,5 +71,5 @@ const put = ({ path }: Issue, value: unknown): void => {
   else Reflect.set(block, String(last.key), value);
 };
 
-export const pathOf = ({ path }: Issue): Path =>
+export const pathOf = ({ path }: CoercionIssue): Path =>
   (path ?? []).map(({ key }) => (typeof key === 'number' ? key : String(key)));

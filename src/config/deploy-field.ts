@@ -2,7 +2,7 @@
  * The `deploy` block of a fleets file: where Quorate itself runs, so that the whole deployment is in one reviewed file.
  */
 import * as v from 'valibot';
-import { block, secretName, securityGroupId, text, wholeNumber, words } from './schema-parts.ts';
+import { block, oneOf, secretName, securityGroupId, text, wholeNumber } from './schema-parts.ts';
 import { allowed } from './wording.ts';
 
 const subnet = text(/^subnet-[0-9a-z]{8,17}$/, 'a subnet such as subnet-0a1b2c3d4e5f60718');
@@ -26,7 +26,7 @@ const tagKey = text(
 );
 const tagValue = text(/^[\w .:/=+@-]{1,256}$/, 'a tag value of letters, digits, spaces and _.:/=+@-');
 
-const TWO = 'two subnets in different zones';
+const TWO_SUBNETS = 'two subnets in different zones';
 
 export const deployField = v.pipe(
   v.optional(
@@ -46,8 +46,8 @@ export const deployField = v.pipe(
       subnets: v.pipe(
         v.exactOptional(
           v.pipe(
-            v.array(subnet, allowed(`a list of ${TWO}`)),
-            v.length(2, ({ input }) => `found ${input.length}; allowed: ${TWO}`),
+            v.array(subnet, allowed(`a list of ${TWO_SUBNETS}`)),
+            v.length(2, ({ input }) => `found ${input.length}; allowed: ${TWO_SUBNETS}`),
           ),
         ),
         v.description('Two subnets, in different zones, from which the probers reach the members.'),
@@ -85,7 +85,7 @@ export const deployField = v.pipe(
         ),
       ),
       pagerdutyRegion: v.pipe(
-        v.exactOptional(words(['us', 'eu'])),
+        v.exactOptional(oneOf(['us', 'eu'])),
         v.description('Service region of the PagerDuty account. Default us.'),
       ),
       runbookUrl: v.pipe(
@@ -124,4 +124,4 @@ export const deployField = v.pipe(
   v.description('Where Quorate itself runs.'),
 );
 
-export type Deployment = v.InferOutput<typeof deployField>;
+export type DeployConfig = v.InferOutput<typeof deployField>;

@@ -2,7 +2,7 @@
 
 import type { GroupColor } from '../core/model/observed/identity.ts';
 import type { Policy } from '../core/policy.ts';
-import type { Target } from './target.ts';
+import type { DeploymentTarget } from './target.ts';
 
 export type HazelcastLine = '2.x' | '3.x' | '4.x' | '5.x';
 
@@ -112,8 +112,8 @@ export const withFollowed = (fleet: Fleet, group: string | undefined): Fleet =>
   fleet.group === BY_TAG && group !== undefined ? { ...fleet, group } : fleet;
 
 /** The fleet with the Auto Scaling group and cluster name of one color. `null`: the fleet has no such group. */
-export const fleetOn = (fleet: Fleet, side: GroupColor): Fleet | null => {
-  if (side === 'blue') return fleet;
+export const fleetOn = (fleet: Fleet, color: GroupColor): Fleet | null => {
+  if (color === 'blue') return fleet;
   const { standby, member } = fleet;
   return standby === null ? null : { ...fleet, group: standby.group, member: { ...member, cluster: standby.cluster } };
 };
@@ -121,11 +121,11 @@ export const fleetOn = (fleet: Fleet, side: GroupColor): Fleet | null => {
 /**
  * The error message for when `fleetOn` returns `null`: `standby` was removed from the file while that group was active.
  */
-export const noSuchSide = ({ name }: Fleet, side: GroupColor): string =>
-  `fleet "${name}" has no ${side} side: give it back its \`standby\` in the fleets file`;
+export const describeMissingGroup = ({ name }: Fleet, color: GroupColor): string =>
+  `fleet "${name}" has no ${color} side: give it back its \`standby\` in the fleets file`;
 
 /** The names of the deployed resources, from the environment. */
-export interface Settings {
+export interface RuntimeSettings {
   readonly table: string;
   /** The session replication function. Empty if no fleet replicates sessions. */
   readonly courier: string;
@@ -137,7 +137,7 @@ export interface Settings {
   /** ARN of the role that AWS uses to resume a group's suspended processes. Empty if the deployment has none. */
   readonly resumer: string;
   /** The deployment that notifications name. */
-  readonly target?: Target;
+  readonly target?: DeploymentTarget;
   /** The bucket of the flight recorder. Absent: nothing is recorded in S3. */
   readonly recordings?: string;
 }

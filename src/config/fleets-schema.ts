@@ -10,18 +10,18 @@ import { POLICY_FIELDS, type PolicyField } from './policy-fields.ts';
 import { PROFILE_NAMES } from './profiles.ts';
 import { remedyFields } from './remedy-fields.ts';
 import { routingField } from './routing-field.ts';
-import { block, port, secretName, text, wholeNumber, words } from './schema-parts.ts';
-import { vaultField } from './snapshot-field.ts';
+import { block, oneOf, port, secretName, text, wholeNumber } from './schema-parts.ts';
+import { snapshotField } from './snapshot-field.ts';
 import { WEBHOOK_ALLOWED, webhookProblem } from './webhook.ts';
 import { allowed } from './wording.ts';
 
 const policyField = ({ key, isDuration, help, min, max }: PolicyField) => {
-  const standard = DEFAULT_POLICY[key];
+  const defaultValue = DEFAULT_POLICY[key];
   if (!isDuration) {
     const count = wholeNumber(min, max, `a whole number from ${min} to ${max}`);
-    return v.optional(v.pipe(count, v.description(`${help} Default ${standard}.`)));
+    return v.optional(v.pipe(count, v.description(`${help} Default ${defaultValue}.`)));
   }
-  return v.optional(durationField({ standardMs: standard, minMs: min, maxMs: max, help }));
+  return v.optional(durationField({ standardMs: defaultValue, minMs: min, maxMs: max, help }));
 };
 
 const policyFields = Object.fromEntries(POLICY_FIELDS.map((field) => [field.name, policyField(field)]));
@@ -45,7 +45,7 @@ const leastTtl = durationOr({
 });
 
 /** The failover target, how traffic is routed to it, and which sessions are replicated. */
-const sideFields = {
+const failoverFields = {
   standby: v.pipe(
     v.optional(
       block({
@@ -72,7 +72,7 @@ const sideFields = {
           v.description('Rate limit, in entries per second. Default 15000.'),
         ),
         leastTtl,
-        vault: vaultField,
+        vault: snapshotField,
       }),
     ),
     v.description('Session replication to the standby group. Needs standby and Hazelcast 4.x or 5.x.'),
@@ -89,10 +89,10 @@ const network = v.pipe(
 
 export const fleetSchema = block({
   mode: v.pipe(
-    v.optional(words(['shadow', 'act']), 'shadow'),
+    v.optional(oneOf(['shadow', 'act']), 'shadow'),
     v.description('shadow: decide and notify, take no action. act: evict and replace.'),
   ),
-  kind: v.pipe(v.optional(words(['hazelcast']), 'hazelcast'), v.description('Kind of cluster.')),
+  kind: v.pipe(v.optional(oneOf(['hazelcast']), 'hazelcast'), v.description('Kind of cluster.')),
   group: v.pipe(
     groupOrTag,
     v.description(
@@ -115,7 +115,7 @@ export const fleetSchema = block({
         v.description('systemd unit that runs the member. Omit it if a container engine or a script does.'),
       ),
       version: v.pipe(
-        v.optional(words(['2.x', '3.x', '4.x', '5.x']), '5.x'),
+        v.optional(oneOf(['2.x', '3.x', '4.x', '5.x']), '5.x'),
         v.description('Hazelcast major version. Default 5.x.'),
       ),
       cluster: v.pipe(
@@ -145,7 +145,7 @@ export const fleetSchema = block({
     v.optional(
       block({
         port,
-        format: v.optional(words(['prometheus', 'actuator', 'jolokia']), 'prometheus'),
+        format: v.optional(oneOf(['prometheus', 'actuator', 'jolokia']), 'prometheus'),
         path: v.optional(text(/^\/[!-~]{0,511}$/, 'a path that begins with / and has no spaces')),
       }),
     ),
@@ -159,7 +159,7 @@ export const fleetSchema = block({
       'Read requests, 5xx responses and response time of the Application Load Balancer from CloudWatch, for $1.75 a month. In low-cost mode only if set. Default true.',
     ),
   ),
-  ...sideFields,
+  ...failoverFields,
   announce: v.pipe(
     v.optional(
       block({
@@ -180,19 +180,19 @@ export const fleetSchema = block({
     v.description('A webhook that is notified when traffic moves to another cluster.'),
   ),
   profile: v.pipe(
-    v.optional(words(PROFILE_NAMES), 'balanced'),
+    v.optional(oneOf(PROFILE_NAMES), 'balanced'),
     v.description(
       'How long a member may be unresponsive / faulty: careful 30s/15s, balanced 10s/5s, eager 4s/3s. fast is balanced with restarts, a tick every second, and 3s for a silence that a witness confirms.',
     ),
   ),
   prefer: v.pipe(
-    v.optional(words(['data', 'mitigation']), 'mitigation'),
+    v.optional(oneOf(['data', 'mitigation']), 'mitigation'),
     v.description(
       'When several members fail together, or before backups are back in sync: mitigation evicts them, and loses what only they hold; data pages and waits.',
     ),
   ),
   failover: v.pipe(
-    v.optional(words(['tell', 'act']), 'tell'),
+    v.optional(oneOf(['tell', 'act']), 'tell'),
     v.description(
       'On quorum loss: tell notifies and waits for your command; act fails over automatically. Default tell.',
     ),

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { field } from './field.ts';
 import { block, securityGroupId } from './schema-parts.ts';
-import type { Unplaced } from './yaml-source.ts';
+import type { UnlocatedProblem } from './yaml-source.ts';
 
 export const ingressField = v.pipe(
   v.optional(
@@ -23,7 +23,7 @@ export const ingressField = v.pipe(
 );
 
 /** The stack adds rules only for a group that it creates, so that it never duplicates a rule of the team. */
-export const ingressProblems = (file: unknown): readonly Unplaced[] => {
+export const ingressProblems = (file: unknown): readonly UnlocatedProblem[] => {
   const deploy = field(file, 'deploy');
   if (field(deploy, 'vpc') !== undefined) {
     const message = 'found beside deploy.vpc; allowed: one of the two';

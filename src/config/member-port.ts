@@ -6,7 +6,7 @@
  */
 const PORTS = 8;
 
-export const portsFrom = (usual: number): readonly number[] => Array.from({ length: PORTS }, (_, n) => usual + n);
+export const portsFrom = (basePort: number): readonly number[] => Array.from({ length: PORTS }, (_, n) => basePort + n);
 
 /** Keeps callers from directing a connection to a port that no member of the fleet can use. */
-export const isMembersPort = (usual: number, port: number): boolean => portsFrom(usual).includes(port);
+export const isMembersPort = (basePort: number, port: number): boolean => portsFrom(basePort).includes(port);

@@ -26,6 +26,6 @@ export const nearest = (word: string, allowed: readonly string[]): string | null
     }))
     .toSorted((a, b) => a.slips - b.slips);
   // Up to one edit per three letters is a typo; more edits mean a different word.
-  const slipsMax = Math.max(1, Math.floor(word.length / 3));
-  return best !== undefined && best.slips <= slipsMax ? best.candidate : null;
+  const editsMax = Math.max(1, Math.floor(word.length / 3));
+  return best !== undefined && best.slips <= editsMax ? best.candidate : null;
 };

@@ -7,7 +7,7 @@ import { BlockList, isIPv4 } from 'node:net';
 /**
  * Ranges that cannot contain a member: this host, link-local (the instance metadata service), multicast and reserved.
  */
-const NEVER = [
+const RESERVED_RANGES = [
   ['0.0.0.0', 8],
   ['127.0.0.0', 8],
   ['169.254.0.0', 16],
@@ -29,9 +29,9 @@ export const networkProblem = (text: string): string | null => {
   if (prefix < WIDEST_PREFIX || prefix > 32) return `must be ${NETWORK_ALLOWED}`;
   const first = firstAddress(address, prefix);
   if (first !== address) return `must begin at its first address: ${first}/${prefix}`;
-  const never = new BlockList();
-  for (const [net, bits] of NEVER) never.addSubnet(net, bits);
-  return never.check(address) ? 'no member can be in this block (it is reserved)' : null;
+  const reserved = new BlockList();
+  for (const [net, bits] of RESERVED_RANGES) reserved.addSubnet(net, bits);
+  return reserved.check(address) ? 'no member can be in this block (it is reserved)' : null;
 };
 
 const firstAddress = (address: string, prefix: number): string => {

@@ -6,8 +6,8 @@ import * as v from 'valibot';
 import { ConfigInvalid, type ConfigProblem } from '../controller/errors.ts';
 import { DEFAULT_POLICY, FAST, type Policy, PROFILES } from '../core/policy.ts';
 import { canaryMap } from './canary-field.ts';
-import { asMeant, pathOf } from './coercion.ts';
-import { type Deployment, deployField } from './deploy-field.ts';
+import { coercedValueOf, pathOf } from './coercion.ts';
+import { type DeployConfig, deployField } from './deploy-field.ts';
 import { formatDuration } from './duration.ts';
 import { field } from './field.ts';
 import type { Fleet } from './fleet.ts';
@@ -19,51 +19,51 @@ import { policyProblems } from './policy-problems.ts';
 import { regionProblems } from './region-problems.ts';
 import { remediesOf, remedyProblems } from './remedies.ts';
 import { toRouting, verifiedBy } from './routing.ts';
-import { sharedParts } from './shared-parts.ts';
-import { sideProblems } from './standby-problems.ts';
-import { arnsElsewhere, foreignArns, noValues } from './text-rules.ts';
+import { sharedResourceProblems } from './shared-parts.ts';
+import { standbyProblems } from './standby-problems.ts';
+import { arnsElsewhere, foreignArns, placeholderProblems } from './text-rules.ts';
 import { isUnknownField } from './wording.ts';
-import { type Problem, readYaml, type Unplaced, type YamlSource } from './yaml-source.ts';
+import { readYaml, type UnlocatedProblem, type YamlProblem, type YamlSource } from './yaml-source.ts';
 
 /** The validator runs once more for each unknown field of a block, so thousands of them would take minutes. */
 const UNKNOWN_FIELDS_MAX = 100;
-const TOO_MANY: Unplaced = {
+const TOO_MANY: UnlocatedProblem = {
   path: [],
   message: `stopped after ${UNKNOWN_FIELDS_MAX} unknown fields: is it the right file?`,
 };
 
-interface ReadOptions {
+interface ReadFleetsOptions {
   /** Skips the rules that concern only what is packaged and deployed: IAM's limit on the number of fleets, and the probers' subnets. */
   readonly anyNumber?: boolean;
 }
 
 /** @throws ConfigInvalid when the file cannot be read or anything in it is wrong. */
-export const readFleetsFile = (path: string, options: ReadOptions = {}): readonly Fleet[] =>
+export const readFleetsFile = (path: string, options: ReadFleetsOptions = {}): readonly Fleet[] =>
   readFleets(readFleetsText(path), path, options);
 
 /** Reads where Quorate itself runs. @throws ConfigInvalid when the file cannot be read or is invalid. */
-export const readDeployment = (path: string, options: ReadOptions = {}): Deployment => {
+export const readDeployment = (path: string, options: ReadFleetsOptions = {}): DeployConfig => {
   const text = readFleetsText(path);
   readFleets(text, path, options);
-  return v.parse(deployField, field(asMeant(readYaml(text)), 'deploy'));
+  return v.parse(deployField, field(coercedValueOf(readYaml(text)), 'deploy'));
 };
 
 /**
  * @param file name for the messages, each `FILE:LINE: FIELD: what was found; what is allowed`.
  * @throws ConfigInvalid
  */
-export const readFleets = (text: string, file: string, options: ReadOptions = {}): readonly Fleet[] => {
+export const readFleets = (text: string, file: string, options: ReadFleetsOptions = {}): readonly Fleet[] => {
   const source = readYaml(text);
   const { fleets, problems } =
     source.problems.length > 0 ? { fleets: [], problems: source.problems } : check(source, options);
   if (problems.length > 0) {
     const sorted = problems.toSorted((a, b) => a.line - b.line);
-    throw new ConfigInvalid(sorted.map((problem) => placedIn(file, problem)));
+    throw new ConfigInvalid(sorted.map((problem) => configProblemOf(file, problem)));
   }
   return fleets;
 };
 
-const placedIn = (file: string, { line, path, message }: Problem): ConfigProblem => ({
+const configProblemOf = (file: string, { line, path, message }: YamlProblem): ConfigProblem => ({
   file,
   line,
   path: path.length > 0 ? path.join('.') : null,
@@ -72,46 +72,46 @@ const placedIn = (file: string, { line, path, message }: Problem): ConfigProblem
 
 const check = (
   source: YamlSource,
-  options: ReadOptions,
-): { fleets: readonly Fleet[]; problems: readonly Problem[] } => {
-  const value = asMeant(source);
-  const entries: readonly Entry[] = Object.entries(field(value, 'fleets') ?? {});
+  options: ReadFleetsOptions,
+): { fleets: readonly Fleet[]; problems: readonly YamlProblem[] } => {
+  const value = coercedValueOf(source);
+  const entries: readonly RawFleetEntry[] = Object.entries(field(value, 'fleets') ?? {});
   // A fleet that matches the schema gets the further checks even if another fleet is invalid.
-  const sound = entries.flatMap(([name, raw]) => {
+  const validFleets = entries.flatMap(([name, raw]) => {
     const parsed = v.safeParse(fleetSchema, raw);
     return parsed.success ? [{ raw, entry: parsed.output, fleet: toFleet(name, parsed.output) }] : [];
   });
   const outside = outsideOfFleets(value);
-  if (outside.length > 0) return { fleets: [], problems: toldOnce(source, outside, []) };
-  const problems = toldOnce(source, noValues(value), [
-    ...shapeProblems(value, options),
-    ...sound.flatMap(({ fleet, raw }) => policyClashes(fleet, raw)),
-    ...sound.flatMap(({ fleet, entry }) => sideProblems(fleet.name, entry)),
-    ...sound.flatMap(({ fleet, entry }) => remedyProblems(fleet.name, entry, fleet.policy)),
+  if (outside.length > 0) return { fleets: [], problems: distinctProblems(source, outside, []) };
+  const problems = distinctProblems(source, placeholderProblems(value), [
+    ...schemaProblems(value, options),
+    ...validFleets.flatMap(({ fleet, raw }) => policyConflicts(fleet, raw)),
+    ...validFleets.flatMap(({ fleet, entry }) => standbyProblems(fleet.name, entry)),
+    ...validFleets.flatMap(({ fleet, entry }) => remedyProblems(fleet.name, entry, fleet.policy)),
     ...entries.flatMap(([name, raw]) => foreignArns(name, raw)),
     ...arnsElsewhere(value),
     ...ingressProblems(value),
     ...regionProblems(value),
     ...(options.anyNumber === true ? [] : sameSubnets(value)),
-    ...sharedParts(entries),
+    ...sharedResourceProblems(entries),
   ]);
   const runbookUrl = field(field(value, 'deploy'), 'runbookUrl');
   const shared = typeof runbookUrl === 'string' ? { runbookUrl } : {};
-  return { fleets: sound.map(({ fleet }) => ({ ...fleet, ...shared })), problems };
+  return { fleets: validFleets.map(({ fleet }) => ({ ...fleet, ...shared })), problems };
 };
 
 /**
  * Deduplicates problems. An invalid block that ten fleets merge in is reported once, and a placeholder is reported only
  * as a placeholder.
  */
-const toldOnce = (
+const distinctProblems = (
   source: YamlSource,
-  unmeant: readonly Unplaced[],
-  others: readonly Unplaced[],
-): readonly Problem[] => {
-  const unmeantAt = new Set(unmeant.map(({ path }) => source.offsetOf(path)));
-  const left = others.filter(({ path }) => !unmeantAt.has(source.offsetOf(path)));
-  const problems = [...unmeant, ...left].map((problem) => {
+  placeholders: readonly UnlocatedProblem[],
+  others: readonly UnlocatedProblem[],
+): readonly YamlProblem[] => {
+  const placeholderOffsets = new Set(placeholders.map(({ path }) => source.offsetOf(path)));
+  const left = others.filter(({ path }) => !placeholderOffsets.has(source.offsetOf(path)));
+  const problems = [...placeholders, ...left].map((problem) => {
     const offset = source.offsetOf(problem.path);
     const key = JSON.stringify([offset, problem.path.at(-1), problem.message]);
     return [key, { ...problem, line: source.lineAt(offset) }] as const;
@@ -120,7 +120,7 @@ const toldOnce = (
   return [...new Map(problems.toReversed()).values()].toReversed();
 };
 
-const sameSubnets = (value: unknown): readonly Unplaced[] => {
+const sameSubnets = (value: unknown): readonly UnlocatedProblem[] => {
   const subnets = field(field(value, 'deploy'), 'subnets');
   const message = 'found the same subnet twice; allowed: two subnets in different zones';
   return Array.isArray(subnets) && subnets.length === 2 && subnets[0] === subnets[1]
@@ -129,10 +129,10 @@ const sameSubnets = (value: unknown): readonly Unplaced[] => {
 };
 
 /** One fleet as written in the file, not yet validated. */
-type Entry = readonly [name: string, raw: unknown];
+type RawFleetEntry = readonly [name: string, raw: unknown];
 
 /** Detects fleets at the top level of a file that lacks the `fleets:` line. */
-const outsideOfFleets = (value: unknown): readonly Unplaced[] =>
+const outsideOfFleets = (value: unknown): readonly UnlocatedProblem[] =>
   field(value, 'fleets') === undefined
     ? Object.entries(value ?? {}).flatMap(([name, inner]) =>
         field(inner, 'group') === undefined
@@ -145,25 +145,25 @@ const outsideOfFleets = (value: unknown): readonly Unplaced[] =>
  * Collects the schema violations. The validator reports only one unknown field per block and run, so each reported
  * field is removed from a copy, which is then validated again.
  */
-const shapeProblems = (value: unknown, { anyNumber = false }: ReadOptions): readonly Unplaced[] => {
+const schemaProblems = (value: unknown, { anyNumber = false }: ReadFleetsOptions): readonly UnlocatedProblem[] => {
   const copy = structuredClone(value);
-  const unknown: Unplaced[] = [];
+  const unknown: UnlocatedProblem[] = [];
   for (;;) {
     const issues = (v.safeParse(fleetsSchema, copy).issues ?? []).filter(
       ({ type, path }) => !(anyNumber && type === 'max_entries' && path?.length === 1),
     );
     const named = issues.filter(isUnknownField);
     if (named.length > 0 && unknown.length >= UNKNOWN_FIELDS_MAX) return [...unknown, TOO_MANY];
-    if (named.length === 0) return [...unknown, ...issues.map(placed)];
+    if (named.length === 0) return [...unknown, ...issues.map(problemOfIssue)];
     for (const issue of named) {
-      unknown.push(placed(issue));
+      unknown.push(problemOfIssue(issue));
       const last = issue.path?.at(-1);
       if (last?.type === 'object') Reflect.deleteProperty(last.input, last.key);
     }
   }
 };
 
-const placed = (issue: v.BaseIssue<unknown>): Unplaced => {
+const problemOfIssue = (issue: v.BaseIssue<unknown>): UnlocatedProblem => {
   const steps = issue.path ?? [];
   // The validator treats a list as a block with the fields 0, 1, 2. The problem is reported once, at the list.
   const list = steps.findIndex(({ type, input }) => type === 'object' && Array.isArray(input));
@@ -245,7 +245,7 @@ const toPolicy = (entry: FleetEntry): Policy => {
 /**
  * Reports settings that cannot work together, using the file's field names, at the first of them that the file sets.
  */
-const policyClashes = (fleet: Fleet, raw: unknown): readonly Unplaced[] =>
+const policyConflicts = (fleet: Fleet, raw: unknown): readonly UnlocatedProblem[] =>
   policyProblems(fleet.policy).map(({ fields, say }) => {
     const named = POLICY_FIELDS.filter(({ key }) => fields.includes(key));
     const values = named.map(({ key, name, isDuration }) => {

@@ -1,6 +1,6 @@
 /** Settings that need a service which the deployment's region lacks. */
 import { field } from './field.ts';
-import type { Unplaced } from './yaml-source.ts';
+import type { UnlocatedProblem } from './yaml-source.ts';
 
 /** CloudFormation's schemas for these regions have no `AWS::Events::ApiDestination`. */
 const WITHOUT_API_DESTINATIONS: readonly string[] = [
@@ -12,7 +12,7 @@ const WITHOUT_API_DESTINATIONS: readonly string[] = [
   'mx-central-1',
 ];
 
-export const regionProblems = (file: unknown): readonly Unplaced[] => {
+export const regionProblems = (file: unknown): readonly UnlocatedProblem[] => {
   const region = field(field(file, 'deploy'), 'region');
   if (typeof region !== 'string' || !WITHOUT_API_DESTINATIONS.includes(region)) return [];
   const paths = [

@@ -5,8 +5,8 @@ import { DEREGISTER_AFTER_MS, FAST, type Policy } from '../core/policy.ts';
 import { formatDuration, parseDuration } from './duration.ts';
 import type { FleetEntry } from './fleets-schema.ts';
 import { toRouting } from './routing.ts';
-import type { Rule } from './routing-problems.ts';
-import type { Unplaced } from './yaml-source.ts';
+import type { ValidationRule } from './routing-problems.ts';
+import type { UnlocatedProblem } from './yaml-source.ts';
 
 const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 
@@ -21,8 +21,8 @@ export const remediesOf = (
   const { profile, policy } = entry;
   const isFast = profile === 'fast';
   const isOff = profile === 'careful' || isLowCost(tickEveryMs) || namesNetworkBalancer(entry);
-  const usualMs = isOff ? null : isFast ? FAST.deregisterAfterMs : DEREGISTER_AFTER_MS;
-  const afterMs = policy.deregisterAfter === undefined ? usualMs : parseDuration(policy.deregisterAfter);
+  const defaultMs = isOff ? null : isFast ? FAST.deregisterAfterMs : DEREGISTER_AFTER_MS;
+  const afterMs = policy.deregisterAfter === undefined ? defaultMs : parseDuration(policy.deregisterAfter);
   return {
     ...(afterMs !== null && { deregisterAfterMs: afterMs }),
     ...((isFast || policy.restart === true) && { restart: true }),
@@ -34,10 +34,10 @@ export const remedyProblems = (
   name: string,
   entry: FleetEntry,
   { tickEveryMs, silenceToleranceMs }: Policy,
-): readonly Unplaced[] => {
+): readonly UnlocatedProblem[] => {
   const { restart, deregisterAfter = 'off' } = entry.policy;
   const isFast = entry.profile === 'fast';
-  const rules: readonly Rule[] = [
+  const rules: readonly ValidationRule[] = [
     [
       isFast && restart === false,
       ['restart'],

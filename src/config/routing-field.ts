@@ -1,7 +1,7 @@
 /** The `routing` block of a fleet: one of four kinds of routing traffic to the active group. */
 import * as v from 'valibot';
 import { BALANCER_ARNS, balancerProblem } from './balancer-arn.ts';
-import { block, port, text, wholeNumber, words } from './schema-parts.ts';
+import { block, oneOf, port, text, wholeNumber } from './schema-parts.ts';
 import { allowed } from './wording.ts';
 
 const balancerArn = (kind: keyof typeof BALANCER_ARNS) =>
@@ -25,7 +25,7 @@ const record = block({
     ),
     v.description('Name of two weighted records with the set identifiers blue and green.'),
   ),
-  type: v.pipe(v.optional(words(['A', 'AAAA', 'CNAME']), 'A'), v.description('Record type. Default A.')),
+  type: v.pipe(v.optional(oneOf(['A', 'AAAA', 'CNAME']), 'A'), v.description('Record type. Default A.')),
 });
 
 const verify = block({
@@ -72,7 +72,7 @@ export const routingField = v.pipe(
         v.description('Instead of listener: weighted Route 53 records, one for each group (experimental).'),
       ),
       protocol: v.pipe(
-        v.optional(words(['http', 'https'])),
+        v.optional(oneOf(['http', 'https'])),
         v.description("Protocol of the Application Load Balancer's listener. Default http."),
       ),
       port: v.pipe(

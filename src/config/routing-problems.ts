@@ -6,7 +6,7 @@ import type { FleetEntry } from './fleets-schema.ts';
 import type { RoutingEntry } from './routing-field.ts';
 
 /** One rule: whether it is broken, its field, and the message. */
-export type Rule = readonly [isBroken: boolean, field: readonly string[], message: string];
+export type ValidationRule = readonly [isBroken: boolean, field: readonly string[], message: string];
 
 /**
  * Route 53 updates its servers within 60 s, and clients cache a response for the record's TTL, 60 s for an alias. The
@@ -14,7 +14,7 @@ export type Rule = readonly [isBroken: boolean, field: readonly string[], messag
  */
 const RECORD_DRAIN_MS = 120_000;
 
-export const routingRules = ({ routing, policy }: FleetEntry): readonly Rule[] => {
+export const routingRules = ({ routing, policy }: FleetEntry): readonly ValidationRule[] => {
   if (routing === undefined) return [];
   const named = KINDS.filter((kind) => routing[kind] !== undefined);
   const drainMs = Number(field(policy, 'drain') ?? 0);
@@ -25,7 +25,7 @@ export const routingRules = ({ routing, policy }: FleetEntry): readonly Rule[] =
       `found ${named.length === 0 ? 'none' : named.join(' and ')} of ${KINDS.join(', ')}; required: one of them`,
     ],
     ...(['protocol', 'port', 'verify'] as const).map(
-      (name): Rule => [
+      (name): ValidationRule => [
         named.length === 1 && !isApplication(routing) && routing[name] !== undefined,
         ['routing', name],
         'found without an Application Load Balancer; allowed: nothing, because no call is made there',

@@ -1,11 +1,11 @@
 /** The building blocks of the fleets file's schema, each with its error message. */
 import * as v from 'valibot';
-import { allowed, allowedFields, allowedWords } from './wording.ts';
+import { allowed, allowedFields, allowedOptions } from './wording.ts';
 
 /** A block in which unknown fields are errors. */
 export const block = <const E extends v.ObjectEntries>(entries: E) => v.strictObject(entries, allowedFields(entries));
 
-export const words = <const W extends readonly string[]>(options: W) => v.picklist(options, allowedWords(options));
+export const oneOf = <const W extends readonly string[]>(options: W) => v.picklist(options, allowedOptions(options));
 
 export const text = (pattern: RegExp, description: string) =>
   v.pipe(v.string(allowed(description)), v.regex(pattern, allowed(description)));

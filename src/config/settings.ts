@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import * as v from 'valibot';
 import { ConfigInvalid, type ConfigProblem } from '../controller/errors.ts';
 import { DoctorEnvironment, type DoctorSettings } from './doctor-settings.ts';
-import type { Settings } from './fleet.ts';
+import type { RuntimeSettings } from './fleet.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
@@ -31,7 +31,7 @@ const schema = v.object({
 });
 
 /** @throws ConfigInvalid naming every variable that is missing or wrong. */
-export const readSettings = (environment: Environment = process.env): Settings => {
+export const readSettings = (environment: Environment = process.env): RuntimeSettings => {
   const parsed = v.safeParse(schema, environment);
   if (!parsed.success) {
     throw new ConfigInvalid(parsed.issues.map(({ path, message }) => problemOf(String(path?.[0].key), message)));
@@ -78,9 +78,9 @@ export const readTable = (environment: Environment = process.env): string => {
 export const followAwsCli = (
   profile: string | undefined,
   environment: NodeJS.ProcessEnv = process.env,
-  place?: string,
+  fileRegion?: string,
 ): void => {
-  if (place !== undefined) environment['AWS_REGION'] = place;
+  if (fileRegion !== undefined) environment['AWS_REGION'] = fileRegion;
   const { AWS_DEFAULT_REGION: region, AWS_DEFAULT_PROFILE: otherProfile } = environment;
   if (region !== undefined) environment['AWS_REGION'] ??= region;
   if (profile !== undefined) environment['AWS_PROFILE'] = profile;

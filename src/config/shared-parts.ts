@@ -2,7 +2,7 @@
 import { field } from './field.ts';
 import { BY_TAG } from './fleet.ts';
 import type { Path } from './yaml-place.ts';
-import type { Unplaced } from './yaml-source.ts';
+import type { UnlocatedProblem } from './yaml-source.ts';
 
 const EXCLUSIVE: readonly { readonly paths: readonly Path[]; readonly what: string }[] = [
   { paths: [['group'], ['standby', 'group']], what: 'a group' },
@@ -18,7 +18,9 @@ const EXCLUSIVE: readonly { readonly paths: readonly Path[]; readonly what: stri
 ];
 
 /** @param entries the fleets as written in the file, not yet validated */
-export const sharedParts = (entries: readonly (readonly [name: string, raw: unknown])[]): readonly Unplaced[] =>
+export const sharedResourceProblems = (
+  entries: readonly (readonly [name: string, raw: unknown])[],
+): readonly UnlocatedProblem[] =>
   EXCLUSIVE.flatMap(({ paths, what }) => {
     const owners = new Map<string, string>();
     return entries.flatMap(([name, raw]) =>

@@ -29,7 +29,7 @@ const fields = {
   }),
 };
 
-export const vaultField = v.pipe(
+export const snapshotField = v.pipe(
   v.optional(block(fields)),
   v.description('Session snapshots in S3, restored after a total loss. Later writes are lost: see docs/failover.md.'),
 );

@@ -1,15 +1,15 @@
 /** Consistency checks for a standby group. Each problem is reported at the field that must change. */
 import { BY_TAG } from './fleet.ts';
 import type { FleetEntry } from './fleets-schema.ts';
-import { type Rule, routingRules } from './routing-problems.ts';
-import type { Unplaced } from './yaml-source.ts';
+import { routingRules, type ValidationRule } from './routing-problems.ts';
+import type { UnlocatedProblem } from './yaml-source.ts';
 
 /** Equals the number of snapshots that are retained. */
-const VAULT_AGES = 2;
+const RETAINED_SNAPSHOTS = 2;
 
-export const sideProblems = (name: string, entry: FleetEntry): readonly Unplaced[] => {
+export const standbyProblems = (name: string, entry: FleetEntry): readonly UnlocatedProblem[] => {
   const { standby, routing, sessions, member } = entry;
-  const rules: readonly Rule[] = [
+  const rules: readonly ValidationRule[] = [
     [
       standby !== undefined && entry.group === BY_TAG,
       ['standby'],
@@ -51,9 +51,9 @@ export const sideProblems = (name: string, entry: FleetEntry): readonly Unplaced
       `found member version ${member.version}; allowed: 4.x or 5.x, whose sessions can be copied`,
     ],
     [
-      (sessions?.vault?.maxAge ?? Infinity) < VAULT_AGES * (sessions?.vault?.every ?? 0),
+      (sessions?.vault?.maxAge ?? Infinity) < RETAINED_SNAPSHOTS * (sessions?.vault?.every ?? 0),
       ['sessions', 'vault', 'maxAge'],
-      `found less than ${VAULT_AGES} x every; allowed: more, so that one snapshot may fail`,
+      `found less than ${RETAINED_SNAPSHOTS} x every; allowed: more, so that one snapshot may fail`,
     ],
   ];
   return [...rules, ...routingRules(entry)]

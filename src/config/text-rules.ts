@@ -6,7 +6,7 @@
 import { field } from './field.ts';
 import { found, NO_VARIABLES } from './wording.ts';
 import type { Path } from './yaml-place.ts';
-import type { Unplaced } from './yaml-source.ts';
+import type { UnlocatedProblem } from './yaml-source.ts';
 
 interface Text {
   readonly path: Path;
@@ -19,10 +19,10 @@ const textsIn = (value: unknown, path: Path = []): readonly Text[] => {
   if (typeof value !== 'object' || value === null) return [];
   if (Array.isArray(value)) return value.flatMap((item, at) => textsIn(item, [...path, at]));
   return Object.entries(value).flatMap(([name, inner]) => {
-    const way = [...path, name];
+    const fieldPath = [...path, name];
     // Without quotes, YAML reads {{ name }} as a nested block, and uses the inner block as the field's name.
-    const own = /^\{[^{]/.test(name) ? { path, text: `{${name}}` } : { path: way, text: name };
-    return [own, ...textsIn(inner, way)];
+    const own = /^\{[^{]/.test(name) ? { path, text: `{${name}}` } : { path: fieldPath, text: name };
+    return [own, ...textsIn(inner, fieldPath)];
   });
 };
 
@@ -32,7 +32,7 @@ const textsIn = (value: unknown, path: Path = []): readonly Text[] => {
 const VARIABLE = /\$[{(]|\{\{|^\$[A-Z_][A-Z0-9_]*$|^%\w+%$/;
 
 /** A fleets file has no variable substitution: a variable would be taken for a name, or be expanded unexpectedly. */
-const NO_VALUES: readonly (readonly [what: RegExp, allowed: string])[] = [
+const PLACEHOLDER_PATTERNS: readonly (readonly [what: RegExp, allowed: string])[] = [
   [VARIABLE, NO_VARIABLES],
   [/^<[^<>]+>$/, 'the value itself in place of this'],
   [/^(["'`]).*\1$/, 'quotes once, or none'],
@@ -40,16 +40,16 @@ const NO_VALUES: readonly (readonly [what: RegExp, allowed: string])[] = [
 ];
 
 /** Reports variables, placeholders and stray punctuation that would otherwise be taken for names. */
-export const noValues = (file: unknown): readonly Unplaced[] =>
+export const placeholderProblems = (file: unknown): readonly UnlocatedProblem[] =>
   textsIn(file).flatMap(({ path, text }) => {
-    const [, allowed] = NO_VALUES.find(([what]) => what.test(text)) ?? [];
+    const [, allowed] = PLACEHOLDER_PATTERNS.find(([what]) => what.test(text)) ?? [];
     return allowed === undefined ? [] : [{ path, message: found(text, allowed) }];
   });
 
 const ARN = /^arn:[^:]+:[^:]+:([^:]+):([^:]+):/;
 
 /** All resources of a fleet must be in one region of one account, because the deployment can reach no other. */
-export const foreignArns = (fleet: string, raw: unknown): readonly Unplaced[] => {
+export const foreignArns = (fleet: string, raw: unknown): readonly UnlocatedProblem[] => {
   const arns = textsIn(raw).flatMap(({ path, text }) => {
     const [, region, account] = ARN.exec(text) ?? [];
     return region === undefined ? [] : [{ path, place: `region ${region} of account ${account}` }];
@@ -67,13 +67,13 @@ export const foreignArns = (fleet: string, raw: unknown): readonly Unplaced[] =>
  * Reports ARNs outside the deployment's account or region. Deploying rejects them too, but this check finds them before
  * a change is merged.
  */
-export const arnsElsewhere = (file: unknown): readonly Unplaced[] =>
+export const arnsElsewhere = (file: unknown): readonly UnlocatedProblem[] =>
   textsIn(field(file, 'fleets'), ['fleets']).flatMap(({ path, text }) => {
     const [, region, account] = ARN.exec(text) ?? [];
     return Object.entries({ region, account }).flatMap(([name, place]) => {
-      const meant = field(field(file, 'deploy'), name);
-      return place === undefined || typeof meant !== 'string' || meant === place
+      const configured = field(field(file, 'deploy'), name);
+      return place === undefined || typeof configured !== 'string' || configured === place
         ? []
-        : [{ path, message: `found ${name} ${place}; allowed: ${meant}, as in deploy.${name}` }];
+        : [{ path, message: `found ${name} ${place}; allowed: ${configured}, as in deploy.${name}` }];
     });
   });

@@ -17,7 +17,7 @@ export const decode = (bytes: Uint8Array): string => {
  * Replaces or removes characters that no field may contain: CR line endings, no-break spaces, zero-width characters,
  * typographic quotes and dashes, and Markdown code fences. Line numbers are preserved.
  */
-export const typedText = (text: string): string =>
+export const normalizedText = (text: string): string =>
   text
     .replaceAll(/\r\n?/g, '\n')
     .replaceAll(/\p{Zs}/gu, ' ')

@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { nearest } from './nearest.ts';
 
-type Issue = v.BaseIssue<unknown>;
+type SchemaIssue = v.BaseIssue<unknown>;
 
 const SHOWN_MAX = 60;
 
@@ -20,11 +20,11 @@ const show = (value: unknown): string => {
 
 const codeOf = (letter: string): string => {
   const code = `U+${letter.codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0')}`;
-  const isSeen = /[\p{L}\p{N}\p{P}\p{S}]/u.test(letter);
-  return isSeen ? `"${letter}" (${code})` : code;
+  const isVisible = /[\p{L}\p{N}\p{P}\p{S}]/u.test(letter);
+  return isVisible ? `"${letter}" (${code})` : code;
 };
 
-const meant = (word: unknown, words: readonly string[]): string => {
+const suggestionFor = (word: unknown, words: readonly string[]): string => {
   // NFKC converts full-width letters to ordinary ones.
   const guess = typeof word === 'string' ? nearest(word.normalize('NFKC'), words) : null;
   return guess === null ? '' : ` (did you mean ${guess}?)`;
@@ -38,22 +38,22 @@ export const NO_VARIABLES = 'the value itself, because no variable is replaced h
 /** The message for a value that a schema rejects. */
 export const allowed =
   (text: string) =>
-  (issue: Issue): string =>
+  (issue: SchemaIssue): string =>
     found(issue.input, text);
 
 /** The message for a value outside a fixed set of options. */
-export const allowedWords =
+export const allowedOptions =
   (words: readonly string[]) =>
-  (issue: Issue): string =>
-    `${allowed(words.join(', '))(issue)}${meant(issue.input, words)}`;
+  (issue: SchemaIssue): string =>
+    `${allowed(words.join(', '))(issue)}${suggestionFor(issue.input, words)}`;
 
 /** The message for a block with a fixed set of fields: a field is unknown or missing, or the value is not a block. */
 export const allowedFields = (entries: v.ObjectEntries) => {
   const fields = Object.keys(entries);
-  return (issue: Issue): string => {
+  return (issue: SchemaIssue): string => {
     const field = issue.path?.at(-1);
     if (isUnknownField(issue)) {
-      return `unknown field; allowed here: ${fields.join(', ')}${meant(field?.key, fields)}`;
+      return `unknown field; allowed here: ${fields.join(', ')}${suggestionFor(field?.key, fields)}`;
     }
     if (field?.origin !== 'key') {
       return allowed(`a block with the fields ${fields.join(', ')}`)(issue);
@@ -64,4 +64,5 @@ export const allowedFields = (entries: v.ObjectEntries) => {
   };
 };
 
-export const isUnknownField = (issue: Issue): boolean => issue.type === 'strict_object' && issue.expected === 'never';
+export const isUnknownField = (issue: SchemaIssue): boolean =>
+  issue.type === 'strict_object' && issue.expected === 'never';

@@ -4,14 +4,14 @@ import { isAlias, isMap, isNode, isScalar, isSeq, type parseDocument, type Scala
 export type Path = readonly (string | number)[];
 export type Document = ReturnType<typeof parseDocument>;
 
-interface Place {
+interface YamlPosition {
   /** The offset of the last existing key on the path. */
   readonly offset: number;
   /** The YAML node at the end of the path. `null`: the path does not exist. */
   readonly node: unknown;
 }
 
-export const find = (document: Document, path: Path): Place => {
+export const find = (document: Document, path: Path): YamlPosition => {
   let node: unknown = document.contents;
   let offset = document.contents?.range?.[0] ?? 0;
   for (const segment of path) {
@@ -27,14 +27,14 @@ export const find = (document: Document, path: Path): Place => {
 
 const resolved = (document: Document, node: unknown): unknown => (isAlias(node) ? node.resolve(document) : node);
 
-interface Step {
+interface YamlPathEntry {
   /** The node where the entry begins: a key, or a list item. */
   readonly start: unknown;
   readonly value: unknown;
 }
 
 /** Finds a field in a block, or else in the blocks that it merges in with `<<`. */
-const fieldAt = (document: Document, block: unknown, name: string): Step | null => {
+const fieldAt = (document: Document, block: unknown, name: string): YamlPathEntry | null => {
   if (!isMap(block)) return null;
   const own = block.items.find(({ key }) => isScalar(key) && String(key.value) === name);
   if (own !== undefined) return { start: own.key, value: own.value };

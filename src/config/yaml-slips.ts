@@ -4,22 +4,22 @@ import { quoted } from '../text/printable.ts';
 import { found, NO_VARIABLES } from './wording.ts';
 import { type Document, isMergeKey, mergedBy } from './yaml-place.ts';
 
-export interface Slip {
+export interface YamlSyntaxProblem {
   readonly offset: number;
   readonly message: string;
 }
 
-export const slipsIn = (document: Document, text: string): readonly Slip[] => {
-  if (isNoText(text)) return [{ offset: 0, message: 'found no plain text; allowed: a text file with YAML' }];
-  const slips = [...independent(document.errors), ...document.warnings].map((error) => {
+export const syntaxProblemsIn = (document: Document, text: string): readonly YamlSyntaxProblem[] => {
+  if (isNotPlainText(text)) return [{ offset: 0, message: 'found no plain text; allowed: a text file with YAML' }];
+  const problems = [...independent(document.errors), ...document.warnings].map((error) => {
     const offset = startOf(error, document);
     return { offset, message: messageOf(error, offset, text) };
   });
-  return slips.length > 0 ? slips : hiddenSlips(document);
+  return problems.length > 0 ? problems : unreportedProblems(document);
 };
 
 /** Detects binary files, and the RTF format of some word processors. */
-const isNoText = (text: string): boolean => text.includes('\0') || text.startsWith('{\\rtf');
+const isNotPlainText = (text: string): boolean => text.includes('\0') || text.startsWith('{\\rtf');
 
 const UNCLOSED = 'Missing closing';
 
@@ -80,9 +80,9 @@ const lineAround = (text: string, offset: number): string => {
 };
 
 /** Errors that the library would report later without a line number, or would accept as a name. */
-const hiddenSlips = (document: Document): readonly Slip[] => {
-  const slips: Slip[] = [];
-  const add = (node: Node, message: string): void => void slips.push({ offset: node.range?.[0] ?? 0, message });
+const unreportedProblems = (document: Document): readonly YamlSyntaxProblem[] => {
+  const problems: YamlSyntaxProblem[] = [];
+  const add = (node: Node, message: string): void => void problems.push({ offset: node.range?.[0] ?? 0, message });
   visit(document, {
     Alias: (_, alias, around) => {
       const { source } = alias;
@@ -101,5 +101,5 @@ const hiddenSlips = (document: Document): readonly Slip[] => {
       add(key, '<<: found no block; allowed: an alias of one such as *base, or a list of them');
     },
   });
-  return slips;
+  return problems;
 };

@@ -1,23 +1,23 @@
 /** A parsed YAML text with the position and source text of each field. */
 import { isScalar, Lexer, LineCounter, Parser, parseDocument } from 'yaml';
-import { typedText } from './typed-text.ts';
+import { normalizedText } from './typed-text.ts';
 import { find, type Path } from './yaml-place.ts';
-import { slipsIn } from './yaml-slips.ts';
+import { syntaxProblemsIn } from './yaml-slips.ts';
 
 /** A problem and its location. An empty `path` means the whole file. */
-export interface Problem {
+export interface YamlProblem {
   readonly line: number;
   readonly path: Path;
   readonly message: string;
 }
 
-export type Unplaced = Omit<Problem, 'line'>;
+export type UnlocatedProblem = Omit<YamlProblem, 'line'>;
 
 export interface YamlSource {
   /** The plain value, with strings trimmed. `null`: the text is not valid YAML. */
   readonly value: unknown;
   /** Syntax errors, duplicate keys, unknown tags. */
-  readonly problems: readonly Problem[];
+  readonly problems: readonly YamlProblem[];
   /** The offset of the field at `path`, or of the nearest enclosing block that exists. */
   readonly offsetOf: (path: Path) => number;
   /** The line number, from 1. */
@@ -33,7 +33,7 @@ const DEPTH_MAX = 32;
 const TOKENS_MAX = 100_000;
 
 /** The first limit that the text exceeds. Parsing stops there. */
-const excessIn = (text: string): Problem | null => {
+const excessIn = (text: string): YamlProblem | null => {
   const parser = new Parser();
   let tokens = 0;
   for (const lexeme of new Lexer().lex(text)) {
@@ -48,7 +48,7 @@ const excessIn = (text: string): Problem | null => {
 };
 
 export const readYaml = (typed: string): YamlSource => {
-  const text = typedText(typed);
+  const text = normalizedText(typed);
   const excess = excessIn(text);
   return excess === null ? parseYaml(text) : { ...parseYaml(''), value: null, problems: [excess] };
 };
@@ -72,7 +72,7 @@ const parseYaml = (text: string): YamlSource => {
       return isScalar(node) ? node.source : undefined;
     },
   };
-  const problems = slipsIn(document, text).map(({ offset, message }) => ({
+  const problems = syntaxProblemsIn(document, text).map(({ offset, message }) => ({
     line: lineAt(offset),
     path: [],
     message,

@@ -6,10 +6,10 @@ const RETENTION_MS = 3_600_000;
 const RETAINED_MAX = 20;
 
 /** @returns the list with the command added, or `null` if its id is already in the list. */
-export const withOrder = (
+export const withQueuedCommand = (
   orders: readonly OperatorCommand[],
-  order: OperatorCommand,
+  command: OperatorCommand,
 ): readonly OperatorCommand[] | null =>
-  orders.some(({ id }) => id === order.id)
+  orders.some(({ id }) => id === command.id)
     ? null
-    : [...orders.filter(({ atMs }) => order.atMs - atMs < RETENTION_MS), order].slice(-RETAINED_MAX);
+    : [...orders.filter(({ atMs }) => command.atMs - atMs < RETENTION_MS), command].slice(-RETAINED_MAX);

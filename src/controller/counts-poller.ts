@@ -29,7 +29,7 @@ export class CountsPoller {
     const ended = new AbortController();
     void balancerMetrics
       .read(active, AbortSignal.timeout(DEADLINE_MS), following?.group)
-      .then((answer) => (this.#answer = answer))
+      .then((response) => (this.#answer = response))
       .finally(() => ended.abort());
     if (this.#isSingleTick) await clock.sleep(SINGLE_TICK_WAIT_MS, ended.signal);
   }

@@ -12,7 +12,7 @@ import type { Inventory } from '../core/model/observed/inventory.ts';
 import type { ExtraProbes, Round } from '../core/model/observed/probes.ts';
 import type { GroupState } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
-import { judgedRound } from '../prober/evaluate/results.ts';
+import { toEvaluatedRound } from '../prober/evaluate/results.ts';
 import type { CountsPoller } from './counts-poller.ts';
 import type { Deps } from './ports.ts';
 
@@ -45,7 +45,7 @@ interface ProbeOptions {
   readonly before: Pick<GroupState, 'nodes' | 'lastTickMs'>;
 }
 
-interface WantedGroup {
+interface GroupToRead {
   readonly side: GroupColor;
   readonly nodes: GroupState['nodes'];
   readonly followed?: Followed | undefined;
@@ -61,7 +61,7 @@ export class InventoryCache {
 
   async inventory(
     { deps }: ObserveContext,
-    { side, nodes, followed }: WantedGroup,
+    { side, nodes, followed }: GroupToRead,
     maxAgeMs: number,
   ): Promise<Fallible<Inventory>> {
     const known = this.#inventories.get(side);
@@ -96,28 +96,30 @@ export class InventoryCache {
 
   /** The load balancer's addresses, which only the group that it routes to reports. `null`: currently unknown. */
   balancerAddresses(): readonly Address[] | null {
-    const told = [...this.#inventories.values()].map((one) => (one.ok ? one.value.balancerAddresses : null));
-    const known = told.flatMap((addresses) => addresses ?? []);
-    return known.length === 0 && told.includes(null) ? null : [...new Set(known)];
+    const addressesByGroup = [...this.#inventories.values()].map((one) =>
+      one.ok ? one.value.balancerAddresses : null,
+    );
+    const known = addressesByGroup.flatMap((addresses) => addresses ?? []);
+    return known.length === 0 && addressesByGroup.includes(null) ? null : [...new Set(known)];
   }
 
   async look(
     { fleet, deps, isSingleLook = false }: ObserveContext,
     side: GroupColor,
     nodes: readonly InstanceRef[],
-    { before, ...asked }: ProbeOptions,
+    { before, ...probeOptions }: ProbeOptions,
   ): Promise<readonly Round[]> {
     // A prober that reaches no member uses these addresses to test its own connectivity.
     const balancerAddresses = this.balancerAddresses() ?? [];
     const nowMs = deps.clock.nowMs();
     const known = knownOf(before, nowMs);
-    const request = { fleet, side, nodes, balancerAddresses, ...asked };
-    const lastLookMs = this.#lookedAtMs.get(side) ?? before.lastTickMs;
-    if (!asked.questions.isLast) this.#lookedAtMs.set(side, nowMs);
+    const request = { fleet, side, nodes, balancerAddresses, ...probeOptions };
+    const lastRoundMs = this.#lookedAtMs.get(side) ?? before.lastTickMs;
+    if (!probeOptions.questions.isLast) this.#lookedAtMs.set(side, nowMs);
     const readerOf = (id: InstanceId): number | null => {
       const member = before.nodes[id];
-      if (member === undefined || asked.questions.isLast) return null;
-      const turn = metricsTurnOf(member, lastLookMs, nowMs);
+      if (member === undefined || probeOptions.questions.isLast) return null;
+      const turn = metricsTurnOf(member, lastRoundMs, nowMs);
       return turn === null ? null : turn % deps.observers.length;
     };
     const knownFor = (prober: number): typeof known =>
@@ -127,10 +129,10 @@ export class InventoryCache {
           isSingleLook || readerOf(id) === prober ? history : { ...history, skipsMetrics: true },
         ]),
       );
-    const signal = AbortSignal.timeout(asked.probeDeadlineMs + PROBE_MARGIN_MS);
+    const signal = AbortSignal.timeout(probeOptions.probeDeadlineMs + PROBE_MARGIN_MS);
     return await Promise.all(
       deps.observers.map(async (observer, index) =>
-        judgedRound(await observer.look({ ...request, known: knownFor(index) }, signal), known),
+        toEvaluatedRound(await observer.look({ ...request, known: knownFor(index) }, signal), known),
       ),
     );
   }

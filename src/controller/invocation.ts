@@ -18,7 +18,7 @@ const STALE_MS = 120_000;
 /** Whether an invocation arrived too late to be worth starting. */
 export const isStale = (nowMs: number, scheduledAtMs: number): boolean => nowMs - scheduledAtMs > STALE_MS;
 
-export interface Place {
+export interface DeploymentLocation {
   readonly account: string;
   readonly region: string;
   /** The prefix of the deployment's resource names: `quorate-prod` for `quorate-prod-alarm`. */
@@ -26,7 +26,7 @@ export interface Place {
 }
 
 /** @param functionArn `arn:aws:lambda:REGION:ACCOUNT:function:NAME`, with or without an alias */
-export const placeOf = (functionArn: string): Place => {
+export const deploymentLocationOf = (functionArn: string): DeploymentLocation => {
   const [, , , region = '', account = '', , name = ''] = functionArn.split(':');
   return { region, account, prefix: name.replace(/-[^-]*$/, '') };
 };

@@ -19,7 +19,7 @@ import type { Deps, Row, TickReport } from './ports.ts';
 import { Rechecks } from './rechecks.ts';
 import { type LeasedRow, tick, tickWithoutStore } from './tick.ts';
 
-export interface WatchOptions {
+export interface LoopOptions {
   readonly fleet: string;
   readonly policy: Policy;
   /** Unique for each invocation. */
@@ -30,7 +30,7 @@ export interface WatchOptions {
   readonly signal?: AbortSignal;
 }
 
-export interface Watched {
+export interface LoopResult {
   readonly ticks: number;
   readonly ended: 'superseded' | 'time' | 'aborted';
 }
@@ -42,7 +42,7 @@ const REPORT_DEADLINE_MS = 2_000;
 /** With a tick interval of at least this, each invocation runs one tick and returns. */
 const SINGLE_TICK_INTERVAL_MS = 60_000;
 
-export const runLoop = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
+export const runLoop = async (deps: Deps, options: LoopOptions): Promise<LoopResult> => {
   try {
     return await runTicks(deps, options);
   } finally {
@@ -50,29 +50,29 @@ export const runLoop = async (deps: Deps, options: WatchOptions): Promise<Watche
   }
 };
 
-const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => {
+const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> => {
   const { clock } = deps;
   const rechecks = new Rechecks();
   const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
   const readers = { cache: new InventoryCache(), counts: new CountsPoller(isSingleTick) };
-  const filling = createMemoryTrendStore(deps.store, options.fleet);
-  let held: LeasedRow | null = null;
+  const memoryTrends = createMemoryTrendStore(deps.store, options.fleet);
+  let leasedRow: LeasedRow | null = null;
   // The state of the last tick, used for reporting while the store is unavailable.
-  let known = INITIAL_STATE;
+  let lastState = INITIAL_STATE;
   let dueAtMs = clock.nowMs();
   let ticks = 0;
   let registered = false;
   const isOver = (): boolean => options.signal?.aborted === true || clock.nowMs() >= options.untilMs;
   while (!isOver()) {
     const context = { ...options, ...readers, deps, dueAtMs };
-    let isOvertaken = false;
+    let hasWriteConflict = false;
     try {
       registered ||= await register(deps, options);
       if (!registered) return { ticks, ended: 'superseded' };
       const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
       const hasSuccessor = row.watcher !== null && row.watcher.id !== options.id;
       if (hasSuccessor && !(rechecks.isPending && row.lease?.holder === options.id)) {
-        await releaseLease(deps, options, row, held);
+        await releaseLease(deps, options, row, leasedRow);
         return { ticks, ended: 'superseded' };
       }
       if (isLeasedByOther(row, options.id, clock.nowMs())) {
@@ -81,36 +81,36 @@ const runTicks = async (deps: Deps, options: WatchOptions): Promise<Watched> => 
         continue;
       }
       const { pause, orders } = row;
-      const taken = leasedRowFrom(row, held, options.id);
-      const state = taken.state === row.state ? await filling.recall(row.state) : taken.state;
+      const currentRow = leasedRowFrom(row, leasedRow, options.id);
+      const state = currentRow.state === row.state ? await memoryTrends.recall(row.state) : currentRow.state;
       // No later tick of this invocation could collect the responses.
       const isAwaited = isSingleTick && !rechecks.isPending;
       const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
       const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };
-      const ticked = await tick({ ...context, ...now }, { ...taken, state });
-      held = ticked.held;
-      isOvertaken = held === null;
-      known = held?.state ?? known;
-      if (!isOvertaken) rechecks.markCommitted(now.rechecks);
-      if (!isSingleTick && !hasSuccessor) void rechecks.ask(context, known);
-      [dueAtMs] = await Promise.all([sendReport(deps, ticked.report), filling.note(known)]);
+      const tickResult = await tick({ ...context, ...now }, { ...currentRow, state });
+      leasedRow = tickResult.held;
+      hasWriteConflict = leasedRow === null;
+      lastState = leasedRow?.state ?? lastState;
+      if (!hasWriteConflict) rechecks.markCommitted(now.rechecks);
+      if (!isSingleTick && !hasSuccessor) void rechecks.ask(context, lastState);
+      [dueAtMs] = await Promise.all([sendReport(deps, tickResult.report), memoryTrends.note(lastState)]);
     } catch (error) {
-      held = null;
+      leasedRow = null;
       if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
       const blank = { ...context, pause: null, orders: [] };
-      const told = await tickWithoutStore(blank, known, error.message);
-      known = told.state;
-      dueAtMs = await sendReport(deps, told.report);
+      const storelessResult = await tickWithoutStore(blank, lastState, error.message);
+      lastState = storelessResult.state;
+      dueAtMs = await sendReport(deps, storelessResult.report);
     }
     ticks += 1;
     if (isSingleTick) {
-      if (!isOvertaken) break;
+      if (!hasWriteConflict) break;
       // A pause or a command changed the row first. Without another tick, this minute's probes and messages would be lost.
       dueAtMs = clock.nowMs() + LEASE_POLL_MS;
     }
     await clock.sleep(Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()), options.signal);
   }
-  await releaseOnExit(deps, options, held);
+  await releaseOnExit(deps, options, leasedRow);
   return { ticks, ended: options.signal?.aborted === true ? 'aborted' : 'time' };
 };
 
@@ -121,7 +121,7 @@ const timed = async (clock: Deps['clock'], work: () => Promise<void>): Promise<n
   return clock.nowMs() - begunMs;
 };
 
-const register = async ({ store, clock }: Deps, { fleet, id }: WatchOptions): Promise<boolean> =>
+const register = async ({ store, clock }: Deps, { fleet, id }: LoopOptions): Promise<boolean> =>
   await store.register(fleet, { id, sinceMs: clock.nowMs() }, AbortSignal.timeout(STORE_DEADLINE_MS));
 
 const isLeasedByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
@@ -132,13 +132,13 @@ const isLeasedByOther = ({ lease }: Row, id: string, nowMs: number): boolean =>
  * the lease is ours, because then no other invocation has written a state. A pause or a successor's registration does
  * not invalidate it.
  */
-const leasedRowFrom = (row: Row, held: LeasedRow | null, id: string): LeasedRow => {
+const leasedRowFrom = (row: Row, leasedRow: LeasedRow | null, id: string): LeasedRow => {
   const isOurs = row.lease?.holder === id;
   return {
     version: row.version,
-    state: held !== null && isOurs ? held.state : (row.state ?? INITIAL_STATE),
+    state: leasedRow !== null && isOurs ? leasedRow.state : (row.state ?? INITIAL_STATE),
     lease: { holder: id, untilMs: isOurs ? row.lease.untilMs : 0 },
-    savedAtMs: held !== null && held.version === row.version ? held.savedAtMs : 0,
+    savedAtMs: leasedRow !== null && leasedRow.version === row.version ? leasedRow.savedAtMs : 0,
   };
 };
 
@@ -154,24 +154,24 @@ const sendReport = async ({ reporter, clock }: Deps, report: TickReport): Promis
 
 const releaseLease = async (
   { store }: Deps,
-  { fleet, id }: WatchOptions,
+  { fleet, id }: LoopOptions,
   row: Row,
-  held: LeasedRow | null,
+  leasedRow: LeasedRow | null,
 ): Promise<void> => {
   if (row.lease?.holder !== id || row.state === null) return;
   // A conflict means that another invocation already has the lease.
   await store.save(
     fleet,
-    { expectedVersion: row.version, state: held?.state ?? row.state, lease: null },
+    { expectedVersion: row.version, state: leasedRow?.state ?? row.state, lease: null },
     AbortSignal.timeout(STORE_DEADLINE_MS),
   );
 };
 
 /** Releases the lease on exit if the store is available. Otherwise the lease expires. */
-const releaseOnExit = async (deps: Deps, options: WatchOptions, held: LeasedRow | null): Promise<void> => {
+const releaseOnExit = async (deps: Deps, options: LoopOptions, leasedRow: LeasedRow | null): Promise<void> => {
   try {
     const row = await deps.store.load(options.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
-    await releaseLease(deps, options, row, held);
+    await releaseLease(deps, options, row, leasedRow);
   } catch (error) {
     if (!(error instanceof StoreUnavailable || error instanceof StateUnreadable)) throw error;
   }

@@ -29,24 +29,24 @@ export interface MemoryTrendStore {
 }
 
 export const createMemoryTrendStore = ({ notes }: StateStore, fleet: string): MemoryTrendStore => {
-  let noted: Note = {};
+  let saved: Note = {};
   return {
     recall: async (state) => {
-      noted = (await readNote(notes, fleet)) ?? {};
-      return withNote(state, noted);
+      saved = (await readNote(notes, fleet)) ?? {};
+      return withNote(state, saved);
     },
     note: async (state) => {
       const now = noteOf(state);
       const needsSaving = Object.entries(now).some(([id, { sinceMs, filling }]) => {
-        const before = noted[id];
+        const before = saved[id];
         return (
           before?.sinceMs !== sinceMs ||
-          ALWAYS_SAVED_FIELDS.some((fact) => before.filling[fact] !== filling[fact]) ||
+          ALWAYS_SAVED_FIELDS.some((fieldName) => before.filling[fieldName] !== filling[fieldName]) ||
           hasSignificantSample(before.filling, filling)
         );
       });
       if (!needsSaving) return;
-      noted = now;
+      saved = now;
       const text = JSON.stringify(now);
       await tryStore(async (signal) => await notes?.write(fleet, 'memory', text, signal));
     },
@@ -79,16 +79,16 @@ const noteOf = ({ sides }: State): Note =>
   );
 
 const withNote = (state: State, note: Note): State => {
-  const known = (id: InstanceId, node: MemberState): MemberState => {
-    const noted = note[id];
-    return noted?.sinceMs === node.uuidSinceMs ? { ...node, filling: noted.filling } : node;
+  const memberWithTrend = (id: InstanceId, member: MemberState): MemberState => {
+    const saved = note[id];
+    return saved?.sinceMs === member.uuidSinceMs ? { ...member, filling: saved.filling } : member;
   };
-  const filled = (side: GroupState): GroupState => {
-    const nodes = Object.entries(side.nodes).map(([id, node]) => [id, known(id, node)] as const);
-    return { ...side, nodes: Object.fromEntries(nodes) };
+  const groupWithTrends = (group: GroupState): GroupState => {
+    const nodes = Object.entries(group.nodes).map(([id, member]) => [id, memberWithTrend(id, member)] as const);
+    return { ...group, nodes: Object.fromEntries(nodes) };
   };
   const { blue, green } = state.sides;
-  return { ...state, sides: { blue: filled(blue), green: filled(green) } };
+  return { ...state, sides: { blue: groupWithTrends(blue), green: groupWithTrends(green) } };
 };
 
 const tryStore = async <T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | null> => {

@@ -33,7 +33,7 @@ const COMMAND_DEADLINE_MS = 1_000;
 /** Pending SSM command results are read again within the tick if they are at least this old. */
 const COMMAND_AGE_MS = 250;
 /** The snapshot report is a single row, and changes only every few minutes. */
-const VAULT_DEADLINE_MS = 1_000;
+const SNAPSHOT_REPORT_DEADLINE_MS = 1_000;
 
 export const observe = async (context: ObserveContext, stored: State): Promise<Observation> => {
   const { deps, dueAtMs, pause, orders, cache, policy } = context;
@@ -43,18 +43,18 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const isVerifying = stored.failover !== null && VERIFYING.includes(stored.failover.phase);
   const otherMaxAgeMs = isVerifying ? INVENTORY_VERIFY_AGE_MS : maxAgeMs;
   const followed = followedIn(stored);
-  const seen = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
+  const groupToRead = (side: GroupColor) => ({ side, nodes: stored.sides[side].nodes, followed });
   const begunAtMs = deps.clock.nowMs();
   const [inventory, other] = await Promise.all([
-    cache.inventory(context, seen(stored.active), maxAgeMs),
-    reader === null ? null : cache.inventory(context, seen(oppositeGroup(stored.active)), otherMaxAgeMs),
+    cache.inventory(context, groupToRead(stored.active), maxAgeMs),
+    reader === null ? null : cache.inventory(context, groupToRead(oppositeGroup(stored.active)), otherMaxAgeMs),
     context.counts?.ask(deps, stored),
   ]);
   const state = withFollowedGroup(stored, inventory);
   const startedAtMs = deps.clock.nowMs();
   const questions = questionsFor(activeGroupState(state), inventory, startedAtMs);
   const { probeDeadlineMs } = policy;
-  const [rounds, told, move, vault] = await Promise.all([
+  const [rounds, firstResults, move, vault] = await Promise.all([
     cache.look(context, state.active, targetsOf(inventory, activeGroupState(state)), {
       probeDeadlineMs,
       questions,
@@ -64,12 +64,14 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
     reader === null || other === null
       ? null
       : readForFailover(context, state, { reader, needs, inventory: other, startedAtMs }),
-    policy.vault === null || deps.move === null ? null : deps.move.vault(AbortSignal.timeout(VAULT_DEADLINE_MS)),
+    policy.vault === null || deps.move === null
+      ? null
+      : deps.move.vault(AbortSignal.timeout(SNAPSHOT_REPORT_DEADLINE_MS)),
   ]);
   // A host may have answered while the probe round waited for an unresponsive member.
   const isOld = deps.clock.nowMs() - startedAtMs >= COMMAND_AGE_MS;
-  const isAwaited = isOld && told.some(({ status }) => status === 'pending');
-  const commands = isAwaited ? await readCommands(context, state) : told;
+  const isAwaited = isOld && firstResults.some(({ status }) => status === 'pending');
+  const commands = isAwaited ? await readCommands(context, state) : firstResults;
   return {
     // A slow inventory read does not count as lateness: the probes run after it, so their results are still fresh.
     dueAtMs: dueAtMs + startedAtMs - begunAtMs,
@@ -112,7 +114,7 @@ const readCommands = async ({ deps }: ObserveContext, state: State): Promise<rea
   const open = openCommands(state);
   if (open.length === 0) return [];
   const signal = AbortSignal.timeout(COMMAND_DEADLINE_MS);
-  const results = open.map(async (asked) => await deps.actuator.commandResults(asked, signal));
+  const results = open.map(async (command) => await deps.actuator.commandResults(command, signal));
   return (await Promise.all(results)).flat();
 };
 
@@ -124,7 +126,7 @@ const readCommands = async ({ deps }: ObserveContext, state: State): Promise<rea
 /** The same deadline as for the inventory. */
 const ROUTING_DEADLINE_MS = 5_000;
 /** The session replication report is a single row. */
-const COURIER_DEADLINE_MS = 2_000;
+const REPLICATION_REPORT_DEADLINE_MS = 2_000;
 /** Added to the request's deadline. The prober adapter's own margin is shorter. */
 const PREVIEW_MARGIN_MS = 4_000;
 
@@ -144,7 +146,7 @@ const readForFailover = async (
   const [rounds, routing, courier, previews] = await Promise.all([
     probeOtherGroup(context, state, inventory, startedAtMs),
     reader.routing(AbortSignal.timeout(ROUTING_DEADLINE_MS)),
-    reader.courier(AbortSignal.timeout(COURIER_DEADLINE_MS)),
+    reader.courier(AbortSignal.timeout(REPLICATION_REPORT_DEADLINE_MS)),
     needs.preview ? callPreview(context) : [],
   ]);
   return { other: { inventory, rounds }, routing, previews, courier };
@@ -158,15 +160,15 @@ const probeOtherGroup = async (
   startedAtMs: number,
 ): Promise<readonly Round[]> => {
   const side = oppositeGroup(state.active);
-  const there = state.sides[side];
-  const targets = targetsOf(inventory, there);
+  const otherGroup = state.sides[side];
+  const targets = targetsOf(inventory, otherGroup);
   // A round without members would only repeat the probers' self-test.
   if (targets.length === 0) return [];
-  const questions = questionsFor(there, inventory, startedAtMs);
+  const questions = questionsFor(otherGroup, inventory, startedAtMs);
   return await cache.look({ ...context, cache, policy }, side, targets, {
     probeDeadlineMs: policy.probeDeadlineMs,
     questions,
-    before: there,
+    before: otherGroup,
   });
 };
 
@@ -179,5 +181,5 @@ const callPreview = async ({ fleet, deps, cache, policy }: ObserveContext): Prom
   }
   const request = { fleet, balancerAddresses, deadlineMs };
   const signal = AbortSignal.timeout(deadlineMs + PREVIEW_MARGIN_MS);
-  return await Promise.all(deps.observers.map(async (observer) => await observer.preview(request, signal)));
+  return await Promise.all(deps.observers.map(async (prober) => await prober.preview(request, signal)));
 };

@@ -21,7 +21,7 @@ import { blocksKept } from '../core/safety/operator-intent.ts';
 import { ghostProblems, notOptedIn, ownershipProblems } from '../core/safety/ownership.ts';
 import type { ObserveContext } from './inventory-cache.ts';
 
-export type Refusal = Pick<SafetyBlock, 'rail' | 'reason'>;
+export type PreconditionFailure = Pick<SafetyBlock, 'rail' | 'reason'>;
 
 /** The fresh readings. Only what the actions depend on is read. */
 export interface FreshReadings {
@@ -42,7 +42,9 @@ export const readAgain = async (
   const { active, sides } = state;
   const known = followedIn(state);
   const followed = known && { ...known, mayLeave: false };
-  const needed = new Set(acts.flatMap((act) => ('target' in act ? [groupOfAction(act, active)] : sidesOf(act))));
+  const needed = new Set(
+    acts.flatMap((action) => ('target' in action ? [groupOfAction(action, active)] : affectedGroupsOf(action))),
+  );
   const side = async (name: GroupColor): Promise<Fallible<Inventory>> =>
     needed.has(name)
       ? await context.cache.inventory(context, { side: name, nodes: sides[name].nodes, followed }, 0)
@@ -62,18 +64,18 @@ export const refusalFor = (
   fresh: FreshReadings,
   state: State,
   { acts, lastLook: isFirst }: Extract<Plan, { kind: 'act' }>,
-): Refusal | null => {
-  const [no] = acts.flatMap(
-    (act) =>
-      ('target' in act
-        ? refusalForNode(fresh.sides[groupOfAction(act, state.active)], state, act, isFirst)
-        : refusalForSide(fresh, act)) ?? [],
+): PreconditionFailure | null => {
+  const [firstRefusal] = acts.flatMap(
+    (action) =>
+      ('target' in action
+        ? refusalForMemberAction(fresh.sides[groupOfAction(action, state.active)], state, action, isFirst)
+        : refusalForGroupAction(fresh, action)) ?? [],
   );
-  return refusalForDeployment(fresh.sides[state.active], state) ?? no ?? null;
+  return refusalForDeployment(fresh.sides[state.active], state) ?? firstRefusal ?? null;
 };
 
 /** A deployment may have begun or ended since the tick read the inventory. The next tick then decides again. */
-const refusalForDeployment = (inventory: Fallible<Inventory>, { following }: State): Refusal | null => {
+const refusalForDeployment = (inventory: Fallible<Inventory>, { following }: State): PreconditionFailure | null => {
   if (!inventory.ok) return null;
   const now = followingOf(inventory.value);
   return now?.group === following?.group && now?.doubt === following?.doubt
@@ -81,19 +83,19 @@ const refusalForDeployment = (inventory: Fallible<Inventory>, { following }: Sta
     : { rail: 'I2', reason: 'a deployment has changed which group receives traffic' };
 };
 
-const refusalForNode = (
+const refusalForMemberAction = (
   inventory: Fallible<Inventory>,
   state: State,
-  act: MemberAction | HostQuery,
+  action: MemberAction | HostQuery,
   isFirst: boolean,
-): Refusal | null => {
+): PreconditionFailure | null => {
   // Lifting a fence harms no member.
-  if (act.kind === 'lift') return null;
+  if (action.kind === 'lift') return null;
   if (!inventory.ok) return { rail: 'I2', reason: inventory.error };
   const known = withOwnStandby(inventory.value, state.retirement);
   const refusal =
-    act.kind === 'fence' ? refusalForFence(known, state, act) : refusalForTarget(known, act.target, isFirst);
-  return refusal ?? (isDisruptive(act, state) ? refusalForProtected(inventory, [act.target]) : null);
+    action.kind === 'fence' ? refusalForFence(known, state, action) : refusalForTarget(known, action.target, isFirst);
+  return refusal ?? (isDisruptive(action, state) ? refusalForProtected(inventory, [action.target]) : null);
 };
 
 const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = ['kill', 'stop', 'start', 'enterStandby', 'replace', 'terminate'];
@@ -102,16 +104,16 @@ const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = ['kill', 'stop', 'start', 
  * Whether the action disrupts a member. A fence that some host has applied does not count: it must be completed,
  * because a partial fence is worse (docs/adr/0006).
  */
-const isDisruptive = (act: MemberAction | HostQuery, { fences }: State): boolean =>
-  act.kind === 'fence'
-    ? fences.every(({ fence, hosts }) => fence !== act.fence || hosts.every(({ status }) => status !== 'done'))
-    : DISRUPTIVE_ACTIONS.includes(act.kind);
+const isDisruptive = (action: MemberAction | HostQuery, { fences }: State): boolean =>
+  action.kind === 'fence'
+    ? fences.every(({ fence, hosts }) => fence !== action.fence || hosts.every(({ status }) => status !== 'done'))
+    : DISRUPTIVE_ACTIONS.includes(action.kind);
 
 /** An operator may have tagged the instance as protected a moment ago. */
 const refusalForProtected = (
   inventory: Fallible<Inventory>,
   nodes: readonly Pick<InstanceRef, 'instanceId'>[],
-): Refusal | null => nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
+): PreconditionFailure | null => nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
 
 /** Actions that restore a setting, or end something that Quorate started. They harm no member. */
 const RESTORING_ACTIONS: readonly Action['kind'][] = ['markHealthy', 'unsuspend', 'endPreview', 'endCarry'];
@@ -123,44 +125,52 @@ const RESTORING_ACTIONS: readonly Action['kind'][] = ['markHealthy', 'unsuspend'
 export const isRestoringAction = ({ kind }: Action): boolean => RESTORING_ACTIONS.includes(kind);
 
 /** The groups that an action affects; none for an action that only restores. */
-const sidesOf = (act: GroupAction): readonly GroupColor[] => {
-  if (isRestoringAction(act)) return [];
+const affectedGroupsOf = (action: GroupAction): readonly GroupColor[] => {
+  if (isRestoringAction(action)) return [];
   // Session replication reads from the members of one group and writes to the members of the other.
-  return act.kind === 'carry' ? [act.side, oppositeGroup(act.side)] : [act.side];
+  return action.kind === 'carry' ? [action.side, oppositeGroup(action.side)] : [action.side];
 };
 
-const refusalForSide = ({ sides, routing }: FreshReadings, act: GroupAction): Refusal | null => {
-  const problems = sidesOf(act).flatMap((side) => refusalForGroup(side, sides[side]) ?? []);
+const refusalForGroupAction = ({ sides, routing }: FreshReadings, action: GroupAction): PreconditionFailure | null => {
+  const problems = affectedGroupsOf(action).flatMap((side) => refusalForGroup(side, sides[side]) ?? []);
   const [problem] = [
     ...problems,
-    ...(act.kind === 'switch' ? routingRefusals(routing) : []),
-    ...nodesOf(act).flatMap(([side, node]) => refusalForMember(sides[side], node) ?? []),
-    ...sidesOf(act).flatMap((side) => refusalForProtected(sides[side], terminatedBy(act, sides[side])) ?? []),
+    ...(action.kind === 'switch' ? routingRefusals(routing) : []),
+    ...namedMembersOf(action).flatMap(([side, member]) => refusalForMember(sides[side], member) ?? []),
+    ...affectedGroupsOf(action).flatMap(
+      (side) => refusalForProtected(sides[side], terminatedBy(action, sides[side])) ?? [],
+    ),
   ];
   return problem ?? null;
 };
 
 /** The instances that an action terminates. */
-const terminatedBy = (act: GroupAction, inventory: Fallible<Inventory>): readonly Pick<InstanceRef, 'instanceId'>[] => {
-  if (act.kind === 'dismiss') return [act.node];
-  const isEmptied = act.kind === 'scale' && act.desired === 0 && inventory.ok;
+const terminatedBy = (
+  action: GroupAction,
+  inventory: Fallible<Inventory>,
+): readonly Pick<InstanceRef, 'instanceId'>[] => {
+  if (action.kind === 'dismiss') return [action.node];
+  const isEmptied = action.kind === 'scale' && action.desired === 0 && inventory.ok;
   return isEmptied ? inventory.value.instances : [];
 };
 
 /** The members that an action names, each with the group that it must be in. */
-const nodesOf = (act: GroupAction): readonly (readonly [GroupColor, InstanceRef])[] => {
-  if (act.kind === 'dismiss') return [[act.side, act.node]];
-  if (act.kind === 'restore') return act.to.map((node) => [act.side, node] as const);
-  if (act.kind === 'keep') return act.nodes.map((node) => [act.side, node] as const);
-  if (act.kind !== 'carry') return [];
-  const { side, from, to } = act;
-  return [...from.map((node) => [oppositeGroup(side), node] as const), ...to.map((node) => [side, node] as const)];
+const namedMembersOf = (action: GroupAction): readonly (readonly [GroupColor, InstanceRef])[] => {
+  if (action.kind === 'dismiss') return [[action.side, action.node]];
+  if (action.kind === 'restore') return action.to.map((member) => [action.side, member] as const);
+  if (action.kind === 'keep') return action.nodes.map((member) => [action.side, member] as const);
+  if (action.kind !== 'carry') return [];
+  const { side, from, to } = action;
+  return [
+    ...from.map((member) => [oppositeGroup(side), member] as const),
+    ...to.map((member) => [side, member] as const),
+  ];
 };
 
-const refusalForMember = (inventory: Fallible<Inventory>, node: InstanceRef): Refusal | null =>
-  inventory.ok ? refusalForTarget(inventory.value, node, false) : null;
+const refusalForMember = (inventory: Fallible<Inventory>, member: InstanceRef): PreconditionFailure | null =>
+  inventory.ok ? refusalForTarget(inventory.value, member, false) : null;
 
-const refusalForGroup = (side: GroupColor, inventory: Fallible<Inventory>): Refusal | null => {
+const refusalForGroup = (side: GroupColor, inventory: Fallible<Inventory>): PreconditionFailure | null => {
   if (!inventory.ok) return { rail: 'I2', reason: `the ${side} group: ${inventory.error}` };
   if (inventory.value.groupTagged) return null;
   const [reason = 'the group is not tagged'] = notOptedIn(inventory.value);
@@ -171,7 +181,7 @@ const refusalForGroup = (side: GroupColor, inventory: Fallible<Inventory>): Refu
  * Traffic must go to one of the two groups, or Quorate's own switch must be in progress. Otherwise somebody else is
  * changing the routing.
  */
-const routingRefusals = (routing: Fallible<Routing>): readonly Refusal[] => {
+const routingRefusals = (routing: Fallible<Routing>): readonly PreconditionFailure[] => {
   if (!routing.ok) return [{ rail: 'I2', reason: `the routing: ${routing.error}` }];
   return routing.value.side === null && routing.value.isHalf !== true
     ? [{ rail: 'I5', reason: 'the routing of the load balancer was changed from outside' }]
@@ -182,7 +192,7 @@ const refusalForTarget = (
   inventory: Inventory,
   { instanceId, address }: InstanceRef,
   isFirst: boolean,
-): Refusal | null => {
+): PreconditionFailure | null => {
   const [problem] = ownershipProblems(inventory, instanceId);
   const instance = inventory.instances.find((each) => each.instanceId === instanceId);
   if (problem !== undefined || instance === undefined) return problem ?? null;
@@ -199,7 +209,7 @@ const refusalForFence = (
   inventory: Inventory,
   state: State,
   { target: { instanceId, address }, otherAddresses, hosts }: Extract<MemberAction, { kind: 'fence' }>,
-): Refusal | null => {
+): PreconditionFailure | null => {
   const victim = {
     instanceId,
     address,

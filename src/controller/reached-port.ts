@@ -2,9 +2,10 @@
 import type { Action } from '../core/model/actions.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 
-export const withReachedPort = <T extends Action>(act: T, state: State): T => {
-  if (act.kind !== 'kill' && act.kind !== 'stop' && act.kind !== 'start' && act.kind !== 'ask') return act;
-  const answered = activeGroupState(state).nodes[act.target.instanceId]?.answered;
+export const withReachedPort = <T extends Action>(action: T, state: State): T => {
+  if (action.kind !== 'kill' && action.kind !== 'stop' && action.kind !== 'start' && action.kind !== 'ask')
+    return action;
+  const answered = activeGroupState(state).nodes[action.target.instanceId]?.answered;
   const isReached = answered?.health === true || answered?.client === true;
-  return isReached ? { ...act, port: answered.port ?? 0 } : act;
+  return isReached ? { ...action, port: answered.port ?? 0 } : action;
 };

@@ -8,10 +8,10 @@ import type { Round } from '../core/model/observed/probes.ts';
 import type { State } from '../core/model/state.ts';
 import type { ObserveContext } from './inventory-cache.ts';
 
-type Context = Omit<ObserveContext, 'pause' | 'orders'>;
+type RecheckContext = Omit<ObserveContext, 'pause' | 'orders'>;
 
 /** As in the final check, a canary read is sent even while an earlier one is open: only a read shows an `OutOfMemoryError`. */
-const QUESTIONS = { turn: 0, confirm: {}, isLast: true, crossings: [], safety: false };
+const RECHECK_PROBES = { turn: 0, confirm: {}, isLast: true, crossings: [], safety: false };
 
 export class Rechecks {
   #answered: readonly Round[] = [];
@@ -36,7 +36,7 @@ export class Rechecks {
    * Probes the members that are due, rotating through the probers. Resolves when the responses have arrived, and never
    * rejects.
    */
-  async ask(context: Context, { rechecksDue = [], sides }: State): Promise<void> {
+  async ask(context: RecheckContext, { rechecksDue = [], sides }: State): Promise<void> {
     const { deps, cache } = context;
     const nowMs = deps.clock.nowMs();
     if (rechecksDue.length === 0 || nowMs - this.#askedAtMs < RECHECK_EVERY_MS) return;
@@ -45,19 +45,19 @@ export class Rechecks {
     // A fleet that ticks rarely starts each tick with a new instance of this class, so the first turn uses every
     // prober.
     const observers = deps.observers.filter((_, at) => this.#turn === 1 || at === this.#turn % deps.observers.length);
-    const through = { ...context, deps: { ...deps, observers }, pause: null, orders: [] };
-    const looks = GroupColor.options.map(async (side) => {
+    const probeContext = { ...context, deps: { ...deps, observers }, pause: null, orders: [] };
+    const pendingRounds = GroupColor.options.map(async (side) => {
       const before = sides[side];
       const nodes = Object.entries(before.nodes)
         .filter(([instanceId]) => rechecksDue.includes(instanceId))
         .map(([instanceId, { address }]) => ({ instanceId, address }));
       if (nodes.length === 0) return;
-      const asked = { probeDeadlineMs: RECHECK_DEADLINE_MS, questions: QUESTIONS, before };
-      const rounds = await cache.look(through, side, nodes, asked);
+      const probeOptions = { probeDeadlineMs: RECHECK_DEADLINE_MS, questions: RECHECK_PROBES, before };
+      const rounds = await cache.look(probeContext, side, nodes, probeOptions);
       this.#answered = [...this.#answered, ...rounds];
     });
     this.#open += 1;
-    await Promise.all(looks);
+    await Promise.all(pendingRounds);
     this.#open -= 1;
   }
 

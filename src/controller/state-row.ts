@@ -34,9 +34,9 @@ export type RowColumns = v.InferOutput<typeof Columns>;
  * `failover.side`. The list of evictions is stored as `inFlight` and `finishing`. Unknown fields are preserved and
  * ignored (the schema only grows).
  */
-const [Forward, Undoing] = Failover.options;
+const [Forward, Rollback] = Failover.options;
 const side = v.nullable(GroupState);
-const Stored = v.looseObject({
+const StoredState = v.looseObject({
   schema: v.literal(1),
   ...GroupState.entries,
   ...StoredFleetState.entries,
@@ -44,12 +44,12 @@ const Stored = v.looseObject({
   finishing: v.optional(v.array(Eviction), []),
   failover: v.optional(
     v.nullable(
-      v.variant('phase', [v.looseObject({ ...Forward.entries, side }), v.looseObject({ ...Undoing.entries, side })]),
+      v.variant('phase', [v.looseObject({ ...Forward.entries, side }), v.looseObject({ ...Rollback.entries, side })]),
     ),
     null,
   ),
 });
-type Stored = DataOf<typeof Stored>;
+type StoredState = DataOf<typeof StoredState>;
 
 export const EMPTY_ROW: Row = {
   version: 0,
@@ -77,7 +77,7 @@ export const rowOf = (fleet: string, columns: Record<keyof RowColumns, unknown>)
         ? null
         : { id: names.watcherId, sinceMs: names.watcherSinceMs },
     pause: pause === null ? null : pauseOf(fleet, pause),
-    orders: orders === null ? [] : ordersOf(fleet, orders),
+    orders: orders === null ? [] : parseCommands(fleet, orders),
   };
 };
 
@@ -89,61 +89,61 @@ const stateOf = (fleet: string, text: string): State => {
       `the state of fleet "${fleet}" has schema ${schema} and this version knows 1: deploy the newer version again; nothing was touched`,
     );
   }
-  const parsed = v.safeParse(Stored, value);
+  const parsed = v.safeParse(StoredState, value);
   if (!parsed.success) throw unreadable(fleet, 'state', parsed.issues);
   return unflattened(parsed.output);
 };
 
 /** Other versions, including older ones, read this format, so fields and enum values are only ever added. */
-const flattened = ({ active, sides, failover, evictions, ...ofFleet }: State): Stored => {
+const flattened = ({ active, sides, failover, evictions, ...fleetFields }: State): StoredState => {
   const other = sides[oppositeGroup(active)];
   const stored = failover && {
-    ...inAnyPhase(failover),
+    ...legacyFailoverFields(failover),
     ...failover,
     side: other.lastTickMs === 0 ? null : other,
   };
-  const inFlight = inFlightOf({ evictions }) ?? standInOf(ofFleet);
+  const inFlight = inFlightOf({ evictions }) ?? placeholderEvictionOf(fleetFields);
   // Only this field marks an eviction as finishing, because an earlier version moves records between `inFlight` and
   // `finishing`.
   const finishing = finishingOf({ evictions }).map(asInFlight);
-  return { ...sides[active], ...ofFleet, inFlight, finishing, schema: 1, active, failover: stored };
+  return { ...sides[active], ...fleetFields, inFlight, finishing, schema: 1, active, failover: stored };
 };
 
 /** The fields that earlier versions expect in every phase, not only during a rollback. */
-const inAnyPhase = ({ phase }: Failover) => ({
+const legacyFailoverFields = ({ phase }: Failover) => ({
   undoneFor: null,
   abortedFor: null,
   isSwitchAsked: phase === 'switch',
 });
 
-const failoverOf = (stored: NonNullable<Stored['failover']>): Failover => {
+const failoverOf = (stored: NonNullable<StoredState['failover']>): Failover => {
   const { side: _, ...failover } = stored;
   return failover.phase === 'undo' ? failover : toForwardPhase(failover, failover.phase);
 };
 
 /** Unknown fields stay with the fleet's fields and are written back. */
-const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
+const unflattened = ({ active, failover: stored, ...row }: StoredState): State => {
   const { schema: _, inFlight, finishing, ...flat } = row;
   const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
   const { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots, ...others } = rest;
-  const { usersFail, backups, ...ofFleet } = others;
+  const { usersFail, backups, ...fleetFields } = others;
   const here = { lastTickMs, nodes, seats, core, cluster, clusterSinceMs };
   const more = { resync, loss, lostMs, cuts, symptomsSinceMs, muteSinceMs, boots };
-  const there = stored?.side ?? EMPTY_GROUP_STATE;
-  const own = {
+  const otherGroup = stored?.side ?? EMPTY_GROUP_STATE;
+  const activeGroup = {
     ...here,
     ...more,
     ...(usersFail !== undefined && { usersFail }),
     ...(backups && { backups }),
   };
   return {
-    ...ofFleet,
+    ...fleetFields,
     evictions: evictionsFrom({
-      inFlight: isStandIn(inFlight, row.aside) ? null : inFlight,
+      inFlight: isPlaceholderEviction(inFlight, row.aside) ? null : inFlight,
       finishing,
     }),
     active,
-    sides: active === 'blue' ? { blue: own, green: there } : { blue: there, green: own },
+    sides: active === 'blue' ? { blue: activeGroup, green: otherGroup } : { blue: otherGroup, green: activeGroup },
     failover: stored === null ? null : failoverOf(stored),
   };
 };
@@ -153,7 +153,7 @@ const unflattened = ({ active, failover: stored, ...row }: Stored): State => {
  * load balancer again. The first such member is therefore also stored as an eviction that was started but never
  * confirmed: those versions re-register its victim once it is healthy. They support only one eviction.
  */
-const standInOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): Eviction | null => {
+const placeholderEvictionOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): Eviction | null => {
   if (first === undefined) return null;
   const { instanceId, address, failingSinceMs, askedAtMs } = first;
   const rung = { startedAtMs: askedAtMs, deadlineMs: askedAtMs, detail: '', commandId: null };
@@ -172,7 +172,7 @@ const standInOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): E
   };
 };
 
-const isStandIn = (inFlight: Eviction | null, aside: State['aside']): boolean =>
+const isPlaceholderEviction = (inFlight: Eviction | null, aside: State['aside']): boolean =>
   inFlight?.confirmedAtMs === null &&
   inFlight.rungs.length > 0 &&
   inFlight.rungs.every(({ rung }) => rung === 'deregister') &&
@@ -188,36 +188,36 @@ const TEXT_MAX = 2_000;
 /** Serializes the state in the format that both stores write. */
 export const textOfState = (state: State): string =>
   JSON.stringify(flattened(state), (name, value: unknown) =>
-    typeof value === 'string' ? bounded(value, TEXT_MAX) : name === BESIDE ? undefined : value,
+    typeof value === 'string' ? truncated(value, TEXT_MAX) : name === MEMORY_TREND_FIELD ? undefined : value,
   );
 
 /** Memory trends are stored outside the row (controller/memory-trends.ts). */
-const BESIDE = 'filling';
+const MEMORY_TREND_FIELD = 'filling';
 
-const bounded = (text: string, lengthMax: number): string =>
+const truncated = (text: string, lengthMax: number): string =>
   text.length <= lengthMax ? text : printable(text, lengthMax);
 
 /**
  * The limits are twice those of a request (api/text-fields.ts), because a character may take two UTF-16 code units. An
  * older version accepted text of any length.
  */
-const asWritten = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T => ({
+const withBoundedText = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T => ({
   ...written,
-  by: bounded(written.by, 200),
-  reason: bounded(written.reason, 400),
+  by: truncated(written.by, 200),
+  reason: truncated(written.reason, 400),
 });
 
 const pauseOf = (fleet: string, text: string): Pause => {
   const parsed = v.safeParse(Pause, jsonOf(fleet, 'pause', text));
   if (!parsed.success) throw unreadable(fleet, 'pause', parsed.issues);
   const { others, ...first } = parsed.output;
-  return { ...asWritten(first), ...(others && { others: others.map(asWritten) }) };
+  return { ...withBoundedText(first), ...(others && { others: others.map(withBoundedText) }) };
 };
 
-const ordersOf = (fleet: string, text: string): readonly OperatorCommand[] => {
+const parseCommands = (fleet: string, text: string): readonly OperatorCommand[] => {
   const parsed = v.safeParse(v.array(OperatorCommand), jsonOf(fleet, 'list of orders', text));
   if (!parsed.success) throw unreadable(fleet, 'list of orders', parsed.issues);
-  return parsed.output.map(asWritten);
+  return parsed.output.map(withBoundedText);
 };
 
 const jsonOf = (fleet: string, what: string, text: string): unknown => {

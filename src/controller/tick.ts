@@ -38,7 +38,7 @@ import { StoreUnavailable } from './errors.ts';
 import type { InventoryCache } from './inventory-cache.ts';
 import { observe } from './observe.ts';
 import type { Actuator, Deps, Lease, TickReport } from './ports.ts';
-import { isRestoringAction, type Refusal, readAgain, refusalFor } from './preconditions.ts';
+import { isRestoringAction, type PreconditionFailure, readAgain, refusalFor } from './preconditions.ts';
 import { withReachedPort } from './reached-port.ts';
 
 /** What the loop keeps between ticks: the row's version and lease as last read or written, and the current state. */
@@ -78,7 +78,7 @@ const LEASE_MARGIN_MS = 1_000;
 /** The deadline of one store call. A row is a few KB and takes 5-10 ms. Without a response the loop takes no action. */
 const STORE_DEADLINE_MS = 2_000;
 /** The deadline of one mutating call. AWS responds in well under a second; a lost response is recorded as `unknown`. */
-const ACT_DEADLINE_MS = 3_000;
+const ACTION_DEADLINE_MS = 3_000;
 /** Short, because the next tick waits for this call. */
 const HOST_QUERY_DEADLINE_MS = 1_000;
 
@@ -87,10 +87,11 @@ export const tick = async (context: TickContext, held: LeasedRow): Promise<TickR
   const observation = await observe(context, held.state);
   const stepped = step(policy, held.state, observation);
   const { plan } = stepped;
-  const telling = { policy, stepped, observation };
+  const notificationInput = { policy, stepped, observation };
   // The notification about an action is decided after the action has run. Every notification is stored before it is
   // sent, so a tick whose write fails sends none.
-  const next = plan.kind === 'act' ? { state: stepped.state, message: null } : tellPeople(telling, stepped.state);
+  const next =
+    plan.kind === 'act' ? { state: stepped.state, message: null } : tellPeople(notificationInput, stepped.state);
   const committed = await commit(context, held, { plan, state: next.state });
   const report = (outcome: PlanOutcome | null, state: State, message: Message | null): TickReport => {
     const ending = { outcome, before: held.state, message };
@@ -104,19 +105,19 @@ export const tick = async (context: TickContext, held: LeasedRow): Promise<TickR
       report: report(prevented('lease', 'another tick wrote first', true), held.state, null),
     };
   }
-  const asking = queryHosts(context, committed, stepped.questions);
+  const pendingQueries = queryHosts(context, committed, stepped.questions);
   if (plan.kind !== 'act') {
-    const state = withQueryCommandIds(committed.state, await asking);
+    const state = withQueryCommandIds(committed.state, await pendingQueries);
     return { held: { ...committed, state }, report: report(null, state, next.message) };
   }
   const inFlight = inFlightOf(committed.state);
   const isNew = held.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
-  const outcome = await act(context, isNew, committed, plan);
-  const state = withQueryCommandIds(committed.state, await asking);
+  const outcome = await executePlan(context, isNew, committed, plan);
+  const state = withQueryCommandIds(committed.state, await pendingQueries);
   const settled = recordOutcome(policy, state, outcome, deps.clock.nowMs());
-  const told = tellPeople(telling, withAttempts(settled, plan, outcome, observation.nowMs));
-  const saved = await saveOutcome(context, committed, told.state);
-  return { held: saved, report: report(outcome, told.state, saved === null ? null : told.message) };
+  const notified = tellPeople(notificationInput, withAttempts(settled, plan, outcome, observation.nowMs));
+  const saved = await saveOutcome(context, committed, notified.state);
+  return { held: saved, report: report(outcome, notified.state, saved === null ? null : notified.message) };
 };
 
 /**
@@ -130,8 +131,8 @@ export const tickWithoutStore = async (
 ): Promise<{ readonly report: TickReport; readonly state: State }> => {
   const observation = await observe(context, before);
   const stepped = step(context.policy, before, observation);
-  const hold: SafetyBlock = { rail: 'I6', instanceId: null, reason, untilMs: null };
-  const holds = [...blocksOf(stepped.plan), hold];
+  const block: SafetyBlock = { rail: 'I6', instanceId: null, reason, untilMs: null };
+  const holds = [...blocksOf(stepped.plan), block];
   const { nextCheckAtMs } = stepped.plan;
   const state = stepped.learnt;
   const plan: Plan = { kind: 'hold', holds, nextCheckAtMs };
@@ -209,7 +210,7 @@ const prevented = (
   untouched: boolean,
 ): PlanOutcome => ({ kind: 'prevented', rail, reason, untouched });
 
-const act = async (
+const executePlan = async (
   context: TickContext,
   untouched: boolean,
   { lease, state }: LeasedRow,
@@ -217,14 +218,14 @@ const act = async (
 ): Promise<PlanOutcome> => {
   const [first] = plan.acts;
   if (first === undefined) return { kind: 'acted', confirmed: false, outcomes: [] };
-  const [fresh, look] = await Promise.all([
+  const [fresh, finalCheck] = await Promise.all([
     readAgain(context, state, plan.acts),
     plan.lastLook && 'target' in first ? runFinalCheck(context, state, first.target) : 'fails',
   ]);
-  if (look === 'works') {
+  if (finalCheck === 'works') {
     return { kind: 'stoodDown', reason: 'the final check found it healthy', untouched };
   }
-  const refusal = look === 'unclear' ? UNCLEAR : refusalFor(fresh, state, plan);
+  const refusal = finalCheck === 'unclear' ? UNCLEAR : refusalFor(fresh, state, plan);
   if (refusal !== null && !plan.acts.some(isRestoringAction)) {
     return prevented(refusal.rail, refusal.reason, untouched);
   }
@@ -275,7 +276,7 @@ const runFinalCheck = async (
 /** The actions to perform, and the refusal from the fresh AWS readings, if any. */
 interface CheckedActions {
   readonly acts: readonly Action[];
-  readonly refusal: Refusal | null;
+  readonly refusal: PreconditionFailure | null;
 }
 
 /** Performs the actions in order. Each gets one attempt, which ends before the lease does. */
@@ -288,7 +289,7 @@ const perform = async (
   const { actuator, clock } = context.deps;
   const outcomes: ActionOutcome[] = [];
   for (const each of acts) {
-    const ms = Math.min(leaseRemainingMs(context, lease), ACT_DEADLINE_MS);
+    const ms = Math.min(leaseRemainingMs(context, lease), ACTION_DEADLINE_MS);
     const late = ms > 0 ? null : 'the lease was about to end';
     const why = refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
     const performed =

@@ -1,5 +1,5 @@
 /** The IAM policy for whoever runs `quorate deploy` and `remove`, derived from the resource types of the packaged template. */
-import type { Deployment } from '../config/deploy-field.ts';
+import type { DeployConfig } from '../config/deploy-field.ts';
 import { type Grant, ROLE_WRITING, TOOL_GRANTS, TYPE_GRANTS } from './deployer-actions.ts';
 import { type Resources, stackNameOf } from './template.ts';
 
@@ -31,7 +31,7 @@ const generatedNames = (resources: Resources, type: string): readonly string[] =
     .map(([id]) => (id.length > KEPT_ID_CHARS ? `${id.slice(0, KEPT_ID_CHARS)}*` : `${id}-*`));
 
 /** What the capitalised words in a grant stand for. A word with several values gives several ARNs. */
-const wordsOf = (resources: Resources, { vpc = '*' }: Deployment) => {
+const wordsOf = (resources: Resources, { vpc = '*' }: DeployConfig) => {
   const stack = stackNameOf(resources);
   const prefix = stack.slice(0, KEPT_CHARS);
   const rules = Object.values(resources).filter(({ Type }) => Type === 'AWS::EC2::SecurityGroupIngress');
@@ -48,7 +48,7 @@ const wordsOf = (resources: Resources, { vpc = '*' }: Deployment) => {
   ]);
 };
 
-const arnOf = (service: string, end: string, deploy: Deployment): string => {
+const arnOf = (service: string, end: string, deploy: DeployConfig): string => {
   if (end === '*') return end;
   if (service === 's3') return `arn:aws:s3:::${end}`;
   const { region = '*', account = '*' } = deploy;
@@ -58,7 +58,7 @@ const arnOf = (service: string, end: string, deploy: Deployment): string => {
 
 const unique = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
 
-export const deployerPolicy = (resources: Resources, deploy: Deployment): PolicyDocument => {
+export const deployerPolicy = (resources: Resources, deploy: DeployConfig): PolicyDocument => {
   const words = wordsOf(resources, deploy);
   const expand = (end: string): readonly string[] => {
     const [word, values] = [...words].find(([each]) => end.includes(each)) ?? ['', ['']];

@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import * as v from 'valibot';
-import type { Deployment } from '../config/deploy-field.ts';
+import type { DeployConfig } from '../config/deploy-field.ts';
 
 export const PLAIN_FOLDER = 'cloudformation';
 
@@ -32,7 +32,7 @@ const without = <T>(entries: Readonly<Record<string, T>>): Record<string, T> =>
 /** @param folder of a package: its template and its zips */
 export const writePlainTemplate = async (
   folder: string,
-  { subnets = [], securityGroup, vpc }: Deployment,
+  { subnets = [], securityGroup, vpc }: DeployConfig,
 ): Promise<void> => {
   const text = await readFile(join(folder, 'cloudformation-template-update-stack.json'), 'utf8');
   const template = v.parse(Template, JSON.parse(text));

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
-import type { Deployment } from '../config/deploy-field.ts';
+import type { DeployConfig } from '../config/deploy-field.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../config/read-fleets.ts';
 import { ingressRules } from './ingress.ts';
@@ -15,7 +15,7 @@ export interface WatchedFleets {
   /** Of the file: deploying refuses when it changed since. */
   readonly sha256: string;
   readonly fleets: readonly Fleet[];
-  readonly deploy: Deployment;
+  readonly deploy: DeployConfig;
 }
 
 /** @throws ConfigInvalid */

@@ -1,8 +1,8 @@
 /** What the checks of one run share. */
 
 import type { FleetParts } from '../aws/sdk/clients.ts';
-import { byHand } from '../aws/sdk/failure.ts';
-import type { Deployment } from '../config/deploy-field.ts';
+import { forManualRetry } from '../aws/sdk/failure.ts';
+import type { DeployConfig } from '../config/deploy-field.ts';
 import type { DoctorSettings } from '../config/doctor-settings.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { QuorateError } from '../controller/errors.ts';
@@ -10,7 +10,7 @@ import type { Deps, Row } from '../controller/ports.ts';
 import type { GroupColor } from '../core/model/observed/identity.ts';
 import type { Instance, Inventory } from '../core/model/observed/inventory.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
-import type { Network } from './aws/security-groups.ts';
+import type { FleetNetwork } from './aws/security-groups.ts';
 import { type Check, notChecked } from './report.ts';
 import type { ExerciseRequest, Trigger } from './request.ts';
 
@@ -22,7 +22,7 @@ export interface DeployedFleet extends FleetParts {
 export interface Doctor extends DeployedFleet {
   readonly own: DoctorSettings;
   /** `deploy` of the deployed fleets file. */
-  readonly deployment: Deployment;
+  readonly deployment: DeployConfig;
   /** Runs an exercise in the command function, so that it uses a role that acts in an emergency. @throws QuorateError */
   readonly exercise: (request: ExerciseRequest, signal: AbortSignal) => Promise<readonly Check[]>;
 }
@@ -38,7 +38,7 @@ export interface CheckContext extends Doctor {
   readonly members: readonly Instance[];
   readonly group: GroupSetup;
   /** Read on first use, because only the fixes need it. Never rejects; `null`: it cannot be read. */
-  readonly network: () => Promise<Network | null>;
+  readonly network: () => Promise<FleetNetwork | null>;
   readonly signal: AbortSignal;
 }
 
@@ -47,7 +47,7 @@ export const membersOf = ({ instances }: Inventory): readonly Instance[] =>
 
 /** A check whose read has failed. */
 export const unread = (id: string, error: string): Check => ({
-  ...notChecked(id, byHand(error)),
+  ...notChecked(id, forManualRetry(error)),
   isTransient: true,
 });
 

@@ -8,9 +8,9 @@ import { UNRESERVED_WARNING } from '../deploy/concurrency.ts';
 import { networksOf } from '../prober/networks.ts';
 import { isStale } from '../views/status.ts';
 import { listed } from './audit/part.ts';
-import { readProberPlaces } from './aws/subnets.ts';
+import { readProberPlacements } from './aws/subnets.ts';
 import { attemptAll, type CheckContext, count } from './context.ts';
-import { openNodePort, REDEPLOY } from './fixes.ts';
+import { openMemberPort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
 
@@ -18,20 +18,20 @@ import { checkSelfTest } from './self-test.ts';
 const ROUNDS_MAX = 3;
 const BETWEEN_ROUNDS_MS = 1_000;
 
-export const checkDetect = async (examination: CheckContext): Promise<readonly Check[]> => [
+export const checkDetect = async (context: CheckContext): Promise<readonly Check[]> => [
   ...(await attemptAll({
-    probes: checkProbes(examination),
-    zones: checkZones(examination),
-    'self-test': checkSelfTest(examination),
+    probes: checkProbes(context),
+    zones: checkZones(context),
+    'self-test': checkSelfTest(context),
   })),
-  ...controllerProblems(examination),
-  ...(examination.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
+  ...controllerProblems(context),
+  ...(context.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
 ];
 
 /** Two probers in one zone share its failures, and would confirm each other's wrong view. @throws CallFailed */
-const checkZones = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const places = await readProberPlaces(examination, examination.signal);
-  const zones = places.flatMap(({ subnets }) => subnets.map(({ zone }) => zone));
+const checkZones = async (context: CheckContext): Promise<readonly Check[]> => {
+  const placements = await readProberPlacements(context, context.signal);
+  const zones = placements.flatMap(({ subnets }) => subnets.map(({ zone }) => zone));
   if (new Set(zones).size > 1) return [];
   const fix = `set deploy.subnets to two subnets in different zones, ${REDEPLOY}`;
   return [failed('zones', `no prober runs outside of zone ${zones[0] ?? 'unknown'}`, fix)];
@@ -45,28 +45,28 @@ const controllerProblems = ({ own, row, deps }: CheckContext): readonly Check[] 
 };
 
 /** One problem of one member, as one prober sees it. */
-export interface Problem {
+export interface ProbeProblem {
   readonly id: string;
   readonly what: string;
   /** A number is a port that has to be opened. `null`: the member is starting, so nothing is proven yet. */
   readonly fix: string | number | null;
 }
 
-interface Sighting extends Problem {
+interface ObservedProblem extends ProbeProblem {
   readonly prober: string;
   readonly instanceId: string | null;
 }
 
-const checkProbes = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { fleet, members, deps } = examination;
+const checkProbes = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { fleet, members, deps } = context;
   if (members.length === 0) return [notChecked('probes', 'the group has no instance in service')];
   const outside = members.filter(({ address }) => !networksOf(fleet)(address));
   if (outside.length > 0) {
     const detail = `${listed(outside.map(({ address }) => address))}: outside the fleet's networks, so never probed`;
     return [failed('networks', detail, `add the subnets to networks, ${REDEPLOY}`)];
   }
-  const groups = Map.groupBy(await lastingProblems(examination), ({ id }) => id);
-  const checks = await Promise.all([...groups.values()].map(async (same) => await checkOf(examination, same)));
+  const groups = Map.groupBy(await lastingProblems(context), ({ id }) => id);
+  const checks = await Promise.all([...groups.values()].map(async (same) => await checkOf(context, same)));
   const probes = [
     'member port',
     ...(fleet.member.canary === null ? [] : ['canary']),
@@ -78,13 +78,13 @@ const checkProbes = async (examination: CheckContext): Promise<readonly Check[]>
 };
 
 /** The problems that every round shows. */
-const lastingProblems = async (examination: CheckContext): Promise<readonly Sighting[]> => {
-  const { fleet, deps, row, signal } = examination;
-  const keyOf = ({ id, prober, instanceId }: Sighting): string => `${id} ${prober} ${instanceId}`;
-  const probe = async (): Promise<readonly Sighting[]> => {
+const lastingProblems = async (context: CheckContext): Promise<readonly ObservedProblem[]> => {
+  const { fleet, deps, row, signal } = context;
+  const keyOf = ({ id, prober, instanceId }: ObservedProblem): string => `${id} ${prober} ${instanceId}`;
+  const probe = async (): Promise<readonly ObservedProblem[]> => {
     const needs = { move: false, preview: false };
     const { rounds } = await observeOnce({ ...fleet, deps }, row, needs);
-    return rounds.flatMap((round) => sightingsIn(examination, round));
+    return rounds.flatMap((round) => observedProblemsIn(context, round));
   };
   let lasting = await probe();
   for (let round = 1; round < ROUNDS_MAX && lasting.length > 0; round += 1) {
@@ -93,7 +93,7 @@ const lastingProblems = async (examination: CheckContext): Promise<readonly Sigh
     const earlier = lasting;
     const now = await probe();
     // A failed prober has proven nothing, so the problems that it reports in the next round still count.
-    const wasBlind = ({ prober }: Sighting): boolean =>
+    const wasBlind = ({ prober }: ObservedProblem): boolean =>
       earlier.some((each) => each.prober === prober && each.instanceId === null);
     const keys = new Set(earlier.map(keyOf));
     const blind = new Set(now.filter((each) => each.instanceId === null).map((each) => each.prober));
@@ -105,9 +105,9 @@ const lastingProblems = async (examination: CheckContext): Promise<readonly Sigh
   return lasting;
 };
 
-const sightingsIn = ({ active, members, deps }: CheckContext, round: Round): readonly Sighting[] => {
+const observedProblemsIn = ({ active, members, deps }: CheckContext, round: Round): readonly ObservedProblem[] => {
   const prober = round.observer;
-  const broken = (what: string): readonly Sighting[] => {
+  const broken = (what: string): readonly ObservedProblem[] => {
     const fix = `read the log of ${prober}; without any log line, check that its subnet exists and has free addresses`;
     return [{ id: 'prober', what: `does not probe: ${what}`, fix, prober, instanceId: null }];
   };
@@ -124,7 +124,7 @@ const sightingsIn = ({ active, members, deps }: CheckContext, round: Round): rea
 };
 
 /** @param isBooting the instance is new, and does not pass the load balancer's health check yet */
-export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolean): readonly Problem[] => {
+export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolean): readonly ProbeProblem[] => {
   const { judgement } = finding;
   if (isBooting && judgement.says === 'fails') return [{ id: 'starting', what: 'is still starting', fix: null }];
   const problems = [
@@ -138,7 +138,7 @@ export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolea
   );
 };
 
-const memberProblems = ({ member }: Fleet, finding: ProbeResult): readonly Problem[] => {
+const memberProblems = ({ member }: Fleet, finding: ProbeResult): readonly ProbeProblem[] => {
   const { judgement, noList, work, isPortSilent } = finding;
   const id = 'member-port';
   // The judgement alone does not tell a closed port from a hung member while the application answers.
@@ -166,7 +166,7 @@ const endpointProblems = (
   id: 'application' | 'memory',
   endpoint: { readonly port: number; readonly path: string } | null,
   probe: Probe<unknown> | null,
-): readonly Problem[] => {
+): readonly ProbeProblem[] => {
   if (endpoint === null || probe === null || probe.answer === 'ok') return [];
   const { port, path } = endpoint;
   if (probe.cause === 'connectTimeout')
@@ -179,17 +179,17 @@ const endpointProblems = (
   return [{ id, what: `fails GET ${path} on port ${port} (${answer})`, fix }];
 };
 
-const checkOf = async (examination: CheckContext, same: readonly Sighting[]): Promise<readonly Check[]> => {
+const checkOf = async (context: CheckContext, same: readonly ObservedProblem[]): Promise<readonly Check[]> => {
   const [first] = same;
   if (first === undefined) return [];
   const { id, what, fix } = first;
   const ids = [...new Set(same.flatMap(({ instanceId }) => instanceId ?? []))];
   const probers = [...new Set(same.map(({ prober }) => prober))];
-  const isSeenByAll = probers.length === examination.deps.observers.length;
+  const isSeenByAll = probers.length === context.deps.observers.length;
   const detail =
     ids.length === 0
       ? `${probers.join(', ')}: ${what}`
       : `${listed(ids)}: ${what}${isSeenByAll ? '' : `, for ${probers.join(', ')} only`}`;
   if (fix === null) return [notChecked(id, detail)];
-  return [failed(id, detail, typeof fix === 'number' ? await openNodePort(examination, fix) : fix)];
+  return [failed(id, detail, typeof fix === 'number' ? await openMemberPort(context, fix) : fix)];
 };

@@ -1,6 +1,6 @@
 /** Does the deployment match the fleets file? The function reports what it was deployed with, and the CLI compares that with its file. */
 import * as v from 'valibot';
-import type { Deployment } from '../config/deploy-field.ts';
+import type { DeployConfig } from '../config/deploy-field.ts';
 import { formatDuration } from '../config/duration.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { nameInFile } from '../config/policy-fields.ts';
@@ -16,7 +16,7 @@ const BESIDE_POLICY = /^policy\.(?=(mode|prefer|failover)$)/;
 const DERIVED = /^(name|policy\.(standby|verifyBy|sessions|vault\b.*))$/;
 
 /** @param fleets the names of all fleets of the deployment or the file */
-export const configurationOf = (fleet: Fleet, deploy: Deployment, fleets: readonly string[]): Configuration => {
+export const configurationOf = (fleet: Fleet, deploy: DeployConfig, fleets: readonly string[]): Configuration => {
   // Account, region and stage select the deployment; they do not change it.
   const { account: _, region: __, stage: ___, ...settings } = deploy;
   const entries = entriesOf('', { ...fleet, deploy: settings, fleets });

@@ -14,35 +14,35 @@ import { checkPermissions, evictionNeeds } from './permissions.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 import { checkSafety } from './safety.ts';
 
-export const checkEvict = async (examination: CheckContext): Promise<readonly Check[]> => [
-  ...pauseProblems(examination),
-  ...instanceTagProblems(examination),
-  ...(examination.inventory.groupTagged ? [] : groupTagProblems(examination, examination.group)),
-  ...targetGroupTagProblems(examination, examination.group),
-  ...classicBalancerWarnings(examination.group),
+export const checkEvict = async (context: CheckContext): Promise<readonly Check[]> => [
+  ...pauseProblems(context),
+  ...instanceTagProblems(context),
+  ...(context.inventory.groupTagged ? [] : groupTagProblems(context, context.group)),
+  ...targetGroupTagProblems(context, context.group),
+  ...classicBalancerWarnings(context.group),
   ...(await attemptAll({
-    safety: checkSafety(examination),
-    hosts: checkAllHosts(examination),
-    permissions: checkPermissions(examination, evictionNeeds(examination)),
+    safety: checkSafety(context),
+    hosts: checkAllHosts(context),
+    permissions: checkPermissions(context, evictionNeeds(context)),
   })),
 ];
 
-const pauseProblems = (examination: CheckContext): readonly Check[] => {
-  const [pause] = pausesInForce(examination.row.pause, examination.deps.clock.nowMs());
+const pauseProblems = (context: CheckContext): readonly Check[] => {
+  const [pause] = pausesInForce(context.row.pause, context.deps.clock.nowMs());
   if (pause === undefined) return [];
   const detail = `the fleet is paused by ${pause.by} (${pause.reason}), so no action runs`;
-  return [failed('pause', detail, { fix: 'resume', commands: [quorate(examination, 'resume')] })];
+  return [failed('pause', detail, { fix: 'resume', commands: [quorate(context, 'resume')] })];
 };
 
-const checkAllHosts = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { members, fleet } = examination;
+const checkAllHosts = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { members, fleet } = context;
   if (members.length === 0) return [notChecked('hosts', 'the group has no instance in service')];
   // SSM refuses the whole command if one host is untagged or has no agent.
   const tagged = members.filter((each) => each.tagged);
   const offline = tagged.filter(({ agentOnline }) => agentOnline === false);
   const reachable = tagged.filter((each) => !offline.includes(each));
-  const results = await askTwice(
-    examination,
+  const results = await checkHostsWithRetry(
+    context,
     reachable.map(({ instanceId }) => instanceId),
   );
   const noAgent = failed('agent', 'no SSM agent is online', AGENT_FIX);
@@ -65,7 +65,7 @@ const checkAllHosts = async (examination: CheckContext): Promise<readonly Check[
 };
 
 /** One slow delivery is no mistake in the setup, and may be due to a shared command, so slow hosts get a second one. */
-const askTwice = async (
+const checkHostsWithRetry = async (
   { clients, settings, fleet, deps, signal }: CheckContext,
   ids: readonly InstanceId[],
 ): Promise<ReadonlyMap<InstanceId, HostResult>> => {

@@ -3,9 +3,9 @@
  * even if its caller is interrupted.
  */
 import * as v from 'valibot';
-import { fleetIn, type Refusal, wrongRequest } from '../api/reply.ts';
+import { type ApiRefusal, fleetIn, invalidRequest } from '../api/reply.ts';
 import { trySchedule } from '../aws/actions/resumer.ts';
-import { AnswerUnusable } from '../aws/inventory/group.ts';
+import { UnusableResponse } from '../aws/inventory/group.ts';
 import type { Result } from '../aws/sdk/action-result.ts';
 import { within } from '../aws/sdk/call.ts';
 import { followedIn } from '../core/group-by-tag.ts';
@@ -22,29 +22,29 @@ const STEP_DEADLINE_MS = 5_000;
 
 export const answerExercise = async (
   event: unknown,
-  patients: readonly (DeployedFleet & { readonly name: string })[],
-): Promise<{ readonly ok: true; readonly checks: readonly Check[] } | Refusal> => {
+  fleets: readonly (DeployedFleet & { readonly name: string })[],
+): Promise<{ readonly ok: true; readonly checks: readonly Check[] } | ApiRefusal> => {
   const parsed = v.safeParse(ExerciseRequest, event);
-  if (!parsed.success) return wrongRequest(parsed.issues);
+  if (!parsed.success) return invalidRequest(parsed.issues);
   const request = parsed.output;
-  const patient = fleetIn(patients, request.fleet);
-  if ('ok' in patient) return patient;
-  return { ok: true, checks: await attempt(request.exercise, exercise(patient, request)) };
+  const deployed = fleetIn(fleets, request.fleet);
+  if ('ok' in deployed) return deployed;
+  return { ok: true, checks: await attempt(request.exercise, exercise(deployed, request)) };
 };
 
-const exercise = async (patient: DeployedFleet, request: ExerciseRequest): Promise<readonly Check[]> => {
-  const { fleet, deps } = patient;
+const exercise = async (deployed: DeployedFleet, request: ExerciseRequest): Promise<readonly Check[]> => {
+  const { fleet, deps } = deployed;
   const { state } = await deps.store.load(fleet.name, within(STEP_DEADLINE_MS));
   const incident = incidentIn(state, deps.clock.nowMs());
   if (incident !== null) return [notChecked('incident', incident)];
   const side = state?.active ?? 'blue';
   const followed = state === null ? undefined : followedIn(state);
   const inventory = await deps.inventory.read(side, within(STEP_DEADLINE_MS), [], followed);
-  if (!inventory.ok) throw new AnswerUnusable(inventory.error);
-  if (request.exercise === 'verification') return await exerciseVerification(patient, side, inventory.value, request);
+  if (!inventory.ok) throw new UnusableResponse(inventory.error);
+  if (request.exercise === 'verification') return await exerciseVerification(deployed, side, inventory.value, request);
   const [termination, schedule] = await Promise.all([
-    exerciseTermination(patient, inventory.value),
-    trySchedule(patient, deps.clock.nowMs(), STEP_DEADLINE_MS),
+    exerciseTermination(deployed, inventory.value),
+    trySchedule(deployed, deps.clock.nowMs(), STEP_DEADLINE_MS),
   ]);
   return [...termination, checkOf('schedule', 'resume schedule created and deleted', schedule)];
 };

@@ -10,30 +10,30 @@ import { type GroupSetup, readGroupSetup } from './aws/group-setup.ts';
 import { attemptAll, type CheckContext } from './context.ts';
 import { aws, missingRules, quorate, quoted, REDEPLOY, tagBalancing } from './fixes.ts';
 import { groupTagProblems, suspensionProblems, targetGroupTagProblems } from './groups.ts';
-import { checkLastMove } from './last-failover.ts';
+import { checkLastFailover } from './last-failover.ts';
 import { checkLaunch } from './launch.ts';
 import { checkPermissions, failoverNeeds } from './permissions.ts';
 import { type Check, failed, notApplicable, orPassed } from './report.ts';
 
 const NO_STANDBY = 'no standby is configured, so a lost cluster is rebuilt in place, without its sessions';
 
-export const checkFailover = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const standby = fleetOn(examination.fleet, oppositeGroup(examination.side));
+export const checkFailover = async (context: CheckContext): Promise<readonly Check[]> => {
+  const standby = fleetOn(context.fleet, oppositeGroup(context.side));
   if (standby === null) return [notApplicable('standby', NO_STANDBY)];
   return await attemptAll({
-    routing: checkRouting(examination),
-    standby: checkStandby(examination, standby),
-    'last-move': checkLastMove(examination),
+    routing: checkRouting(context),
+    standby: checkStandby(context, standby),
+    'last-move': checkLastFailover(context),
   });
 };
 
-const checkRouting = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { deps, side, group, signal } = examination;
-  const router = createRouter({ ...examination, clock: deps.clock });
+const checkRouting = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { deps, side, group, signal } = context;
+  const router = createRouter({ ...context, clock: deps.clock });
   const routing = await router?.read(signal).catch((error: unknown) => {
     // Throttling and timeouts pass by themselves; every other error also blocks a failover.
-    const isPassing = error instanceof CallFailed && error.failure.kind !== 'refused';
-    if (isPassing || !(error instanceof QuorateError)) throw error;
+    const isTemporary = error instanceof CallFailed && error.failure.kind !== 'refused';
+    if (isTemporary || !(error instanceof QuorateError)) throw error;
     return error.message;
   });
   if (typeof routing !== 'object') {
@@ -42,7 +42,7 @@ const checkRouting = async (examination: CheckContext): Promise<readonly Check[]
   }
   const { stranded = [], isHalf } = routing;
   if (routing.side !== side || isHalf === true) {
-    const kind = examination.fleet.routing?.kind;
+    const kind = context.fleet.routing?.kind;
     if (group.targetGroups.length === 0 && (kind === 'application' || kind === 'network')) {
       const fix = `attach the one that the listener forwards to: aws autoscaling attach-load-balancer-target-groups --auto-scaling-group-name ${quoted(group.name)} --target-group-arns ARN`;
       return [failed('routing', `the active group ${group.name} has no target group`, fix)];
@@ -52,15 +52,15 @@ const checkRouting = async (examination: CheckContext): Promise<readonly Check[]
     return [failed('routing', `not all traffic goes to the active group ${group.name}`, fix)];
   }
   const detail = `${stranded.join(', ')} also forwards to the active group, but has no tag that lets Quorate switch it`;
-  const problems = stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(examination, stranded))];
+  const problems = stranded.length === 0 ? [] : [failed('stranded', detail, tagBalancing(context, stranded))];
   return [
     ...orPassed(problems, 'routing', `traffic goes to ${group.name}`),
-    ...(await attemptAll({ verification: checkVerification(examination) })),
+    ...(await attemptAll({ verification: checkVerification(context) })),
   ];
 };
 
-const checkVerification = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { fleet, exercise, trigger, signal, network } = examination;
+const checkVerification = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { fleet, exercise, trigger, signal, network } = context;
   const { routing, policy, name } = fleet;
   // The other kinds of routing verify the members directly, which `detect` already checks.
   if (routing?.kind !== 'application' || policy.verifyBy !== 'balancer') return [];
@@ -69,12 +69,12 @@ const checkVerification = async (examination: CheckContext): Promise<readonly Ch
   const checks = await exercise({ fleet: name, exercise: 'verification', changesListener, ...cleanup }, signal);
   const isUnanswered = ({ id }: Check): boolean => id === 'balancer-port';
   const known = checks.some(isUnanswered) ? await network() : null;
-  const fix = known === null ? null : missingRules(examination, known, 'balancer', routing.port);
+  const fix = known === null ? null : missingRules(context, known, 'balancer', routing.port);
   return checks.map((check) => (isUnanswered(check) ? { ...check, ...fix } : check));
 };
 
-const checkStandby = async (examination: CheckContext, fleet: Fleet): Promise<readonly Check[]> => {
-  const { clients, signal, group } = examination;
+const checkStandby = async (context: CheckContext, fleet: Fleet): Promise<readonly Check[]> => {
+  const { clients, signal, group } = context;
   let standby: GroupSetup;
   try {
     standby = await readGroupSetup(clients, fleet, signal);
@@ -84,23 +84,23 @@ const checkStandby = async (examination: CheckContext, fleet: Fleet): Promise<re
     return [failed('standby', `the standby group ${fleet.group} does not exist`, fix)];
   }
   const problems = [
-    ...groupTagProblems(examination, standby),
-    ...targetGroupTagProblems(examination, standby),
-    ...suspensionProblems(examination, standby),
-    ...capacityProblems(examination, standby),
-    ...retainedProblems(examination, standby),
+    ...groupTagProblems(context, standby),
+    ...targetGroupTagProblems(context, standby),
+    ...suspensionProblems(context, standby),
+    ...capacityProblems(context, standby),
+    ...retainedProblems(context, standby),
   ];
   return [
     ...orPassed(problems, 'standby', `size and tags of standby ${standby.name}`),
     ...(await attemptAll({
-      launch: checkLaunch(examination, standby),
-      permissions: checkPermissions(examination, failoverNeeds(examination, [group.arn, standby.arn])),
+      launch: checkLaunch(context, standby),
+      permissions: checkPermissions(context, failoverNeeds(context, [group.arn, standby.arn])),
     })),
   ];
 };
 
-const capacityProblems = (examination: CheckContext, standby: GroupSetup): readonly Check[] => {
-  const { inventory, fleet, group } = examination;
+const capacityProblems = (context: CheckContext, standby: GroupSetup): readonly Check[] => {
+  const { inventory, fleet, group } = context;
   const { name, max, targetGroups } = standby;
   const resize = `autoscaling update-auto-scaling-group --auto-scaling-group-name ${quoted(name)} --max-size ${inventory.max}`;
   const isUnattached = fleet.routing?.kind !== 'classic' && group.targetGroups.length > 0 && targetGroups.length === 0;
@@ -110,7 +110,7 @@ const capacityProblems = (examination: CheckContext, standby: GroupSetup): reado
       : [
           failed('standby-size', `standby ${name} has a maximum size of ${max}, but needs ${inventory.desired}`, {
             fix: "give it the active group's maximum",
-            commands: [aws(examination, resize)],
+            commands: [aws(context, resize)],
           }),
         ]),
     ...(isUnattached
@@ -125,12 +125,12 @@ const capacityProblems = (examination: CheckContext, standby: GroupSetup): reado
   ];
 };
 
-const retainedProblems = (examination: CheckContext, { name }: GroupSetup): readonly Check[] =>
-  examination.row.state?.retained === undefined
+const retainedProblems = (context: CheckContext, { name }: GroupSetup): readonly Check[] =>
+  context.row.state?.retained === undefined
     ? []
     : [
         failed('retained', `standby ${name} still runs the members of the last failover`, {
           fix: 'retire them when their sessions are no longer needed',
-          commands: [quorate(examination, 'retire --reason "free the standby"')],
+          commands: [quorate(context, 'retire --reason "free the standby"')],
         }),
       ];

@@ -1,11 +1,11 @@
 /** Fixes that several capabilities share. Each AWS CLI command names the region, because the reader's default may differ. */
 
 import { FLEET_TAG } from '../aws/inventory/group.ts';
-import type { Network, SecurityGroup } from './aws/security-groups.ts';
+import type { FleetNetwork, SecurityGroup } from './aws/security-groups.ts';
 import type { CheckContext, Doctor } from './context.ts';
 import type { Fix } from './report.ts';
 
-type Deployment = Pick<Doctor, 'own' | 'fleet'>;
+type FixTarget = Pick<Doctor, 'own' | 'fleet'>;
 
 export const REDEPLOY = 'then run npx --no-install quorate deploy';
 
@@ -14,12 +14,12 @@ export const quoted = (word: string): string =>
 
 export const aws = ({ own }: Pick<Doctor, 'own'>, command: string): string => `aws ${command} --region ${own.region}`;
 
-export const quorate = ({ own, fleet }: Deployment, command: string): string =>
+export const quorate = ({ own, fleet }: FixTarget, command: string): string =>
   `npx --no-install quorate ${command} --fleet ${fleet.name} --stage ${own.stage} --region ${own.region} --account ${own.account}`;
 
-const tagOf = ({ fleet }: Deployment): string => `Key=${FLEET_TAG},Value=${fleet.name}`;
+const tagOf = ({ fleet }: FixTarget): string => `Key=${FLEET_TAG},Value=${fleet.name}`;
 
-export const tagGroup = (deployment: Deployment, group: string): Fix => {
+export const tagGroup = (deployment: FixTarget, group: string): Fix => {
   const tag = `ResourceId=${group},ResourceType=auto-scaling-group,${tagOf(deployment)},PropagateAtLaunch=true`;
   return {
     fix: 'tag the group, with propagation to new instances',
@@ -27,12 +27,12 @@ export const tagGroup = (deployment: Deployment, group: string): Fix => {
   };
 };
 
-export const tagInstances = (deployment: Deployment, ids: readonly string[]): Fix => ({
+export const tagInstances = (deployment: FixTarget, ids: readonly string[]): Fix => ({
   fix: 'tag the instances',
   commands: [aws(deployment, `ec2 create-tags --resources ${ids.join(' ')} --tags ${tagOf(deployment)}`)],
 });
 
-export const tagBalancing = (deployment: Deployment, arns: readonly string[]): Fix => ({
+export const tagBalancing = (deployment: FixTarget, arns: readonly string[]): Fix => ({
   fix: 'add the tag',
   // AddTags takes one resource at a time.
   commands: arns.map((arn) => aws(deployment, `elbv2 add-tags --resource-arns ${arn} --tags ${tagOf(deployment)}`)),
@@ -52,7 +52,7 @@ export const authorize = (
  */
 export const missingRules = (
   deployment: Pick<Doctor, 'own'>,
-  network: Network,
+  network: FleetNetwork,
   target: 'nodes' | 'balancer',
   port: number,
 ): Fix | null => {
@@ -70,11 +70,11 @@ export const missingRules = (
     : { fix: `open port ${port} from the probers' security group to the ${target}`, commands };
 };
 
-export const openNodePort = async (examination: CheckContext, port: number): Promise<Fix> => {
-  const network = await examination.network();
+export const openMemberPort = async (context: CheckContext, port: number): Promise<Fix> => {
+  const network = await context.network();
   if (network === null) return { fix: `allow TCP port ${port} from the probers' security group to the nodes'` };
   return (
-    missingRules(examination, network, 'nodes', port) ?? {
+    missingRules(context, network, 'nodes', port) ?? {
       fix: `the security groups allow port ${port}: open it in the network ACLs of both subnets and in the host's firewall, and check the routes`,
     }
   );

@@ -9,37 +9,37 @@ import { type Check, failed } from './report.ts';
 
 const lacksTag = ({ fleet }: CheckContext): string => `no tag ${FLEET_TAG}=${fleet.name}`;
 
-export const groupTagProblems = (examination: CheckContext, { name, tag }: GroupSetup): readonly Check[] => {
+export const groupTagProblems = (context: CheckContext, { name, tag }: GroupSetup): readonly Check[] => {
   if (tag === 'propagated') return [];
   const detail =
     tag === 'missing'
-      ? `group ${name}: ${lacksTag(examination)}`
+      ? `group ${name}: ${lacksTag(context)}`
       : `group ${name} does not pass the tag ${FLEET_TAG} on to new instances`;
-  return [failed('group-tag', detail, tagGroup(examination, name))];
+  return [failed('group-tag', detail, tagGroup(context, name))];
 };
 
-export const instanceTagProblems = (examination: CheckContext): readonly Check[] => {
-  const ids = examination.members.filter(({ tagged }) => !tagged).map((each) => each.instanceId);
+export const instanceTagProblems = (context: CheckContext): readonly Check[] => {
+  const ids = context.members.filter(({ tagged }) => !tagged).map((each) => each.instanceId);
   if (ids.length === 0) return [];
-  const detail = `${listed(ids)}: ${lacksTag(examination)}`;
-  return [failed('instance-tags', detail, tagInstances(examination, ids))];
+  const detail = `${listed(ids)}: ${lacksTag(context)}`;
+  return [failed('instance-tags', detail, tagInstances(context, ids))];
 };
 
-export const targetGroupTagProblems = (examination: CheckContext, { targetGroups }: GroupSetup): readonly Check[] => {
+export const targetGroupTagProblems = (context: CheckContext, { targetGroups }: GroupSetup): readonly Check[] => {
   const untagged = targetGroups.filter(({ isTagged }) => !isTagged);
   if (untagged.length === 0) return [];
-  const detail = `target group ${listed(untagged.map(({ name }) => name))}: ${lacksTag(examination)}`;
+  const detail = `target group ${listed(untagged.map(({ name }) => name))}: ${lacksTag(context)}`;
   const arns = untagged.map(({ arn }) => arn);
-  return [failed('target-group-tags', detail, tagBalancing(examination, arns))];
+  return [failed('target-group-tags', detail, tagBalancing(context, arns))];
 };
 
 /** Without these processes a terminated instance gets no successor, or its successor gets no traffic. */
 const NEEDED_PROCESSES: readonly string[] = ['Launch', 'Terminate', 'AddToLoadBalancer'];
 
-export const suspensionProblems = (examination: CheckContext, { name, suspended }: GroupSetup): readonly Check[] => {
+export const suspensionProblems = (context: CheckContext, { name, suspended }: GroupSetup): readonly Check[] => {
   const processes = suspended.filter((each) => NEEDED_PROCESSES.includes(each));
   if (processes.length === 0) return [];
   const command = `autoscaling resume-processes --auto-scaling-group-name ${quoted(name)} --scaling-processes ${processes.join(' ')}`;
-  const fix = { fix: 'resume the processes', commands: [aws(examination, command)] };
+  const fix = { fix: 'resume the processes', commands: [aws(context, command)] };
   return [failed('suspended', `group ${name} has ${processes.join(' and ')} suspended`, fix)];
 };

@@ -46,11 +46,11 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
     return { problems: [problem], delayMs: null, owner: null };
   }
   const problems = Object.entries(PRECONDITIONS).flatMap(([id, fix]) => {
-    const said = settings[id] ?? 'unknown';
-    if (said === 'ok') return [];
-    return said === 'unknown'
+    const reported = settings[id] ?? 'unknown';
+    if (reported === 'ok') return [];
+    return reported === 'unknown'
       ? [notChecked(id, `could not complete the ${id} check`)]
-      : [failed(id, said.replace(/^(failed|refused): /, ''), fix)];
+      : [failed(id, reported.replace(/^(failed|refused): /, ''), fix)];
   });
   const hostNowMs = Number(settings['now']);
   return {
@@ -68,13 +68,13 @@ const restartProblems = (
   if (policy.restart !== true || restart === 'yes') return [];
   if (owner === '' || unit !== 'ok' || restart === undefined)
     return [notChecked('restart', 'could not tell whether the member can be started again')];
-  const way =
+  const restartFix =
     owner === 'unit'
       ? 'remove RefuseManualStart from the unit'
       : 'run the member as a systemd unit, or in a container without --rm';
   const off = policy.witnessedToleranceMs === undefined ? 'set policy.restart: false' : 'choose profile balanced';
   const detail = 'cannot start the member again, so each restart fails and delays the replacement';
-  return [failed('restart', detail, `${way}; or ${off}, ${REDEPLOY}`)];
+  return [failed('restart', detail, `${restartFix}; or ${off}, ${REDEPLOY}`)];
 };
 
 const describeOwner = ({ member }: Fleet, { owner = '', restart }: Readonly<Record<string, string>>): string | null => {

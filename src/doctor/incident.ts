@@ -20,6 +20,6 @@ export const incidentIn = (state: State | null, nowMs: number): string | null =>
   const { cluster } = activeGroupState(state);
   if (NO_QUORUM_CONDITIONS.includes(cluster)) return `the cluster has no quorum (${cluster})`;
   const { incident, summary } = state;
-  const isSick = incident?.endedMs === null && incident.members.some(({ fate }) => fate === 'sick');
-  return isSick || (summary?.suspects.length ?? 0) > 0 ? 'a member is unhealthy' : null;
+  const hasUnhealthyMember = incident?.endedMs === null && incident.members.some(({ fate }) => fate === 'sick');
+  return hasUnhealthyMember || (summary?.suspects.length ?? 0) > 0 ? 'a member is unhealthy' : null;
 };

@@ -13,7 +13,7 @@ const HISTORY_MS = 3 * DAY_MS;
 const UNPROVEN = 'no move is recorded: only a planned failover proves that the standby boots';
 
 /** Informational: this check never fails. @throws StoreUnavailable */
-export const checkLastMove = async ({
+export const checkLastFailover = async ({
   fleet,
   deps: { store, clock },
   row,

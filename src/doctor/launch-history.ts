@@ -15,8 +15,8 @@ export const PROVE_LAUNCH =
  * AWS tells neither who completes a hook nor when it was created. So a hook is proven once an instance has entered service that was
  * launched after doctor first saw the hook. @throws QuorateError
  */
-export const checkHooks = async (examination: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
-  const { clients, deps, fleet, members, signal } = examination;
+export const checkHooks = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
+  const { clients, deps, fleet, members, signal } = context;
   const hooks = (await readLaunchHooks(clients, group.name, signal)).filter(
     ({ abandons, timeoutMs }) => abandons || timeoutMs > fleet.policy.startupGraceMs,
   );
@@ -31,7 +31,7 @@ export const checkHooks = async (examination: CheckContext, group: GroupSetup): 
     const detail = `launch hook ${name} of group ${group.name}: unless something completes it, every new instance ${outcome} ${seconds(timeoutMs)}`;
     const command = `autoscaling delete-lifecycle-hook --auto-scaling-group-name ${quoted(group.name)} --lifecycle-hook-name ${quoted(name)}`;
     const fix = `if the hook is in use, ${PROVE_LAUNCH}. Only if it is not, delete it`;
-    return { ...notChecked(id, detail), atMs, fix, commands: [aws(examination, command)] };
+    return { ...notChecked(id, detail), atMs, fix, commands: [aws(context, command)] };
   });
 };
 

@@ -4,12 +4,12 @@ import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
 import type { LaunchSettings } from './aws/launch-template.ts';
 import { readBalancerGroups, readSecurityGroups, type SecurityGroup } from './aws/security-groups.ts';
-import { readProberPlaces, type Subnet } from './aws/subnets.ts';
+import { readProberPlacements, type Subnet } from './aws/subnets.ts';
 import type { CheckContext } from './context.ts';
 import { authorize, aws } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 
-interface Next {
+interface NextInstance {
   readonly group: GroupSetup;
   readonly source: string;
   readonly settings: LaunchSettings;
@@ -18,25 +18,25 @@ interface Next {
 }
 
 /** One end of a connection. An end without security groups filters nothing. */
-interface End {
+interface ConnectionEnd {
   readonly name: string;
   readonly groups: readonly SecurityGroup[];
   /** Addresses or CIDR blocks. */
   readonly addresses: readonly string[];
 }
 
-type Connection = readonly [from: End, to: End, port: number];
+type RequiredConnection = readonly [from: ConnectionEnd, to: ConnectionEnd, port: number];
 
 /** SSM is reached by HTTPS, on the internet or at a VPC endpoint. Only a rule for all addresses is recognised. */
-const SSM: End = { name: 'SSM', groups: [], addresses: [] };
+const SSM: ConnectionEnd = { name: 'SSM', groups: [], addresses: [] };
 const HTTPS_PORT = 443;
 
 const groupIdsOf = ({ SecurityGroups = [] }: Described): readonly string[] =>
   SecurityGroups.flatMap(({ GroupId }) => GroupId ?? []);
 
 /** @throws CallFailed */
-export const securityGroupProblems = async (examination: CheckContext, next: Next): Promise<readonly Check[]> => {
-  const { clients, signal } = examination;
+export const securityGroupProblems = async (context: CheckContext, next: NextInstance): Promise<readonly Check[]> => {
+  const { clients, signal } = context;
   const { group, source, settings, subnets, running } = next;
   // Without a subnet, which is reported, the VPC is unknown.
   if (subnets.length === 0) return [];
@@ -56,39 +56,39 @@ export const securityGroupProblems = async (examination: CheckContext, next: Nex
   const isAlike = running.every((each) => groupIdsOf(each).toSorted().join() === ids.toSorted().join());
   if (isAlike && subnets.every(({ id }) => running.some(({ SubnetId }) => SubnetId === id))) return [];
   const self = { name: 'new instances', groups, addresses: subnets.map(({ cidr }) => cidr) };
-  const lost = await lostConnections(examination, group, self, model);
+  const lost = await lostConnections(context, group, self, model);
   if (lost.length === 0) return [];
   const named = [...Map.groupBy(lost, ([from, to]) => `${from.name} to ${to.name}`)].map(
-    ([way, same]) => `${way} (port ${[...new Set(same.map(([, , port]) => port))].join(', ')})`,
+    ([direction, same]) => `${direction} (port ${[...new Set(same.map(([, , port]) => port))].join(', ')})`,
   );
   const detail = `with ${source}, the security groups (${listed(ids)}) block ${named.join('; ')}`;
   const fix = `give it the running members' groups (${listed(groupIdsOf(model))}), or open these ports`;
-  const commands = [...new Set(lost.flatMap((each) => commandsFor(examination, each)))];
+  const commands = [...new Set(lost.flatMap((each) => commandsFor(context, each)))];
   return [failed('launch-network', detail, { fix, commands })];
 };
 
 /** The connections that `model`, a running member, has and the next instance would not. @throws CallFailed */
 const lostConnections = async (
-  examination: CheckContext,
+  context: CheckContext,
   group: GroupSetup,
-  next: End,
+  next: ConnectionEnd,
   model: Described,
-): Promise<readonly Connection[]> => {
-  const { clients, fleet, inventory, members, signal } = examination;
+): Promise<readonly RequiredConnection[]> => {
+  const { clients, fleet, inventory, members, signal } = context;
   const endOf = async (name: string, ids: readonly string[], addresses: readonly string[]) => {
     const filter = { Name: 'group-id', Values: [...ids] };
     return { name, groups: await readSecurityGroups(clients, [filter], signal), addresses };
   };
-  const places = await readProberPlaces(examination, signal);
-  const blocks = places.flatMap(({ subnets }) => subnets.map(({ cidr }) => cidr));
+  const placements = await readProberPlacements(context, signal);
+  const blocks = placements.flatMap(({ subnets }) => subnets.map(({ cidr }) => cidr));
   const [probers, member, ...balancers] = await Promise.all([
-    endOf('the probers', places[0]?.securityGroups ?? [], blocks),
+    endOf('the probers', placements[0]?.securityGroups ?? [], blocks),
     endOf(
       'the members',
       groupIdsOf(model),
       members.map(({ address }) => address),
     ),
-    ...examination.group.targetGroups.map(async ({ balancers: arns, ports }) => {
+    ...context.group.targetGroups.map(async ({ balancers: arns, ports }) => {
       const ids = await readBalancerGroups(clients, arns, signal);
       return {
         ...(await endOf('the load balancer', ids, inventory.balancerAddresses ?? [])),
@@ -99,10 +99,10 @@ const lostConnections = async (
   const { port } = fleet.member;
   const probed = [fleet.member, fleet.application, fleet.memory].flatMap((each) => each?.port ?? []);
   // A standby forms a cluster of its own.
-  const joins = group.name === examination.group.name;
-  const needsOf = (self: End): readonly Connection[] => [
-    ...probed.map((each): Connection => [probers, self, each]),
-    ...balancers.flatMap((from) => from.ports.map((each): Connection => [from, self, each])),
+  const joins = group.name === context.group.name;
+  const needsOf = (self: ConnectionEnd): readonly RequiredConnection[] => [
+    ...probed.map((each): RequiredConnection => [probers, self, each]),
+    ...balancers.flatMap((from) => from.ports.map((each): RequiredConnection => [from, self, each])),
     [joins ? member : self, self, port],
     [self, joins ? member : self, port],
     [self, self, port],
@@ -112,16 +112,16 @@ const lostConnections = async (
   return needsOf(next).filter((each, index) => ofMember[index] === true && !isOpen(each));
 };
 
-const mayLeave = ([from, to, port]: Connection): boolean =>
+const mayLeave = ([from, to, port]: RequiredConnection): boolean =>
   from.groups.length === 0 || from.groups.some((each) => each.reaches(to.groups, port, to.addresses));
 
-const mayEnter = ([from, to, port]: Connection): boolean =>
+const mayEnter = ([from, to, port]: RequiredConnection): boolean =>
   to.groups.length === 0 || to.groups.some((each) => each.admits(from.groups, port, from.addresses));
 
-const isOpen = (connection: Connection): boolean => mayLeave(connection) && mayEnter(connection);
+const isOpen = (connection: RequiredConnection): boolean => mayLeave(connection) && mayEnter(connection);
 
 /** An end without a security group gets no command, because only its owner knows the right range of addresses. */
-const commandsFor = (examination: CheckContext, connection: Connection): readonly string[] => {
+const commandsFor = (context: CheckContext, connection: RequiredConnection): readonly string[] => {
   const [
     {
       groups: [from],
@@ -135,5 +135,5 @@ const commandsFor = (examination: CheckContext, connection: Connection): readonl
   return [
     ...(mayEnter(connection) ? [] : [authorize('ingress', to, from, port)]),
     ...(mayLeave(connection) ? [] : [authorize('egress', from, to, port)]),
-  ].map((command) => aws(examination, command));
+  ].map((command) => aws(context, command));
 };

@@ -6,8 +6,8 @@ import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
 import {
   findLaunchRefusals,
-  type Launch,
   type LaunchSettings,
+  type LaunchSource,
   profileNameOf,
   readLaunches,
 } from './aws/launch-template.ts';
@@ -19,16 +19,16 @@ import { checkHooks, checkLastLaunch, PROVE_LAUNCH } from './launch-history.ts';
 import { securityGroupProblems } from './launch-network.ts';
 import { type Check, failed, notChecked, orPassed } from './report.ts';
 
-export const checkLaunch = async (examination: CheckContext, group: GroupSetup): Promise<readonly Check[]> =>
+export const checkLaunch = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> =>
   await attemptAll({
-    launch: checkSettings(examination, group),
-    'launch-hooks': checkHooks(examination, group),
-    'last-launch': checkLastLaunch(examination, group),
+    launch: checkSettings(context, group),
+    'launch-hooks': checkHooks(context, group),
+    'last-launch': checkLastLaunch(context, group),
   });
 
 /** @throws CallFailed */
-const checkSettings = async (examination: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
-  const { clients, members, signal } = examination;
+const checkSettings = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
+  const { clients, members, signal } = context;
   const ids = members.map(({ instanceId }) => instanceId);
   const [launches, subnets, described] = await Promise.all([
     readLaunches(clients, group, signal),
@@ -36,7 +36,7 @@ const checkSettings = async (examination: CheckContext, group: GroupSetup): Prom
     instancesById(clients.retried.ec2, ids, signal),
   ]);
   const running = [...described.values()];
-  const problemsOf = async ({ source, settings }: Launch): Promise<readonly Check[]> => {
+  const problemsOf = async ({ source, settings }: LaunchSource): Promise<readonly Check[]> => {
     const cannotLaunch = (why: string): Check =>
       failed(
         'launch',
@@ -47,14 +47,14 @@ const checkSettings = async (examination: CheckContext, group: GroupSetup): Prom
     const next = { group, source, settings, subnets, running };
     const [refusals, network] = await Promise.all([
       findLaunchRefusals(clients, settings, signal),
-      securityGroupProblems(examination, next),
+      securityGroupProblems(context, next),
     ]);
     return [...refusals.map(cannotLaunch), ...hostProblems(source, settings, running), ...network];
   };
   const problems = [
-    ...subnetProblems(examination, group, subnets),
-    ...keepTagProblems(examination, group),
-    ...healthCheckProblems(examination.group, group),
+    ...subnetProblems(context, group, subnets),
+    ...keepTagProblems(context, group),
+    ...healthCheckProblems(context.group, group),
     ...(await Promise.all(launches.map(problemsOf))).flat(),
   ];
   const detail = 'launch template, image, subnets, security groups and instance profile';
@@ -83,10 +83,10 @@ const subnetProblems = (
     );
 };
 
-const keepTagProblems = (examination: CheckContext, { name, propagated }: GroupSetup): readonly Check[] => {
+const keepTagProblems = (context: CheckContext, { name, propagated }: GroupSetup): readonly Check[] => {
   if (!propagated.includes(KEEP_TAG)) return [];
   const tag = `ResourceId=${name},ResourceType=auto-scaling-group,Key=${KEEP_TAG}`;
-  const commands = [aws(examination, `autoscaling delete-tags --tags ${quoted(tag)}`)];
+  const commands = [aws(context, `autoscaling delete-tags --tags ${quoted(tag)}`)];
   const detail = `group ${name} passes the tag ${KEEP_TAG} on to new instances, which blocks their eviction`;
   return [failed('launch-tag', detail, { fix: 'remove it from the group', commands })];
 };

@@ -8,7 +8,7 @@ import { attempt, count, type Doctor, unread } from './context.ts';
 import { aws, quorate, quoted } from './fixes.ts';
 import { type Check, failed, notChecked, passed } from './report.ts';
 
-type Deployment = Pick<Doctor, 'own' | 'fleet' | 'deployment'>;
+type NotifyTarget = Pick<Doctor, 'own' | 'fleet' | 'deployment'>;
 
 export const checkNotify = async (doctor: Doctor, signal: AbortSignal): Promise<readonly Check[]> => {
   const { clients, own } = doctor;
@@ -28,7 +28,7 @@ const CONFIRM = 'open the link in the mail "AWS Notification - Subscription Conf
 
 /** Mail is a channel of its own: a working Slack does not excuse a configured address that gets nothing. stack.ts checks the others. */
 export const checkReceivers = (
-  deployment: Deployment,
+  deployment: NotifyTarget,
   { confirmed, pending }: Subscribers,
   mail: Fallible<LastMail | null>,
 ): Check => {
@@ -61,7 +61,7 @@ export const checkReceivers = (
   });
 };
 
-export const checkDelivery = (deployment: Deployment, mail: LastMail | null): Check => {
+export const checkDelivery = (deployment: NotifyTarget, mail: LastMail | null): Check => {
   if (mail === null) return passed('delivery', 'nothing was sent yet');
   const date = new Date(mail.atMs).toISOString().slice(0, 10);
   if (mail.status === 'SUCCEEDED') return passed('delivery', `last mail published ${date}`);

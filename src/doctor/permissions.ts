@@ -11,47 +11,47 @@ const arnOf = ({ own }: CheckContext, service: string, rest: string): string =>
   `arn:aws:${service}:${own.region}:${own.account}:${rest}`;
 
 /** The policies do not distinguish instances, so simulating one is enough. */
-const instanceOf = (examination: CheckContext): readonly string[] =>
-  examination.members.slice(0, 1).map(({ instanceId }) => arnOf(examination, 'ec2', `instance/${instanceId}`));
+const instanceOf = (context: CheckContext): readonly string[] =>
+  context.members.slice(0, 1).map(({ instanceId }) => arnOf(context, 'ec2', `instance/${instanceId}`));
 
 const need = (service: string, actions: string, resources: readonly string[]): Need => ({
   actions: actions.split(' ').map((action) => `${service}:${action}`),
   resources,
 });
 
-export const evictionNeeds = (examination: CheckContext): readonly Need[] => {
-  const { settings, group, fleet } = examination;
+export const evictionNeeds = (context: CheckContext): readonly Need[] => {
+  const { settings, group, fleet } = context;
   const start = fleet.policy.restart === true ? ['start-member'] : [];
   const documents = ['kill-member', 'fence-peer', 'stop-member', ...start, 'ask-host'].map((name) =>
-    arnOf(examination, 'ssm', `document/${settings.documents}-${name}`),
+    arnOf(context, 'ssm', `document/${settings.documents}-${name}`),
   );
   const targetGroups = group.targetGroups.map(({ arn }) => arn);
   return [
     need('ssm', 'SendCommand', documents),
-    need('ssm', 'SendCommand', instanceOf(examination)),
+    need('ssm', 'SendCommand', instanceOf(context)),
     need('elasticloadbalancing', 'DeregisterTargets RegisterTargets', targetGroups),
   ];
 };
 
-export const replacementNeeds = (examination: CheckContext): readonly Need[] => {
-  const { group, settings } = examination;
+export const replacementNeeds = (context: CheckContext): readonly Need[] => {
+  const { group, settings } = context;
   const actions =
     'TerminateInstanceInAutoScalingGroup EnterStandby ExitStandby SetDesiredCapacity SetInstanceHealth SuspendProcesses ResumeProcesses';
   return [
     need('autoscaling', actions, [group.arn]),
-    need('ec2', 'TerminateInstances', instanceOf(examination)),
+    need('ec2', 'TerminateInstances', instanceOf(context)),
     { ...need('autoscaling', 'ResumeProcesses', [group.arn]), role: settings.resumer },
   ];
 };
 
 /** @param groups the ARNs of both groups */
-export const failoverNeeds = (examination: CheckContext, groups: readonly string[]): readonly Need[] => {
-  const { fleet, settings } = examination;
-  const courier = arnOf(examination, 'lambda', `function:${settings.courier}`);
+export const failoverNeeds = (context: CheckContext, groups: readonly string[]): readonly Need[] => {
+  const { fleet, settings } = context;
+  const replicationArn = arnOf(context, 'lambda', `function:${settings.courier}`);
   return [
     need('autoscaling', 'UpdateAutoScalingGroup SuspendProcesses', groups),
-    ...routingNeeds(examination, groups),
-    ...(fleet.sessions === null ? [] : [need('lambda', 'InvokeFunction', [courier])]),
+    ...routingNeeds(context, groups),
+    ...(fleet.sessions === null ? [] : [need('lambda', 'InvokeFunction', [replicationArn])]),
   ];
 };
 

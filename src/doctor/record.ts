@@ -26,7 +26,7 @@ export const readRecord = async (store: Store, fleet: string): Promise<DoctorRec
   return record.success ? record.output : null;
 };
 
-interface Failure {
+interface FailedCheck {
   readonly key: string;
   readonly capability: Capability['name'];
   readonly check: Check;
@@ -86,7 +86,7 @@ const isOpen = ({ capabilities, mode }: DoctorReport, key: string): boolean =>
     .filter(({ id }) => mode === 'act' || id !== 'permissions')
     .some(({ status, isNotApplicable }) => status === 'not-checked' && isNotApplicable !== true);
 
-const adviceOf = (fleet: string, fresh: readonly Failure[]): Advice => {
+const adviceOf = (fleet: string, fresh: readonly FailedCheck[]): Advice => {
   const labels = new Set(fresh.map(({ capability }) => CAPABILITY_LABELS[capability]));
   return {
     subject: `${fleet}: Quorate could not ${[...labels].join(', ')} in an emergency`,

@@ -9,30 +9,30 @@ import { checkLaunch } from './launch.ts';
 import { checkPermissions, replacementNeeds } from './permissions.ts';
 import { type Check, failed, orPassed } from './report.ts';
 
-export const checkReplace = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { group, fleet, exercise, signal } = examination;
-  const tags = [...groupTagProblems(examination, group), ...instanceTagProblems(examination)];
+export const checkReplace = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { group, fleet, exercise, signal } = context;
+  const tags = [...groupTagProblems(context, group), ...instanceTagProblems(context)];
   const request = { fleet: fleet.name, exercise: 'replace', changesListener: false } as const;
   return [
     ...orPassed(tags, 'tags', 'tags'),
-    ...suspensionProblems(examination, group),
+    ...suspensionProblems(context, group),
     ...(await attemptAll({
-      launch: checkLaunch(examination, group),
-      protection: checkProtection(examination),
+      launch: checkLaunch(context, group),
+      protection: checkProtection(context),
       exercise: exercise(request, signal),
-      permissions: checkPermissions(examination, replacementNeeds(examination)),
+      permissions: checkPermissions(context, replacementNeeds(context)),
     })),
   ];
 };
 
 /** `DryRun` tests permissions only, and does not notice termination protection. */
-const checkProtection = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { clients, members, signal } = examination;
+const checkProtection = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { clients, members, signal } = context;
   const tagged = members.filter((each) => each.tagged);
   const ids = await findProtected(clients.retried.ec2, tagged, signal);
   if (ids.length === 0) return [];
   const commands = ids.map((id) =>
-    aws(examination, `ec2 modify-instance-attribute --instance-id ${id} --no-disable-api-termination`),
+    aws(context, `ec2 modify-instance-attribute --instance-id ${id} --no-disable-api-termination`),
   );
   const detail = `${listed(ids)}: termination protection blocks a forced termination`;
   const fix = 'turn it off, here and in the launch template';

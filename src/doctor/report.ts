@@ -1,7 +1,7 @@
 /** The result of `quorate doctor`: single checks, grouped by the capability that depends on them. */
 import * as v from 'valibot';
 import type { DataOf } from '../core/model/stored/fields.ts';
-import { Verdict, worstOf } from '../views/verdict.ts';
+import { ReportVerdict, worstOf } from '../views/verdict.ts';
 
 export const CAPABILITIES = ['detect', 'evict', 'replace', 'failover', 'sessions', 'notify'] as const;
 export type CapabilityName = (typeof CAPABILITIES)[number];
@@ -15,13 +15,13 @@ export const CAPABILITY_LABELS: Readonly<Record<CapabilityName, string>> = {
   notify: 'notify',
 };
 
-const Status = v.picklist(['ok', 'failed', 'not-checked']);
-export type Status = DataOf<typeof Status>;
+const CheckStatus = v.picklist(['ok', 'failed', 'not-checked']);
+export type CheckStatus = DataOf<typeof CheckStatus>;
 
 export const Check = v.object({
   /** What was checked. The id is stable, and names no instance, so that a replaced instance does not notify again. */
   id: v.string(),
-  status: Status,
+  status: CheckStatus,
   detail: v.string(),
   /** Present in every failed check. */
   fix: v.exactOptional(v.string()),
@@ -38,7 +38,7 @@ export type Check = DataOf<typeof Check>;
 
 const Capability = v.object({
   name: v.picklist(CAPABILITIES),
-  status: Status,
+  status: CheckStatus,
   checks: v.array(Check),
 });
 export type Capability = DataOf<typeof Capability>;
@@ -48,7 +48,7 @@ export const DoctorReport = v.object({
   atMs: v.number(),
   tookMs: v.number(),
   mode: v.string(),
-  verdict: Verdict,
+  verdict: ReportVerdict,
   /** The incident that limited the run to passive checks; `null`: there was none. */
   incident: v.nullable(v.string()),
   capabilities: v.array(Capability),
@@ -91,10 +91,10 @@ export const capabilityOf = (name: CapabilityName, checks: readonly Check[]): Ca
   return { name, status: isProven ? 'ok' : 'not-checked', checks };
 };
 
-export const verdictOf = (capabilities: readonly Capability[]): Verdict =>
+export const verdictOf = (capabilities: readonly Capability[]): ReportVerdict =>
   worstOf(capabilities.flatMap(({ checks }) => checks.map(verdictOfCheck)));
 
-export const verdictOfCheck = ({ status, isNotApplicable }: Check): Verdict => {
+export const verdictOfCheck = ({ status, isNotApplicable }: Check): ReportVerdict => {
   if (status === 'failed') return 'unhealthy';
   return status === 'ok' || isNotApplicable === true ? 'fine' : 'unknown';
 };

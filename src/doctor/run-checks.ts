@@ -1,7 +1,7 @@
 /** One run of doctor for one fleet: reads what all checks need, and runs the checks of all capabilities at the same time. */
 
 import { readingOf, within } from '../aws/sdk/call.ts';
-import { BY_TAG, fleetOn, noSuchSide, withFollowed } from '../config/fleet.ts';
+import { BY_TAG, describeMissingGroup, fleetOn, withFollowed } from '../config/fleet.ts';
 import type { Row } from '../controller/ports.ts';
 import { followedIn, followingOf } from '../core/group-by-tag.ts';
 import { activeGroupState, INITIAL_STATE } from '../core/model/state.ts';
@@ -38,9 +38,9 @@ const DEADLINE_MS = 25_000;
  */
 const REPEAT_UNTIL_MS = 13_000;
 
-type OfGroup = Exclude<CapabilityName, 'notify'>;
+type GroupCapability = Exclude<CapabilityName, 'notify'>;
 
-const CHECKS: Readonly<Record<OfGroup, (examination: CheckContext) => Promise<readonly Check[]>>> = {
+const CHECKS: Readonly<Record<GroupCapability, (context: CheckContext) => Promise<readonly Check[]>>> = {
   detect: checkDetect,
   evict: checkEvict,
   replace: checkReplace,
@@ -49,7 +49,7 @@ const CHECKS: Readonly<Record<OfGroup, (examination: CheckContext) => Promise<re
 };
 
 /** @throws StoreUnavailable, StateUnreadable */
-export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorReport> => {
+export const runChecks = async (doctor: Doctor, trigger: Trigger): Promise<DoctorReport> => {
   const { fleet, deps } = doctor;
   const atMs = deps.clock.nowMs();
   const signal = within(DEADLINE_MS);
@@ -61,12 +61,12 @@ export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorR
     // The probers run during an incident anyway, and what they cannot reach may be its cause.
     if (incident !== null && name !== 'detect') return [notChecked('incident', incident)];
     prepared ??= prepare(doctor, { trigger, row, signal });
-    const examination = await prepared;
-    if (!('status' in examination)) return await CHECKS[name](examination);
+    const context = await prepared;
+    if (!('status' in context)) return await CHECKS[name](context);
     prepared = undefined;
-    return [examination];
+    return [context];
   };
-  const patiently = async <C extends Check>(run: () => Promise<readonly C[]>) => {
+  const withRetry = async <C extends Check>(run: () => Promise<readonly C[]>) => {
     const checks = await run();
     const isOpen = checks.some(({ isTransient }) => isTransient === true);
     return isOpen && deps.clock.nowMs() - atMs < REPEAT_UNTIL_MS ? await run() : checks;
@@ -74,8 +74,8 @@ export const examine = async (doctor: Doctor, trigger: Trigger): Promise<DoctorR
   const isDryRun = trigger === 'dry-run';
   const names = isDryRun ? (['failover', 'sessions'] as const) : CAPABILITIES;
   const [stack, ...own] = await Promise.all([
-    isDryRun ? [] : patiently(async () => await checkStack(doctor, signal)),
-    ...names.map(async (name) => await patiently(async () => await attempt(name, checksOf(name)))),
+    isDryRun ? [] : withRetry(async () => await checkStack(doctor, signal)),
+    ...names.map(async (name) => await withRetry(async () => await attempt(name, checksOf(name)))),
   ]);
   const capabilities = names.map((name, index) =>
     capabilityOf(name, [
@@ -107,8 +107,8 @@ const prepare = async (
   const { row, signal } = run;
   const state = row.state ?? INITIAL_STATE;
   const side = state.active;
-  const there = fleetOn(fleet, side);
-  if (there === null) return failed('group', noSuchSide(fleet, side), GROUP_FIX);
+  const groupFleet = fleetOn(fleet, side);
+  if (groupFleet === null) return failed('group', describeMissingGroup(fleet, side), GROUP_FIX);
   const known = Object.keys(activeGroupState(state).nodes);
   const inventory = await deps.inventory.read(side, signal, known, followedIn(state));
   if (!inventory.ok) {
@@ -118,7 +118,7 @@ const prepare = async (
   }
   const { group: followed, doubt = null } = followingOf(inventory.value) ?? {};
   if (doubt !== null) return failed('group', doubt, TAG_FIX);
-  const active = withFollowed(there, followed);
+  const active = withFollowed(groupFleet, followed);
   const group = await readingOf(readGroupSetup(clients, active, signal));
   if (!group.ok) return unread('group', group.error);
   if (followed !== undefined && group.value.targetGroups.length === 0) {

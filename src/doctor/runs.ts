@@ -1,6 +1,6 @@
 /** The doctor function's two entry points: a request for one fleet, and the daily run over all fleets. */
 import * as v from 'valibot';
-import { fleetIn, type Refusal, storeRefusal, wrongRequest } from '../api/reply.ts';
+import { type ApiRefusal, fleetIn, invalidRequest, storeRefusal } from '../api/reply.ts';
 import { readingOf } from '../aws/sdk/call.ts';
 import { QuorateError } from '../controller/errors.ts';
 import type { Doctor } from './context.ts';
@@ -9,21 +9,23 @@ import { incidentIn } from './incident.ts';
 import { record } from './record.ts';
 import type { DoctorReport } from './report.ts';
 import { DoctorRequest } from './request.ts';
-import { examine } from './run-checks.ts';
+import { runChecks } from './run-checks.ts';
 
 type Named = Doctor & { readonly name: string };
 
 export const answerDoctor = async (
   event: unknown,
   doctors: readonly Named[],
-): Promise<{ readonly ok: true; readonly report: DoctorReport; readonly configuration: Configuration } | Refusal> => {
+): Promise<
+  { readonly ok: true; readonly report: DoctorReport; readonly configuration: Configuration } | ApiRefusal
+> => {
   const parsed = v.safeParse(DoctorRequest, event);
-  if (!parsed.success) return wrongRequest(parsed.issues);
+  if (!parsed.success) return invalidRequest(parsed.issues);
   const { fleet, trigger } = parsed.output;
   const doctor = fleetIn(doctors, fleet);
   if ('ok' in doctor) return doctor;
   try {
-    const report = await examine(doctor, trigger);
+    const report = await runChecks(doctor, trigger);
     // A partial result must not replace a complete one. The caller gets the report even if it cannot be stored.
     if (trigger !== 'dry-run' && report.incident === null) await readingOf(record(doctor.deps.store, report));
     const names = doctors.map(({ name }) => name);
@@ -54,7 +56,7 @@ const runDailyFor = async (doctor: Doctor): Promise<string> => {
   const { store, reporter, clock } = doctor.deps;
   const incident = incidentIn((await store.load(doctor.fleet.name)).state, clock.nowMs());
   if (incident !== null) return `skipped, because ${incident}`;
-  const report = await examine(doctor, 'daily');
+  const report = await runChecks(doctor, 'daily');
   if (report.incident === null) await record(store, report, reporter.advise);
   return report.verdict;
 };

@@ -15,13 +15,13 @@ import { withFacts } from '../core/safety/facts/compute.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { blocksFor } from '../core/safety/permit.ts';
 import { seconds } from '../core/seconds.ts';
-import { describeHold } from '../text/tick.ts';
+import { describeBlockWithOverride } from '../text/tick.ts';
 import { listed } from './audit/part.ts';
 import { type CheckContext, count, unread } from './context.ts';
 import { aws, quoted, REDEPLOY } from './fixes.ts';
 import { type Check, type Fix, failed, notChecked, orPassed } from './report.ts';
 
-type Subject = Pick<CheckContext, 'fleet' | 'own' | 'members'> & {
+type SafetySubject = Pick<CheckContext, 'fleet' | 'own' | 'members'> & {
   readonly group: { readonly name: string };
 };
 
@@ -30,11 +30,11 @@ const SETTLING_MS = 600_000;
 const BETWEEN_EVALUATIONS_MS = 1_000;
 
 /** The pause and shadow mode are lifted, because both have a check of their own. @throws QuorateError */
-export const checkSafety = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { fleet, deps, members } = examination;
+export const checkSafety = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { fleet, deps, members } = context;
   if (members.length === 0) return [];
   const ask = async (): Promise<readonly Check[]> =>
-    safetyChecks(examination, await evaluateOnce({ ...fleet, deps }, NO_FAILOVER_READS));
+    safetyChecks(context, await evaluateOnce({ ...fleet, deps }, NO_FAILOVER_READS));
   const first = await ask();
   if (first.every(({ status }) => status === 'ok')) return first;
   // A cold prober or one lost packet is no mistake in the setup.
@@ -44,7 +44,7 @@ export const checkSafety = async (examination: CheckContext): Promise<readonly C
 
 const NO_FAILOVER_READS = { move: false, preview: false };
 
-export const safetyChecks = (subject: Subject, evaluation: FleetEvaluation): readonly Check[] => {
+export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation): readonly Check[] => {
   const { policy, observation, stepped } = evaluation;
   const { inventory, nowMs } = observation;
   if (!inventory.ok) return [unread('safety', inventory.error)];
@@ -77,7 +77,7 @@ export const safetyChecks = (subject: Subject, evaluation: FleetEvaluation): rea
   const detail =
     waiting === undefined
       ? `the safety rules allow the eviction of each of ${count(subject.members.length, 'member')}`
-      : `no safety rule blocks for good (for now: ${describeHold(waiting, nowMs)})`;
+      : `no safety rule blocks for good (for now: ${describeBlockWithOverride(waiting, nowMs)})`;
   return orPassed(problems, 'safety', detail);
 };
 
@@ -135,7 +135,7 @@ const FIXES: Readonly<Partial<Record<SafetyBlock['rail'], string>>> = {
   I13: BACKUPS_FIX,
 };
 
-const fixOf = (subject: Subject, { observation }: Assessment, rail: SafetyBlock['rail']): Fix => {
+const fixOf = (subject: SafetySubject, { observation }: Assessment, rail: SafetyBlock['rail']): Fix => {
   if (rail !== 'I5') return { fix: FIXES[rail] ?? `see ${rail} in docs/runbook.md` };
   const kept = subject.members.filter((each) => each.kept !== undefined);
   const ids = kept.map(({ instanceId }) => instanceId).join(' ');

@@ -10,11 +10,11 @@ import { type Check, failed } from './report.ts';
 
 /** One lost packet is no mistake in the setup. */
 const TRIES = 3;
-const QUESTIONS = { turn: 0, confirm: {}, isLast: false, crossings: [], safety: false };
+const NO_EXTRA_PROBES = { turn: 0, confirm: {}, isLast: false, crossings: [], safety: false };
 const HTTPS_PORT = 443;
 
-export const checkSelfTest = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { fleet, inventory, side, deps, signal } = examination;
+export const checkSelfTest = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { fleet, inventory, side, deps, signal } = context;
   const { routing, policy } = fleet;
   const { balancerAddresses } = inventory;
   // The capability `fail over` sends a request to the same port, and reports it.
@@ -24,18 +24,18 @@ export const checkSelfTest = async (examination: CheckContext): Promise<readonly
   if (balancerAddresses.length === 0) return [];
   const { probeDeadlineMs } = policy;
   const request = { fleet: fleet.name, side, nodes: [], balancerAddresses, probeDeadlineMs };
-  const isShutOut = async (observer: Prober): Promise<boolean> => {
+  const cannotReachBalancer = async (prober: Prober): Promise<boolean> => {
     for (let tries = 0; tries < TRIES; tries += 1) {
-      const round = await observer.look({ ...request, questions: QUESTIONS }, signal);
+      const round = await prober.look({ ...request, questions: NO_EXTRA_PROBES }, signal);
       // The check of the probes reports a prober that fails.
       if ('failed' in round || round.sighted) return false;
     }
     return true;
   };
-  if (!(await Promise.all(deps.observers.map(isShutOut))).includes(true)) return [];
-  const network = await examination.network();
+  if (!(await Promise.all(deps.observers.map(cannotReachBalancer))).includes(true)) return [];
+  const network = await context.network();
   const fix =
-    (network && missingRules(examination, network, 'balancer', HTTPS_PORT)) ??
+    (network && missingRules(context, network, 'balancer', HTTPS_PORT)) ??
     `set ingress.balancer, ${REDEPLOY}; or admit the probers' security group at the load balancer`;
   const detail = `a prober reaches the load balancer on neither port ${SELF_TEST_PORTS.join(' nor ')}: if every host falls silent, Quorate can only page`;
   return [failed('self-test', detail, fix)];

@@ -2,7 +2,7 @@
  * Keep sessions: from inside the VPC, the replication function reaches its row, a member and the bucket, and finds the
  * named maps.
  */
-import { byHand } from '../aws/sdk/failure.ts';
+import { forManualRetry } from '../aws/sdk/failure.ts';
 import { describeMapSize, describeWrongMapNames } from '../core/model/map-sizes.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 import { type CheckContext, unread } from './context.ts';
@@ -11,8 +11,8 @@ import { type Check, type Fix, failed, notApplicable, notChecked, passed } from 
 
 const NO_MAPS = 'no session maps are configured, so a failover logs every user out';
 
-export const checkSessions = async (examination: CheckContext): Promise<readonly Check[]> => {
-  const { deps, side, members } = examination;
+export const checkSessions = async (context: CheckContext): Promise<readonly Check[]> => {
+  const { deps, side, members } = context;
   if (deps.checkReplication === undefined) return [notApplicable('maps', NO_MAPS)];
   const reply = await deps.checkReplication(side, members);
   if (!reply.ok) return [unread('courier', reply.error)];
@@ -22,29 +22,29 @@ export const checkSessions = async (examination: CheckContext): Promise<readonly
       ? passed('table', 'state table reached')
       : failed(
           'table',
-          `session replication cannot reach DynamoDB: ${byHand(row.error)}`,
-          await openService(examination, 'dynamodb'),
+          `session replication cannot reach DynamoDB: ${forManualRetry(row.error)}`,
+          await openService(context, 'dynamodb'),
         ),
     ...(bucket?.ok === true ? [passed('bucket', 'snapshot bucket listed')] : []),
-    ...(bucket?.ok === false ? [await bucketFailure(examination, bucket.error)] : []),
-    await checkMaps(examination, reply.value),
+    ...(bucket?.ok === false ? [await bucketFailure(context, bucket.error)] : []),
+    await checkMaps(context, reply.value),
   ];
 };
 
-const bucketFailure = async (examination: CheckContext, error: string): Promise<Check> => {
+const bucketFailure = async (context: CheckContext, error: string): Promise<Check> => {
   const fix = /NoSuchBucket|AccessDenied|PermanentRedirect|not authorized/.test(error)
     ? `set sessions.vault.bucket to a bucket of this region whose policy admits the courier's role, ${REDEPLOY}`
-    : await openService(examination, 's3');
-  return failed('bucket', `the snapshot bucket cannot be listed: ${byHand(error)}`, fix);
+    : await openService(context, 's3');
+  return failed('bucket', `the snapshot bucket cannot be listed: ${forManualRetry(error)}`, fix);
 };
 
-const checkMaps = async (examination: CheckContext, { member, maps }: ReplicationCheck): Promise<Check> => {
-  const { active, members, network } = examination;
+const checkMaps = async (context: CheckContext, { member, maps }: ReplicationCheck): Promise<Check> => {
+  const { active, members, network } = context;
   if (members.length === 0) return notChecked('member', 'the group has no instance in service');
   if (!member.ok) {
     const known = await network();
     const fix =
-      (known && missingRules(examination, known, 'nodes', active.member.port)) ??
+      (known && missingRules(context, known, 'nodes', active.member.port)) ??
       `set the cluster name to that of the members (now ${active.member.cluster}), ${REDEPLOY}`;
     return failed('member', `session replication reaches no member: ${member.error}`, fix);
   }
@@ -59,10 +59,10 @@ const checkMaps = async (examination: CheckContext, { member, maps }: Replicatio
     : notChecked('maps', `${sizes}, so the name is unproven: log in once, and run doctor again`);
 };
 
-const openService = async (examination: CheckContext, service: 'dynamodb' | 's3'): Promise<Fix> => {
-  const name = `com.amazonaws.${examination.own.region}.${service}`;
+const openService = async (context: CheckContext, service: 'dynamodb' | 's3'): Promise<Fix> => {
+  const name = `com.amazonaws.${context.own.region}.${service}`;
   const endpoint = `give the probers' subnets a gateway endpoint for ${name}, or a NAT gateway`;
-  const network = await examination.network();
+  const network = await context.network();
   const [group] = network?.probers ?? [];
   const prefixList = network?.prefixLists.get(name);
   if (group === undefined || prefixList === undefined)
@@ -73,6 +73,6 @@ const openService = async (examination: CheckContext, service: 'dynamodb' | 's3'
   const command = `ec2 authorize-security-group-egress --group-id ${group.id} --ip-permissions ${quoted(permissions)}`;
   return {
     fix: `allow TCP port 443 out of the probers' security group; if that is not enough, ${endpoint}`,
-    commands: [aws(examination, command)],
+    commands: [aws(context, command)],
   };
 };

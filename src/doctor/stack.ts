@@ -78,7 +78,7 @@ const compare = async (
     const fix = `create it as ${resource.id} in the stack's template, because ${NO_DEPLOY}; or run npx --no-install quorate remove --state, which deletes the history, and deploy again`;
     return [failed(id, `${what} does not exist`, fix)];
   }
-  const changed = live.filter(({ deployed, now }) => !isKept(deployed, now));
+  const changed = live.filter(({ deployed, now }) => !matchesDeployed(deployed, now));
   if (changed.length === 0) return [];
   const commands = changed.flatMap(({ restore }) =>
     restore === undefined ? [] : [aws(doctor, restore.map(quoted).join(' '))],
@@ -92,12 +92,13 @@ const compare = async (
 };
 
 /** Additions, such as another target or variable, do no harm. A deployed value that is unknown matches anything. */
-const isKept = (deployed: unknown, now: unknown): boolean => {
+const matchesDeployed = (deployed: unknown, now: unknown): boolean => {
   if (deployed === undefined) return true;
   if (deployed instanceof RegExp) return deployed.test(textOf(now));
-  if (Array.isArray(deployed)) return deployed.every((each) => [now].flat().some((other) => isKept(each, other)));
+  if (Array.isArray(deployed))
+    return deployed.every((each) => [now].flat().some((other) => matchesDeployed(each, other)));
   if (typeof deployed === 'object' && deployed !== null)
-    return Object.entries(deployed).every(([key, inner]) => isKept(inner, field(now, key)));
+    return Object.entries(deployed).every(([key, inner]) => matchesDeployed(inner, field(now, key)));
   return textOf(deployed) === textOf(now);
 };
 

@@ -1,6 +1,6 @@
 /** Sends the verification request of a failover through the load balancer, but to the active group. */
 import { within } from '../aws/sdk/call.ts';
-import { byHand } from '../aws/sdk/failure.ts';
+import { forManualRetry } from '../aws/sdk/failure.ts';
 import { judgeRequests } from '../core/failover/balancer-check.ts';
 import type { Preview, Routing } from '../core/model/observed/failover.ts';
 import type { GroupColor } from '../core/model/observed/identity.ts';
@@ -17,27 +17,27 @@ const BETWEEN_TRIES_MS = 1_000;
 const DELETE_TRIES = 3;
 
 export const exerciseVerification = async (
-  patient: DeployedFleet,
+  deployed: DeployedFleet,
   side: GroupColor,
   { balancerAddresses }: Inventory,
   { changesListener, removesLeftover }: ExerciseRequest,
 ): Promise<readonly Check[]> => {
-  const { fleet, deps } = patient;
+  const { fleet, deps } = deployed;
   const routing = await deps.move?.routing(within(CALL_DEADLINE_MS));
   if (routing?.ok !== true || balancerAddresses === null)
     return [unread('verification', 'the load balancer could not be read: ask again')];
   const { obstacle, preview } = routing.value;
   // No failover is in progress during an exercise, so nothing needs a rule that exists now.
-  if (preview !== null) return await reportLeftover(patient, preview, removesLeftover === true);
+  if (preview !== null) return await reportLeftover(deployed, preview, removesLeftover === true);
   if (obstacle !== undefined && obstacle.cause !== 'path')
     return [notApplicable('verification', `${DIRECT}: ${obstacle.reason}`)];
   const send = async (hasRule: boolean): Promise<Check> =>
-    await sendRequests(patient, { routing: routing.value, balancerAddresses, hasRule });
+    await sendRequests(deployed, { routing: routing.value, balancerAddresses, hasRule });
   if (!changesListener || fleet.policy.mode !== 'act') return [await send(false)];
   const rule = await deps.actuator.perform({ kind: 'preview', side }, side, within(CALL_DEADLINE_MS));
   const request = await send(rule.outcome === 'done');
   // A creation whose reply was lost may have happened, so the rule is looked for in any case.
-  const leftover = await deleteRule(patient, side);
+  const leftover = await deleteRule(deployed, side);
   if (rule.outcome === 'done') return [request, ...leftover];
   const fix = "allow the call to the stack's roles, and keep the listener below its quota of rules";
   const problem =
@@ -48,15 +48,15 @@ export const exerciseVerification = async (
 };
 
 const reportLeftover = async (
-  patient: DeployedFleet,
+  deployed: DeployedFleet,
   side: GroupColor,
   mayDelete: boolean,
 ): Promise<readonly Check[]> => {
   const detail = 'an earlier failover or doctor run left its verification rule on the listener';
   if (!mayDelete) return [notChecked('rule', `${detail}: npx --no-install quorate doctor deletes it`)];
-  if (patient.fleet.policy.mode !== 'act')
+  if (deployed.fleet.policy.mode !== 'act')
     return [failed('rule', detail, 'delete the listener rule with the header x-quorate-preview')];
-  const problems = await deleteRule(patient, side);
+  const problems = await deleteRule(deployed, side);
   return problems.length > 0
     ? problems
     : [failed('rule', detail, 'it is deleted now: run npx --no-install quorate doctor again')];
@@ -64,13 +64,13 @@ const reportLeftover = async (
 
 const DIRECT = 'a failover verifies the nodes directly, not through the load balancer';
 
-interface Route {
+interface VerificationRoute {
   readonly routing: Routing;
   readonly balancerAddresses: readonly string[];
   readonly hasRule: boolean;
 }
 
-const sendRequests = async ({ fleet, deps }: DeployedFleet, route: Route): Promise<Check> => {
+const sendRequests = async ({ fleet, deps }: DeployedFleet, route: VerificationRoute): Promise<Check> => {
   const { balancerAddresses, routing, hasRule } = route;
   const deadlineMs = fleet.policy.probeDeadlineMs;
   const request = { fleet: fleet.name, balancerAddresses, deadlineMs };
@@ -86,18 +86,18 @@ const sendRequests = async ({ fleet, deps }: DeployedFleet, route: Route): Promi
 
 const checkOfRequests = (
   fleet: DeployedFleet['fleet'],
-  { routing, hasRule }: Omit<Route, 'balancerAddresses'>,
+  { routing, hasRule }: Omit<VerificationRoute, 'balancerAddresses'>,
   previews: readonly Preview[],
 ): Check => {
-  const judged = judgeRequests(routing, previews);
-  if (judged.result === 'passed') {
+  const evaluation = judgeRequests(routing, previews);
+  if (evaluation.result === 'passed') {
     const rule = hasRule ? 'rule created and deleted' : 'without its rule';
     return passed('verification', `verification request passes the load balancer (${rule})`);
   }
-  if (judged.result === 'direct') return notChecked('verification', `${DIRECT}: ${judged.reason}`);
+  if (evaluation.result === 'direct') return notChecked('verification', `${DIRECT}: ${evaluation.reason}`);
   const unsent = previews.find(({ isUnsent }) => isUnsent === true);
   if (unsent !== undefined) return unread('verification', unsent.detail);
-  const detail = `the verification request fails: ${judged.reason}`;
+  const detail = `the verification request fails: ${evaluation.reason}`;
   const broken = previews.filter(({ isProberFailure }) => isProberFailure === true);
   if (broken[0] !== undefined && broken.length === previews.length)
     return failed('prober', broken[0].detail, `read the log of ${broken[0].observer}, ${REDEPLOY}`);
@@ -120,7 +120,7 @@ const deleteRule = async ({ deps }: DeployedFleet, side: GroupColor): Promise<re
     const act = { kind: 'endPreview', side } as const;
     const { outcome, detail } = await deps.actuator.perform(act, side, within(CALL_DEADLINE_MS));
     if (outcome === 'done') return [];
-    reason = byHand(detail);
+    reason = forManualRetry(detail);
     await deps.clock.sleep(BETWEEN_TRIES_MS);
   }
   const fix =

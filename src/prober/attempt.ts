@@ -5,14 +5,14 @@
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../core/model/observed/identity.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
-import { type Failure, failureOf } from './failure.ts';
+import { failureOf, type ProbeFailure } from './failure.ts';
 
 export interface Endpoint {
   readonly address: Address;
   readonly port: number;
 }
 
-export interface Bounds {
+export interface ProbeLimits {
   /** For the whole probe, from the first SYN to the last byte. */
   readonly deadlineMs: number;
   /** The part of the deadline that is allowed for the handshake. */
@@ -23,10 +23,10 @@ export interface Bounds {
   readonly isBackground?: boolean;
 }
 
-export type Verdict<T> = { readonly answer: 'ok'; readonly value: T } | Failure;
+export type ProbeOutcome<T> = { readonly answer: 'ok'; readonly value: T } | ProbeFailure;
 
 /** Reports the probe's result. Only the first call counts. */
-export type Settle<T> = (verdict: Verdict<T>) => void;
+export type Settle<T> = (verdict: ProbeOutcome<T>) => void;
 
 /**
  * Connects and passes the socket to `use`. Never rejects.
@@ -35,7 +35,7 @@ export type Settle<T> = (verdict: Verdict<T>) => void;
  */
 export const attempt = <T>(
   { address, port }: Endpoint,
-  { deadlineMs, connectMs = deadlineMs, signal, isBackground = false }: Bounds,
+  { deadlineMs, connectMs = deadlineMs, signal, isBackground = false }: ProbeLimits,
   use: (socket: Socket, settle: Settle<T>) => void,
 ): Promise<Probe<T>> =>
   new Promise((resolve) => {

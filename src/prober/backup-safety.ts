@@ -10,16 +10,16 @@
  */
 import type { HazelcastLine } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
-import type { Bounds, Endpoint, Verdict } from './attempt.ts';
+import type { Endpoint, ProbeLimits, ProbeOutcome } from './attempt.ts';
 import { wrong } from './failure.ts';
-import { type Answer, ask, type Question } from './http-probe.ts';
+import { type HttpProbeRequest, type HttpProbeResponse, probeHttp } from './http-probe.ts';
 import { within } from './within.ts';
 
 /** Since 3.12 the status alone gives the answer. 3.10 answers with a text, and its status is not known to be reliable. */
-const readSafe = ({ status, body }: Answer): Verdict<boolean> =>
+const readSafe = ({ status, body }: HttpProbeResponse): ProbeOutcome<boolean> =>
   body === '' ? { answer: 'ok', value: status === 200 } : wrong('garbage', 'not a status alone');
 
-const SAFE: Question<boolean> = {
+const SAFE: HttpProbeRequest<boolean> = {
   method: 'GET',
   path: '/hazelcast/health/cluster-safe',
   bodyBytesMax: 1_024,
@@ -39,7 +39,7 @@ interface OpenRequest {
 const requests = new Map<string, OpenRequest>();
 
 /** The result's `tookMs` counts from the request, so it is an upper bound of the response's age. */
-const askOnceAtATime = async (endpoint: Endpoint, deadlineMs: number): Promise<Probe<boolean>> => {
+const requestOnceAtATime = async (endpoint: Endpoint, deadlineMs: number): Promise<Probe<boolean>> => {
   for (const [each, { askedAtMs }] of requests) {
     if (performance.now() - askedAtMs > OPEN_MS) requests.delete(each);
   }
@@ -56,16 +56,16 @@ const askOnceAtATime = async (endpoint: Endpoint, deadlineMs: number): Promise<P
 const send = (endpoint: Endpoint, connectMs: number): OpenRequest => {
   const { signal } = new AbortController();
   const bounds = { deadlineMs: OPEN_MS, connectMs, signal, isBackground: true };
-  return { askedAtMs: performance.now(), answer: ask(endpoint, bounds, SAFE) };
+  return { askedAtMs: performance.now(), answer: probeHttp(endpoint, bounds, SAFE) };
 };
 
 /** Never rejects. Returns `null` if the Hazelcast version cannot report backup state: 2.x, and some releases of 3.x. */
-export const askSafe = async (
+export const probeBackupSafety = async (
   version: HazelcastLine,
   endpoint: Endpoint,
-  bounds: Bounds,
+  bounds: ProbeLimits,
 ): Promise<Probe<boolean> | null> => {
   if (version === '2.x') return null;
-  const safe = await askOnceAtATime(endpoint, bounds.deadlineMs);
+  const safe = await requestOnceAtATime(endpoint, bounds.deadlineMs);
   return version === '3.x' && safe.answer === 'wrong' ? null : safe;
 };

@@ -9,9 +9,9 @@
 
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes } from '../core/model/observed/probes.ts';
-import { isLine, type MemberConnection, PATIENCE_MS } from './client/connection.ts';
+import { isOpenConnection, type MemberConnection, PATIENCE_MS } from './client/connection.ts';
 import { createPartitionReads, type PartitionReads } from './client/partition-reads.ts';
-import type { ConnectionPool, Place } from './client/pool.ts';
+import type { ConnectionPool, HostPort } from './client/pool.ts';
 import { SLOW_FROM_MS } from './evaluate/latency.ts';
 import type { Canary, CanaryAbsence } from './evaluate/responses.ts';
 import { within } from './within.ts';
@@ -29,10 +29,10 @@ export interface CanaryBounds {
   readonly isSilent: boolean;
 }
 
-type CanaryQuestions = Pick<ExtraProbes, 'turn' | 'confirm'>;
+type CanaryOptions = Pick<ExtraProbes, 'turn' | 'confirm'>;
 
 /** Never rejects, and takes no longer than the deadline. */
-export type AskCanary = (target: InstanceRef, questions: CanaryQuestions, bounds: CanaryBounds) => Promise<Canary>;
+export type CanaryProbe = (target: InstanceRef, questions: CanaryOptions, bounds: CanaryBounds) => Promise<Canary>;
 
 /** Partitions that are sampled in every round. */
 const SAMPLE = 4;
@@ -47,7 +47,7 @@ const RECONNECT_EVERY_MS = 30_000;
 /** Members that are gone leave their records behind. */
 const FORGET_MS = 600_000;
 
-interface Member {
+interface CanaryState {
   readonly reads: PartitionReads;
   /** The partition of the latest slow reply. */
   slow: { readonly partition: number; readonly atMs: number } | null;
@@ -57,13 +57,13 @@ interface Member {
   probedAtMs: number;
 }
 
-export const createCanary = (lines: ConnectionPool): AskCanary => {
+export const createCanary = (pool: ConnectionPool): CanaryProbe => {
   // The members are kept in the order of their last probe.
-  const members = new Map<string, Member>();
-  const memberOf = ({ instanceId, address }: InstanceRef): Member => {
+  const members = new Map<string, CanaryState>();
+  const canaryStateOf = ({ instanceId, address }: InstanceRef): CanaryState => {
     // An address may be reused by another instance, which must not inherit the first instance's unanswered reads.
     const key = `${instanceId} ${address}`;
-    const member = members.get(key) ?? newMember();
+    const member = members.get(key) ?? newCanaryState();
     member.probedAtMs = performance.now();
     members.delete(key);
     members.set(key, member);
@@ -74,9 +74,9 @@ export const createCanary = (lines: ConnectionPool): AskCanary => {
     return member;
   };
   return async (target, questions, bounds) => {
-    const member = memberOf(target);
+    const member = canaryStateOf(target);
     // A member that fails its health probe is not read: a hung one would only have one more connection in its queue (ADR 0001).
-    const why = bounds.isAnswering ? await probe(lines, member, { target, questions, bounds }) : null;
+    const why = bounds.isAnswering ? await probe(pool, member, { target, questions, bounds }) : null;
     const canary = member.reads.report() ?? { answer: 'none', why: why ?? 'notConnected' };
     member.isMute = canary.answer === 'silent' && canary.fastestMs === undefined;
     if (canary.answer === 'ok' && canary.tookMs >= SLOW_FROM_MS) {
@@ -86,7 +86,7 @@ export const createCanary = (lines: ConnectionPool): AskCanary => {
   };
 };
 
-const newMember = (): Member => ({
+const newCanaryState = (): CanaryState => ({
   reads: createPartitionReads(),
   slow: null,
   isMute: false,
@@ -94,32 +94,32 @@ const newMember = (): Member => ({
   probedAtMs: 0,
 });
 
-interface Round {
+interface CanaryRound {
   readonly target: InstanceRef;
-  readonly questions: CanaryQuestions;
+  readonly questions: CanaryOptions;
   readonly bounds: CanaryBounds;
 }
 
 /** Sends the reads of one round and waits for them. Returns why none could be sent, or `null`. */
-const probe = async (lines: ConnectionPool, member: Member, round: Round): Promise<CanaryAbsence | null> => {
+const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRound): Promise<CanaryAbsence | null> => {
   const { target, bounds } = round;
   const untilMs = performance.now() + bounds.deadlineMs;
   const leftMs = (): number => Math.max(0, untilMs - performance.now());
-  const line = await within(connect(lines, member, `${target.address}:${bounds.port}`), leftMs());
-  if (line === 'late' || line === null) return 'notConnected';
-  const owned = await within(line.partitionsOf(target.address), leftMs());
+  const connection = await within(connect(pool, member, `${target.address}:${bounds.port}`), leftMs());
+  if (connection === 'late' || connection === null) return 'notConnected';
+  const owned = await within(connection.partitionsOf(target.address), leftMs());
   if (owned === 'late') return 'notConnected';
   const { reads } = member;
   reads.keepOnly(owned);
   if (owned.length === 0) return 'noPartition';
 
   const { first, more } = sampleOf(member, owned, round);
-  const sent = first.map(async (partition) => await reads.send(line, partition));
+  const sent = first.map(async (partition) => await reads.send(connection, partition));
   const hasReplied = sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
   if (hasReplied !== true) {
-    for (const partition of more) void reads.send(line, partition);
+    for (const partition of more) void reads.send(connection, partition);
     // No partition thread takes part in this request, so its answer shows that the connection works.
-    void line.state();
+    void connection.state();
   }
   await within(reads.allEnded(), leftMs());
   return null;
@@ -129,9 +129,9 @@ const probe = async (lines: ConnectionPool, member: Member, round: Round): Promi
  * Samples first a partition that another prober found stalled and a partition that was slow, then the next in rotation.
  */
 const sampleOf = (
-  { reads, slow }: Member,
+  { reads, slow }: CanaryState,
   owned: readonly number[],
-  { target, questions: { turn, confirm } }: Round,
+  { target, questions: { turn, confirm } }: CanaryRound,
 ): { readonly first: readonly number[]; readonly more: readonly number[] } => {
   const idle = owned.filter((partition) => !reads.isWaiting(partition));
   const wasSlow = slow !== null && performance.now() - slow.atMs < RESAMPLE_SLOW_MS;
@@ -145,20 +145,24 @@ const sampleOf = (
 };
 
 /** A connection on which nothing at all is answered may be broken, and is replaced if the member accepts another one. */
-const connect = async (lines: ConnectionPool, member: Member, place: Place): Promise<MemberConnection | null> => {
-  const kept = await lines.kept(place);
-  if (!isLine(kept)) return null;
+const connect = async (
+  pool: ConnectionPool,
+  member: CanaryState,
+  hostPort: HostPort,
+): Promise<MemberConnection | null> => {
+  const kept = await pool.kept(hostPort);
+  if (!isOpenConnection(kept)) return null;
   const isSuspect = (): boolean => member.isMute && kept.silentMs() >= PATIENCE_MS;
   if (!isSuspect() || performance.now() < member.reconnectAfterMs) return kept;
-  const fresh = await lines.fresh(place);
-  if (!isLine(fresh) || !isSuspect()) return kept;
-  lines.promote(place, fresh);
+  const fresh = await pool.fresh(hostPort);
+  if (!isOpenConnection(fresh) || !isSuspect()) return kept;
+  pool.promote(hostPort, fresh);
   member.reconnectAfterMs = performance.now() + RECONNECT_EVERY_MS;
   void allowReconnectOnAnswer(member, fresh);
   return fresh;
 };
 
 /** An answer on the new connection shows that the old one was broken, and the next broken one is replaced without a pause. */
-const allowReconnectOnAnswer = async (member: Member, line: MemberConnection): Promise<void> => {
-  if ((await line.state()).says !== 'lost') member.reconnectAfterMs = 0;
+const allowReconnectOnAnswer = async (member: CanaryState, connection: MemberConnection): Promise<void> => {
+  if ((await connection.state()).says !== 'lost') member.reconnectAfterMs = 0;
 };

@@ -3,21 +3,21 @@ import type { Fleet } from '../config/fleet.ts';
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
 import { type CanaryBounds, createCanary } from './canary.ts';
-import { createOpenQuestions } from './client/open-requests.ts';
-import { createAsker, openLines } from './client/requester.ts';
-import { askClient, askCopies } from './client-probe.ts';
+import { createPendingRequests } from './client/open-requests.ts';
+import { createConnectionPool, createRequester } from './client/requester.ts';
+import { probeAsClient, probeBackupsAsClient } from './client-probe.ts';
 import type { Canary } from './evaluate/responses.ts';
-import { askCrossing } from './peer-checks.ts';
-import type { ClientWay } from './probe-member.ts';
+import { runPeerCheck } from './peer-checks.ts';
+import type { ClientProbes } from './probe-member.ts';
 import { createRestCanary } from './rest-canary.ts';
 import { createRestOff } from './rest-off.ts';
-import { type AskUnserved, createUnserved } from './unserved/unserved.ts';
+import { createUnserved, type UnservedProbe } from './unserved/unserved.ts';
 
-export interface Witnesses {
+export interface FleetConnections {
   /** Never rejects, and takes no longer than the deadline. */
   readonly canary: (target: InstanceRef, questions: ExtraProbes, bounds: CanaryBounds) => Promise<Canary>;
   /** Returns `null` if the prober has no client for this Hazelcast version, or the fleets file disables the client. */
-  readonly client: (target: InstanceRef, questions: Pick<ExtraProbes, 'isLast'>) => ClientWay | null;
+  readonly client: (target: InstanceRef, questions: Pick<ExtraProbes, 'isLast'>) => ClientProbes | null;
   /** Pending canary reads are delaying some other requests to this member. */
   readonly isClogged: (target: InstanceRef) => boolean;
   /** Never rejects, and takes no longer than the deadline. */
@@ -27,12 +27,12 @@ export interface Witnesses {
     /** `port` is that of the member that receives the request. */
     bounds: { readonly port: number; readonly deadlineMs: number },
   ) => Promise<PeerCheck>;
-  readonly unserved: AskUnserved;
+  readonly unserved: UnservedProbe;
   /** Closes every connection. A process can end without it. */
   readonly close: () => void;
 }
 
-const NONE: Witnesses = {
+const NONE: FleetConnections = {
   canary: async () => await Promise.resolve({ answer: 'none', why: 'off' }),
   client: () => null,
   isClogged: () => false,
@@ -43,7 +43,7 @@ const NONE: Witnesses = {
 
 const now = (): number => performance.now();
 
-const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
+const createFleetConnections = ({ member, sessions }: Fleet): FleetConnections => {
   const { version, cluster, canary: map } = member;
   // In 3.x no response identifies a stuck member (ADR 0004).
   if (map === null || version === '3.x') return NONE;
@@ -51,33 +51,33 @@ const createWitnesses = ({ member, sessions }: Fleet): Witnesses => {
     const { ask, isClogged } = createRestCanary(map, now);
     return { ...NONE, canary: ask, isClogged };
   }
-  const lines = openLines({ cluster, map });
-  const questions = createOpenQuestions(createAsker(lines), now);
+  const pool = createConnectionPool({ cluster, map });
+  const questions = createPendingRequests(createRequester(pool), now);
   const restOff = createRestOff(now);
   return {
     ...NONE,
-    canary: createCanary(lines),
+    canary: createCanary(pool),
     client: ({ instanceId, address }, { isLast }) => {
       const name = `${instanceId} ${address}`;
       return {
-        ask: async (endpoint, deadlineMs) => await askClient(lines, endpoint, deadlineMs),
-        copies: async (endpoint, deadlineMs) => await askCopies(lines, endpoint, deadlineMs),
+        ask: async (endpoint, deadlineMs) => await probeAsClient(pool, endpoint, deadlineMs),
+        copies: async (endpoint, deadlineMs) => await probeBackupsAsClient(pool, endpoint, deadlineMs),
         // The final check before an action must not rely on a cached response.
         restWas: isLast ? null : restOff.of(name),
-        note: (told, uuid) => restOff.note(name, told, uuid),
+        note: (responses, uuid) => restOff.note(name, responses, uuid),
       };
     },
-    crossing: async (pair, { turn }, bounds) => await askCrossing(questions, pair, { turn, ...bounds }),
-    unserved: createUnserved(lines, { cluster, map }, { member, sessions }),
-    close: lines.close,
+    crossing: async (pair, { turn }, bounds) => await runPeerCheck(questions, pair, { turn, ...bounds }),
+    unserved: createUnserved(pool, { cluster, map }, { member, sessions }),
+    close: pool.close,
   };
 };
 
-const known = new WeakMap<Fleet, Witnesses>();
+const connectionsByFleet = new WeakMap<Fleet, FleetConnections>();
 
 /** Returns the fleet's single instance, which lasts for the life of the process. */
-export const witnessesOf = (fleet: Fleet): Witnesses => {
-  const witnesses = known.get(fleet) ?? createWitnesses(fleet);
-  known.set(fleet, witnesses);
-  return witnesses;
+export const connectionsOf = (fleet: Fleet): FleetConnections => {
+  const connections = connectionsByFleet.get(fleet) ?? createFleetConnections(fleet);
+  connectionsByFleet.set(fleet, connections);
+  return connections;
 };

@@ -4,7 +4,7 @@
  */
 import type { Fleet } from '../config/fleet.ts';
 import type { ProbeRequest } from '../controller/ports.ts';
-import { findingsOf } from './evaluate/results.ts';
+import { probeResultsOf } from './evaluate/results.ts';
 import type { ProbeReply } from './protocol.ts';
 import { packedReply } from './protocol-results.ts';
 import { probeRound } from './round.ts';
@@ -21,6 +21,6 @@ export const evaluatedRound = async (
   const { sights, ...rest } = reply;
   return packedReply({
     ...rest,
-    findings: findingsOf(sights, request.known, fleet.member.version),
+    findings: probeResultsOf(sights, request.known, fleet.member.version),
   });
 };

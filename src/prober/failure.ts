@@ -1,11 +1,11 @@
 /** Classifies a failed probe: either the response was wrong, or no usable response arrived. */
 import type { SilentCause, WrongCause } from '../core/model/observed/probes.ts';
 
-export type Failure =
+export type ProbeFailure =
   | { readonly answer: 'wrong'; readonly cause: WrongCause; readonly detail: string }
   | { readonly answer: 'silent'; readonly cause: SilentCause };
 
-export const wrong = (cause: WrongCause, detail: string): Failure => ({
+export const wrong = (cause: WrongCause, detail: string): ProbeFailure => ({
   answer: 'wrong',
   cause,
   detail,
@@ -24,7 +24,7 @@ const CLOSED = new Set(['ECONNRESET', 'EPIPE', 'ECONNABORTED', 'HPE_INVALID_EOF_
  *
  * @param connected whether the handshake was complete.
  */
-export const failureOf = (error: Error, connected: boolean): Failure => {
+export const failureOf = (error: Error, connected: boolean): ProbeFailure => {
   const code = 'code' in error && typeof error.code === 'string' ? error.code : '';
   if (code === 'ECONNREFUSED') return wrong('refused', code);
   if (CLOSED.has(code)) return wrong('closed', code);

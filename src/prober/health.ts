@@ -1,6 +1,6 @@
 /** The headers of `HEAD /hazelcast/health`. The body of a GET would wait for other members; never ask for it. */
 import type { IncomingHttpHeaders } from 'node:http';
-import type { Verdict } from './attempt.ts';
+import type { ProbeOutcome } from './attempt.ts';
 import type { MemberHealth } from './evaluate/responses.ts';
 import { wrong } from './failure.ts';
 
@@ -13,7 +13,7 @@ const header = (headers: IncomingHttpHeaders, name: string, pattern: RegExp): st
   return typeof value === 'string' && pattern.test(value) ? value : null;
 };
 
-export const readHealth = (headers: IncomingHttpHeaders): Verdict<MemberHealth> => {
+export const readHealth = (headers: IncomingHttpHeaders): ProbeOutcome<MemberHealth> => {
   const nodeState = header(headers, 'nodestate', WORD);
   const clusterState = header(headers, 'clusterstate', WORD);
   const clusterSize = header(headers, 'clustersize', COUNT);

@@ -5,10 +5,10 @@
 import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect as secure } from 'node:tls';
 import type { Probe } from '../core/model/observed/probes.ts';
-import { attempt, type Bounds, type Endpoint, type Settle, type Verdict } from './attempt.ts';
+import { attempt, type Endpoint, type ProbeLimits, type ProbeOutcome, type Settle } from './attempt.ts';
 import { failureOf, wrong } from './failure.ts';
 
-export interface Question<T> {
+export interface HttpProbeRequest<T> {
   readonly method: 'HEAD' | 'GET';
   readonly path: string;
   /** Additional headers. `host` replaces the address in the Host header, and is the TLS server name. */
@@ -20,10 +20,10 @@ export interface Question<T> {
   readonly readsBody?: boolean;
   readonly isExpected: (status: number) => boolean;
   /** Evaluates a complete response that has an expected status. */
-  readonly read: (answer: Answer) => Verdict<T>;
+  readonly read: (answer: HttpProbeResponse) => ProbeOutcome<T>;
 }
 
-export interface Answer {
+export interface HttpProbeResponse {
   readonly status: number;
   /** Lower-case names. */
   readonly headers: IncomingHttpHeaders;
@@ -34,16 +34,16 @@ export interface Answer {
 const HEADER_BYTES_MAX = 16 * 1024;
 
 /** @param onConnect is called when the handshake is complete. */
-export const ask = <T>(
+export const probeHttp = <T>(
   endpoint: Endpoint,
-  bounds: Bounds,
-  question: Question<T>,
+  bounds: ProbeLimits,
+  spec: HttpProbeRequest<T>,
   onConnect?: () => void,
 ): Promise<Probe<T>> =>
   attempt(endpoint, bounds, (socket, settle) => {
     if (onConnect !== undefined) socket.once('connect', onConnect);
-    const { method, path, headers = {} } = question;
-    const asked = request({
+    const { method, path, headers = {} } = spec;
+    const httpRequest = request({
       host: endpoint.address,
       port: endpoint.port,
       method,
@@ -51,41 +51,39 @@ export const ask = <T>(
       headers,
       maxHeaderSize: HEADER_BYTES_MAX,
       createConnection: () =>
-        question.isSecure === true
-          ? secure({ socket, rejectUnauthorized: false, servername: headers['host'] })
-          : socket,
+        spec.isSecure === true ? secure({ socket, rejectUnauthorized: false, servername: headers['host'] }) : socket,
     });
-    asked.on('response', (response) => readAnswer(response, question, settle));
-    asked.on('information', ({ statusCode }) => settle(wrong('status', `HTTP ${statusCode}`)));
-    asked.on('upgrade', () => settle(wrong('status', 'HTTP 101')));
+    httpRequest.on('response', (response) => readResponse(response, spec, settle));
+    httpRequest.on('information', ({ statusCode }) => settle(wrong('status', `HTTP ${statusCode}`)));
+    httpRequest.on('upgrade', () => settle(wrong('status', 'HTTP 101')));
     // Before the handshake the socket's own handler is first, and only the first verdict counts.
-    asked.on('error', (error) => settle(failureOf(error, true)));
-    asked.end();
+    httpRequest.on('error', (error) => settle(failureOf(error, true)));
+    httpRequest.end();
   });
 
-const readAnswer = <T>(response: IncomingMessage, question: Question<T>, settle: Settle<T>): void => {
+const readResponse = <T>(response: IncomingMessage, spec: HttpProbeRequest<T>, settle: Settle<T>): void => {
   const status = response.statusCode ?? 0;
   response.on('error', (error) => settle(failureOf(error, true)));
-  if (!question.isExpected(status)) {
+  if (!spec.isExpected(status)) {
     settle(wrong('status', `HTTP ${status}`));
     return;
   }
-  if (question.readsBody === false) {
-    settle(question.read({ status, headers: response.headers, body: '' }));
+  if (spec.readsBody === false) {
+    settle(spec.read({ status, headers: response.headers, body: '' }));
     return;
   }
   const chunks: Buffer[] = [];
   let bytes = 0;
   response.on('data', (chunk: Buffer) => {
     bytes += chunk.length;
-    if (bytes > question.bodyBytesMax) {
-      settle(wrong('tooLarge', `more than ${question.bodyBytesMax} bytes`));
+    if (bytes > spec.bodyBytesMax) {
+      settle(wrong('tooLarge', `more than ${spec.bodyBytesMax} bytes`));
     } else {
       chunks.push(chunk);
     }
   });
   response.once('end', () => {
     const body = Buffer.concat(chunks).toString('utf8');
-    settle(question.read({ status, headers: response.headers, body }));
+    settle(spec.read({ status, headers: response.headers, body }));
   });
 };

@@ -3,10 +3,10 @@
  * probe every few seconds fills the session map (measured: 96 sessions in 8 rounds).
  */
 import type { Probe } from '../core/model/observed/probes.ts';
-import { attempt, type Bounds, type Endpoint } from './attempt.ts';
+import { attempt, type Endpoint, type ProbeLimits } from './attempt.ts';
 import { NEEDS_LOGIN, needsLogin } from './evaluate/probe-kinds.ts';
 import { wrong } from './failure.ts';
-import { type Answer, ask, type Question } from './http-probe.ts';
+import { type HttpProbeRequest, type HttpProbeResponse, probeHttp } from './http-probe.ts';
 
 const WAIT_MS = { min: 5_000, max: 300_000 };
 /** A prober forgets a path that it has not probed for this long, such as that of a terminated instance. */
@@ -27,12 +27,12 @@ const backoffs = new Map<string, Backoff>();
  * An HTTP probe with login backoff. While a path is backed off, the last result is repeated only if the port still
  * accepts a connection, so that a cached result never hides a host that is down or a prober without connectivity.
  */
-export const askSparingLogins = async <T>(
+export const probeWithLoginBackoff = async <T>(
   endpoint: Endpoint,
-  { isUrgent = false, ...bounds }: Bounds & { readonly isUrgent?: boolean },
-  question: Question<T>,
+  { isUrgent = false, ...bounds }: ProbeLimits & { readonly isUrgent?: boolean },
+  spec: HttpProbeRequest<T>,
 ): Promise<Probe<T>> => {
-  const key = `${endpoint.address}:${endpoint.port}${question.path}`;
+  const key = `${endpoint.address}:${endpoint.port}${spec.path}`;
   const nowMs = Date.now();
   const known = backoffs.get(key);
   const isWaiting = known !== undefined && !isUrgent && nowMs < nextRequestAtMs(known);
@@ -40,7 +40,7 @@ export const askSparingLogins = async <T>(
     ? await attempt<T>(endpoint, bounds, (socket, settle) => {
         socket.once('connect', () => settle(wrong('status', known.detail)));
       })
-    : await ask(endpoint, bounds, recognisingLogins(question));
+    : await probeHttp(endpoint, bounds, recognisingLogins(spec));
   if (probe.answer === 'silent') return probe;
   if (probe.answer === 'ok' || !needsLogin(probe)) backoffs.delete(key);
   else if (!isWaiting) {
@@ -62,16 +62,16 @@ const forgetOld = (nowMs: number): void => {
 
 const mayBeLogin = (status: number): boolean => status === 401 || (status >= 300 && status < 400);
 
-const recognisingLogins = <T>(question: Question<T>): Question<T> => ({
-  ...question,
-  isExpected: (status) => question.isExpected(status) || mayBeLogin(status),
+const recognisingLogins = <T>(spec: HttpProbeRequest<T>): HttpProbeRequest<T> => ({
+  ...spec,
+  isExpected: (status) => spec.isExpected(status) || mayBeLogin(status),
   read: (answer) => {
-    if (question.isExpected(answer.status)) return question.read(answer);
+    if (spec.isExpected(answer.status)) return spec.read(answer);
     const why = isLogin(answer) ? `: ${NEEDS_LOGIN}, so it is probed less often` : '';
     return wrong('status', `HTTP ${answer.status}${why}`);
   },
 });
 
 /** An answer that sets a cookie has probably created a session, wherever it leads. */
-const isLogin = ({ headers }: Answer): boolean =>
+const isLogin = ({ headers }: HttpProbeResponse): boolean =>
   headers['set-cookie'] !== undefined || LOGIN_LOCATION.test(headers.location ?? '');

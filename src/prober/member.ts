@@ -5,19 +5,19 @@
 import type { HazelcastLine } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
 import { parseJson } from '../text/parse-json.ts';
-import type { Bounds, Endpoint } from './attempt.ts';
+import type { Endpoint, ProbeLimits } from './attempt.ts';
 import { HOST_NAMES } from './evaluate/probe-kinds.ts';
 import type { MemberHealth, ProbeResponses, View } from './evaluate/responses.ts';
 import { wrong } from './failure.ts';
 import { readHealth } from './health.ts';
-import { ask, type Question } from './http-probe.ts';
+import { type HttpProbeRequest, probeHttp } from './http-probe.ts';
 import { readNames, readView, withPorts } from './view.ts';
 import { readTextView, type TextView } from './view-text.ts';
 
 /** 1,000 members, the most that is read, are about 140 KB. */
 const VIEW_BYTES_MAX = 256 * 1024;
 
-const HEALTH: Question<MemberHealth> = {
+const HEALTH: HttpProbeRequest<MemberHealth> = {
   method: 'HEAD',
   path: '/hazelcast/health',
   bodyBytesMax: 0,
@@ -32,17 +32,17 @@ const CLUSTER = {
   isExpected: (status: number) => status === 200,
 } as const;
 /** Returns the parsed JSON unchanged, because it is read both by address and by UUID. */
-const LIST: Question<unknown> = {
+const LIST: HttpProbeRequest<unknown> = {
   ...CLUSTER,
   read: ({ body }) => ({ answer: 'ok', value: parseJson(body) }),
 };
-const textView = (endpoint: Endpoint): Question<TextView> => ({
+const textView = (endpoint: Endpoint): HttpProbeRequest<TextView> => ({
   ...CLUSTER,
   read: ({ body }) => readTextView(body, endpoint),
 });
 
 /** `view` is `null` if it has not been requested yet. */
-export type HealthAnswers = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly view: Probe<View> | null };
+export type HealthResponses = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly view: Probe<View> | null };
 
 /**
  * Never rejects.
@@ -54,31 +54,35 @@ export type HealthAnswers = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly 
  * the member's log each time.
  * - 2.x has no health endpoint. Its member list is used instead, and a member that lists itself is active.
  */
-export const askHealth = async (version: HazelcastLine, endpoint: Endpoint, bounds: Bounds): Promise<HealthAnswers> => {
+export const probeHealth = async (
+  version: HazelcastLine,
+  endpoint: Endpoint,
+  bounds: ProbeLimits,
+): Promise<HealthResponses> => {
   const begunMs = performance.now();
   let connectedMs: number | null = null;
   const onConnect = (): void => {
     connectedMs = Math.round(performance.now() - begunMs);
   };
   if (version === '2.x') {
-    const view = await ask(endpoint, bounds, textView(endpoint), onConnect);
+    const view = await probeHttp(endpoint, bounds, textView(endpoint), onConnect);
     return { tcp: tcpOf(view, connectedMs), health: healthOf(view), ...listIn(view) };
   }
-  const health = await ask(endpoint, bounds, HEALTH, onConnect);
+  const health = await probeHttp(endpoint, bounds, HEALTH, onConnect);
   const view = health.answer === 'silent' ? health : null;
   return { tcp: tcpOf(health, connectedMs), health, view };
 };
 
 /** Never rejects. */
-export const askView = async (
+export const probeMemberList = async (
   version: HazelcastLine,
   endpoint: Endpoint,
-  bounds: Bounds,
+  bounds: ProbeLimits,
 ): Promise<Pick<ProbeResponses, 'view' | 'names'>> => {
   if (version === '2.x' || version === '3.x') {
-    return listIn(await ask(endpoint, bounds, textView(endpoint)));
+    return listIn(await probeHttp(endpoint, bounds, textView(endpoint)));
   }
-  const list = await ask(endpoint, bounds, LIST);
+  const list = await probeHttp(endpoint, bounds, LIST);
   if (list.answer !== 'ok') return { view: list };
   const names = readNames(list.value, endpoint);
   const listed = withPorts(readView(list.value), list.value, endpoint.port);

@@ -5,26 +5,26 @@
 
 import type { InstanceRef } from '../core/model/observed/identity.ts';
 import type { PeerCheck } from '../core/model/observed/probes.ts';
-import type { OpenQuestions, Told } from './client/open-requests.ts';
+import type { PeerCheckStatus, PendingRequests } from './client/open-requests.ts';
 
 /** Never rejects, and takes no longer than the deadline. */
-export const askCrossing = async (
-  { ask }: OpenQuestions,
+export const runPeerCheck = async (
+  { ask }: PendingRequests,
   { via, to }: { readonly via: InstanceRef; readonly to: InstanceRef },
   { turn, port, deadlineMs }: { readonly turn: number; readonly port: number; readonly deadlineMs: number },
 ): Promise<PeerCheck> => {
-  const question = {
+  const request = {
     address: via.address,
     port,
     owner: to.address,
     partition: null,
     turn,
   };
-  const told = await ask(`${via.instanceId} to ${to.instanceId} ${to.address}`, question, deadlineMs);
-  return { via: via.instanceId, to: to.instanceId, answer: ANSWERS[told.says] };
+  const status = await ask(`${via.instanceId} to ${to.instanceId} ${to.address}`, request, deadlineMs);
+  return { via: via.instanceId, to: to.instanceId, answer: ANSWERS[status.says] };
 };
 
-const ANSWERS: Readonly<Record<Told['says'], PeerCheck['answer']>> = {
+const ANSWERS: Readonly<Record<PeerCheckStatus['says'], PeerCheck['answer']>> = {
   ended: 'ok',
   silent: 'silent',
   absent: 'none',

@@ -4,9 +4,9 @@
  */
 import type { Fleet } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
-import { type Answer, ask } from './http-probe.ts';
+import { type HttpProbeResponse, probeHttp } from './http-probe.ts';
 import { balancersOf } from './networks.ts';
-import { applicationQuestion } from './probe-instance.ts';
+import { applicationRequest } from './probe-instance.ts';
 import type { PreviewReply, TokenRequest } from './protocol.ts';
 import { clampDeadline } from './round.ts';
 import { verificationRequestOf } from './verification-request.ts';
@@ -33,24 +33,24 @@ export const preview = async (
     return wrong(`no address of the load balancer is private or inside the networks of fleet ${fleet.name}`);
   }
   const { path, headers } = verificationRequestOf(fleet, routing, token);
-  const usual = { ...applicationQuestion(path), headers, isSecure: routing.isSecure };
+  const usual = { ...applicationRequest(path), headers, isSecure: routing.isSecure };
   const expected = routing.verify?.status;
   const question = {
     ...usual,
     // The status decides, so a page of any size will do.
     isExpected: () => true,
     readsBody: false,
-    read: ({ status }: Answer) => ({ answer: 'ok', value: status }) as const,
+    read: ({ status }: HttpProbeResponse) => ({ answer: 'ok', value: status }) as const,
   };
   const isExpected = (status: number): boolean =>
     expected === undefined ? usual.isExpected(status) : status === expected;
   const bounds = { deadlineMs: clampDeadline(deadlineMs), signal };
   const replies = await Promise.all(
     addresses.map(async (address) =>
-      replyOf(address, await ask({ address, port: routing.port }, bounds, question), isExpected),
+      replyOf(address, await probeHttp({ address, port: routing.port }, bounds, question), isExpected),
     ),
   );
-  return replies.toSorted(mostTellingFirst)[0] ?? wrong('no address to ask');
+  return replies.toSorted(mostSignificantFirst)[0] ?? wrong('no address to ask');
 };
 
 const wrong = (detail: string): PreviewReply => ({ answer: 'wrong', detail });
@@ -71,5 +71,5 @@ const replyOf = (address: string, answer: Probe<number>, isExpected: (status: nu
 const ORDER: readonly PreviewReply['answer'][] = ['ok', 'wrong', 'silent'];
 
 /** Of two wrong responses the higher status goes first, so that a 403 from one address cannot hide a 5xx from another. */
-const mostTellingFirst = (a: PreviewReply, b: PreviewReply): number =>
+const mostSignificantFirst = (a: PreviewReply, b: PreviewReply): number =>
   ORDER.indexOf(a.answer) - ORDER.indexOf(b.answer) || (b.status ?? 0) - (a.status ?? 0);

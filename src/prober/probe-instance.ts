@@ -1,17 +1,17 @@
 /** Runs all probes of one instance within one deadline. */
 import type { Fleet } from '../config/fleet.ts';
 import type { Address } from '../core/model/observed/identity.ts';
-import type { Bounds } from './attempt.ts';
+import type { ProbeLimits } from './attempt.ts';
 import type { ProbeResponses } from './evaluate/responses.ts';
-import type { Question } from './http-probe.ts';
-import { askSparingLogins } from './login-backoff.ts';
-import { askMemory } from './memory/memory.ts';
-import { type Extras, NO_EXTRAS, probeMember } from './probe-member.ts';
+import type { HttpProbeRequest } from './http-probe.ts';
+import { probeWithLoginBackoff } from './login-backoff.ts';
+import { probeMemory } from './memory/memory.ts';
+import { type MemberProbeOptions, NO_EXTRAS, probeMember } from './probe-member.ts';
 
 /** A health check response is small. A larger one still counts as a response, with the cause `tooLarge`. */
 const APPLICATION_BYTES_MAX = 64 * 1024;
 
-export const applicationQuestion = (path: string): Question<null> => ({
+export const applicationRequest = (path: string): HttpProbeRequest<null> => ({
   method: 'GET',
   path,
   bodyBytesMax: APPLICATION_BYTES_MAX,
@@ -19,34 +19,34 @@ export const applicationQuestion = (path: string): Question<null> => ({
   read: () => ({ answer: 'ok', value: null }),
 });
 
-export type Watched = Pick<Fleet, 'member' | 'application' | 'memory'>;
+export type ProbedFleet = Pick<Fleet, 'member' | 'application' | 'memory'>;
 
-export interface NodeExtras extends Extras {
+export interface InstanceProbeOptions extends MemberProbeOptions {
   readonly skipsMetrics?: boolean;
   /** The round is a final check, which must not rely on a cached response. */
   readonly isLast?: boolean;
 }
 
 /** Never rejects. A fleet without an application to call gives `ok` after 0 ms for it. */
-export const sightOf = async (
-  fleet: Watched,
+export const probeInstance = async (
+  fleet: ProbedFleet,
   address: Address,
-  bounds: Bounds,
-  extras: NodeExtras = NO_EXTRAS,
+  bounds: ProbeLimits,
+  extras: InstanceProbeOptions = NO_EXTRAS,
 ): Promise<ProbeResponses> => {
   const [member, application, memory] = await Promise.all([
     probeMember(fleet, address, bounds, extras),
     fleet.application === null
       ? { answer: 'ok' as const, value: null, tookMs: 0 }
-      : askSparingLogins(
+      : probeWithLoginBackoff(
           { address, port: fleet.application.port },
           { ...bounds, isUrgent: extras.isLast === true },
           {
-            ...applicationQuestion(fleet.application.path),
+            ...applicationRequest(fleet.application.path),
             isSecure: fleet.application.https === true,
           },
         ),
-    fleet.memory === null || extras.skipsMetrics === true ? null : askMemory(fleet.memory, address, bounds),
+    fleet.memory === null || extras.skipsMetrics === true ? null : probeMemory(fleet.memory, address, bounds),
   ]);
   return { ...member, application, memory };
 };

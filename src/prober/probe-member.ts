@@ -10,28 +10,28 @@ import type { Fleet, HazelcastLine } from '../config/fleet.ts';
 import { portsFrom } from '../config/member-port.ts';
 import type { Address } from '../core/model/observed/identity.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
-import type { Bounds, Endpoint } from './attempt.ts';
-import { askSafe } from './backup-safety.ts';
+import type { Endpoint, ProbeLimits } from './attempt.ts';
+import { probeBackupSafety } from './backup-safety.ts';
 import type { CanaryBounds } from './canary.ts';
-import type { Heard } from './client-probe.ts';
+import type { ClientProbeResult } from './client-probe.ts';
 import { isUnreadable } from './evaluate/probe-kinds.ts';
 import type { Canary, ProbeResponses } from './evaluate/responses.ts';
-import { askHealth, askView, type HealthAnswers } from './member.ts';
+import { type HealthResponses, probeHealth, probeMemberList } from './member.ts';
 
 /** Probes a member over the client protocol. No call rejects or exceeds its deadline. */
-export interface ClientWay {
-  readonly ask: (endpoint: Endpoint, deadlineMs: number) => Promise<Heard>;
+export interface ClientProbes {
+  readonly ask: (endpoint: Endpoint, deadlineMs: number) => Promise<ClientProbeResult>;
   readonly copies: (endpoint: Endpoint, deadlineMs: number) => Promise<Probe<boolean>>;
   /** The cached response of a disabled REST API, or `null` if REST must be probed. */
-  readonly restWas: { readonly uuid: string; readonly told: HealthAnswers } | null;
-  readonly note: (told: HealthAnswers, uuid: string | null) => void;
+  readonly restWas: { readonly uuid: string; readonly told: HealthResponses } | null;
+  readonly note: (told: HealthResponses, uuid: string | null) => void;
 }
 
 /** Options for the probes beyond the basic ones. */
-export interface Extras {
+export interface MemberProbeOptions {
   readonly canary: (bounds: CanaryBounds) => Promise<Canary>;
   /** `null` if the prober has no client for this Hazelcast version, or the fleets file disables the client. */
-  readonly client: ClientWay | null;
+  readonly client: ClientProbes | null;
   readonly safety: boolean;
   /** Some requests to the member may be queued behind pending canary reads. */
   readonly isClogged: boolean;
@@ -41,37 +41,37 @@ export interface Extras {
   readonly listedPort?: number | undefined;
 }
 
-export const NO_EXTRAS: Extras = {
+export const NO_EXTRAS: MemberProbeOptions = {
   canary: async () => await Promise.resolve({ answer: 'none', why: 'off' }),
   client: null,
   safety: false,
   isClogged: false,
 };
 
-interface First extends HealthAnswers, Pick<ProbeResponses, 'client'> {
+interface InitialProbe extends HealthResponses, Pick<ProbeResponses, 'client'> {
   /** The port that was probed. */
   readonly port: number;
   /** The process's UUID, if the client probe returned it. */
   readonly uuid: string | null;
 }
 
-interface Place {
+interface ProbeTarget {
   readonly version: HazelcastLine;
   readonly endpoint: Endpoint;
   /** The port in the fleets file. */
   readonly usual: number;
   /** Returns the limits with the remaining time as the deadline. */
-  readonly left: () => Bounds;
+  readonly left: () => ProbeLimits;
 }
 
 export const probeMember = async (
   { member }: Pick<Fleet, 'member'>,
   address: Address,
-  bounds: Bounds,
-  extras: Extras,
+  bounds: ProbeLimits,
+  extras: MemberProbeOptions,
 ): Promise<Omit<ProbeResponses, 'application' | 'memory'>> => {
   const begunMs = performance.now();
-  const left = (): Bounds => ({
+  const left = (): ProbeLimits => ({
     ...bounds,
     deadlineMs: Math.max(1, bounds.deadlineMs - (performance.now() - begunMs)),
   });
@@ -83,31 +83,31 @@ export const probeMember = async (
     left,
   };
   const first =
-    (await askWhereListed(expected, extras)) ??
-    (await askClientAlone(expected, client)) ??
-    (await askByRest(expected, extras));
-  const { health, view, port, tcp, client: heard } = first;
-  const place = { ...expected, endpoint: { address, port } };
+    (await probeListedPort(expected, extras)) ??
+    (await probeClientOnly(expected, client)) ??
+    (await probeByRest(expected, extras));
+  const { health, view, port, tcp, client: clientResult } = first;
+  const target = { ...expected, endpoint: { address, port } };
   const isByRest = health.answer === 'ok';
   const isAnswering = isByRest || first.client?.health.answer === 'ok';
-  const askCopies = async (): Promise<Probe<boolean> | null> =>
+  const probeBackups = async (): Promise<Probe<boolean> | null> =>
     isByRest || client === null
-      ? await askSafe(member.version, place.endpoint, left())
-      : await client.copies(place.endpoint, left().deadlineMs);
+      ? await probeBackupSafety(member.version, target.endpoint, left())
+      : await client.copies(target.endpoint, left().deadlineMs);
   const [listed, told, safe] = await Promise.all([
-    view === null ? askList(place, first.client === undefined ? client : null) : { view },
+    view === null ? probeList(target, first.client === undefined ? client : null) : { view },
     canary({
       deadlineMs: left().deadlineMs,
       port,
       isAnswering,
       isSilent: health.answer === 'silent',
     }),
-    safety && isAnswering ? askCopies() : null,
+    safety && isAnswering ? probeBackups() : null,
   ]);
   return {
     tcp,
     health,
-    ...(heard !== undefined && { client: heard }),
+    ...(clientResult !== undefined && { client: clientResult }),
     ...(port !== member.port && { port }),
     ...listed,
     canary: told,
@@ -119,40 +119,49 @@ export const probeMember = async (
  * Returns `null` if no member responds on the listed port. Half of the time is reserved for the port that is probed
  * otherwise.
  */
-const askWhereListed = async (place: Place, { client, listedPort }: Extras): Promise<First | null> => {
+const probeListedPort = async (
+  target: ProbeTarget,
+  { client, listedPort }: MemberProbeOptions,
+): Promise<InitialProbe | null> => {
   if (listedPort === undefined) return null;
-  const keptMs = place.left().deadlineMs / 2;
-  const left = (): Bounds => ({
-    ...place.left(),
-    deadlineMs: Math.max(1, place.left().deadlineMs - keptMs),
+  const reservedMs = target.left().deadlineMs / 2;
+  const left = (): ProbeLimits => ({
+    ...target.left(),
+    deadlineMs: Math.max(1, target.left().deadlineMs - reservedMs),
   });
-  return await findMoved({ ...place, left }, client, (port) => port === listedPort);
+  return await findOnOtherPort({ ...target, left }, client, (port) => port === listedPort);
 };
 
 /**
  * Healthy members respond in 1 to 4 ms. Slower ones are also probed over REST, where a refusal or a timeout shows what
  * is wrong.
  */
-const ALONE_MS = 100;
+const CLIENT_ONLY_DEADLINE_MS = 100;
 
 /** Used when the REST API is off. Returns `null` if the response was not immediate, or came from another process. */
-const askClientAlone = async ({ endpoint, left }: Place, client: ClientWay | null): Promise<First | null> => {
+const probeClientOnly = async (
+  { endpoint, left }: ProbeTarget,
+  client: ClientProbes | null,
+): Promise<InitialProbe | null> => {
   if (client === null || client.restWas === null) return null;
   const { uuid, told } = client.restWas;
-  const heard = await client.ask(endpoint, Math.min(ALONE_MS, left().deadlineMs));
-  if (heard.uuid !== uuid) return null;
-  const tookMs = heard.client.health.tookMs;
+  const clientResult = await client.ask(endpoint, Math.min(CLIENT_ONLY_DEADLINE_MS, left().deadlineMs));
+  if (clientResult.uuid !== uuid) return null;
+  const tookMs = clientResult.client.health.tookMs;
   const tcp = { answer: 'ok', value: null, tookMs } as const;
-  return { ...told, tcp, client: heard.client, port: endpoint.port, uuid };
+  return { ...told, tcp, client: clientResult.client, port: endpoint.port, uuid };
 };
 
-const askByRest = async (place: Place, { client, isClogged }: Pick<Extras, 'client' | 'isClogged'>): Promise<First> => {
-  const { version, endpoint, left } = place;
-  const askOnce = async () => await askHealth(version, endpoint, left());
-  const told = isClogged ? await firstGood(askOnce) : await askOnce();
+const probeByRest = async (
+  target: ProbeTarget,
+  { client, isClogged }: Pick<MemberProbeOptions, 'client' | 'isClogged'>,
+): Promise<InitialProbe> => {
+  const { version, endpoint, left } = target;
+  const probeOnce = async () => await probeHealth(version, endpoint, left());
+  const told = isClogged ? await firstSuccess(probeOnce) : await probeOnce();
   const { health } = told;
   const isRefused = health.answer === 'wrong' && health.cause === 'refused';
-  const moved = isRefused ? await findMoved(place, client, (port) => port !== endpoint.port) : null;
+  const moved = isRefused ? await findOnOtherPort(target, client, (port) => port !== endpoint.port) : null;
   const first = moved ?? (await withClient(told, endpoint, left, client));
   client?.note({ tcp: first.tcp, health: first.health, view: first.view }, first.uuid);
   return first;
@@ -163,24 +172,24 @@ const askByRest = async (place: Place, { client, isClogged }: Pick<Extras, 'clie
  * list is not requested over REST too, which would add another warning to the member's log.
  */
 const withClient = async (
-  told: HealthAnswers,
+  told: HealthResponses,
   endpoint: Endpoint,
-  left: Place['left'],
-  client: ClientWay | null,
-): Promise<First> => {
+  left: ProbeTarget['left'],
+  client: ClientProbes | null,
+): Promise<InitialProbe> => {
   const { port } = endpoint;
   if (client === null || !isUnreadable(told.health)) return { ...told, port, uuid: null };
-  const heard = await client.ask(endpoint, left().deadlineMs);
+  const clientResult = await client.ask(endpoint, left().deadlineMs);
   const { health, view } = told;
-  const isTold = heard.client.view.answer === 'ok' && health.answer !== 'ok';
-  return { ...told, view: isTold ? health : view, ...heard, port };
+  const hasClientList = clientResult.client.view.answer === 'ok' && health.answer !== 'ok';
+  return { ...told, view: hasClientList ? health : view, ...clientResult, port };
 };
 
-const askList = async (
-  { version, endpoint, left }: Place,
-  client: ClientWay | null,
+const probeList = async (
+  { version, endpoint, left }: ProbeTarget,
+  client: ClientProbes | null,
 ): Promise<Pick<ProbeResponses, 'view' | 'names' | 'client'>> => {
-  const listed = await askView(version, endpoint, left());
+  const listed = await probeMemberList(version, endpoint, left());
   if (client === null || !isUnreadable(listed.view) || listed.names !== undefined) return listed;
   return { ...listed, client: (await client.ask(endpoint, left().deadlineMs)).client };
 };
@@ -192,21 +201,21 @@ const askList = async (
 const CONNECT_MS = 100;
 
 /** Returns the first member that responds on another port, or `null` if none does. */
-const findMoved = async (
-  { version, endpoint: { address }, usual, left }: Place,
-  client: ClientWay | null,
+const findOnOtherPort = async (
+  { version, endpoint: { address }, usual, left }: ProbeTarget,
+  client: ClientProbes | null,
   isTried: (port: number) => boolean,
-): Promise<First | null> => {
-  const asked = portsFrom(usual)
+): Promise<InitialProbe | null> => {
+  const attempts = portsFrom(usual)
     .filter(isTried)
-    .map(async (port): Promise<First> => {
+    .map(async (port): Promise<InitialProbe> => {
       const next = { address, port };
-      const told = await askHealth(version, next, { ...left(), connectMs: CONNECT_MS });
+      const told = await probeHealth(version, next, { ...left(), connectMs: CONNECT_MS });
       const first = await withClient(told, next, left, client);
       if (told.health.answer === 'ok' || first.client?.health.answer === 'ok') return first;
       throw new Error('no member');
     });
-  return await Promise.any(asked).catch(() => null);
+  return await Promise.any(attempts).catch(() => null);
 };
 
 /**
@@ -216,11 +225,11 @@ const findMoved = async (
 const ATTEMPTS = 5;
 
 /** Sends several requests at once. Returns the first successful response, or else the last one. */
-const firstGood = async (askOnce: () => Promise<HealthAnswers>): Promise<HealthAnswers> => {
-  const { promise, resolve } = Promise.withResolvers<HealthAnswers>();
+const firstSuccess = async (probeOnce: () => Promise<HealthResponses>): Promise<HealthResponses> => {
+  const { promise, resolve } = Promise.withResolvers<HealthResponses>();
   let open = ATTEMPTS;
   const attempt = async (): Promise<void> => {
-    const told = await askOnce();
+    const told = await probeOnce();
     open -= 1;
     if (told.health.answer === 'ok' || open === 0) resolve(told);
   };

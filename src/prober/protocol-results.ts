@@ -17,29 +17,29 @@ import {
   probeOf,
   Uuid,
 } from './evaluate/responses.ts';
-import { Answered, Instance, type ProbeReply, Rest, read } from './protocol.ts';
+import { Answered, CommonReplyFields, Instance, type ProbeReply, read } from './protocol.ts';
 
-type Findings = Readonly<Record<InstanceId, ProbeResult>>;
+type ResultsByMember = Readonly<Record<InstanceId, ProbeResult>>;
 
-export interface JudgedReply extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights' | 'judges'> {
-  readonly findings: Findings;
+export interface EvaluatedReply extends Omit<Extract<ProbeReply, { sighted: boolean }>, 'sights' | 'judges'> {
+  readonly findings: ResultsByMember;
 }
 
 /** `members` is an index into `lists`. */
-interface Packed extends Omit<JudgedReply, 'findings'> {
+interface Packed extends Omit<EvaluatedReply, 'findings'> {
   readonly findings: Readonly<Record<InstanceId, Omit<ProbeResult, 'members'> & { members: number | null }>>;
   readonly lists: readonly (readonly ViewMember[])[];
 }
 
-export const packedReply = ({ findings, ...rest }: JudgedReply): Packed => {
+export const packedReply = ({ findings, ...rest }: EvaluatedReply): Packed => {
   const lists: (readonly ViewMember[])[] = [];
-  const placeOf = (list: readonly ViewMember[]): number => {
-    const place = lists.findIndex((each) => isSame(each, list));
-    return place === -1 ? lists.push(list) - 1 : place;
+  const indexOfList = (list: readonly ViewMember[]): number => {
+    const index = lists.findIndex((each) => isSame(each, list));
+    return index === -1 ? lists.push(list) - 1 : index;
   };
   const packed = Object.entries(findings).map(([id, finding]) => {
     const { members } = finding;
-    return [id, { ...finding, members: members === null ? null : placeOf(members) }] as const;
+    return [id, { ...finding, members: members === null ? null : indexOfList(members) }] as const;
   });
   return { ...rest, findings: Object.fromEntries(packed), lists };
 };
@@ -52,20 +52,20 @@ const isSame = (one: readonly ViewMember[], other: readonly ViewMember[]): boole
   );
 
 /** Sentences, which may contain a detail of up to 300 characters. */
-const Words = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(800));
+const SentenceText = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(800));
 
-const Judgement = v.variant('says', [
+const VerdictSchema = v.variant('says', [
   v.object({ says: v.picklist(['works', 'unreached']) }),
-  v.object({ says: v.literal('unreadable'), cause: Words, remedy: Words }),
+  v.object({ says: v.literal('unreadable'), cause: SentenceText, remedy: SentenceText }),
   v.object({
     says: v.literal('fails'),
     evidence: v.picklist(['silence', 'fault', 'stuck']),
-    cause: Words,
+    cause: SentenceText,
     isRefused: v.exactOptional(v.literal(true)),
     isPartial: v.exactOptional(v.literal(true)),
     isOverdue: v.exactOptional(v.literal(true)),
     isUnread: v.exactOptional(v.literal(true)),
-    remedy: v.exactOptional(Words),
+    remedy: v.exactOptional(SentenceText),
   }),
 ]);
 
@@ -83,21 +83,21 @@ const Members = v.pipe(
 
 const Packed = v.pipe(
   v.object({
-    ...Rest,
+    ...CommonReplyFields,
     lists: v.array(Members),
     findings: v.record(
       Instance,
       v.object({
-        judgement: Judgement,
-        ifNew: v.exactOptional(Judgement),
-        ifStuck: v.exactOptional(Judgement),
+        judgement: VerdictSchema,
+        ifNew: v.exactOptional(VerdictSchema),
+        ifStuck: v.exactOptional(VerdictSchema),
         answered: Answered,
         again: v.exactOptional(Partition),
         members: v.nullable(Count),
         self: v.exactOptional(v.pipe(v.string(), v.uuid())),
         listedAs: v.exactOptional(Host),
-        noList: v.exactOptional(Words),
-        cluster: v.exactOptional(v.object({ chosen: v.nullable(Words) })),
+        noList: v.exactOptional(SentenceText),
+        cluster: v.exactOptional(v.object({ chosen: v.nullable(SentenceText) })),
         work: v.exactOptional(v.picklist(['done', 'barred'])),
         latency: v.exactOptional(v.object({ fastestMs: Milliseconds, slowestMs: Milliseconds })),
         copies: v.exactOptional(
@@ -109,9 +109,9 @@ const Packed = v.pipe(
         ),
         application: probeOf(v.null()),
         memory: v.nullable(probeOf(Memory)),
-        remark: v.exactOptional(Words),
+        remark: v.exactOptional(SentenceText),
         isPortSilent: v.exactOptional(v.literal(true)),
-        told: v.array(v.object({ probe: Words, answer: Words })),
+        told: v.array(v.object({ probe: SentenceText, answer: SentenceText })),
       }),
     ),
   }),
@@ -120,7 +120,7 @@ const Packed = v.pipe(
   ),
 );
 
-export const readJudged = (value: unknown): Fallible<JudgedReply> => {
+export const readEvaluatedReply = (value: unknown): Fallible<EvaluatedReply> => {
   const reading = read(Packed, value);
   if (!reading.ok) return reading;
   const { lists, findings, ...rest } = reading.value;

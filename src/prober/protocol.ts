@@ -11,12 +11,12 @@ import type { PeerCheck, UnservedData } from '../core/model/observed/probes.ts';
 import {
   Address,
   Count,
+  DetailText,
   Host,
   MEMBERS_MAX,
   Milliseconds,
   Partition,
   ProbeResponses,
-  Words,
 } from './evaluate/responses.ts';
 
 /**
@@ -48,9 +48,9 @@ export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
 
 export const Instance = v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/));
 /** Enough to check a few suspects through each of their peers. A round must not become a full mesh. */
-export const CROSSINGS_MAX = 24;
+export const PEER_CHECKS_MAX = 24;
 
-const Node = v.strictObject({
+const InstanceRefSchema = v.strictObject({
   instanceId: Instance,
   // An instance that is launching or terminating may have no address. Only that instance is refused, not the whole
   // request.
@@ -70,14 +70,17 @@ const Request = v.strictObject({
   fleet: Fleet,
   // During a deployment, an older controller that does not know blue/green groups asks about the only group there is.
   side: v.optional(v.picklist(['blue', 'green']), 'blue'),
-  nodes: v.pipe(v.array(Node), v.maxLength(SLICE_NODES_MAX)),
+  nodes: v.pipe(v.array(InstanceRefSchema), v.maxLength(SLICE_NODES_MAX)),
   balancerAddresses: BalancerAddresses,
   probeDeadlineMs: Milliseconds,
   questions: v.strictObject({
     turn: Count,
     confirm: v.record(Instance, Partition),
     isLast: v.boolean(),
-    crossings: v.pipe(v.array(v.strictObject({ via: Node, to: Node })), v.maxLength(CROSSINGS_MAX)),
+    crossings: v.pipe(
+      v.array(v.strictObject({ via: InstanceRefSchema, to: InstanceRefSchema })),
+      v.maxLength(PEER_CHECKS_MAX),
+    ),
     safety: v.boolean(),
   }),
   known: v.exactOptional(
@@ -97,7 +100,7 @@ const Request = v.strictObject({
 /** The shape of a verification rule's random value. */
 export const TOKEN = /^[0-9a-f]{32}$/;
 
-const PreviewQuestion = v.strictObject({
+const PreviewRequestSchema = v.strictObject({
   preview: v.strictObject({
     fleet: Fleet,
     balancerAddresses: BalancerAddresses,
@@ -106,7 +109,7 @@ const PreviewQuestion = v.strictObject({
   }),
 });
 
-const CrossingSchema = v.object({
+const PeerCheckSchema = v.object({
   via: Instance,
   to: Instance,
   answer: v.picklist(['ok', 'silent', 'none']),
@@ -115,21 +118,21 @@ const CrossingSchema = v.object({
 const Unserved = v.object({
   share: v.pipe(v.number(), v.gtValue(0), v.maxValue(1)),
   cause: v.picklist(['noOwner', 'outsideOwner', 'refused']),
-  names: v.pipe(v.array(Words), v.maxLength(MEMBERS_MAX)),
+  names: v.pipe(v.array(DetailText), v.maxLength(MEMBERS_MAX)),
 });
 
 /** The fields of a reply other than the per-member results. */
-export const Rest = {
+export const CommonReplyFields = {
   sighted: v.boolean(),
-  crossings: v.pipe(v.array(CrossingSchema), v.maxLength(CROSSINGS_MAX)),
+  crossings: v.pipe(v.array(PeerCheckSchema), v.maxLength(PEER_CHECKS_MAX)),
   unserved: v.exactOptional(Unserved),
   refused: v.pipe(v.array(Instance), v.maxLength(SLICE_NODES_MAX)),
 };
 
-const Reply = v.union([
-  v.object({ failed: Words }),
+const ReplySchema = v.union([
+  v.object({ failed: DetailText }),
   v.object({
-    ...Rest,
+    ...CommonReplyFields,
     sights: v.record(Instance, ProbeResponses),
     judges: v.exactOptional(v.literal(true)),
   }),
@@ -137,7 +140,7 @@ const Reply = v.union([
 
 const PreviewSchema = v.object({
   answer: v.picklist(['ok', 'wrong', 'silent']),
-  detail: Words,
+  detail: DetailText,
   status: v.exactOptional(Count),
 });
 
@@ -153,12 +156,12 @@ export interface TokenRequest extends PreviewRequest {
 }
 
 /** A request to a prober: either probe members, or verify the new group through the load balancer. */
-export type ProberQuestion = ProbeRequest | { readonly preview: TokenRequest };
+export type ProberRequest = ProbeRequest | { readonly preview: TokenRequest };
 
-export const readRequest = (value: unknown): Fallible<ProberQuestion> =>
-  isPreview(value) ? read(PreviewQuestion, value) : read(Request, value);
+export const readRequest = (value: unknown): Fallible<ProberRequest> =>
+  isPreview(value) ? read(PreviewRequestSchema, value) : read(Request, value);
 export const readPreview = (value: unknown): Fallible<PreviewReply> => read(PreviewSchema, value);
-export const readReply = (value: unknown): Fallible<ProbeReply> => read(Reply, value);
+export const readReply = (value: unknown): Fallible<ProbeReply> => read(ReplySchema, value);
 
 /** Decided before the check, so that a reported problem is about the right kind of request. */
 const isPreview = (value: unknown): boolean => typeof value === 'object' && value !== null && 'preview' in value;

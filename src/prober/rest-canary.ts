@@ -40,7 +40,7 @@ const STRIDE = 5;
 /** The limits on hanging reads: `before` for any key, `after` for keys that other members have answered. */
 const HANGING_MAX = { before: 3, after: 5 };
 /** A member is reported once this many reads hang on it although another member has since answered their keys. */
-const NAMED_BY = 2;
+const STALL_PROOFS_MIN = 2;
 /** A late reply may be another owner's fault, whereas a slow member delays every read: so its fastest reply is taken from this many. */
 const RECENT_REPLIES = 8;
 /** How long a member counts as unresponsive after a timeout. Rounds are at most 2.5 s apart. */
@@ -48,15 +48,15 @@ const SILENCE_MS = 5_000;
 /** The reads of members that are gone are dropped after this long. */
 const FORGET_MS = 600_000;
 
-interface Hanging {
+interface HangingRead {
   readonly key: number;
   readonly askedAtMs: number;
   readonly ended: Promise<unknown>;
 }
 
-interface Asked {
+interface RestCanaryState {
   /** In the order in which the reads were sent. */
-  readonly hanging: Set<Hanging>;
+  readonly hanging: Set<HangingRead>;
   /** By key, when the member last answered it. */
   readonly answered: Map<number, number>;
   /** The last answer that was not reported yet. */
@@ -67,35 +67,35 @@ interface Asked {
   isSilent: boolean;
 }
 
-export type AskRestCanary = (
+export type RestCanaryProbe = (
   target: InstanceRef,
-  questions: Pick<ExtraProbes, 'turn' | 'isLast'>,
+  options: Pick<ExtraProbes, 'turn' | 'isLast'>,
   bounds: CanaryBounds,
 ) => Promise<Canary>;
 
 export interface RestCanary {
   /** Never rejects, and takes no longer than the deadline. */
-  readonly ask: AskRestCanary;
+  readonly ask: RestCanaryProbe;
   /** Canary reads hang on the member, and delay some other requests to it. */
   readonly isClogged: (target: InstanceRef) => boolean;
 }
 
 export const createRestCanary = (map: string, nowMs: () => number): RestCanary => {
-  const members = new Map<string, Asked>();
+  const members = new Map<string, RestCanaryState>();
 
-  const memberOf = (name: string): Asked => {
+  const memberOf = (name: string): RestCanaryState => {
     for (const [each, { lookedAtMs }] of members) {
       if (nowMs() - lookedAtMs > FORGET_MS) members.delete(each);
     }
-    const member = members.get(name) ?? fresh();
+    const member = members.get(name) ?? newState();
     members.set(name, member);
     member.lookedAtMs = nowMs();
     return member;
   };
-  const isHeldBack = (): boolean =>
+  const isSuspended = (): boolean =>
     [...members.values()].some(({ isSilent, lookedAtMs }) => isSilent && nowMs() - lookedAtMs < SILENCE_MS);
   /** Keys that others have answered since the first read began to hang here; the latest answer first. */
-  const answeredElsewhere = (member: Asked): readonly number[] => {
+  const answeredElsewhere = (member: RestCanaryState): readonly number[] => {
     const sinceMs = firstOf(member)?.askedAtMs ?? nowMs();
     const answers = [...members.values()]
       .filter((other) => other !== member)
@@ -108,7 +108,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
    * Prefers a key that can prove a stall on this member, then a key that no other member gets in this round, then an
    * answered key.
    */
-  const choose = (member: Asked, { turn, isLast }: Parameters<AskRestCanary>[1]): number | null => {
+  const chooseKey = (member: RestCanaryState, { turn, isLast }: Parameters<RestCanaryProbe>[1]): number | null => {
     const here = keysOf(member);
     if (here.size >= HANGING_MAX.after + (isLast ? 1 : 0)) return null;
     const sinceMs = firstOf(member)?.askedAtMs ?? nowMs();
@@ -119,12 +119,12 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
     if (here.size < HANGING_MAX.before && !here.has(next)) return next;
     return answered[0] ?? null;
   };
-  const send = (member: Asked, { address, port }: Endpoint, key: number): void => {
+  const send = (member: RestCanaryState, { address, port }: Endpoint, key: number): void => {
     const askedAtMs = nowMs();
     const path = `/hazelcast/rest/maps/${map}/quorate-canary-${key}`;
     const stop = startStopwatch();
     const read = readOnce({ address, port }, path);
-    const hanging: Hanging = { key, askedAtMs, ended: follow() };
+    const hanging: HangingRead = { key, askedAtMs, ended: follow() };
     async function follow(): Promise<void> {
       const isAnswered = await read;
       const tookMs = stop();
@@ -133,7 +133,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
     }
     member.hanging.add(hanging);
   };
-  const tell = (member: Asked): Canary => {
+  const takeResult = (member: RestCanaryState): Canary => {
     const { heard } = member;
     member.heard = null;
     if (heard !== null) {
@@ -141,23 +141,23 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
       return { answer: 'ok', partition: heard.key, tookMs: heard.tookMs, fastestMs };
     }
     const first = firstOf(member);
-    if (first === undefined) return { answer: 'none', why: isHeldBack() ? 'resting' : 'notConnected' };
+    if (first === undefined) return { answer: 'none', why: isSuspended() ? 'resting' : 'notConnected' };
     const here = keysOf(member);
     const proofs = answeredElsewhere(member).filter((key) => here.has(key));
-    return proofs.length >= NAMED_BY
+    return proofs.length >= STALL_PROOFS_MIN
       ? { answer: 'silent', partition: first.key, forMs: Math.round(nowMs() - first.askedAtMs) }
       : { answer: 'none', why: 'resting' };
   };
-  const ask: AskRestCanary = async (target, questions, bounds) => {
+  const ask: RestCanaryProbe = async (target, options, bounds) => {
     const { deadlineMs, port, isAnswering, isSilent } = bounds;
     const member = memberOf(nameOf(target));
     member.isSilent = isSilent;
-    if (!isAnswering || member.heard !== null) return tell(member);
-    const key = isHeldBack() ? null : choose(member, questions);
+    if (!isAnswering || member.heard !== null) return takeResult(member);
+    const key = isSuspended() ? null : chooseKey(member, options);
     if (key !== null) send(member, { address: target.address, port }, key);
-    if (member.hanging.size === 0) return tell(member);
+    if (member.hanging.size === 0) return takeResult(member);
     await within(Promise.race([...member.hanging].map(({ ended }) => ended)), deadlineMs);
-    return tell(member);
+    return takeResult(member);
   };
   return {
     ask,
@@ -165,7 +165,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
   };
 };
 
-const noteReply = (member: Asked, reply: NonNullable<Asked['heard']>, atMs: number): void => {
+const noteReply = (member: RestCanaryState, reply: NonNullable<RestCanaryState['heard']>, atMs: number): void => {
   member.answered.set(reply.key, atMs);
   member.heard = reply;
   member.recentMs = [...member.recentMs, reply.tookMs].slice(-RECENT_REPLIES);
@@ -173,7 +173,7 @@ const noteReply = (member: Asked, reply: NonNullable<Asked['heard']>, atMs: numb
 
 const nameOf = ({ instanceId, address }: InstanceRef): string => `${instanceId} ${address}`;
 
-const fresh = (): Asked => ({
+const newState = (): RestCanaryState => ({
   hanging: new Set(),
   answered: new Map(),
   heard: null,
@@ -182,9 +182,9 @@ const fresh = (): Asked => ({
   isSilent: false,
 });
 
-const firstOf = ({ hanging }: Asked): Hanging | undefined => hanging.values().next().value;
+const firstOf = ({ hanging }: RestCanaryState): HangingRead | undefined => hanging.values().next().value;
 
-const keysOf = ({ hanging }: Asked): ReadonlySet<number> => new Set([...hanging].map(({ key }) => key));
+const keysOf = ({ hanging }: RestCanaryState): ReadonlySet<number> => new Set([...hanging].map(({ key }) => key));
 
 /**
  * Any byte counts as a response. Returns `false` if the connection ends without one, and stays pending until either

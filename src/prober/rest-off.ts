@@ -3,40 +3,40 @@
  * retried only occasionally. The record applies to one process, identified by its UUID, because the next process may
  * have REST on.
  */
-import type { HealthAnswers } from './member.ts';
+import type { HealthResponses } from './member.ts';
 
 export interface RestOff {
   /** Returns the last REST response if it can be reused while the same process responds. */
-  readonly of: (member: string) => { readonly uuid: string; readonly told: HealthAnswers } | null;
+  readonly of: (member: string) => { readonly uuid: string; readonly told: HealthResponses } | null;
   /**
    * Call after each REST probe.
    * @param uuid the process's UUID, if the client probe returned it
    */
-  readonly note: (member: string, told: HealthAnswers, uuid: string | null) => void;
+  readonly note: (member: string, told: HealthResponses, uuid: string | null) => void;
 }
 
-interface Known {
+interface RestProbeHistory {
   readonly uuid: string | null;
   /** Consecutive requests without a response. A single one may have been lost in the network. */
   readonly unanswered: number;
   readonly hasAnswered: boolean;
   readonly askedAtMs: number;
-  readonly told: HealthAnswers;
+  readonly told: HealthResponses;
 }
 
-const SURE = 2;
-const ASK_AGAIN_MS = 600_000;
+const UNANSWERED_TO_CONFIRM = 2;
+const RETRY_REST_MS = 600_000;
 /** Far more members than one prober process probes. */
 const MEMBERS_MAX = 2_000;
 
 export const createRestOff = (nowMs: () => number): RestOff => {
-  const members = new Map<string, Known>();
+  const members = new Map<string, RestProbeHistory>();
   return {
     of: (member) => {
       const known = members.get(member);
       if (known === undefined || known.uuid === null || known.hasAnswered) return null;
-      const isFresh = nowMs() - known.askedAtMs < ASK_AGAIN_MS;
-      return known.unanswered >= SURE && isFresh ? { uuid: known.uuid, told: known.told } : null;
+      const isFresh = nowMs() - known.askedAtMs < RETRY_REST_MS;
+      return known.unanswered >= UNANSWERED_TO_CONFIRM && isFresh ? { uuid: known.uuid, told: known.told } : null;
     },
     note: (member, told, uuid) => {
       const { health } = told;

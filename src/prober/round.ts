@@ -10,12 +10,12 @@ import type { ProbeRequest } from '../controller/ports.ts';
 import { RECHECK_DEADLINE_MS } from '../core/diagnosis/late-responses.ts';
 import type { Address, InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
 import type { ExtraProbes, PeerCheck } from '../core/model/observed/probes.ts';
-import { attempt, type Bounds } from './attempt.ts';
-import { withShutPorts } from './closed-port.ts';
-import { type Witnesses, witnessesOf } from './connections.ts';
+import { attempt, type ProbeLimits } from './attempt.ts';
+import { withClosedPorts } from './closed-port.ts';
+import { connectionsOf, type FleetConnections } from './connections.ts';
 import type { ProbeResponses, ResponsesByMember } from './evaluate/responses.ts';
 import { balancersOf, networksOf } from './networks.ts';
-import { type NodeExtras, sightOf } from './probe-instance.ts';
+import { type InstanceProbeOptions, probeInstance } from './probe-instance.ts';
 import type { ProbeReply } from './protocol.ts';
 
 /** The minimum allows for a network round trip with one retransmitted SYN. The maximum is the deadline of a recheck. */
@@ -26,12 +26,12 @@ const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
  * function, with 1,024 file descriptors, gets 50 members per request. Elsewhere Node.js takes the host's hard limit,
  * which is 4,096 or more.
  */
-const NODES_AT_ONCE = 250;
+const MAX_CONCURRENT_MEMBERS = 250;
 /**
  * After starting this many probes the prober reads its sockets, so that a busy process does not mistake its own delay
  * for a timeout.
  */
-const NODES_BEGUN_AT_ONCE = 25;
+const START_BATCH_SIZE = 25;
 
 /**
  * Networks, ports and paths come from the fleet, never from the caller. Never rejects.
@@ -48,33 +48,33 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
   const bounds = { deadlineMs, signal };
   const stall = monitorEventLoopDelay({ resolution: 10 });
   stall.enable();
-  const reached = reachesOne(request.balancerAddresses.filter(balancersOf(fleet)), {
+  const reached = canReachAny(request.balancerAddresses.filter(balancersOf(fleet)), {
     deadlineMs,
     signal: AbortSignal.any([signal, selfTest.signal]),
   });
   const { questions } = request;
-  const witnesses = witnessesOf(fleet);
+  const connections = connectionsOf(fleet);
   const portOf = ({ instanceId }: InstanceRef): number => {
     const port = request.known?.[instanceId]?.answered.port ?? fleet.member.port;
     return isMembersPort(fleet.member.port, port) ? port : fleet.member.port;
   };
-  const extrasOf = (target: InstanceRef): NodeExtras => ({
-    canary: async (limits) => await witnesses.canary(target, questions, limits),
-    client: witnesses.client(target, questions),
+  const extrasOf = (target: InstanceRef): InstanceProbeOptions => ({
+    canary: async (limits) => await connections.canary(target, questions, limits),
+    client: connections.client(target, questions),
     safety: questions.safety,
-    isClogged: witnesses.isClogged(target),
+    isClogged: connections.isClogged(target),
     port: portOf(target),
     listedPort: listedPorts.get(target.instanceId),
     skipsMetrics: request.known?.[target.instanceId]?.skipsMetrics === true,
     isLast: questions.isLast,
   });
-  const [seen, crossings] = await Promise.all([
-    sightsOf(fleet, nodes, { ...bounds, extrasOf }),
-    crossingsOf(witnesses, questions, { deadlineMs, mayReach, portOf }),
+  const [rawResponses, crossings] = await Promise.all([
+    probeInstances(fleet, nodes, { ...bounds, extrasOf }),
+    runPeerChecks(connections, questions, { deadlineMs, mayReach, portOf }),
   ]);
-  const sights = withShutPorts({ ...fleet, nodes, known: request.known }, seen);
+  const sights = withClosedPorts({ ...fleet, nodes, known: request.known }, rawResponses);
   noteListedPorts(sights);
-  const answered = Object.values(sights).some((sight) => hasAnswered(fleet, sight));
+  const answered = Object.values(sights).some((responses) => hasAnswered(fleet, responses));
   // An unreachable load balancer must not slow down a round in which members respond.
   if (answered) selfTest.abort();
   const sighted = (await reached) || answered;
@@ -86,9 +86,9 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
     };
   }
   // A final check or a recheck probes only some members, so the others would seem to be outside the group.
-  const unserved = questions.isLast ? undefined : await witnesses.unserved({ ...request, nodes, sights });
+  const unserved = questions.isLast ? undefined : await connections.unserved({ ...request, nodes, sights });
   const probed = new Set(nodes);
-  const refused = request.nodes.flatMap((node) => (probed.has(node) ? [] : [node.instanceId]));
+  const refused = request.nodes.flatMap((instance) => (probed.has(instance) ? [] : [instance.instanceId]));
   return { sighted, sights, crossings, refused, ...(unserved && { unserved }) };
 };
 
@@ -124,45 +124,45 @@ const silentBefore = new WeakMap<Fleet, ReadonlySet<InstanceId>>();
 const silentFirst = (fleet: Fleet, nodes: readonly InstanceRef[]): readonly InstanceRef[] => {
   const silent = silentBefore.get(fleet);
   const wasSilent = ({ instanceId }: InstanceRef): boolean => silent?.has(instanceId) === true;
-  return [...nodes.filter(wasSilent), ...nodes.filter((node) => !wasSilent(node))];
+  return [...nodes.filter(wasSilent), ...nodes.filter((instance) => !wasSilent(instance))];
 };
 
 /**
  * Workers share one queue, so that a hung member blocks only its own worker. The responses keep the order of the
  * members.
  */
-const sightsOf = async (
+const probeInstances = async (
   fleet: Fleet,
   nodes: readonly InstanceRef[],
-  { extrasOf, ...bounds }: Bounds & { readonly extrasOf: (target: InstanceRef) => NodeExtras },
+  { extrasOf, ...bounds }: ProbeLimits & { readonly extrasOf: (target: InstanceRef) => InstanceProbeOptions },
 ): Promise<Record<InstanceId, ProbeResponses>> => {
   const sights = new Map<InstanceId, ProbeResponses>();
   const waiting = silentFirst(fleet, nodes).values();
   const work = async (): Promise<void> => {
     for (const target of waiting) {
       if (bounds.signal.aborted) return;
-      const sight = await sightOf(fleet, target.address, bounds, extrasOf(target));
-      sights.set(target.instanceId, sight);
+      const responses = await probeInstance(fleet, target.address, bounds, extrasOf(target));
+      sights.set(target.instanceId, responses);
     }
   };
   const workers: Promise<void>[] = [];
-  while (workers.length < Math.min(NODES_AT_ONCE, nodes.length)) {
+  while (workers.length < Math.min(MAX_CONCURRENT_MEMBERS, nodes.length)) {
     workers.push(work());
-    if (workers.length % NODES_BEGUN_AT_ONCE === 0) await setImmediate();
+    if (workers.length % START_BATCH_SIZE === 0) await setImmediate();
   }
   await Promise.all(workers);
-  const silent = [...sights].filter(([, sight]) => isSilent(sight)).map(([id]) => id);
+  const silent = [...sights].filter(([, responses]) => isSilent(responses)).map(([id]) => id);
   silentBefore.set(fleet, new Set(silent));
   const inOrder = nodes.flatMap(({ instanceId }): [InstanceId, ProbeResponses][] => {
-    const sight = sights.get(instanceId);
-    return sight === undefined ? [] : [[instanceId, sight]];
+    const responses = sights.get(instanceId);
+    return responses === undefined ? [] : [[instanceId, responses]];
   });
   return Object.fromEntries(inOrder);
 };
 
 /** Results are in request order. Both members of a pair must be inside the fleet's networks. */
-const crossingsOf = async (
-  witnesses: Witnesses,
+const runPeerChecks = async (
+  connections: FleetConnections,
   questions: ExtraProbes,
   {
     deadlineMs,
@@ -177,13 +177,13 @@ const crossingsOf = async (
   await Promise.all(
     questions.crossings.map(async (pair) =>
       mayReach(pair.via.address) && mayReach(pair.to.address)
-        ? await witnesses.crossing(pair, questions, { deadlineMs, port: portOf(pair.via) })
+        ? await connections.crossing(pair, questions, { deadlineMs, port: portOf(pair.via) })
         : { via: pair.via.instanceId, to: pair.to.instanceId, answer: 'none' as const },
     ),
   );
 
 /** Resolves at the first answer of any address, or when all have failed. */
-const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promise<boolean> => {
+const canReachAny = async (addresses: readonly Address[], bounds: ProbeLimits): Promise<boolean> => {
   const answers = addresses
     .flatMap((address) => SELF_TEST_PORTS.map((port) => ({ address, port })))
     .map(async (endpoint) => {
@@ -202,5 +202,5 @@ const reachesOne = async (addresses: readonly Address[], bounds: Bounds): Promis
 const hasAnswered = (fleet: Fleet, { tcp, health, application }: ProbeResponses): boolean =>
   [tcp, health, ...(fleet.application === null ? [] : [application])].some(({ answer }) => answer !== 'silent');
 
-const isSilent = (sight: ProbeResponses): boolean =>
-  [sight.health, sight.view, sight.application].some(({ answer }) => answer === 'silent');
+const isSilent = (responses: ProbeResponses): boolean =>
+  [responses.health, responses.view, responses.application].some(({ answer }) => answer === 'silent');

@@ -6,8 +6,8 @@
  */
 import { isIPv4 } from 'node:net';
 import type { ViewMember } from '../core/model/observed/probes.ts';
-import type { Endpoint, Verdict } from './attempt.ts';
-import { MEMBERS_MAX, type Names, type View } from './evaluate/responses.ts';
+import type { Endpoint, ProbeOutcome } from './attempt.ts';
+import { MEMBERS_MAX, type MemberUuids, type View } from './evaluate/responses.ts';
 import { wrong } from './failure.ts';
 import { readNames, withoutRepeats, withPorts } from './view.ts';
 
@@ -15,7 +15,7 @@ export interface TextView extends View {
   /** Whether the member lists itself, as one that has joined does. */
   readonly hasSelf: boolean;
   /** Present only if members are listed under other addresses than EC2 reports, and the list has UUIDs (3.x). */
-  readonly names?: Names;
+  readonly names?: MemberUuids;
 }
 
 const HEADING = /^\s{0,8}(?:Cluster|Members) (?:\[\d{1,6}\] \{|\{size:\d{1,6}, ver:\d{1,9}\} \[)\r?\n/;
@@ -23,7 +23,7 @@ const MEMBER =
   /^\tMember (\[([^\]\s]{1,253})\]:\d{1,5})(?: - ([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}))?( this)?(?: lite)?\r?$/gm;
 
 /** @param source the endpoint that returned the list */
-export const readTextView = (body: string, asked: Endpoint): Verdict<TextView> => {
+export const readTextView = (body: string, source: Endpoint): ProbeOutcome<TextView> => {
   if (!HEADING.test(body)) return wrong('garbage', 'not the text of a member list');
   const listed = [...body.matchAll(MEMBER)].map(([, address = '', host = '', uuid = '', self]) => ({
     address,
@@ -36,8 +36,8 @@ export const readTextView = (body: string, asked: Endpoint): Verdict<TextView> =
     isIPv4(host) ? [{ address: host, uuid }] : [],
   );
   const hasSelf = listed.some(({ localMember }) => localMember);
-  const told = { members: listed };
-  const names = readNames(told, asked);
+  const memberList = { members: listed };
+  const names = readNames(memberList, source);
   const value = { members: withoutRepeats(members), hasSelf, ...(names !== null && { names }) };
-  return withPorts({ answer: 'ok', value }, told, asked.port);
+  return withPorts({ answer: 'ok', value }, memberList, source.port);
 };

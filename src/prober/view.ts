@@ -5,21 +5,21 @@
 import { isIPv4 } from 'node:net';
 import * as v from 'valibot';
 import type { ViewMember } from '../core/model/observed/probes.ts';
-import type { Endpoint, Verdict } from './attempt.ts';
-import { Host, MEMBERS_MAX, type Names, type View } from './evaluate/responses.ts';
+import type { Endpoint, ProbeOutcome } from './attempt.ts';
+import { Host, MEMBERS_MAX, type MemberUuids, type View } from './evaluate/responses.ts';
 import { wrong } from './failure.ts';
 
 const Cluster = v.object({ members: v.array(v.unknown()) });
 
 /** `[10.0.0.1]:5701`. A member is identified by its address alone, so ports are reported separately (`withPorts`). */
-const Member = v.object({
+const MemberEntry = v.object({
   address: v.pipe(v.string(), v.regex(/^\[[0-9.]{7,15}\]:[0-9]{1,5}$/)),
   uuid: v.pipe(v.string(), v.uuid(), v.toLowerCase()),
 });
 
 /** @param memberList the parsed REST body, or the same structure from another probe */
-export const readView = (told: unknown): Verdict<View> => {
-  const cluster = v.safeParse(Cluster, told, { abortEarly: true });
+export const readView = (memberList: unknown): ProbeOutcome<View> => {
+  const cluster = v.safeParse(Cluster, memberList, { abortEarly: true });
   if (!cluster.success) return wrong('garbage', 'not a member list');
   const listed = cluster.output.members;
   if (listed.length > MEMBERS_MAX) return wrong('tooLarge', `more than ${MEMBERS_MAX} members`);
@@ -41,8 +41,8 @@ const Named = v.object({
  * or on a second interface. The endpoint is the one that returned the list.
  * @returns `null` if addresses are sufficient, or the UUIDs are unusable
  */
-export const readNames = (told: unknown, { address: own, port }: Endpoint): Names | null => {
-  const cluster = v.safeParse(Cluster, told, { abortEarly: true });
+export const readNames = (memberList: unknown, { address: own, port }: Endpoint): MemberUuids | null => {
+  const cluster = v.safeParse(Cluster, memberList, { abortEarly: true });
   if (!cluster.success || cluster.output.members.length > MEMBERS_MAX) return null;
   const named = v.safeParse(v.array(Named), cluster.output.members, { abortEarly: true });
   if (!named.success) return null;
@@ -55,7 +55,7 @@ export const readNames = (told: unknown, { address: own, port }: Endpoint): Name
   const hosts = Map.groupBy(named.output, ({ address }) => hostOf(address));
   const neighbours = [...hosts.values()].flatMap((there) => (there.length > 1 ? there.map(({ uuid }) => uuid) : []));
   const host = hostOf(self.address);
-  const moved = movedIn(told, port).filter((each) => v.is(Host, each.host));
+  const moved = movedIn(memberList, port).filter((each) => v.is(Host, each.host));
   return {
     self: self.uuid,
     members,
@@ -68,14 +68,14 @@ export const readNames = (told: unknown, { address: own, port }: Endpoint): Name
 const hostOf = (address: string): string => address.slice(1, address.indexOf(']'));
 const isByAddress = ({ address }: { readonly address: string }): boolean => isIPv4(hostOf(address));
 
-const PLACE = /^\[(.*)\]:([0-9]{1,5})$/;
-const Places = v.object({
+const HOST_AND_PORT = /^\[(.*)\]:([0-9]{1,5})$/;
+const ListedEndpoints = v.object({
   members: v.array(
     v.object({
       address: v.pipe(
         v.string(),
         v.transform((text) => {
-          const [, host = '', port] = PLACE.exec(text) ?? [];
+          const [, host = '', port] = HOST_AND_PORT.exec(text) ?? [];
           return { host, port: Number(port) };
         }),
       ),
@@ -89,15 +89,15 @@ const Places = v.object({
  * Returns the members on another port than the listing member. Hazelcast takes the next free port if its own is in use.
  * Ports are relative to the probed port, because members may know each other by a different one.
  */
-const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => {
-  const places = v.safeParse(Places, told, { abortEarly: true });
-  const listed = places.success ? places.output.members : [];
+const movedIn = (memberList: unknown, probedPort: number): NonNullable<MemberUuids['moved']> => {
+  const endpoints = v.safeParse(ListedEndpoints, memberList, { abortEarly: true });
+  const listed = endpoints.success ? endpoints.output.members : [];
   const own = listed.find(({ localMember }) => localMember)?.address.port;
   if (own === undefined || listed.every(({ address }) => address.port === own)) return [];
   // If a host has two members, the one on the configured port is probed.
   const usual = new Set(listed.flatMap(({ address }) => (address.port === own ? address.host : [])));
   return listed.flatMap(({ address: { host, port }, uuid }) => {
-    const there = called + port - own;
+    const there = probedPort + port - own;
     return !usual.has(host) && there > 0 && there < 65_536 ? [{ host, port: there, uuid }] : [];
   });
 };
@@ -106,14 +106,20 @@ const movedIn = (told: unknown, called: number): NonNullable<Names['moved']> => 
  * Adds the ports of members that use another port.
  * @param memberList the list that the view was read from
  */
-export const withPorts = <T extends View>(view: Verdict<T>, told: unknown, called: number): Verdict<T> => {
+export const withPorts = <T extends View>(
+  view: ProbeOutcome<T>,
+  memberList: unknown,
+  probedPort: number,
+): ProbeOutcome<T> => {
   if (view.answer !== 'ok') return view;
-  const ports = movedIn(told, called).flatMap(({ host, port }) => (isIPv4(host) ? [[host, port] as const] : []));
+  const ports = movedIn(memberList, probedPort).flatMap(({ host, port }) =>
+    isIPv4(host) ? [[host, port] as const] : [],
+  );
   return ports.length === 0 ? view : { ...view, value: { ...view.value, ports: Object.fromEntries(ports) } };
 };
 
 const readMember = (entry: unknown): readonly ViewMember[] => {
-  const member = v.safeParse(Member, entry, { abortEarly: true });
+  const member = v.safeParse(MemberEntry, entry, { abortEarly: true });
   if (!member.success) return [];
   const address = hostOf(member.output.address);
   return isIPv4(address) ? [{ address, uuid: member.output.uuid }] : [];

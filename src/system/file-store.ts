@@ -3,7 +3,7 @@
  * write is one atomic statement that raises `version`, and several processes may use the file at once.
  */
 import { DatabaseSync } from 'node:sqlite';
-import { withOrder } from '../controller/command-queue.ts';
+import { withQueuedCommand } from '../controller/command-queue.ts';
 import { StoreUnavailable } from '../controller/errors.ts';
 import { incidentIn } from '../controller/incident-text.ts';
 import type { Row, StateStore, StateWrite, Successor } from '../controller/ports.ts';
@@ -63,13 +63,13 @@ const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS history (
   PRIMARY KEY (fleet, sinceMs)
 )`;
 
-const NOTE = `INSERT INTO history (fleet, sinceMs, incident) VALUES (:fleet, :sinceMs, :incident)
+const WRITE_INCIDENT = `INSERT INTO history (fleet, sinceMs, incident) VALUES (:fleet, :sinceMs, :incident)
   ON CONFLICT (fleet, sinceMs) DO UPDATE SET incident = excluded.incident`;
 
-const FORGET = 'DELETE FROM history WHERE sinceMs < :sinceMs';
-const KEPT_MS = 90 * 86_400_000;
+const DELETE_OLD_INCIDENTS = 'DELETE FROM history WHERE sinceMs < :sinceMs';
+const RETENTION_MS = 90 * 86_400_000;
 
-const RECALL = `SELECT incident FROM history
+const READ_INCIDENTS = `SELECT incident FROM history
   WHERE fleet = :fleet AND sinceMs BETWEEN :fromMs AND :toMs ORDER BY sinceMs`;
 
 const CREATE_NOTES = `CREATE TABLE IF NOT EXISTS notes (
@@ -85,7 +85,7 @@ const WRITE_NOTE = `INSERT INTO notes (fleet, topic, text) VALUES (:fleet, :topi
 const READ_NOTE = 'SELECT text FROM notes WHERE fleet = :fleet AND topic = :topic';
 
 /** Other processes write once a second at most. */
-const ORDER_TRIES = 5;
+const ADD_COMMAND_ATTEMPTS = 5;
 
 export interface FileStore extends StateStore {
   /** Names of all fleets that have a row, sorted. @throws StoreUnavailable */
@@ -114,12 +114,12 @@ export const createFileStore = (path: string): FileStore => {
       note: async (fleet, incident) => {
         const { sinceMs } = incident;
         withTable(CREATE_HISTORY, (database) => {
-          database.prepare(NOTE).run({ fleet, sinceMs, incident: JSON.stringify(incident) });
-          database.prepare(FORGET).run({ sinceMs: sinceMs - KEPT_MS });
+          database.prepare(WRITE_INCIDENT).run({ fleet, sinceMs, incident: JSON.stringify(incident) });
+          database.prepare(DELETE_OLD_INCIDENTS).run({ sinceMs: sinceMs - RETENTION_MS });
         });
       },
       recall: async (fleet, fromMs, toMs) =>
-        withTable(CREATE_HISTORY, (database) => database.prepare(RECALL).all({ fleet, fromMs, toMs })).flatMap(
+        withTable(CREATE_HISTORY, (database) => database.prepare(READ_INCIDENTS).all({ fleet, fromMs, toMs })).flatMap(
           ({ incident }) => incidentIn(String(incident)),
         ),
     },
@@ -149,9 +149,9 @@ export const createFileStore = (path: string): FileStore => {
     },
     fleets: async () => guarded(path, () => opened.get().prepare(FLEETS).all()).map(({ fleet }) => String(fleet)),
     addOrder: async (fleet, order) => {
-      for (let tries = 0; tries < ORDER_TRIES; tries += 1) {
+      for (let tries = 0; tries < ADD_COMMAND_ATTEMPTS; tries += 1) {
         const { version: expectedVersion, orders: known } = await load(fleet);
-        const orders = withOrder(known, order);
+        const orders = withQueuedCommand(known, order);
         if (orders === null) return;
         const values = { fleet, orders: JSON.stringify(orders), expectedVersion };
         if ((await run(SET_ORDERS, values)) === 1) return;

@@ -5,7 +5,7 @@ import { GAP_MS } from '../core/alerting/outage.ts';
 import type { DataLoss, Incident, Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
 
-export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
+export const IMPACT_TEXTS: Readonly<Record<ImpactKind, string>> = {
   blind: 'Quorate cannot see the cluster',
   quorum: 'quorum lost',
   unrouted: 'no listener forwards to the active group',
@@ -20,7 +20,7 @@ export const IMPACT_WORDS: Readonly<Record<ImpactKind, string>> = {
 
 /** A kind that a later version wrote is shown by its name. */
 export const describeImpact = (kind: string): string =>
-  Object.entries(IMPACT_WORDS).find(([known]) => known === kind)?.[1] ?? kind;
+  Object.entries(IMPACT_TEXTS).find(([known]) => known === kind)?.[1] ?? kind;
 
 export const lossHeadline = ({ extent }: DataLoss): string => {
   if (extent === 'all') return 'all sessions were lost';
@@ -38,12 +38,12 @@ export const describeData = ({ loss, data }: Pick<Incident, 'loss' | 'data'>): s
     : 'session loss was not checked: nothing shows that the members that left had backups';
 };
 
-export const UNROUTED_WORDS = 'requests fail, or reach instances that Quorate does not protect';
+export const UNROUTED_TEXT = 'requests fail, or reach instances that Quorate does not protect';
 
 /** What the probes show of the users' requests; `null`: none fails, or Quorate cannot see them. */
 export const describeOutage = (summary: Summary | undefined): string | null => {
   const { outage, impacts = [], atMs = 0 } = summary ?? {};
-  if (impacts.some(({ kind }) => kind === 'unrouted')) return UNROUTED_WORDS;
+  if (impacts.some(({ kind }) => kind === 'unrouted')) return UNROUTED_TEXT;
   const { failing, isRecurring } = outage ?? {};
   if (failing === undefined || atMs - failing.atMs >= GAP_MS || !impacts.some(isOutage)) return null;
   const isNow = failing.atMs === atMs;
@@ -58,12 +58,12 @@ export const describeOutage = (summary: Summary | undefined): string | null => {
 /** Why the cluster cannot serve data although its members are healthy; `null`: it can. */
 export const describeUnserved = (summary: Summary | undefined): string | null => {
   const { cause, names = [] } = summary?.unserved ?? {};
-  const words: Readonly<Record<string, string>> = {
+  const texts: Readonly<Record<string, string>> = {
     noOwner: 'no member stores data: only lite members are left',
     outsideOwner: `members outside the group own data and do not answer: ${names.join(', ')}`,
     refused: `the cluster refuses reads of ${names.join(', ')}, as split-brain protection does with too few members`,
   };
-  return cause === undefined ? null : (words[cause] ?? 'the cluster cannot serve all of its data');
+  return cause === undefined ? null : (texts[cause] ?? 'the cluster cannot serve all of its data');
 };
 
 /** Describes graceful departures whose handover cannot be verified. `null`: there are none. */

@@ -19,10 +19,10 @@ export const OPERATION_NAMES: Readonly<Record<OperationKind, string>> = {
 };
 
 /** An operation, or only its kind and record. */
-type Described<Each = Operation> = Each extends Operation ? Pick<Each, 'kind' | 'record'> : never;
+type DescribableOperation<Each = Operation> = Each extends Operation ? Pick<Each, 'kind' | 'record'> : never;
 
 /** What Quorate is doing, and what it waits for: "restarting i-2: waiting for it to rejoin the cluster". */
-export const describeOperation = ({ kind, record }: Described): string => {
+export const describeOperation = ({ kind, record }: DescribableOperation): string => {
   switch (kind) {
     case 'failover':
       return `${failoverActivity(record)}: ${FAILOVER_PHASES[record.phase]}`;

@@ -9,12 +9,12 @@ const CONTROLS = /[\p{Cc}\p{Cs}]/gu;
 /** Direction marks and isolates, zero-width characters, tags, variation selectors. Emoji stay readable without them. */
 const INVISIBLE = /[\p{Cf}\p{Default_Ignorable_Code_Point}]/gu;
 /** A surrogate left over when truncation splits a character. */
-const HALF = /\p{Cs}$/u;
+const TRAILING_SURROGATE = /\p{Cs}$/u;
 
 /** @param lengthMax longer text is truncated and ends with `...` */
 export const printable = (text: string, lengthMax = Number.POSITIVE_INFINITY): string => {
   const shown = text.replace(BREAKS, ' ').replace(CONTROLS, '?').replace(INVISIBLE, '');
-  return shown.length <= lengthMax ? shown : `${shown.slice(0, lengthMax - 3).replace(HALF, '')}...`;
+  return shown.length <= lengthMax ? shown : `${shown.slice(0, lengthMax - 3).replace(TRAILING_SURROGATE, '')}...`;
 };
 
 /** Long enough for a complete IAM denial message, or for a reason in any language. */

@@ -27,7 +27,7 @@ import { operationsOf } from '../core/operations.ts';
 import { describeBlock, ruleName } from '../core/safety/names.ts';
 import { notOptedIn } from '../core/safety/ownership.ts';
 import { seconds } from '../core/seconds.ts';
-import { describeDepartures, describeOutage, describeUnserved, IMPACT_WORDS } from './impact.ts';
+import { describeDepartures, describeOutage, describeUnserved, IMPACT_TEXTS } from './impact.ts';
 import { describeOperation, FAILOVER_PHASES, failoverActivity } from './operations.ts';
 
 /** The last parameter holds the latest session replication report, if known, and the current time. */
@@ -38,32 +38,32 @@ export const describeFailover = (
 ): string => {
   const { fence, to, because, phase } = failover;
   const why = reasonToUndo(failover) ?? because;
-  const courier = carried?.job === fence ? `; ${describeCarried(carried)}` : describeSilence(failover, nowMs);
+  const courier = carried?.job === fence ? `; ${describeReplication(carried)}` : describeSilence(failover, nowMs);
   // A rollback names the problem as its reason.
   const problem = failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
   return `failover ${fence}: ${failoverActivity(failover)} (${why}): ${FAILOVER_PHASES[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
 };
 
 /** A cold start in a VPC takes seconds. */
-const MUTE_MS = 30_000;
-const CARRYING: readonly FailoverPhase[] = ['copy', 'level', 'restore'];
+const REPLICATION_SILENCE_MS = 30_000;
+const REPLICATING_PHASES: readonly FailoverPhase[] = ['copy', 'level', 'restore'];
 
 /** Describes session replication that was started but has never reported. It reports through the DynamoDB table. */
 const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: number): string => {
   const forMs = nowMs - phaseSinceMs;
-  return courier?.beat === -1 && CARRYING.includes(phase) && forMs >= MUTE_MS
+  return courier?.beat === -1 && REPLICATING_PHASES.includes(phase) && forMs >= REPLICATION_SILENCE_MS
     ? `; session replication has not reported for ${seconds(forMs)}: its subnets need a gateway endpoint for DynamoDB, and its security group a way there`
     : '';
 };
 
 /** The progress of the target group. */
-const countOf = ({ path, phase, size }: Failover, side: GroupState): string => {
-  if (path === 'rebuild' || side.lastTickMs === 0) return '';
-  if (phase === 'launch') return `, ${Object.keys(side.nodes).length} of ${size} launched`;
-  return phase === 'form' ? `, ${side.core.length} of ${size} joined` : '';
+const countOf = ({ path, phase, size }: Failover, group: GroupState): string => {
+  if (path === 'rebuild' || group.lastTickMs === 0) return '';
+  if (phase === 'launch') return `, ${Object.keys(group.nodes).length} of ${size} launched`;
+  return phase === 'form' ? `, ${group.core.length} of ${size} joined` : '';
 };
 
-const describeCarried = ({ moved, unreachable, phase, detail }: ReplicationReport): string => {
+const describeReplication = ({ moved, unreachable, phase, detail }: ReplicationReport): string => {
   const lacking = unreachable > 0 ? `, ${unreachable} cannot be read` : '';
   const failed = phase === 'failed' ? `, and failed: ${detail}` : '';
   return `session replication has copied ${moved} sessions${lacking}${failed}`;
@@ -85,34 +85,35 @@ export interface TickFacts {
 /** One sentence: the cluster, the unhealthy members, and the action taken or the reason for none. */
 export const describeTick = (facts: TickFacts): string => {
   const { cluster, nodes, symptoms, nowMs } = facts;
-  const sick = nodes
+  const unhealthy = nodes
     .filter(({ condition, suspicion }) => suspicion !== null || !QUIET.includes(condition))
-    .map((node) => describeNode(node, nowMs));
-  const felt = symptoms.length === 0 ? [] : [`the application fails on ${symptoms.join(', ')}`];
-  const held = facts.state.still?.processes ?? [];
-  const still = held.length === 0 ? [] : [`${held.join(' and ')} of Auto Scaling are suspended`];
+    .map((member) => describeMember(member, nowMs));
+  const applicationFailures = symptoms.length === 0 ? [] : [`the application fails on ${symptoms.join(', ')}`];
+  const suspendedProcesses = facts.state.still?.processes ?? [];
+  const suspensions =
+    suspendedProcesses.length === 0 ? [] : [`${suspendedProcesses.join(' and ')} of Auto Scaling are suspended`];
   const cause = `${cluster.condition}: ${cluster.because}`;
-  const outsiders = symptoms.length === 0 ? [] : outsiderWords(facts.state);
-  const unrouted = impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_WORDS.unrouted];
+  const outsiders = symptoms.length === 0 ? [] : describeOutsiders(facts.state);
+  const unrouted = impactOf(facts.state.summary, 'unrouted') === undefined ? [] : [IMPACT_TEXTS.unrouted];
   const { summary, incident } = facts.state;
   const departures = incident?.loss === undefined ? describeDepartures(summary) : null;
   const users = [describeOutage(summary), describeUnserved(summary), departures && `data ${departures}`];
-  const more = sick.length > NAMED_MAX ? [`${sick.length - NAMED_MAX} more unhealthy`] : [];
-  const members = [...sick.slice(0, NAMED_MAX), ...more];
-  const parts = [cause, ...users, ...members, ...felt, ...outsiders, ...unrouted, ...still];
+  const more = unhealthy.length > NAMED_MAX ? [`${unhealthy.length - NAMED_MAX} more unhealthy`] : [];
+  const members = [...unhealthy.slice(0, NAMED_MAX), ...more];
+  const parts = [cause, ...users, ...members, ...applicationFailures, ...outsiders, ...unrouted, ...suspensions];
   return `${[...parts.filter((each) => each !== null), describePlan(facts)].join('; ')}.`;
 };
 
 /** The fields of the log line and `explain` have every member and every block. */
 const NAMED_MAX = 2;
 
-const mainBlockWords = ({ plan, state, nowMs }: TickFacts): string | undefined => {
+const describeMainBlock = ({ plan, state, nowMs }: TickFacts): string | undefined => {
   const block = mainBlock(blocksOf(plan), state);
-  return block && `blocked by ${describeHold(block, nowMs)}`;
+  return block && `blocked by ${describeBlockWithOverride(block, nowMs)}`;
 };
 
 /** A member outside the group may be the one that hangs, and it is not probed. */
-export const outsiderWords = (state: State): readonly string[] => {
+export const describeOutsiders = (state: State): readonly string[] => {
   const outsiders = outsidersOf(activeGroupState(state));
   return outsiders.length === 0
     ? []
@@ -121,7 +122,7 @@ export const outsiderWords = (state: State): readonly string[] => {
 
 const QUIET: readonly string[] = ['Healthy'];
 
-const describeNode = ({ instanceId, address, condition, suspicion, because }: Diagnosis, nowMs: number): string => {
+const describeMember = ({ instanceId, address, condition, suspicion, because }: Diagnosis, nowMs: number): string => {
   const who = `${instanceId} (${address})`;
   if (suspicion === null) return `${who} is ${condition}: ${because}`;
   const forMs = nowMs - suspicion.sinceMs;
@@ -135,8 +136,8 @@ const describeNode = ({ instanceId, address, condition, suspicion, because }: Di
  * Describes the suspicion about a member that keeps its condition until its tolerance ends. `null`: no tolerance is
  * running.
  */
-export const describeSuspicion = (node: Pick<Diagnosis, 'suspicion' | 'condition'>, nowMs: number): string | null => {
-  const suspicion = toleratedSuspicion(node, nowMs);
+export const describeSuspicion = (member: Pick<Diagnosis, 'suspicion' | 'condition'>, nowMs: number): string | null => {
+  const suspicion = toleratedSuspicion(member, nowMs);
   return suspicion === null ? null : describeTolerance(suspicion, nowMs);
 };
 
@@ -160,20 +161,20 @@ const describePlan = (facts: TickFacts): string => {
               .map(describeOperation),
             ...facts.state.aside
               .filter(({ instanceId }) => !isRestarting(facts.state, instanceId))
-              .map((aside) => describeAside(aside, nowMs)),
+              .map((aside) => describeDeregistered(aside, nowMs)),
             describeWatching(facts),
           ].join('; ')
         : describeOperation({ kind: 'eviction', record: inFlight });
     case 'hold':
-      return mainBlockWords(facts) ?? 'blocked';
+      return describeMainBlock(facts) ?? 'blocked';
     case 'act': {
       const done = outcome === null ? `about to ${verbs(plan)}` : describeOutcome(plan, outcome);
-      return [done, mainBlockWords(facts) ?? []].flat().join('; ');
+      return [done, describeMainBlock(facts) ?? []].flat().join('; ');
     }
   }
 };
 
-export const describeAside = (
+export const describeDeregistered = (
   { instanceId, service, untilMs, isOut, isEarly }: DeregisteredMember,
   nowMs: number,
 ): string => {
@@ -182,17 +183,17 @@ export const describeAside = (
   const leftMs = untilMs - nowMs;
   const place = isOut ? `${instanceId} is out of the load balancer` : `${instanceId} is down`;
   const left = leftMs > 0 ? `, ${seconds(leftMs)} left to restart` : '';
-  return `${place}${left} (${SERVICE_WORDS[service ?? ''] ?? UNTOLD})`;
+  return `${place}${left} (${SERVICE_STATE_TEXTS[service ?? ''] ?? SERVICE_STATE_UNKNOWN})`;
 };
 
 /** The keys are the values that infra/host/ask-host.sh prints. */
-const SERVICE_WORDS: Readonly<Record<string, string>> = {
+const SERVICE_STATE_TEXTS: Readonly<Record<string, string>> = {
   running: 'its service is running',
   starting: 'its service is starting',
   failed: 'its service has failed',
   inactive: 'its service was stopped',
 };
-const UNTOLD = 'its host has not reported the state of the service';
+const SERVICE_STATE_UNKNOWN = 'its host has not reported the state of the service';
 
 /** Evictions and restarts can run beside another operation, so the caller lists those. */
 const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): string => {
@@ -211,42 +212,42 @@ const describeOutcome = (plan: Extract<Plan, { kind: 'act' }>, outcome: PlanOutc
     case 'acted':
       return outcome.outcomes.length === 0
         ? plan.reason
-        : `${plan.reason}: ${outcome.outcomes.map(describeAct).join(', ')}`;
+        : `${plan.reason}: ${outcome.outcomes.map(describeActionOutcome).join(', ')}`;
   }
 };
 
-const describeAct = ({ kind, outcome, detail }: ActionOutcome): string =>
+const describeActionOutcome = ({ kind, outcome, detail }: ActionOutcome): string =>
   `${kind} ${outcome}${detail === '' ? '' : ` (${detail})`}`;
 
 const verbs = (plan: Extract<Plan, { kind: 'act' }>): string => plan.acts.map(({ kind }) => kind).join(' and ');
 
 /** Describes the status of the session snapshots. `null`: nothing is known about them. */
-export const describeVault = (vault: SnapshotState | null, nowMs: number): string | null => {
-  if (vault === null) return null;
-  const ageMs = latestSnapshotAgeMs(vault, nowMs);
-  const { entries = 0, error = null } = vault.word ?? {};
+export const describeSnapshots = (snapshots: SnapshotState | null, nowMs: number): string | null => {
+  if (snapshots === null) return null;
+  const ageMs = latestSnapshotAgeMs(snapshots, nowMs);
+  const { entries = 0, error = null } = snapshots.word ?? {};
   const age = ageMs === null ? 'no snapshot yet' : `latest snapshot ${seconds(ageMs)} old, ${entries} entries`;
   return error === null ? age : `${age}; the last attempt: ${error}`;
 };
 
 /** Identical blocks on several members are listed once. */
-export const heldWords = (holds: readonly SafetyBlock[], nowMs: number): readonly string[] => [
-  ...new Set(holds.map((hold) => describeHold(hold, nowMs))),
+export const describeDistinctBlocks = (holds: readonly SafetyBlock[], nowMs: number): readonly string[] => [
+  ...new Set(holds.map((hold) => describeBlockWithOverride(hold, nowMs))),
 ];
 
-type Block = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
+type DescribableBlock = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'untilMs'> & {
   readonly override?: { readonly name: string; readonly cause: string };
 };
 
 /** The override command comes last, so that it is easy to copy. */
-export const describeHold = (block: Block, nowMs: number): string => {
+export const describeBlockWithOverride = (block: DescribableBlock, nowMs: number): string => {
   const { override, instanceId } = block;
   const command = override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;
   return `${describeCause(block, nowMs)}${command ?? ''}`;
 };
 
 /** A block without the command that overrides it. */
-export const describeCause = ({ rail, reason, override, untilMs }: Block, nowMs: number): string => {
+export const describeCause = ({ rail, reason, override, untilMs }: DescribableBlock, nowMs: number): string => {
   const left = untilMs === null || untilMs <= nowMs ? '' : `, ${seconds(untilMs - nowMs)} more`;
   return `${ruleName(rail)}: ${override?.cause ?? reason}${left}`;
 };

@@ -16,73 +16,73 @@ import { operationsOf } from '../core/operations.ts';
 import { isLeftToAutoScaling } from '../core/remediation/reversible/protection.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
-import { describeImpact, IMPACT_WORDS } from '../text/impact.ts';
+import { describeImpact, IMPACT_TEXTS } from '../text/impact.ts';
 import { describeOperation } from '../text/operations.ts';
-import { outsiderWords } from '../text/tick.ts';
-import { isStale, type Status } from './status.ts';
+import { describeOutsiders } from '../text/tick.ts';
+import { type FleetStatus, isStale } from './status.ts';
 
 export interface Advisory {
   /** A short phrase: what Quorate is doing, waiting for, or blocked by. */
   readonly now: string;
   /** The command that an operator can run. `null`: no action is needed. */
-  readonly you: Command | null;
+  readonly you: SuggestedCommand | null;
 }
 
-export interface Command {
+export interface SuggestedCommand {
   /** The command line after `quorate`. */
   readonly command: string;
   readonly why: string;
 }
 
-type Known = Status & { readonly state: State };
+type WatchedStatus = FleetStatus & { readonly state: State };
 
 /** @param flags the CLI flags that select this fleet */
-export const adviceWords = ({ you }: Pick<Advisory, 'you'>, flags: string): string => {
+export const describeAdvice = ({ you }: Pick<Advisory, 'you'>, flags: string): string => {
   if (you === null) return 'nothing to do';
   const [name = '', ...more] = you.command.split(' ');
   return `npx --no-install ${['quorate', name, flags, ...more].join(' ')} (${you.why})`;
 };
 
-export const advisoryOf = (told: Status): Advisory => {
-  const { state } = told;
+export const advisoryOf = (status: FleetStatus): Advisory => {
+  const { state } = status;
   if (state === null) {
     return { now: 'not watched yet', you: { command: 'plan', why: 'is it deployed?' } };
   }
-  if (isStale(told)) {
+  if (isStale(status)) {
     return { now: 'is not watched', you: { command: 'plan', why: 'probes it now' } };
   }
-  const known = { ...told, state };
+  const known = { ...status, state };
   const found =
-    pausedOf(told) ??
+    pausedOf(status) ??
     failoverOf(state) ??
     restartingOf(state) ??
     unroutedOf(state) ??
-    lostOf(known) ??
-    movingOf(state) ??
+    quorumLossOf(known) ??
+    replacingOf(state) ??
     departingOf(state) ??
-    unseenOf(state) ??
-    heldOf(known) ??
-    usersOf(state) ??
-    leftOfCure(state) ??
+    unevaluatedOf(state) ??
+    blockedOf(known) ??
+    failingRequestsOf(state) ??
+    resumedHealthChecksOf(state) ??
     deploymentOf(state) ??
-    restOf(known);
+    defaultAdvisoryOf(known);
   if (found.you === null) return unhandledOf(known, found.now) ?? retainedOf(state, found);
   return isAccepted(state, found.you) ? found : { ...found, you: INVESTIGATE };
 };
 
 /** A read-only command, so it is valid in every state. */
-export const INVESTIGATE: Command = {
+export const INVESTIGATE: SuggestedCommand = {
   command: 'explain',
   why: 'shows the evidence for each member',
 };
 
-export const RETIRE: Command = {
+export const RETIRE: SuggestedCommand = {
   command: 'retire --reason "..."',
   why: 'terminates the old group and its sessions',
 };
 
 /** A command that the decision code would refuse is never advised. */
-const isAccepted = ({ summary }: State, { command }: Command): boolean => {
+const isAccepted = ({ summary }: State, { command }: SuggestedCommand): boolean => {
   const accepted = summary?.accepted;
   const [name, instanceId = ''] = command.split(' ');
   if (accepted === undefined) return true;
@@ -91,7 +91,7 @@ const isAccepted = ({ summary }: State, { command }: Command): boolean => {
 };
 
 /** When several members are slow, replacing one of them does not help. */
-export const replaceSlow = (state: State): Command => {
+export const replaceSlow = (state: State): SuggestedCommand => {
   const [only, ...others] = impactOf(state.summary, 'slow')?.instanceIds ?? [];
   const replace = { command: `replace ${only} --reason "..."`, why: 'replaces it gracefully' };
   const isUseful = only !== undefined && others.length === 0 && state.summary?.mode === 'act';
@@ -102,7 +102,7 @@ export const replaceSlow = (state: State): Command => {
 const UNHANDLED_MS = 16_000;
 
 /** An impact that Quorate is not handling, or has not mitigated in time, always requires operator action. */
-const unhandledOf = ({ state, nowMs }: Known, now: string): Advisory | null => {
+const unhandledOf = ({ state, nowMs }: WatchedStatus, now: string): Advisory | null => {
   const impacts = state.summary?.impacts ?? [];
   const confirmed = confirmedImpacts(impacts, nowMs);
   const unhandled = impacts.find((impact) => {
@@ -132,7 +132,7 @@ const unroutedOf = ({ summary, active }: State): Advisory | null =>
   impactOf(summary, 'unrouted') === undefined
     ? null
     : {
-        now: IMPACT_WORDS.unrouted,
+        now: IMPACT_TEXTS.unrouted,
         you: { command: 'explain', why: `then point the listener at the ${active} group` },
       };
 
@@ -152,7 +152,7 @@ const failoverOf = ({ failover }: State): Advisory | null =>
   };
 
 /** A pause also suspends operations in progress. */
-const pausedOf = ({ pause }: Status): Advisory | null =>
+const pausedOf = ({ pause }: FleetStatus): Advisory | null =>
   pause === null
     ? null
     : {
@@ -160,7 +160,7 @@ const pausedOf = ({ pause }: Status): Advisory | null =>
         you: { command: 'resume', why: 'when the maintenance is done' },
       };
 
-const movingOf = (state: State): Advisory | null => {
+const replacingOf = (state: State): Advisory | null => {
   const { retirement, evictions, summary } = state;
   const { seats, nodes } = activeGroupState(state);
   // A draining instance is not reported while another action is blocked.
@@ -198,7 +198,7 @@ const departingOf = (state: State): Advisory | null => {
     : { now: describeOperation(departure), you: isStuck ? INVESTIGATE : null };
 };
 
-const unseenOf = (state: State): Advisory | null => {
+const unevaluatedOf = (state: State): Advisory | null => {
   const { cluster, seats, nodes } = activeGroupState(state);
   const found = Object.values(nodes);
   if (state.summary?.isScaledToZero === true) return { now: 'the group is scaled to 0', you: null };
@@ -221,7 +221,7 @@ const unseenOf = (state: State): Advisory | null => {
 };
 
 /** Without quorum, evictions do not help, but a failover does. */
-const lostOf = ({ state, nowMs }: Known): Advisory | null => {
+const quorumLossOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   const { summary } = state;
   const { cluster } = activeGroupState(state);
   if (cluster !== 'QuorumLost' && cluster !== 'Down') return null;
@@ -233,31 +233,31 @@ const lostOf = ({ state, nowMs }: Known): Advisory | null => {
   const isRepairing = evictionsOf(state).length > 0 && (summary?.holds ?? []).length === 0;
   if (isRepairing) return null;
   if (summary?.mode === 'shadow') return inShadow(activeGroupState(state));
-  const order = { command: 'failover --reason "..."', why: 'asks you first' };
-  const isOurs = summary?.failover === 'act';
+  const suggestion = { command: 'failover --reason "..."', why: 'asks you first' };
+  const isAutomatic = summary?.failover === 'act';
   // Blocks on individual members apply only to evictions.
-  const leftMs = leftOf(
+  const leftMs = remainingBlockMs(
     summary?.holds.filter(({ instanceId }) => instanceId === null),
     nowMs,
   );
   if (leftMs !== null) {
     const now = `waiting ${seconds(leftMs)} for quorum to recover`;
-    return { now, you: isOurs ? null : order };
+    return { now, you: isAutomatic ? null : suggestion };
   }
-  return { now: isOurs ? 'failover blocked, see below' : 'waiting for your decision', you: order };
+  return { now: isAutomatic ? 'failover blocked, see below' : 'waiting for your decision', you: suggestion };
 };
 
 const inShadow = ({ nodes }: GroupState): Advisory => {
-  const sick = Object.entries(nodes).filter(([, { condition }]) => EVICTABLE.includes(condition));
-  const [[first] = ['']] = sick;
-  const who = sick.length === 1 ? `${first} is unhealthy` : `${sick.length} members are unhealthy`;
+  const unhealthy = Object.entries(nodes).filter(([, { condition }]) => EVICTABLE.includes(condition));
+  const [[first] = ['']] = unhealthy;
+  const who = unhealthy.length === 1 ? `${first} is unhealthy` : `${unhealthy.length} members are unhealthy`;
   return {
-    now: `only monitoring (shadow mode)${sick.length === 0 ? '' : `: ${who}`}`,
+    now: `only monitoring (shadow mode)${unhealthy.length === 0 ? '' : `: ${who}`}`,
     you: { command: 'plan', why: 'shadow mode: manual action required' },
   };
 };
 
-const heldOf = ({ state, nowMs }: Known): Advisory | null => {
+const blockedOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   const { summary } = state;
   const first = mainBlock(summary?.holds ?? [], state);
   if (summary === undefined || first === undefined) return null;
@@ -267,46 +267,46 @@ const heldOf = ({ state, nowMs }: Known): Advisory | null => {
     const you = { command: `keep ${id} --end`, why: 'lets Quorate remediate it' };
     return { now: `leaving ${id} alone: it is kept`, you };
   }
-  const leftMs = leftOf(summary.holds, nowMs);
+  const leftMs = remainingBlockMs(summary.holds, nowMs);
   const command = first.override && overrideCommand(first.override.name, first.instanceId);
   const caution = protectsData(first) ? 'only to override the rule: it may lose data' : 'asks you first';
-  const order = command === undefined ? null : { command, why: caution };
-  if (leftMs !== null) return { now: `blocked for ${seconds(leftMs)}: ${ruleName(first.rail)}`, you: order };
+  const suggestion = command === undefined ? null : { command, why: caution };
+  if (leftMs !== null) return { now: `blocked for ${seconds(leftMs)}: ${ruleName(first.rail)}`, you: suggestion };
   const why = `and see ${first.rail} in docs/runbook.md`;
   return {
     now: `blocked: ${ruleName(first.rail)}`,
-    you: order ?? { command: 'plan', why },
+    you: suggestion ?? { command: 'plan', why },
   };
 };
 
-const usersOf = (state: State): Advisory | null => {
-  const side = activeGroupState(state);
+const failingRequestsOf = (state: State): Advisory | null => {
+  const group = activeGroupState(state);
   const now =
-    requestsFailingSince(side) === null
-      ? isPartlyServed(side) && 'the application fails on some members'
+    requestsFailingSince(group) === null
+      ? isPartlyServed(group) && 'the application fails on some members'
       : 'requests are failing, but all members are healthy';
   if (now === false) return null;
-  const [outsiders] = outsiderWords(state);
+  const [outsiders] = describeOutsiders(state);
   return { now: outsiders ? `requests are failing; ${outsiders}` : now, you: SEE_APPLICATION };
 };
 
-const SEE_APPLICATION: Command = {
+const SEE_APPLICATION: SuggestedCommand = {
   command: 'explain',
   why: "then check the application's dependencies and its last release",
 };
 
-const leftOfCure = ({ still }: State): Advisory | null =>
+const resumedHealthChecksOf = ({ still }: State): Advisory | null =>
   still !== null && isLeftToAutoScaling(still)
     ? { now: 'requests are failing; resumed Auto Scaling health checks', you: SEE_APPLICATION }
     : null;
 
 /** The time in ms until the last block expires. `null`: a block does not expire, or there are no blocks. */
-const leftOf = (holds: Summary['holds'] = [], nowMs: number): number | null => {
+const remainingBlockMs = (holds: Summary['holds'] = [], nowMs: number): number | null => {
   const left = holds.map(({ untilMs }) => (untilMs ?? 0) - nowMs);
   return left.length > 0 && left.every((ms) => ms > 0) ? Math.max(...left) : null;
 };
 
-const restOf = ({ state, nowMs }: Known): Advisory => {
+const defaultAdvisoryOf = ({ state, nowMs }: WatchedStatus): Advisory => {
   const { cluster, clusterSinceMs, nodes, seats } = activeGroupState(state);
   const [suspect] = state.summary?.suspects ?? [];
   if (suspect !== undefined) {
@@ -320,18 +320,18 @@ const restOf = ({ state, nowMs }: Known): Advisory => {
     const left = seconds(Math.max(0, returning.untilMs - nowMs));
     return { now: `giving ${returning.instanceId} ${left} to restart`, you: null };
   }
-  const [filling] = state.summary?.fills ?? [];
-  if (filling !== undefined) {
-    const { instanceId, of, atMs } = filling;
+  const [memoryForecast] = state.summary?.fills ?? [];
+  if (memoryForecast !== undefined) {
+    const { instanceId, of, atMs } = memoryForecast;
     const now = `${instanceId} runs out of ${of} in ${seconds(Math.max(0, atMs - nowMs))}`;
-    const order = { command: `replace ${instanceId} --reason "..."`, why: 'before it runs out' };
-    return { now, you: state.summary?.mode === 'shadow' ? order : null };
+    const suggestion = { command: `replace ${instanceId} --reason "..."`, why: 'before it runs out' };
+    return { now, you: state.summary?.mode === 'shadow' ? suggestion : null };
   }
   const isAwaited = seats.some(({ instanceId }) => instanceId === null) && nowMs - clusterSinceMs < SHORT_MS;
   if (isAwaited && Object.values(nodes).every(({ condition }) => condition === 'Healthy'))
     return { now: 'waiting for a new instance', you: null };
   const isStarting = Object.values(nodes).some(({ condition }) => condition === 'Starting');
-  return CALM.includes(cluster) || isStarting
+  return NORMAL_CONDITIONS.includes(cluster) || isStarting
     ? { now: isStarting ? 'waiting for members to start' : 'monitoring', you: null }
     : {
         now: 'monitoring',
@@ -339,4 +339,4 @@ const restOf = ({ state, nowMs }: Known): Advisory => {
       };
 };
 
-const CALM: readonly ClusterCondition[] = ['Quorate', 'Forming'];
+const NORMAL_CONDITIONS: readonly ClusterCondition[] = ['Quorate', 'Forming'];

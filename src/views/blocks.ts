@@ -29,15 +29,15 @@ export const blocksAgainstMember = (
   const busy = inFlightOf(before) ?? before.retirement;
   const isLeaving = [...before.evictions, busy].some((each) => each?.instanceId === instanceId);
   if (isLeaving) return blocksOf(plan);
-  const situation = withFacts({ policy, state, observation, nodes, cluster });
-  const isSuspect = situation.facts.members.get(instanceId)?.suspicion != null;
-  const holds = [
+  const assessment = withFacts({ policy, state, observation, nodes, cluster });
+  const isSuspect = assessment.facts.members.get(instanceId)?.suspicion != null;
+  const blocks = [
     ...(isSuspect
-      ? blocksFor(situation, { kind: 'kill', purpose: 'eviction', instanceId })
-      : blocksRemoval(situation, instanceId)),
-    ...blocksReplacement(situation, instanceId),
+      ? blocksFor(assessment, { kind: 'kill', purpose: 'eviction', instanceId })
+      : blocksRemoval(assessment, instanceId)),
+    ...blocksReplacement(assessment, instanceId),
   ].filter((block, at, all) => all.findIndex((each) => isDeepStrictEqual(each, block)) === at);
-  if (busy === null) return holds;
+  if (busy === null) return blocks;
   const reason = `${busy.instanceId} is being removed`;
-  return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...holds];
+  return [{ rail: 'I1', instanceId, reason, untilMs: null }, ...blocks];
 };

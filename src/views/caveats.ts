@@ -8,7 +8,7 @@ import { activeGroupState } from '../core/model/state.ts';
 import type { GroupState, MemoryTrend } from '../core/model/stored/group.ts';
 import type { Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
-import { describeHold } from '../text/tick.ts';
+import { describeBlockWithOverride } from '../text/tick.ts';
 
 export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEvaluation): readonly string[] => {
   const { rounds, inventory, startedAtMs, nowMs } = observation;
@@ -29,15 +29,18 @@ export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEv
       ? `probing took ${seconds(tookMs)}: the controller would not act on results that old`
       : null,
   ];
-  return [...caveats.filter((caveat) => caveat !== null), ...keptWords(stepped.state.summary, nowMs)];
+  return [...caveats.filter((caveat) => caveat !== null), ...describeProtectedInstances(stepped.state.summary, nowMs)];
 };
 
 /** Describes the protected instances that are not already listed among the blocks. */
-export const keptWords = (summary: Summary | undefined, nowMs: number): readonly string[] => {
+export const describeProtectedInstances = (summary: Summary | undefined, nowMs: number): readonly string[] => {
   const { kept = [], holds = [] } = summary ?? {};
   return kept
-    .filter(({ instanceId }) => !holds.some((hold) => hold.code === 'kept' && hold.instanceId === instanceId))
-    .map((block) => describeHold(block, nowMs));
+    .filter(
+      ({ instanceId }) =>
+        !holds.some((storedBlock) => storedBlock.code === 'kept' && storedBlock.instanceId === instanceId),
+    )
+    .map((block) => describeBlockWithOverride(block, nowMs));
 };
 
 /** Warns if the canary could not connect, according to the stored state of the last tick. */
@@ -54,7 +57,7 @@ export const canaryCaveat = ({
 /** Lists the members whose memory exhaustion cannot be forecast. */
 export const memoryCaveats = ({ nodes }: Pick<GroupState, 'nodes'>, nowMs: number): readonly string[] => {
   const settled = Object.entries(nodes).filter(
-    ([, { worksSinceMs }]) => worksSinceMs != null && nowMs - worksSinceMs >= TOLD_AFTER_MS,
+    ([, { worksSinceMs }]) => worksSinceMs != null && nowMs - worksSinceMs >= METRICS_EXPECTED_AFTER_MS,
   );
   const gaps = settled.flatMap(([id, { filling = EMPTY_MEMORY_HISTORY }]) =>
     gapsIn(filling, nowMs).map((gap) => ({ id, gap })),
@@ -81,12 +84,12 @@ const gapsIn = (
   const ofHeap = heap.length === 0 && g1Old === undefined ? (['heap'] as const) : [];
   if (isFree === true) return ['free', ...ofHeap];
   if (newest === undefined && ofHeap.length > 0 && collections === undefined) return ['untold'];
-  const isRead = newest !== undefined && nowMs - 1000 * newest.atS <= TOLD_AFTER_MS;
+  const isRead = newest !== undefined && nowMs - 1000 * newest.atS <= METRICS_EXPECTED_AFTER_MS;
   return isRead ? ofHeap : ['classes', ...ofHeap];
 };
 
 /** Hosts are queried after five minutes (core/remediation/host-queries.ts), and may need to be queried again. */
-const TOLD_AFTER_MS = 900_000;
+const METRICS_EXPECTED_AFTER_MS = 900_000;
 
 /** A canary that could not connect tries again within 30 s (prober/client/pool.ts). */
 const CONNECTING_MS = 30_000;

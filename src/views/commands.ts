@@ -11,7 +11,7 @@ import { type Failover, reasonToUndo } from '../core/model/stored/failover.ts';
 import { describeOperation, FAILOVER_PHASES, REPLACEMENT_PHASES } from '../text/operations.ts';
 import { list } from './list.ts';
 
-const OrderStory = v.object({
+const CommandView = v.object({
   id: v.string(),
   kind: v.string(),
   /** `null`: the command applies to the whole fleet. */
@@ -25,9 +25,9 @@ const OrderStory = v.object({
   detail: v.string(),
   atMs: v.number(),
 });
-export type OrderStory = v.InferOutput<typeof OrderStory>;
+export type CommandView = v.InferOutput<typeof CommandView>;
 
-const Flight = v.object({
+const EvictionView = v.object({
   fence: v.number(),
   instanceId: v.string(),
   startedAtMs: v.number(),
@@ -35,10 +35,10 @@ const Flight = v.object({
   isOut: v.boolean(),
   rungs: list(v.object({ rung: v.string(), outcome: v.string(), detail: v.string() })),
 });
-export type Flight = v.InferOutput<typeof Flight>;
+export type EvictionView = v.InferOutput<typeof EvictionView>;
 
 /** A failover to the other group, or a rebuild in place. */
-const FailoverStory = v.object({
+const FailoverView = v.object({
   fence: v.number(),
   orderId: v.nullable(v.string()),
   path: v.string(),
@@ -49,28 +49,28 @@ const FailoverStory = v.object({
   undoneFor: v.nullable(v.string()),
   startedAtMs: v.number(),
 });
-export type FailoverStory = v.InferOutput<typeof FailoverStory>;
+export type FailoverView = v.InferOutput<typeof FailoverView>;
 
-export const OrdersReport = v.object({
+export const CommandsReport = v.object({
   fleet: v.string(),
   /** Oldest first. */
-  orders: list(OrderStory),
+  orders: list(CommandView),
   /** The newest eviction. `evictions` lists all unfinished evictions. */
-  inFlight: v.nullable(Flight),
-  evictions: v.optional(list(Flight), []),
+  inFlight: v.nullable(EvictionView),
+  evictions: v.optional(list(EvictionView), []),
   /** The graceful replacement in progress. */
   retirement: v.nullable(v.object({ instanceId: v.string(), phase: v.string() })),
   /** The restarts in progress, each with a human-readable description. */
   restarts: v.optional(list(v.object({ instanceId: v.string(), words: v.string() })), []),
-  failover: v.optional(v.nullable(FailoverStory), null),
+  failover: v.optional(v.nullable(FailoverView), null),
   lastTickMs: v.nullable(v.number()),
 });
-export type OrdersReport = v.InferOutput<typeof OrdersReport>;
+export type CommandsReport = v.InferOutput<typeof CommandsReport>;
 
-export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport => {
+export const commandsReportOf = (fleet: string, { state, orders }: Row): CommandsReport => {
   const decided = state?.orders ?? [];
   const waiting = orders.filter(({ id }) => decided.every((record) => record.id !== id));
-  const evictions = (state === null ? [] : evictionsOf(state)).map(flightOf);
+  const evictions = (state === null ? [] : evictionsOf(state)).map(evictionViewOf);
   const retirement = state?.retirement ?? null;
   return {
     fleet,
@@ -100,7 +100,7 @@ export const ordersOf = (fleet: string, { state, orders }: Row): OrdersReport =>
       instanceId: restart.instanceId,
       words: describeOperation({ kind: 'restart', record: restart }),
     })),
-    failover: storyOf(state?.failover ?? null),
+    failover: failoverViewOf(state?.failover ?? null),
     lastTickMs: state === null ? null : activeGroupState(state).lastTickMs,
   };
 };
@@ -110,10 +110,10 @@ export const asTyped = ({
   kind,
   instanceId,
   member,
-}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<OrderStory, 'kind' | 'instanceId'> =>
+}: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>): Pick<CommandView, 'kind' | 'instanceId'> =>
   member === undefined ? { kind, instanceId } : { kind: 'restart', instanceId: member };
 
-const storyOf = (failover: Failover | null): FailoverStory | null => {
+const failoverViewOf = (failover: Failover | null): FailoverView | null => {
   if (failover === null) return null;
   const { fence, orderId, path, phase, startedAtMs } = failover;
   const expected = expectedLossOf(failover);
@@ -122,7 +122,7 @@ const storyOf = (failover: Failover | null): FailoverStory | null => {
   return { fence, orderId, path, phase, words, expected, undoneFor, startedAtMs };
 };
 
-const flightOf = ({ fence, instanceId, startedAtMs, evictedAtMs, rungs }: Eviction): Flight => ({
+const evictionViewOf = ({ fence, instanceId, startedAtMs, evictedAtMs, rungs }: Eviction): EvictionView => ({
   fence,
   instanceId,
   startedAtMs,

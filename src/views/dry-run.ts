@@ -3,33 +3,33 @@ import * as v from 'valibot';
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import type { OperatorCommand } from '../core/model/observed/commands.ts';
 import { type StepResult, step } from '../core/step.ts';
-import type { Verdict } from './verdict.ts';
+import type { ReportVerdict } from './verdict.ts';
 
-export const Answer = v.object({
+export const DryRunResult = v.object({
   status: v.picklist(['accepted', 'refused', 'unknown']),
   detail: v.string(),
 });
-export type Answer = v.InferOutput<typeof Answer>;
+export type DryRunResult = v.InferOutput<typeof DryRunResult>;
 
-export const VERDICTS: Readonly<Record<Answer['status'], Verdict>> = {
+export const VERDICTS: Readonly<Record<DryRunResult['status'], ReportVerdict>> = {
   accepted: 'fine',
   refused: 'unhealthy',
   unknown: 'unknown',
 };
 
-const ID = 'dry-run';
+const DRY_RUN_ID = 'dry-run';
 
 export const stepWithCommand = (
   { policy, before, observation }: FleetEvaluation,
   about: Pick<OperatorCommand, 'kind' | 'instanceId' | 'member'>,
 ): StepResult => {
-  const order = { ...about, id: ID, by: 'dry run', reason: 'dry run', atMs: observation.nowMs };
-  return step(policy, before, { ...observation, orders: [order] });
+  const command = { ...about, id: DRY_RUN_ID, by: 'dry run', reason: 'dry run', atMs: observation.nowMs };
+  return step(policy, before, { ...observation, orders: [command] });
 };
 
 /** @param undecided why a command of this kind may have to wait */
-export const answerIn = ({ state }: StepResult, undecided: string): Answer => {
-  const record = state.orders.find(({ id }) => id === ID);
+export const dryRunResultOf = ({ state }: StepResult, undecided: string): DryRunResult => {
+  const record = state.orders.find(({ id }) => id === DRY_RUN_ID);
   if (record === undefined) return { status: 'unknown', detail: `not decided: ${undecided}` };
   return { status: record.status === 'refused' ? 'refused' : 'accepted', detail: record.detail };
 };

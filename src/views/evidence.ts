@@ -5,7 +5,7 @@ import type { InstanceId } from '../core/model/observed/identity.ts';
 import { passedSelfTest, type Round } from '../core/model/observed/probes.ts';
 import { list } from './list.ts';
 
-export const Evidence = v.object({
+export const ProberEvidence = v.object({
   observer: v.string(),
   /**
    * `unseen`: the member is missing from the prober's results, or unreadable. `blind`: the prober has no results at
@@ -15,15 +15,19 @@ export const Evidence = v.object({
   /** One clause per probe, in the order sent. */
   answers: list(v.object({ probe: v.string(), answer: v.string() })),
 });
-export type Evidence = v.InferOutput<typeof Evidence>;
+export type ProberEvidence = v.InferOutput<typeof ProberEvidence>;
 
 /**
  * Covers every prober, including those without results: a prober's own failure is no evidence against a member.
  * @param as which process the results are attributed to, where that matters
  */
-export const evidenceOf = (instanceId: InstanceId, rounds: readonly Round[], as?: 'ifNew'): readonly Evidence[] => {
+export const evidenceOf = (
+  instanceId: InstanceId,
+  rounds: readonly Round[],
+  as?: 'ifNew',
+): readonly ProberEvidence[] => {
   const { byObserver } = verdictOf(instanceId, rounds, as);
-  return rounds.map((round): Evidence => {
+  return rounds.map((round): ProberEvidence => {
     const { observer } = round;
     if (!passedSelfTest(round)) {
       const answer = 'failed' in round ? round.failed : 'it reaches no member';

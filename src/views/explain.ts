@@ -20,10 +20,10 @@ import { withFacts } from '../core/safety/facts/compute.ts';
 import { describeSuspicion } from '../text/tick.ts';
 import { BlockJson, blocksAgainstMember } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
-import { Evidence, evidenceOf } from './evidence.ts';
+import { evidenceOf, ProberEvidence } from './evidence.ts';
 import { list } from './list.ts';
 import { whatIsNext } from './next.ts';
-import { Verdict, verdictOfCluster, verdictOfNode, worstOf } from './verdict.ts';
+import { ReportVerdict, verdictOfCluster, verdictOfMember, worstOf } from './verdict.ts';
 
 const Streak = v.object({
   observer: v.string(),
@@ -37,7 +37,7 @@ const Streak = v.object({
   quietSinceMs: v.nullable(v.number()),
 });
 
-const Node = v.object({
+const MemberExplanation = v.object({
   instanceId: v.string(),
   address: v.string(),
   condition: v.string(),
@@ -46,7 +46,7 @@ const Node = v.object({
   /** While the member's tolerance runs: the suspected fault, and its duration. */
   suspected: v.optional(v.string()),
   sinceMs: v.nullable(v.number()),
-  evidence: list(Evidence),
+  evidence: list(ProberEvidence),
   streaks: list(Streak),
   /** The addresses in the member's own member list, oldest first. `null`: there is no valid list. */
   lists: v.nullable(list(v.string())),
@@ -58,14 +58,14 @@ const Node = v.object({
   expectedLoss: v.optional(v.string()),
   next: v.string(),
 });
-export type NodeReport = v.InferOutput<typeof Node>;
+export type MemberReport = v.InferOutput<typeof MemberExplanation>;
 
 export const ExplainReport = v.object({
   fleet: v.string(),
   atMs: v.number(),
-  verdict: Verdict,
+  verdict: ReportVerdict,
   cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
-  nodes: list(Node),
+  nodes: list(MemberExplanation),
   caveats: list(v.string()),
 });
 export type ExplainReport = v.InferOutput<typeof ExplainReport>;
@@ -74,31 +74,33 @@ export type ExplainReport = v.InferOutput<typeof ExplainReport>;
  * @param instanceId `null`: all members.
  * @returns `null` if the fleet has no such member
  */
-export const explain = (look: FleetEvaluation, instanceId: InstanceId | null): ExplainReport | null => {
-  const { fleet, observation, stepped } = look;
+export const explain = (evaluation: FleetEvaluation, instanceId: InstanceId | null): ExplainReport | null => {
+  const { fleet, observation, stepped } = evaluation;
   const { condition, because } = stepped.cluster;
-  const wanted = stepped.nodes.filter((node) => (instanceId ?? node.instanceId) === node.instanceId);
+  const wanted = stepped.nodes.filter((member) => (instanceId ?? member.instanceId) === member.instanceId);
   if (instanceId !== null && wanted.length === 0 && observation.inventory.ok) return null;
-  const judged = wanted.map((node) => verdictOfNode(node.condition));
+  const verdicts = wanted.map((member) => verdictOfMember(member.condition));
   return {
     fleet,
     atMs: observation.nowMs,
-    verdict: wanted.length === 0 ? verdictOfCluster(condition) : worstOf(judged),
+    verdict: wanted.length === 0 ? verdictOfCluster(condition) : worstOf(verdicts),
     cluster: { condition, meaning: CLUSTER_CONDITIONS[condition], because },
-    nodes: wanted.map((node) => nodeReport(look, node)),
-    caveats: caveatsOf(look),
+    nodes: wanted.map((member) => memberReport(evaluation, member)),
+    caveats: caveatsOf(evaluation),
   };
 };
 
-const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
-  const { policy, observation, stepped } = look;
-  const { instanceId, address, condition, because } = node;
-  const memory = activeGroupState(stepped.state).nodes[instanceId];
+const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberReport => {
+  const { policy, observation, stepped } = evaluation;
+  const { instanceId, address, condition, because } = member;
+  const memberState = activeGroupState(stepped.state).nodes[instanceId];
   const { rounds, nowMs } = observation;
   const instance = instanceIn(observation, instanceId);
-  const holds = blocksAgainstMember(look, instanceId);
-  const suspected = describeSuspicion(node, nowMs);
-  const isOut = evictionsOf(look.before).some((each) => each.instanceId === instanceId && each.evictedAtMs !== null);
+  const holds = blocksAgainstMember(evaluation, instanceId);
+  const suspected = describeSuspicion(member, nowMs);
+  const isOut = evictionsOf(evaluation.before).some(
+    (each) => each.instanceId === instanceId && each.evictedAtMs !== null,
+  );
   return {
     instanceId,
     address,
@@ -106,27 +108,28 @@ const nodeReport = (look: FleetEvaluation, node: Diagnosis): NodeReport => {
     meaning: isOut ? 'is out of the cluster; its instance is replaced' : NODE_CONDITIONS[condition],
     because,
     ...(suspected === null ? {} : { suspected }),
-    sinceMs: memory?.conditionSinceMs ?? null,
+    sinceMs: memberState?.conditionSinceMs ?? null,
     evidence: evidenceOf(
       instanceId,
       rounds,
-      memory && judgementFor(activeGroupState(look.before).nodes[instanceId], answeredOf(memory)),
+      memberState && judgementFor(activeGroupState(evaluation.before).nodes[instanceId], answeredOf(memberState)),
     ),
-    streaks: memory === undefined ? [] : streaksOf(withWitnessedTolerance(policy, look.before), memory, nowMs),
-    lists: memory?.view ?? null,
+    streaks:
+      memberState === undefined ? [] : streaksOf(withWitnessedTolerance(policy, evaluation.before), memberState, nowMs),
+    lists: memberState?.view ?? null,
     listedBy: Object.entries(activeGroupState(stepped.state).nodes)
       .filter(([id, { view }]) => id !== instanceId && view?.includes(address) === true)
       .map(([id]) => id),
-    aws: instance === undefined ? ['not in the group'] : awsWord(instance, nowMs),
+    aws: instance === undefined ? ['not in the group'] : describeAwsStatus(instance, nowMs),
     holds,
     expectedLoss: evictionLoss(withFacts({ ...stepped, policy, observation }), instanceId),
-    next: whatIsNext(look, node, holds),
+    next: whatIsNext(evaluation, member, holds),
   };
 };
 
 /** Computes each prober's tolerance separately. The member's tolerance ends with the last of them. */
-const streaksOf = (policy: Policy, memory: MemberState, nowMs: number): readonly v.InferOutput<typeof Streak>[] =>
-  Object.entries(memory.streaks).flatMap(([observer, streak]) => {
+const streaksOf = (policy: Policy, memberState: MemberState, nowMs: number): readonly v.InferOutput<typeof Streak>[] =>
+  Object.entries(memberState.streaks).flatMap(([observer, streak]) => {
     const { sinceMs, reached, quietSinceMs } = streak;
     const streaks = { [observer]: streak };
     const alone = { worksSinceMs: null, failingSinceMs: sinceMs, streaks, owed: {} };
@@ -138,7 +141,7 @@ const streaksOf = (policy: Policy, memory: MemberState, nowMs: number): readonly
   });
 
 /** AWS's data about one instance, one clause per fact. */
-const awsWord = (instance: Instance, nowMs: number): readonly string[] => [
+const describeAwsStatus = (instance: Instance, nowMs: number): readonly string[] => [
   `EC2 ${instance.ec2State}`,
   `Auto Scaling ${instance.lifecycle}`,
   `load balancer ${instance.target}`,

@@ -18,20 +18,20 @@ import type { Failover } from '../core/model/stored/failover.ts';
 import { CLUSTER_CONDITIONS } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
-import { describeVault } from '../text/tick.ts';
+import { describeSnapshots } from '../text/tick.ts';
 import { BlockJson } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
-import { Answer, answerIn, stepWithCommand, VERDICTS } from './dry-run.ts';
+import { DryRunResult, dryRunResultOf, stepWithCommand, VERDICTS } from './dry-run.ts';
 import { list } from './list.ts';
 import { forecastSessions, NO_FORECAST } from './session-forecast.ts';
-import { Verdict } from './verdict.ts';
+import { ReportVerdict } from './verdict.ts';
 
 export const FailoverReport = v.object({
   fleet: v.string(),
   atMs: v.number(),
   mode: v.picklist(['shadow', 'act']),
   /** `fine`: the command would be accepted. */
-  verdict: Verdict,
+  verdict: ReportVerdict,
   cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
   /** The command: `failover` for a lost cluster, `move` (a switchover) for a healthy one. */
   kind: v.picklist(['failover', 'move']),
@@ -47,7 +47,7 @@ export const FailoverReport = v.object({
   notCarried: list(v.string()),
   /** Why the standby group cannot be used. Empty if it can, or if there is none. */
   against: list(BlockJson),
-  answer: Answer,
+  answer: DryRunResult,
   caveats: list(v.string()),
 });
 export type FailoverReport = v.InferOutput<typeof FailoverReport>;
@@ -61,22 +61,23 @@ interface SessionFacts {
 }
 
 export const failoverReport = (
-  look: FleetEvaluation,
+  evaluation: FleetEvaluation,
   kind: FailoverReport['kind'],
   { maps, check, allowsEmptyMaps = false }: SessionFacts,
 ): FailoverReport => {
-  const { fleet, policy, before, observation, stepped } = look;
+  const { fleet, policy, before, observation, stepped } = evaluation;
   const { cluster } = stepped;
   const diagnosed = withFacts(diagnose(policy, before, observation));
-  const way = chooseRecoveryPath(diagnosed, 'order');
-  const byItself = activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
-  const path = way.path === 'move' ? 'move' : 'rebuild';
+  const recovery = chooseRecoveryPath(diagnosed, 'order');
+  const automaticRecovery =
+    activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
+  const path = recovery.path === 'move' ? 'move' : 'rebuild';
   const forecast = check === null ? NO_FORECAST : forecastSessions(check, allowsEmptyMaps);
   // A rebuild replicates nothing, and without a readable member the loss is already known.
   const isCopying = path === 'move' && readableMembersOf(stepped.state, before.active).length > 0;
   const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
-  const answer = withObstacle(answerTo(look, kind), kind === 'move' ? obstacle : null);
-  const verification = path === 'move' ? predictVerification(look) : null;
+  const answer = withObstacle(dryRunCommand(evaluation, kind), kind === 'move' ? obstacle : null);
+  const verification = path === 'move' ? predictVerification(evaluation) : null;
   const isDirect = policy.verifyBy === 'nodes' || verification?.result === 'direct';
   return {
     fleet,
@@ -90,32 +91,39 @@ export const failoverReport = (
     },
     kind,
     path,
-    because: way.because,
-    expected: expected ?? way.expected,
+    because: recovery.because,
+    expected: expected ?? recovery.expected,
     maps: forecast.maps,
-    vault: describeVault(diagnosed.state.vault, observation.nowMs),
+    vault: describeSnapshots(diagnosed.state.vault, observation.nowMs),
     steps:
       path === 'move'
-        ? moveSteps({ ...policy, verifyBy: isDirect ? 'nodes' : 'balancer' }, diagnosed.state, kind, maps.length > 0)
+        ? standbyFailoverSteps(
+            { ...policy, verifyBy: isDirect ? 'nodes' : 'balancer' },
+            diagnosed.state,
+            kind,
+            maps.length > 0,
+          )
         : REBUILD_STEPS,
     notCarried: notCarried(path, maps),
-    against: way.against,
+    against: recovery.against,
     answer,
     caveats: [
-      ...(byItself?.path === 'repair' ? [`by itself Quorate would repair it in place: ${byItself.because}`] : []),
+      ...(automaticRecovery?.path === 'repair'
+        ? [`by itself Quorate would repair it in place: ${automaticRecovery.because}`]
+        : []),
       ...forecast.caveats,
       ...verificationCaveats(verification),
-      ...caveatsOf(look),
+      ...caveatsOf(evaluation),
     ],
   };
 };
 
 /** Without a verification rule the request reaches the active group, so it predicts a failover only while that is healthy. */
-const predictVerification = (look: FleetEvaluation): BalancerCheck | null => {
-  const { routing, previews = [] } = look.observation.move ?? {};
-  if (look.policy.verifyBy === 'nodes' || routing?.ok !== true) return null;
+const predictVerification = (evaluation: FleetEvaluation): BalancerCheck | null => {
+  const { routing, previews = [] } = evaluation.observation.move ?? {};
+  if (evaluation.policy.verifyBy === 'nodes' || routing?.ok !== true) return null;
   const check = judgeRequests(routing.value, previews);
-  return check.result === 'failed' && look.stepped.cluster.condition !== 'Quorate' ? null : check;
+  return check.result === 'failed' && evaluation.stepped.cluster.condition !== 'Quorate' ? null : check;
 };
 
 const verificationCaveats = (check: BalancerCheck | null): readonly string[] => {
@@ -132,15 +140,15 @@ const withObstacle = (answer: FailoverReport['answer'], obstacle: string | null)
     ? { status: 'refused', detail: `the switchover would be rolled back: ${obstacle}` }
     : answer;
 
-const answerTo = (look: FleetEvaluation, kind: FailoverReport['kind']): Answer =>
-  answerIn(stepWithCommand(look, { kind, instanceId: null }), 'the cluster could not be read');
+const dryRunCommand = (evaluation: FleetEvaluation, kind: FailoverReport['kind']): DryRunResult =>
+  dryRunResultOf(stepWithCommand(evaluation, { kind, instanceId: null }), 'the cluster could not be read');
 
 /** The steps of a failover to the standby group, in order. */
-const moveSteps = (
+const standbyFailoverSteps = (
   { verifyBy, vault }: Policy,
   state: State,
   kind: FailoverReport['kind'],
-  isCarried: boolean,
+  replicatesSessions: boolean,
 ): readonly string[] => {
   const [old, new_] = [state.active, oppositeGroup(state.active)];
   const size = activeGroupState(state).seats.length;
@@ -148,11 +156,11 @@ const moveSteps = (
   return [
     `launch: ${size} instances start in the ${new_} group; Auto Scaling health checks are suspended in both groups`,
     'form: the new members form a separate cluster',
-    ...(isCarried ? [`copy: all sessions are copied from ${old} to ${new_}`] : []),
+    ...(replicatesSessions ? [`copy: all sessions are copied from ${old} to ${new_}`] : []),
     ...(isolates
       ? [`isolate: unhealthy members of the ${old} group are killed, unless a safety rule protects them`]
       : []),
-    ...(isCarried ? ['level: session replication catches up'] : []),
+    ...(replicatesSessions ? ['level: session replication catches up'] : []),
     ...(vault !== null && activeGroupState(state).cluster === 'Down'
       ? [`restore: the latest session snapshot is restored to the ${new_} group`]
       : []),

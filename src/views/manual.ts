@@ -35,7 +35,7 @@ const VALID_MS = 300_000;
 /** The deadline for reading the target groups and their health. */
 const DEADLINE_MS = 4_000;
 
-interface Decision {
+interface ManualDecision {
   readonly summary: string;
   readonly acts?: readonly Action[];
   readonly afterwards?: readonly Action[];
@@ -43,19 +43,27 @@ interface Decision {
 }
 
 /** @returns `null` in mode `act`, and when Quorate would do nothing that an operator could do instead */
-export const manualPlanOf = async (look: FleetEvaluation, cli: CliWriter | undefined): Promise<ManualPlan | null> => {
-  const decision = look.policy.mode === 'shadow' ? decide(look) : null;
+export const manualPlanOf = async (
+  evaluation: FleetEvaluation,
+  cli: CliWriter | undefined,
+): Promise<ManualPlan | null> => {
+  const decision = evaluation.policy.mode === 'shadow' ? decide(evaluation) : null;
   if (decision === null || cli === undefined) return null;
   const { summary, acts = [], afterwards = [], notes = [] } = decision;
-  const { active, following } = look.stepped.state;
-  const validUntilMs = look.observation.nowMs + VALID_MS;
+  const { active, following } = evaluation.stepped.state;
+  const validUntilMs = evaluation.observation.nowMs + VALID_MS;
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const stepOf = async (given: Action): Promise<ManualStep> => {
-    const act = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
-    const commands = await cli.commandsOf(withReachedPort(act, look.stepped.state), active, signal, following?.group);
+    const action = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
+    const commands = await cli.commandsOf(
+      withReachedPort(action, evaluation.stepped.state),
+      active,
+      signal,
+      following?.group,
+    );
     return commands.ok
-      ? { what: describe(act), commands: commands.value }
-      : { what: `${describe(act)}: left out (${commands.error})`, commands: [] };
+      ? { what: describe(action), commands: commands.value }
+      : { what: `${describe(action)}: left out (${commands.error})`, commands: [] };
   };
   const check = { what: 'Stop if this plan is out of date', commands: cli.checks(validUntilMs) };
   return {
@@ -65,8 +73,8 @@ export const manualPlanOf = async (look: FleetEvaluation, cli: CliWriter | undef
     afterwards: await Promise.all(afterwards.map(stepOf)),
     notes: [
       ...notes,
-      ...(look.policy.restart === true && acts.some(({ kind }) => kind === 'replace') ? [NO_RESTART] : []),
-      ...look.stepped.nodes.flatMap((node) => stoppedNote(node, acts)),
+      ...(evaluation.policy.restart === true && acts.some(({ kind }) => kind === 'replace') ? [NO_RESTART] : []),
+      ...evaluation.stepped.nodes.flatMap((member) => stoppedNote(member, acts)),
     ],
   };
 };
@@ -76,27 +84,27 @@ export const manualPlanOf = async (look: FleetEvaluation, cli: CliWriter | undef
  * running the commands. Every other safety rule applies, including a pause. The lighter remediations are omitted: each
  * needs a second step at the right moment, which nobody would take.
  */
-const decide = (look: FleetEvaluation): Decision | null => {
-  const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = look.policy;
+const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
+  const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = evaluation.policy;
   const policy = { ...rest, mode: 'act', failover: 'act' } as const;
-  const observation = { ...withSuspendedProcesses(look.observation), orders: [] };
-  const stepped = step(policy, look.before, observation);
+  const observation = { ...withSuspendedProcesses(evaluation.observation), orders: [] };
+  const stepped = step(policy, evaluation.before, observation);
   const { plan, state, learnt, nodes, cluster } = stepped;
-  const situation = withFacts({ policy, state: learnt, observation, nodes, cluster });
+  const assessment = withFacts({ policy, state: learnt, observation, nodes, cluster });
   const acts = plan.kind === 'act' ? plan.acts : [];
   if (state.failover?.path === 'move') return { summary: FAILOVER };
   if (state.failover !== null && acts.some(({ kind }) => kind === 'replace')) {
-    return rebuild(look, stepped, acts);
+    return rebuild(evaluation, stepped, acts);
   }
-  const [first] = acts.filter((act) => act.kind === 'kill' || act.kind === 'fence');
+  const [first] = acts.filter((action) => action.kind === 'kill' || action.kind === 'fence');
   if (first !== undefined && state.failover === null) {
     const { instanceId } = first.target;
-    const blocks = blocksFor(situation, { kind: 'replace', purpose: 'nextStep', instanceId });
+    const blocks = blocksFor(assessment, { kind: 'replace', purpose: 'nextStep', instanceId });
     return eviction(stepped, acts, first.target, blocks);
   }
   if (state.retirement !== null) return { summary: graceful(state.retirement) };
   // A plan does not list the restart grace as a block.
-  const waits = state.aside.flatMap(({ instanceId }) => blocksDestruction(situation, instanceId));
+  const waits = state.aside.flatMap(({ instanceId }) => blocksDestruction(assessment, instanceId));
   const blocks = [...new Set([...blocksOf(plan), ...waits].map(describeCause))];
   return blocks.length === 0 ? null : { summary: `no commands: blocked by ${blocks.join('; ')}` };
 };
@@ -114,26 +122,26 @@ const withSuspendedProcesses = (observation: Observation): Observation => {
 };
 
 /** The script stops at an unconfirmed kill, so it omits the kill for a host that cannot run commands. */
-const isFeasible = ({ nodes }: StepResult, act: Action): boolean =>
-  act.kind !== 'kill' || nodes.find(isSame(act.target))?.hostSilent !== true;
+const isFeasible = ({ nodes }: StepResult, action: Action): boolean =>
+  action.kind !== 'kill' || nodes.find(isSame(action.target))?.hostSilent !== true;
 
 const eviction = (
   stepped: StepResult,
   planned: readonly Action[],
   target: InstanceRef,
   blocks: readonly SafetyBlock[],
-): Decision => {
-  const own = planned.filter((act) => 'target' in act && isSame(target)(act.target));
+): ManualDecision => {
+  const own = planned.filter((action) => 'target' in action && isSame(target)(action.target));
   const first = own.filter(({ kind }) => kind === 'deregister' || kind === 'kill');
   if (first.length === 0) return { summary: `${target.instanceId} is gone. ${NO_FENCE}` };
-  const isKilled = first.every((act) => isFeasible(stepped, act));
+  const isKilled = first.every((action) => isFeasible(stepped, action));
   const removal: readonly Action[] = [
     { kind: 'replace', target, shrink: false },
     ...(isKilled ? [] : [{ kind: 'terminate', target } as const]),
   ];
   return {
     summary: `evict ${target.instanceId}`,
-    acts: [...first.filter((act) => isFeasible(stepped, act)), ...(blocks.length > 0 ? [] : removal)],
+    acts: [...first.filter((action) => isFeasible(stepped, action)), ...(blocks.length > 0 ? [] : removal)],
     notes: [
       ...blocks.map((block) => `Its termination is blocked by ${describeBlock(block)}.`),
       ...(isKilled ? [] : [`Its host cannot run the kill. ${NO_FENCE}`]),
@@ -145,7 +153,7 @@ const rebuild = (
   { observation: { inventory } }: FleetEvaluation,
   stepped: StepResult,
   planned: readonly Action[],
-): Decision => {
+): ManualDecision => {
   const { active: side, failover } = stepped.state;
   // Processes that others have suspended must stay suspended.
   const suspended = inventory.ok ? inventory.value.suspended : [];
@@ -155,15 +163,15 @@ const rebuild = (
   const removals = planned.filter(({ kind }) => kind === 'kill' || kind === 'replace');
   return {
     summary: `rebuild the cluster (expected loss: ${failover?.expected ?? 'unknown'})`,
-    acts: [...ofGroup('suspend'), ...removals.filter((act) => isFeasible(stepped, act))],
+    acts: [...ofGroup('suspend'), ...removals.filter((action) => isFeasible(stepped, action))],
     afterwards: ofGroup('unsuspend'),
   };
 };
 
 /** In mode `act` the host would report a service that was stopped on purpose, and that would block the action (I5). */
-const stoppedNote = (node: Diagnosis, acts: readonly Action[]): readonly string[] =>
-  node.condition === 'Dead' && acts.some((act) => 'target' in act && isSame(node)(act.target))
-    ? [`Not checked: whether somebody stopped ${node.instanceId} on purpose. If so, start it.`]
+const stoppedNote = (member: Diagnosis, acts: readonly Action[]): readonly string[] =>
+  member.condition === 'Dead' && acts.some((action) => 'target' in action && isSame(member)(action.target))
+    ? [`Not checked: whether somebody stopped ${member.instanceId} on purpose. If so, start it.`]
     : [];
 
 const NO_RESTART =
@@ -176,7 +184,7 @@ const FAILOVER =
 const graceful = ({ instanceId }: Pick<InstanceRef, 'instanceId'>): string =>
   `Quorate would replace ${instanceId} gracefully, which takes more than commands. Set mode: act and deploy, or replace the instance as your deployments do.`;
 
-const WORDS: Partial<Record<Action['kind'], string>> = {
+const ACTION_DESCRIPTIONS: Partial<Record<Action['kind'], string>> = {
   deregister: 'Deregister ID from the load balancer',
   kill: 'Kill the member on ID, and stop unless its host confirms that',
   replace: 'Terminate ID through Auto Scaling, which replaces it',
@@ -185,5 +193,5 @@ const WORDS: Partial<Record<Action['kind'], string>> = {
   unsuspend: 'When all targets are healthy, or if you give up, resume the health checks',
 };
 
-const describe = (act: Action): string =>
-  (WORDS[act.kind] ?? act.kind).replace('ID', 'target' in act ? act.target.instanceId : '');
+const describe = (action: Action): string =>
+  (ACTION_DESCRIPTIONS[action.kind] ?? action.kind).replace('ID', 'target' in action ? action.target.instanceId : '');

@@ -12,10 +12,10 @@ import { activeGroupState, evictionsOf, type State } from '../core/model/state.t
 import type { NodeCondition } from '../core/model/stored/group.ts';
 import { ruleName } from '../core/safety/names.ts';
 import { seconds } from '../core/seconds.ts';
-import { describeUnserved, IMPACT_WORDS, lossHeadline, UNROUTED_WORDS } from '../text/impact.ts';
+import { describeUnserved, IMPACT_TEXTS, lossHeadline, UNROUTED_TEXT } from '../text/impact.ts';
 import { describeOperation, describeProblem, FAILOVER_PHASES, refreshCommands } from '../text/operations.ts';
-import { describeCause, outsiderWords } from '../text/tick.ts';
-import { type Command, INVESTIGATE, RETIRE, replaceSlow } from './advisory.ts';
+import { describeCause, describeOutsiders } from '../text/tick.ts';
+import { INVESTIGATE, RETIRE, replaceSlow, type SuggestedCommand } from './advisory.ts';
 import type { Section } from './runbook.ts';
 
 export type MessageInput = Pick<
@@ -33,17 +33,17 @@ export interface MessageText {
   readonly besides?: string;
   readonly quorate: string;
   /** Absent: the advice that `status` gives. */
-  readonly you?: Command;
+  readonly you?: SuggestedCommand;
   /** Alternative commands of the AWS CLI, in place of `you`. */
   readonly aws?: readonly [string, string];
 }
 
-export const WORDS: Readonly<
-  Record<Exclude<Message['topic'], 'over'>, (told: MessageInput, message: Message) => MessageText>
+export const MESSAGE_TEXTS: Readonly<
+  Record<Exclude<Message['topic'], 'over'>, (input: MessageInput, message: Message) => MessageText>
 > = {
-  lost: (told, message) => {
-    const { cluster, nodes } = told;
-    const quorate = responseWords(told, message);
+  lost: (input, message) => {
+    const { cluster, nodes } = input;
+    const quorate = describeResponse(input, message);
     if (cluster.isStalled === true) {
       const stalled = nodes.filter(({ suspicion }) => suspicion !== null);
       const isEveryMember = cluster.core.length === 0;
@@ -61,7 +61,7 @@ export const WORDS: Readonly<
       };
     }
     const unhealthy = nodes.filter(({ instanceId }) => !cluster.core.includes(instanceId));
-    const why = [cluster.because, ...unhealthy.map(({ instanceId }) => howIs(told, instanceId))];
+    const why = [cluster.because, ...unhealthy.map(({ instanceId }) => describeMemberStatus(input, instanceId))];
     if (cluster.condition === 'Split') {
       return {
         title: 'split-brain: no partition has quorum',
@@ -83,15 +83,15 @@ export const WORDS: Readonly<
       quorate,
     };
   },
-  member: (told, message) => ({
+  member: (input, message) => ({
     title: `${message.victims[0]} is unhealthy and still affects requests${message.victims.length > 1 ? `, like ${message.victims.length - 1} more` : ''}`,
     section: 'unhealthy-member',
-    why: message.victims.map((id) => howIs(told, id)),
-    users: harmBy(told, message.victims, message.state),
-    quorate: responseWords(told, message),
+    why: message.victims.map((id) => describeMemberStatus(input, id)),
+    users: describeUserImpact(input, message.victims, message.state),
+    quorate: describeResponse(input, message),
   }),
   blind: ({ cluster }) => ({
-    title: IMPACT_WORDS.blind,
+    title: IMPACT_TEXTS.blind,
     section: 'blind',
     why: [cluster.because],
     users: 'unknown',
@@ -100,25 +100,25 @@ export const WORDS: Readonly<
   unrouted: (_, { state }) => {
     const routedTo = impactOf(state.summary, 'unrouted')?.routedTo;
     return {
-      title: IMPACT_WORDS.unrouted,
+      title: IMPACT_TEXTS.unrouted,
       section: 'no-listener',
       why: [
         routedTo === undefined
           ? 'the load balancer reports every target of the group as unused: a deployment or Terraform may have changed the listener'
           : `the listener forwards to the ${routedTo} group, but ${state.active} is active: Terraform may have reverted a failover`,
       ],
-      users: UNROUTED_WORDS,
+      users: UNROUTED_TEXT,
       quorate: `does not change the listener, which should forward to the ${state.active} group`,
     };
   },
-  network: (told) => {
-    const severed = told.nodes.filter(({ condition }) => condition === 'Severed');
+  network: (input) => {
+    const severed = input.nodes.filter(({ condition }) => condition === 'Severed');
     return {
-      title: IMPACT_WORDS.network,
+      title: IMPACT_TEXTS.network,
       section: 'network-cut',
       why:
         severed.length > 0
-          ? severed.map(({ instanceId }) => howIs(told, instanceId))
+          ? severed.map(({ instanceId }) => describeMemberStatus(input, instanceId))
           : ['members respond to only one prober, and their peers cannot reach them'],
       users: 'requests that need data from the other side of the cut wait or fail',
       quorate: 'cannot fix this, because the members on both sides are healthy',
@@ -127,7 +127,7 @@ export const WORDS: Readonly<
   errors: (_, { state: { summary } }) => {
     const { errors = 0, requests = 0 } = summary?.counts?.at(-1) ?? {};
     return {
-      title: IMPACT_WORDS.errors,
+      title: IMPACT_TEXTS.errors,
       section: 'load-balancer-errors',
       why: ['CloudWatch counts errors that the probers do not see; they may come from the application'],
       users: `${errors} of ${requests} requests failed with a 5xx in the latest counted minute`,
@@ -135,27 +135,27 @@ export const WORDS: Readonly<
     };
   },
   backups: () => ({
-    title: IMPACT_WORDS.backups,
+    title: IMPACT_TEXTS.backups,
     section: 'backups-not-in-sync',
     why: ['members have reported for over 4 min that some partitions lack a backup'],
     users: 'are served, but losing one more member may lose sessions',
     quorate: 'cannot fix this',
   }),
-  launch: (told, message) => {
+  launch: (input, message) => {
     const ids = affectedBy(message, 'launch');
     return {
-      title: IMPACT_WORDS.launch,
+      title: IMPACT_TEXTS.launch,
       section: 'missing-members',
       why:
         ids.length === 0
           ? ["no instance has joined within the startup grace: see the group's scaling activities"]
           : ids.map((id) => `${id} did not join the cluster within its startup grace`),
-      users: told.cluster.core.length === 0 ? 'no member serves them' : 'are served by the other members',
-      quorate: responseWords(told, message),
+      users: input.cluster.core.length === 0 ? 'no member serves them' : 'are served by the other members',
+      quorate: describeResponse(input, message),
     };
   },
   slow: ({ nodes, cluster }, { state }) => {
-    const slow = nodes.filter((node) => node.slow !== undefined);
+    const slow = nodes.filter((member) => member.slow !== undefined);
     const isShared = slow.length > 1 && slow.length >= cluster.core.length;
     return {
       title: isShared
@@ -199,10 +199,10 @@ export const WORDS: Readonly<
       quorate: handover?.problem === 'late' ? 'stops as many as it can' : 'cannot hand their data over',
     };
   },
-  refresh: (told, { state: { refreshHold } }) => ({
+  refresh: (input, { state: { refreshHold } }) => ({
     title: 'the instance refresh is halted: its new members do not join',
     section: 'instance-refresh-halted',
-    why: (refreshHold?.failed ?? []).map((id) => `${howIs(told, id)}, and has not joined the cluster`),
+    why: (refreshHold?.failed ?? []).map((id) => `${describeMemberStatus(input, id)}, and has not joined the cluster`),
     users: 'are served by the old members',
     quorate: 'keeps the refresh suspended, because it would terminate the members that hold the data',
     ...(refreshHold && { aws: refreshCommands(refreshHold) }),
@@ -246,139 +246,146 @@ export const WORDS: Readonly<
     quorate: `monitors only ${following?.group}`,
     you: { command: 'status', why: 'then finish the deployment, or remove the old group' },
   }),
-  held: (told, { holds, state }) => {
+  held: (input, { holds, state }) => {
     const ids = holds.flatMap(({ instanceId }) => instanceId ?? []);
-    const sick = told.nodes.flatMap(({ instanceId, suspicion }) =>
+    const unhealthyMembers = input.nodes.flatMap(({ instanceId, suspicion }) =>
       (ids.length === 0 ? suspicion !== null : ids.includes(instanceId)) ? instanceId : [],
     );
     return {
-      title: `${sick.length === 0 ? 'action' : `eviction of ${sick.length === 1 ? sick[0] : named(sick)}`} blocked: ${ruleName(mainBlock(holds, state)?.rail ?? '')}`,
+      title: `${unhealthyMembers.length === 0 ? 'action' : `eviction of ${unhealthyMembers.length === 1 ? unhealthyMembers[0] : describeUnhealthy(unhealthyMembers)}`} blocked: ${ruleName(mainBlock(holds, state)?.rail ?? '')}`,
       section: 'blocked-actions',
-      why: sick.map((id) => howIs(told, id)),
-      users: harmBy(told, sick, state),
-      quorate: blockedWords(holds, state, told.atMs),
+      why: unhealthyMembers.map((id) => describeMemberStatus(input, id)),
+      users: describeUserImpact(input, unhealthyMembers, state),
+      quorate: describeBlocked(holds, state, input.atMs),
     };
   },
-  eviction: (told, { planned, state }) => {
+  eviction: (input, { planned, state }) => {
     const evictions = evictionsOf(planned).filter(({ evictedAtMs }) => evictedAtMs === null);
     const ids = evictions.map(({ instanceId }) => instanceId);
-    const ordered = planned.orders.filter(({ id }) => evictions.some(({ orderId }) => orderId === id));
+    const commands = planned.orders.filter(({ id }) => evictions.some(({ orderId }) => orderId === id));
     // An operator may request the eviction of a healthy member.
-    const areSick = told.nodes.some(({ instanceId, condition }) => condition !== 'Healthy' && ids.includes(instanceId));
-    const who = areSick ? named(ids) : ids.join(', ');
+    const areUnhealthy = input.nodes.some(
+      ({ instanceId, condition }) => condition !== 'Healthy' && ids.includes(instanceId),
+    );
+    const who = areUnhealthy ? describeUnhealthy(ids) : ids.join(', ');
     return {
-      title: `${verb(told, 'evicting', 'would evict')} ${who}`,
+      title: `${verb(input, 'evicting', 'would evict')} ${who}`,
       section: 'progress-messages',
       why: [
         ...evictions.map(({ instanceId: id, because }) =>
-          because === undefined ? howIs(told, id) : `${id} ${because}`,
+          because === undefined ? describeMemberStatus(input, id) : `${id} ${because}`,
         ),
-        ...ordered.map(({ by }) => `${by} requested it`),
+        ...commands.map(({ by }) => `${by} requested it`),
       ],
-      users: harmBy(told, ids, planned),
+      users: describeUserImpact(input, ids, planned),
       quorate: `is removing it from the cluster and ${state.summary?.restarting ? 'restarting it on its host' : 'replacing its instance'}`,
     };
   },
-  restart: (told, { planned, victims }) => ({
-    title: `${verb(told, 'restarting', 'would restart')} ${victims.join(', ')}`,
+  restart: (input, { planned, victims }) => ({
+    title: `${verb(input, 'restarting', 'would restart')} ${victims.join(', ')}`,
     section: 'progress-messages',
     why: unfinishedRestarts(planned).map(({ instanceId, cause }) =>
-      cause === 'commanded' ? `an operator requested the restart of ${instanceId}` : howIs(told, instanceId),
+      cause === 'commanded'
+        ? `an operator requested the restart of ${instanceId}`
+        : describeMemberStatus(input, instanceId),
     ),
-    users: harmBy(told, [], planned),
+    users: describeUserImpact(input, [], planned),
     quorate: 'starts the service again on the same host, and replaces the instance if that fails',
   }),
-  failover: (told, { planned: { failover } }) => ({
+  failover: (input, { planned: { failover } }) => ({
     title:
       failover?.path === 'rebuild'
-        ? `${verb(told, 'rebuilding', 'would rebuild')} the cluster in place`
-        : `${verb(told, 'failing over', 'would fail over')} to the standby group`,
+        ? `${verb(input, 'rebuilding', 'would rebuild')} the cluster in place`
+        : `${verb(input, 'failing over', 'would fail over')} to the standby group`,
     section: 'progress-messages',
     why: [failover?.because ?? ''],
     users: failover?.isPlanned === true ? 'are served' : 'requests fail until it is done',
     besides: `expected loss: ${failover === null ? 'unknown' : expectedLossOf(failover)}`,
     quorate: `is ${FAILOVER_PHASES[failover?.phase ?? 'launch']}`,
   }),
-  replacement: (told, { planned: { retirement } }) => ({
-    title: `${verb(told, 'replacing', 'would replace')} ${retirement?.instanceId} gracefully`,
+  replacement: (input, { planned: { retirement } }) => ({
+    title: `${verb(input, 'replacing', 'would replace')} ${retirement?.instanceId} gracefully`,
     section: 'progress-messages',
     why: [retirement?.because ?? ''],
     users: 'are served',
     quorate: 'starts a new instance first, then stops this one',
   }),
-  users: (told, message) => {
-    const { symptoms, nodes } = told;
+  users: (input, message) => {
+    const { symptoms, nodes } = input;
     const { state } = message;
     const unserved = describeUnserved(state.summary);
-    const sick = nodes.filter(({ suspicion }) => suspicion !== null);
+    const unhealthyMembers = nodes.filter(({ suspicion }) => suspicion !== null);
     const about = {
       section: 'requests-are-failing',
       users: isRoutedAround(state) ? 'are served by the other members' : 'requests fail',
     } as const;
-    if (unserved !== null || sick.length > 0 || told.cluster.core.length === 0) {
-      const causes = [unserved ?? [], sick.map(({ instanceId }) => howIs(told, instanceId))].flat();
+    if (unserved !== null || unhealthyMembers.length > 0 || input.cluster.core.length === 0) {
+      const causes = [
+        unserved ?? [],
+        unhealthyMembers.map(({ instanceId }) => describeMemberStatus(input, instanceId)),
+      ].flat();
       return {
         ...about,
-        title: IMPACT_WORDS.requests,
+        title: IMPACT_TEXTS.requests,
         ...(impactOf(state.summary, 'quorum') && { section: 'quorum-lost' as const }),
-        ...(sick.length > 0 && {
-          users: harmBy(
-            told,
-            sick.map(({ instanceId }) => instanceId),
+        ...(unhealthyMembers.length > 0 && {
+          users: describeUserImpact(
+            input,
+            unhealthyMembers.map(({ instanceId }) => instanceId),
             state,
           ),
         }),
-        why: causes.length > 0 ? causes : [told.cluster.because],
-        quorate: responseWords(told, message),
+        why: causes.length > 0 ? causes : [input.cluster.because],
+        quorate: describeResponse(input, message),
       };
     }
-    const outsiders = outsiderWords(state);
+    const outsiders = describeOutsiders(state);
     return {
       ...about,
       title:
         outsiders.length === 0
           ? 'requests are failing, but all members are healthy'
           : 'requests are failing; check the members outside the group',
-      why: [unexplainedWords(symptoms, state), ...outsiders],
+      why: [describeUnexplainedFailures(symptoms, state), ...outsiders],
       quorate: 'takes no action, because replacing a member would not help',
     };
   },
-  left: (told) => {
-    const sick = told.nodes.filter(({ suspicion }) => suspicion !== null);
+  left: (input) => {
+    const unhealthyMembers = input.nodes.filter(({ suspicion }) => suspicion !== null);
     return {
       title: 'requests are failing; resumed Auto Scaling health checks',
       section: 'health-checks-resumed',
       why: [
         'requests have failed on several members for 5 min, and no eviction has helped',
-        ...sick.map(({ instanceId }) => howIs(told, instanceId)),
+        ...unhealthyMembers.map(({ instanceId }) => describeMemberStatus(input, instanceId)),
       ],
       users: 'requests fail on every unhealthy target',
       quorate: 'resumed Auto Scaling health checks, which will replace every unhealthy target',
     };
   },
-  memory: (told, { victims }) => ({
+  memory: (input, { victims }) => ({
     title: `${victims.join(', ')} is running out of memory`,
     section: 'progress-messages',
-    why: victims.map((id) => howIs(told, id)),
+    why: victims.map((id) => describeMemberStatus(input, id)),
     users: 'are served',
     quorate: 'will replace it gracefully before it runs out of memory',
   }),
-  release: (told, { victims }) => {
+  release: (input, { victims }) => {
     // Heap growth on all members may also be data that users have stored in the cluster.
-    const isHeap = told.nodes.some(({ shortage }) => shortage?.of === 'heap');
+    const isHeap = input.nodes.some(({ shortage }) => shortage?.of === 'heap');
     return {
       title: isHeap ? 'members are running out of heap' : 'members are running out of memory since the last release',
       section: 'running-out-of-memory',
-      why: victims.map((id) => howIs(told, id)),
+      why: victims.map((id) => describeMemberStatus(input, id)),
       users: 'are served',
       quorate: `replaces them gracefully, one at a time, ${isHeap ? 'at 85 % heap usage' : 'before they run out'}. That only gains time`,
     };
   },
-  short: (told, { state }) => {
-    const severed = told.nodes.filter(({ condition }) => condition === 'Severed');
-    if (severed.length === 0 && isFullyRecovered(told, state)) {
+  short: (input, { state }) => {
+    const severed = input.nodes.filter(({ condition }) => condition === 'Severed');
+    if (severed.length === 0 && isFullyRecovered(input, state)) {
       return {
-        title: `the application fails on ${told.symptoms.join(', ')}`,
+        title: `the application fails on ${input.symptoms.join(', ')}`,
         section: 'requests-are-failing',
         why: ['it has failed for 10 min, although every member is healthy'],
         users: 'are served by the others',
@@ -390,21 +397,21 @@ export const WORDS: Readonly<
       ? {
           title: 'members cannot reach each other',
           section: 'network-cut',
-          why: severed.map(({ instanceId }) => howIs(told, instanceId)),
+          why: severed.map(({ instanceId }) => describeMemberStatus(input, instanceId)),
           users: 'requests between these members fail',
           quorate: 'takes no action, because both members are healthy',
         }
       : {
           title: 'a member is missing',
           section: 'missing-members',
-          why: [`${told.cluster.because}, and no new member has joined for 10 min`],
+          why: [`${input.cluster.because}, and no new member has joined for 10 min`],
           users: 'are served, but one more failure may cause an outage',
           quorate: 'is waiting for Auto Scaling',
         };
   },
 };
 
-const unexplainedWords = (symptoms: readonly string[], state: State): string => {
+const describeUnexplainedFailures = (symptoms: readonly string[], state: State): string => {
   if (symptoms.length > 0) return `the application fails on ${symptoms.join(', ')}, although every member is healthy`;
   return activeGroupState(state).usersFail == null
     ? 'members answer late or only some of the time, without exceeding a tolerance'
@@ -418,7 +425,7 @@ const affectedBy = ({ state }: Message, kind: ImpactKind): readonly string[] =>
   impactOf(state.summary, kind)?.instanceIds ?? [];
 
 /** What Quorate does about an impact, or why it does nothing. */
-const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message): string => {
+const describeResponse = ({ atMs, nodes }: MessageInput, { state, holds }: Message): string => {
   const { failover } = state;
   if (failover !== null) {
     const what = failover.path === 'move' ? `failing over to ${failover.to}` : 'rebuilding in place';
@@ -430,7 +437,7 @@ const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message)
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
   // An eviction continues while its actions back off.
   const isRetrying = eviction !== undefined && holds.every(({ rail }) => rail === 'I16');
-  if (holds.length > 0 && !isRetrying) return blockedWords(holds, state, atMs);
+  if (holds.length > 0 && !isRetrying) return describeBlocked(holds, state, atMs);
   if (eviction !== undefined) {
     const failed = eviction.rungs.filter(({ outcome }) => outcome === 'failed');
     const steps = [...new Set(failed.map(({ rung }) => rung))].join(', ');
@@ -455,33 +462,33 @@ const responseWords = ({ atMs, nodes }: MessageInput, { state, holds }: Message)
 
 const verb = ({ mode }: MessageInput, does: string, would: string): string => (mode === 'act' ? does : would);
 
-const named = (ids: readonly string[]): string =>
+const describeUnhealthy = (ids: readonly string[]): string =>
   ids.length === 1 ? `unhealthy member ${ids[0]}` : `${ids.length} unhealthy members`;
 
 /** `explain` shows the other blocks. The command that overrides the main block has its own line. */
-const blockedWords = (holds: Message['holds'], state: State, nowMs: number): string => {
+const describeBlocked = (holds: Message['holds'], state: State, nowMs: number): string => {
   const block = mainBlock(holds, state);
   return block === undefined ? 'takes no action' : `is blocked by ${describeCause(block, nowMs)}`;
 };
 
-export const howIs = ({ nodes }: MessageInput, id: string): string => {
-  const node = nodes.find(({ instanceId }) => instanceId === id);
-  return node === undefined ? id : `${id} (${node.address}) ${node.because}`;
+export const describeMemberStatus = ({ nodes }: MessageInput, id: string): string => {
+  const member = nodes.find(({ instanceId }) => instanceId === id);
+  return member === undefined ? id : `${id} (${member.address}) ${member.because}`;
 };
 
-const WAIT = 'requests for its data hang until it leaves the cluster';
+const REQUESTS_HANG = 'requests for its data hang until it leaves the cluster';
 /** Ordered by severity, worst first. */
-const HARM: readonly (readonly [NodeCondition, string])[] = [
-  ['Zombie', WAIT],
-  ['Stuck', WAIT],
-  ['Ghost', WAIT],
+const USER_IMPACTS: readonly (readonly [NodeCondition, string])[] = [
+  ['Zombie', REQUESTS_HANG],
+  ['Stuck', REQUESTS_HANG],
+  ['Ghost', REQUESTS_HANG],
   ['Island', 'requests that reach it see stale or missing sessions'],
 ];
 
-const harmBy = ({ nodes, symptoms }: MessageInput, ids: readonly string[], state: State): string => {
+const describeUserImpact = ({ nodes, symptoms }: MessageInput, ids: readonly string[], state: State): string => {
   const harmful = nodes.filter(({ instanceId }) => ids.includes(instanceId));
-  const harm = HARM.find(([worst]) => harmful.some(({ condition }) => condition === worst));
-  if (harmful.some(({ isLeftToPeople }) => isLeftToPeople)) return WAIT;
+  const harm = USER_IMPACTS.find(([worst]) => harmful.some(({ condition }) => condition === worst));
+  if (harmful.some(({ isLeftToPeople }) => isLeftToPeople)) return REQUESTS_HANG;
   const others = nodes.filter(({ condition }) => condition === 'Healthy');
   // A path that was always wrong in the fleets file is no evidence of user impact.
   const areServed =

@@ -14,11 +14,11 @@ import { seconds } from '../core/seconds.ts';
 import { isoSecond } from '../incidents/report/units.ts';
 import { describeData, describeLoss, describeOutage, lossHeadline } from '../text/impact.ts';
 import { printable } from '../text/printable.ts';
-import { adviceWords, advisoryOf, INVESTIGATE, RETIRE } from './advisory.ts';
-import { howIs, type MessageInput, type MessageText, WORDS } from './message-texts.ts';
+import { advisoryOf, describeAdvice, INVESTIGATE, RETIRE } from './advisory.ts';
+import { describeMemberStatus, MESSAGE_TEXTS, type MessageInput, type MessageText } from './message-texts.ts';
 import { firstStepOf } from './runbook.ts';
 
-export interface Written {
+export interface RenderedMessage {
   /** Amazon SNS requires ASCII and fewer than 100 characters. */
   readonly subject: string;
   /** Newline-separated lines. */
@@ -32,43 +32,48 @@ const SUBJECT_MAX = 99;
 const LINE_MAX = 220;
 
 /** @param flags the CLI flags that select this fleet */
-export const writeMessage = (told: MessageInput, message: Message, flags: string, runbookUrl?: string): Written => {
-  const { fleet, mode, incident } = told;
+export const writeMessage = (
+  input: MessageInput,
+  message: Message,
+  flags: string,
+  runbookUrl?: string,
+): RenderedMessage => {
+  const { fleet, mode, incident } = input;
   const { moment, topic, holds, state } = message;
   const label = incident !== undefined && isRehearsal(incident) ? ' (rehearsal)' : '';
   const subjectOf = (title: string): string =>
-    `${fleet}${CALLS[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : label}`;
+    `${fleet}${SUBJECT_SUFFIXES[moment]}: ${title}${mode === 'shadow' ? ' (shadow mode)' : label}`;
   if (topic === 'over') {
     const report = [incident ?? []]
       .flat()
       .map(({ sinceMs }) => `Report: npx --no-install quorate report ${isoSecond(sinceMs)} ${flags}`);
-    const lines = [...overLines(told, message, flags), ...report];
-    return writeAdvice({ subject: subjectOf(overTitle(message)), lines, command: 'status' }, flags);
+    const lines = [...recoveryLines(input, message, flags), ...report];
+    return writeAdvice({ subject: subjectOf(recoveryTitle(message)), lines, command: 'status' }, flags);
   }
-  const words = WORDS[topic](told, message);
-  const subject = subjectOf(words.title);
-  const lines = linesOf(told, message, words, flags);
+  const messageText = MESSAGE_TEXTS[topic](input, message);
+  const subject = subjectOf(messageText.title);
+  const lines = linesOf(input, message, messageText, flags);
   const rule = topic === 'held' ? mainBlock(holds, state)?.rail.toLowerCase() : undefined;
-  const link = `${runbookUrl ?? 'docs/runbook.md'}#${rule ?? words.section}`;
-  const written = isForPerson(message)
-    ? asWritten(subject, [...lines, `Runbook: ${link}`])
+  const link = `${runbookUrl ?? 'docs/runbook.md'}#${rule ?? messageText.section}`;
+  const written = isForOperator(message)
+    ? renderMessage(subject, [...lines, `Runbook: ${link}`])
     : writeAdvice({ subject, lines, command: 'status' }, flags);
   return runbookUrl === undefined ? written : { ...written, link };
 };
 
-const isForPerson = ({ moment, isFollowUp }: Message): boolean =>
+const isForOperator = ({ moment, isFollowUp }: Message): boolean =>
   moment === 'person' || moment === 'reminder' || isFollowUp === true;
 
-const asWritten = (subject: string, lines: readonly string[]): Written => ({
+const renderMessage = (subject: string, lines: readonly string[]): RenderedMessage => ({
   subject: printable(subject, SUBJECT_MAX).replaceAll(/[^ -~]/g, '?'),
   text: lines.map((line) => printable(line)).join('\n'),
 });
 
-export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): Written =>
-  asWritten(subject, [...lines, `More: npx --no-install quorate ${command} ${flags}`]);
+export const writeAdvice = ({ subject, lines, command }: Advice, flags: string): RenderedMessage =>
+  renderMessage(subject, [...lines, `More: npx --no-install quorate ${command} ${flags}`]);
 
 /** @param by who requested the test */
-export const writeTest = (fleet: string, by: string, flags: string): Written => ({
+export const writeTest = (fleet: string, by: string, flags: string): RenderedMessage => ({
   subject: `${fleet}: this is only a test`,
   text: [
     `Why: ${by} asked for it.`,
@@ -81,7 +86,7 @@ export const writeTest = (fleet: string, by: string, flags: string): Written => 
     .join('\n'),
 });
 
-const CALLS: Readonly<Record<Message['moment'], string>> = {
+const SUBJECT_SUFFIXES: Readonly<Record<Message['moment'], string>> = {
   begun: '',
   person: ' needs you',
   reminder: ' still needs you',
@@ -89,15 +94,15 @@ const CALLS: Readonly<Record<Message['moment'], string>> = {
   advice: '',
 };
 
-const linesOf = (told: MessageInput, message: Message, words: MessageText, flags: string): readonly string[] => {
-  const { fleet, atMs: nowMs, mode } = told;
+const linesOf = (input: MessageInput, message: Message, messageText: MessageText, flags: string): readonly string[] => {
+  const { fleet, atMs: nowMs, mode } = input;
   const { moment, topic, state, pause } = message;
-  const { why, besides, quorate, section, you: own } = words;
-  const situation = advisoryOf({ fleet, nowMs, state, pause, lease: null, orders: [] });
-  const you = own ?? situation.you ?? (isForPerson(message) ? INVESTIGATE : null);
+  const { why, besides, quorate, section, you: own } = messageText;
+  const advisory = advisoryOf({ fleet, nowMs, state, pause, lease: null, orders: [] });
+  const you = own ?? advisory.you ?? (isForOperator(message) ? INVESTIGATE : null);
   const step = firstStepOf(section);
-  const isLeft = mode === 'shadow' || moment !== 'begun' || own !== undefined || step !== undefined;
-  const users = describeOutage(state.summary) ?? words.users;
+  const needsOperator = mode === 'shadow' || moment !== 'begun' || own !== undefined || step !== undefined;
+  const users = describeOutage(state.summary) ?? messageText.users;
   const more = why.length > 2 ? ` (and ${why.length - 2} more)` : '';
   const sentences = [
     `Users: ${users}${besides === undefined ? '' : `; ${besides}`}.`,
@@ -109,10 +114,10 @@ const linesOf = (told: MessageInput, message: Message, words: MessageText, flags
   ];
   return [
     ...sentences.map((line) => printable(line, LINE_MAX)),
-    ...(words.aws === undefined
-      ? [`You: ${toDo(you === null ? null : adviceWords({ you }, flags), isLeft)}`]
-      : [`You: ${words.aws[0]}`, `Or: ${words.aws[1]}`]),
-    `Next: ${nextWords(mode, message)}.`,
+    ...(messageText.aws === undefined
+      ? [`You: ${toDo(you === null ? null : describeAdvice({ you }, flags), needsOperator)}`]
+      : [`You: ${messageText.aws[0]}`, `Or: ${messageText.aws[1]}`]),
+    `Next: ${describeNextMessage(mode, message)}.`,
   ];
 };
 
@@ -122,7 +127,7 @@ const lossLines = ({ topic, state: { incident, failover } }: Message): readonly 
     ? [`Data: ${describeLoss(incident.loss)}.`]
     : [];
 
-const nextWords = (mode: MessageInput['mode'], { moment, topic }: Message): string => {
+const describeNextMessage = (mode: MessageInput['mode'], { moment, topic }: Message): string => {
   if (moment === 'advice') return 'a reminder every 4 h while this lasts';
   const isRepeated = mode === 'act' && !TOLD_ONCE.includes(topic) && moment !== 'begun';
   return `a message when it is over${isRepeated ? ', and a reminder every 15 min' : ''}`;
@@ -134,12 +139,12 @@ const suspensionLines = ({ still }: State): readonly string[] =>
     : [`Auto Scaling: ${still.processes.join(' and ')} stay suspended, so it replaces no instance.`];
 
 /** @param needsOperator if false, Quorate continues automatically and the command is only an alternative */
-const toDo = (command: string | null, isLeft: boolean): string => {
+const toDo = (command: string | null, needsOperator: boolean): string => {
   if (command === null) return 'nothing to do.';
-  return isLeft ? command : `nothing to do, or ${command}`;
+  return needsOperator ? command : `nothing to do, or ${command}`;
 };
 
-const overTitle = ({ state: { incident } }: Message): string => {
+const recoveryTitle = ({ state: { incident } }: Message): string => {
   const costs = [
     ...(incident?.loss === undefined ? [] : [lossHeadline(incident.loss)]),
     ...(incident?.failoverFailure === undefined ? [] : ['a failover failed']),
@@ -147,17 +152,17 @@ const overTitle = ({ state: { incident } }: Message): string => {
   return costs.length === 0 ? 'recovered' : `recovered, but ${costs.join(' and ')}`;
 };
 
-const dataWords = (state: State): string => {
+const describeDataStatus = (state: State): string => {
   const { incident = {} } = state;
-  const words = describeData(incident);
+  const messageText = describeData(incident);
   return activeGroupState(state).resync === null || 'loss' in incident
-    ? words
-    : `${words}; the members have not confirmed that backups are in sync`;
+    ? messageText
+    : `${messageText}; the members have not confirmed that backups are in sync`;
 };
 
-const overLines = (told: MessageInput, message: Message, flags: string): readonly string[] => {
+const recoveryLines = (input: MessageInput, message: Message, flags: string): readonly string[] => {
   const { sinceMs, victims, state } = message;
-  const { atMs, cluster, nodes, isScaledToZero = false } = told;
+  const { atMs, cluster, nodes, isScaledToZero = false } = input;
   const failure = state.incident?.failoverFailure;
   const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
   const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
@@ -166,7 +171,7 @@ const overLines = (told: MessageInput, message: Message, flags: string): readonl
   const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
   return [
     `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
-    `Data: ${isScaledToZero ? 'an empty group holds no sessions' : dataWords(state)}.`,
+    `Data: ${isScaledToZero ? 'an empty group holds no sessions' : describeDataStatus(state)}.`,
     ...(failure === undefined ? [] : [`Failover: failed and was rolled back: ${failure}.`]),
     ...(isScaledToZero || isOldGroupRunning ? [] : victims).map((id) =>
       nodes.some(({ instanceId, condition }) => instanceId === id && condition === 'Healthy')
@@ -174,8 +179,8 @@ const overLines = (told: MessageInput, message: Message, flags: string): readonl
         : `${id} was replaced by a new instance.`,
     ),
     // The status is `Degraded` until these have ended as well, which may take minutes.
-    ...left.map(({ instanceId }) => `Still: ${howIs(told, instanceId)}.`),
+    ...left.map(({ instanceId }) => `Still: ${describeMemberStatus(input, instanceId)}.`),
     ...suspensionLines(state),
-    `You: ${toDo(you === null ? null : adviceWords({ you }, flags), true)}`,
+    `You: ${toDo(you === null ? null : describeAdvice({ you }, flags), true)}`,
   ];
 };

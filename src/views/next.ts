@@ -10,22 +10,22 @@ import { evictionsOf } from '../core/model/state.ts';
 import { operationsOf } from '../core/operations.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeOperation } from '../text/operations.ts';
-import { describeAside, describeFailover, heldWords } from '../text/tick.ts';
+import { describeDeregistered, describeDistinctBlocks, describeFailover } from '../text/tick.ts';
 import { asTyped } from './commands.ts';
 
-export const whatIsNext = (look: FleetEvaluation, node: Diagnosis, holds: readonly SafetyBlock[]): string => {
-  const { before, observation, stepped } = look;
-  const { instanceId } = node;
+export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, blocks: readonly SafetyBlock[]): string => {
+  const { before, observation, stepped } = evaluation;
+  const { instanceId } = member;
   // A kill that the host has decided on becomes an eviction without an action.
-  const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(node));
+  const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(member));
   // Follow-up actions on a member that has left the cluster, such as keeping its peers from readmitting it, are not
   // reported.
-  const acts = eviction?.evictedAtMs == null ? actsOn(stepped.plan, instanceId) : null;
+  const acts = eviction?.evictedAtMs == null ? describeActionsOn(stepped.plan, instanceId) : null;
   if (acts !== null) return acts;
   if (eviction !== undefined) {
     const then =
       stepped.state.summary?.restarting?.includes(instanceId) === true ? '; then it is restarted on its host' : '';
-    return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${heldBack(holds, observation.nowMs)}`;
+    return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${blockedSuffix(blocks, observation.nowMs)}`;
   }
   // A replacement that only this evaluation would begin is not in progress yet.
   const operation = operationsOf({ ...stepped.state, retirement: before.retirement }).find(
@@ -33,32 +33,32 @@ export const whatIsNext = (look: FleetEvaluation, node: Diagnosis, holds: readon
   );
   // Only a graceful replacement waits for the blocks against the member's removal.
   if (operation !== undefined)
-    return `${describeOperation(operation)}${heldBack(operation.kind === 'replacement' ? holds : [], observation.nowMs)}`;
+    return `${describeOperation(operation)}${blockedSuffix(operation.kind === 'replacement' ? blocks : [], observation.nowMs)}`;
   if (before.failover !== null) {
-    return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${heldBack(holds, observation.nowMs)}`;
+    return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${blockedSuffix(blocks, observation.nowMs)}`;
   }
-  const aside = stepped.state.aside.find((each) => each.instanceId === instanceId);
-  if (aside?.isEarly === true && node.suspicion !== null)
-    return `${describeAside(aside, observation.nowMs)}; ${ripening(look, node, holds)}`;
-  if (aside !== undefined) {
-    return `${describeAside(aside, observation.nowMs)}${heldBack(
-      holds.filter(({ rail }) => rail !== 'I15'),
+  const deregistered = stepped.state.aside.find((each) => each.instanceId === instanceId);
+  if (deregistered?.isEarly === true && member.suspicion !== null)
+    return `${describeDeregistered(deregistered, observation.nowMs)}; ${describePendingEviction(evaluation, member, blocks)}`;
+  if (deregistered !== undefined) {
+    return `${describeDeregistered(deregistered, observation.nowMs)}${blockedSuffix(
+      blocks.filter(({ rail }) => rail !== 'I15'),
       observation.nowMs,
     )}`;
   }
-  const order = observation.orders.find(
+  const command = observation.orders.find(
     (each) => asTyped(each).instanceId === instanceId && before.orders.every((record) => record.id !== each.id),
   );
-  return order === undefined
-    ? ripening(look, node, holds)
-    : `the command to ${asTyped(order).kind} it is decided at the next tick`;
+  return command === undefined
+    ? describePendingEviction(evaluation, member, blocks)
+    : `the command to ${asTyped(command).kind} it is decided at the next tick`;
 };
 
-const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
+const describeActionsOn = (plan: Plan, instanceId: InstanceId): string | null => {
   if (plan.kind !== 'act') return null;
   const kinds = plan.acts
-    .filter((act) => 'target' in act && act.target.instanceId === instanceId)
-    .map((act) => ('ifSilentAtMs' in act ? 'kill if it stays silent' : act.kind));
+    .filter((action) => 'target' in action && action.target.instanceId === instanceId)
+    .map((action) => ('ifSilentAtMs' in action ? 'kill if it stays silent' : action.kind));
   if (kinds.length === 0) return null;
   const unless = plan.lastLook ? ', unless the final check finds it healthy' : '';
   return `at the next tick: ${kinds.join(' and ')}${unless}`;
@@ -67,22 +67,22 @@ const actsOn = (plan: Plan, instanceId: InstanceId): string | null => {
 /**
  * For a member without a planned action: when its tolerance ends, and which safety rules would then block an eviction.
  */
-const ripening = (
+const describePendingEviction = (
   { observation, stepped }: FleetEvaluation,
   { suspicion, condition }: Diagnosis,
-  holds: readonly SafetyBlock[],
+  blocks: readonly SafetyBlock[],
 ): string => {
   const { nowMs } = observation;
   const again = `checked again in ${seconds(Math.max(0, stepped.plan.nextCheckAtMs - nowMs))}`;
   if (suspicion === null) return `nothing, ${again}`;
   const leftMs = suspicion.ripeAtMs - nowMs;
   if (leftMs > 0 && condition !== 'Starting') {
-    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is evicted${heldBack(holds, nowMs)}`;
+    return `in ${seconds(leftMs)} its tolerance is over; if it still fails then and a second source confirms it, it is evicted${blockedSuffix(blocks, nowMs)}`;
   }
-  return holds.length === 0 || !EVICTABLE.includes(condition)
+  return blocks.length === 0 || !EVICTABLE.includes(condition)
     ? `nothing while it is ${condition}, ${again}`
-    : `nothing${heldBack(holds, nowMs)}`;
+    : `nothing${blockedSuffix(blocks, nowMs)}`;
 };
 
-const heldBack = (holds: readonly SafetyBlock[], nowMs: number): string =>
-  holds.length === 0 ? '' : `; blocked by ${heldWords(holds, nowMs).join('; ')}`;
+const blockedSuffix = (blocks: readonly SafetyBlock[], nowMs: number): string =>
+  blocks.length === 0 ? '' : `; blocked by ${describeDistinctBlocks(blocks, nowMs).join('; ')}`;

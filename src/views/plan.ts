@@ -13,14 +13,14 @@ import { operationsOf, remediationsOf } from '../core/operations.ts';
 import { isPaused } from '../core/safety/operator-intent.ts';
 import { step } from '../core/step.ts';
 import { describeOperation } from '../text/operations.ts';
-import { describeSuspicion, describeTick, describeVault } from '../text/tick.ts';
+import { describeSnapshots, describeSuspicion, describeTick } from '../text/tick.ts';
 import { BlockJson, blocksAgainstMember } from './blocks.ts';
 import { caveatsOf } from './caveats.ts';
 import { list } from './list.ts';
 import { ManualPlan } from './manual.ts';
-import { Verdict, verdictOfCluster } from './verdict.ts';
+import { ReportVerdict, verdictOfCluster } from './verdict.ts';
 
-const Step = v.object({
+const PlannedStep = v.object({
   /** The actions in order. Empty: nothing would be done. */
   acts: list(
     v.object({
@@ -38,9 +38,9 @@ const Step = v.object({
   lastLook: v.boolean(),
   holds: list(BlockJson),
 });
-export type Step = v.InferOutput<typeof Step>;
+export type PlannedStep = v.InferOutput<typeof PlannedStep>;
 
-const Trouble = v.object({
+const MemberProblem = v.object({
   instanceId: v.string(),
   address: v.string(),
   condition: v.string(),
@@ -56,15 +56,15 @@ export const PlanReport = v.object({
   fleet: v.string(),
   atMs: v.number(),
   mode: v.picklist(['shadow', 'act']),
-  verdict: Verdict,
+  verdict: ReportVerdict,
   cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
-  next: Step,
+  next: PlannedStep,
   /** What would be done if the fleet were in mode `act` and not paused. `null`: that is already the case. */
-  unheld: v.nullable(Step),
+  unheld: v.nullable(PlannedStep),
   /** In shadow mode, what an operator can do instead; `null`: nothing. */
   manual: v.optional(v.nullable(ManualPlan), null),
   /** The unhealthy or suspect members, whether or not an action is planned. */
-  troubles: list(Trouble),
+  troubles: list(MemberProblem),
   /** The status of the session snapshots. `null`: the fleet has none. */
   vault: v.nullable(v.string()),
   nextCheckAtMs: v.number(),
@@ -73,25 +73,25 @@ export const PlanReport = v.object({
 });
 export type PlanReport = v.InferOutput<typeof PlanReport>;
 
-export const planOf = (look: FleetEvaluation, manual: ManualPlan | null = null): PlanReport => {
-  const { fleet, policy, observation, stepped } = look;
+export const planOf = (evaluation: FleetEvaluation, manual: ManualPlan | null = null): PlanReport => {
+  const { fleet, policy, observation, stepped } = evaluation;
   const { cluster, plan, nodes, symptoms, state } = stepped;
   const { nowMs, inventory, move } = observation;
   return {
     fleet,
     atMs: nowMs,
     mode: policy.mode,
-    verdict: verdictOf(look),
+    verdict: verdictOf(evaluation),
     cluster: {
       condition: cluster.condition,
       meaning: CLUSTER_CONDITIONS[cluster.condition],
       because: cluster.because,
     },
     next: stepOf(stepped),
-    unheld: unheldOf(look),
+    unheld: unblockedStepOf(evaluation),
     manual,
-    troubles: nodes.filter(isTrouble).map((node) => troubleOf(look, node)),
-    vault: describeVault(state.vault, nowMs),
+    troubles: nodes.filter(hasProblem).map((member) => problemOf(evaluation, member)),
+    vault: describeSnapshots(state.vault, nowMs),
     nextCheckAtMs: plan.nextCheckAtMs,
     sentence: describeTick({
       nowMs,
@@ -104,12 +104,12 @@ export const planOf = (look: FleetEvaluation, manual: ManualPlan | null = null):
       plan,
       outcome: null,
     }),
-    caveats: caveatsOf(look),
+    caveats: caveatsOf(evaluation),
   };
 };
 
 /** The verdict is `fine` only if the cluster is `Quorate` and no remediation is planned or in progress. */
-const verdictOf = ({ stepped }: FleetEvaluation): Verdict => {
+const verdictOf = ({ stepped }: FleetEvaluation): ReportVerdict => {
   const verdict = verdictOfCluster(stepped.cluster.condition);
   const { plan, state } = stepped;
   const isBusy = (plan.kind !== 'watch' && !isUpkeep(plan)) || remediationsOf(state).length > 0;
@@ -121,7 +121,7 @@ const stepOf = ({
   cluster,
   nodes,
   state,
-}: Pick<FleetEvaluation['stepped'], 'plan' | 'cluster' | 'nodes' | 'state'>): Step => {
+}: Pick<FleetEvaluation['stepped'], 'plan' | 'cluster' | 'nodes' | 'state'>): PlannedStep => {
   switch (plan.kind) {
     case 'watch': {
       const isBlind = verdictOfCluster(cluster.condition) === 'unknown';
@@ -134,15 +134,15 @@ const stepOf = ({
       return { acts: [], reason: 'blocked', lastLook: false, holds: plan.holds };
     case 'act':
       return {
-        acts: plan.acts.map((act) =>
-          'target' in act
+        acts: plan.acts.map((action) =>
+          'target' in action
             ? {
-                kind: act.kind,
-                ...targetOf(act.target),
+                kind: action.kind,
+                ...targetOf(action.target),
                 side: null,
-                ...('ifSilentAtMs' in act && { ifSilentAtMs: act.ifSilentAtMs }),
+                ...('ifSilentAtMs' in action && { ifSilentAtMs: action.ifSilentAtMs }),
               }
-            : { kind: act.kind, instanceId: null, address: null, side: act.side },
+            : { kind: action.kind, instanceId: null, address: null, side: action.side },
         ),
         reason: reasonOf(plan, nodes),
         lastLook: plan.lastLook,
@@ -155,7 +155,8 @@ const stepOf = ({
 const reasonOf = ({ acts, reason }: Extract<Plan, { kind: 'act' }>, nodes: readonly Diagnosis[]): string => {
   const victim = nodes.find(
     ({ instanceId, condition }) =>
-      EVICTABLE.includes(condition) && acts.some((act) => 'target' in act && act.target.instanceId === instanceId),
+      EVICTABLE.includes(condition) &&
+      acts.some((action) => 'target' in action && action.target.instanceId === instanceId),
   );
   return victim === undefined ? reason : `${reason}: it ${victim.because}`;
 };
@@ -164,25 +165,25 @@ const reasonOf = ({ acts, reason }: Extract<Plan, { kind: 'act' }>, nodes: reado
  * The plan without shadow mode or a pause. New fleets run in shadow mode so that operators can see what Quorate would
  * have done.
  */
-const unheldOf = ({ policy, before, observation }: FleetEvaluation): Step | null => {
+const unblockedStepOf = ({ policy, before, observation }: FleetEvaluation): PlannedStep | null => {
   if (policy.mode === 'act' && !isPaused(observation)) return null;
   return stepOf(step({ ...policy, mode: 'act' }, before, { ...observation, pause: null }));
 };
 
-const isTrouble = ({ condition, suspicion }: Diagnosis): boolean =>
+const hasProblem = ({ condition, suspicion }: Diagnosis): boolean =>
   suspicion !== null || (condition !== 'Healthy' && condition !== 'Starting');
 
-const troubleOf = (look: FleetEvaluation, node: Diagnosis): v.InferOutput<typeof Trouble> => {
-  const { instanceId, address, condition, because, suspicion } = node;
-  const suspected = describeSuspicion(node, look.observation.nowMs);
+const problemOf = (evaluation: FleetEvaluation, member: Diagnosis): v.InferOutput<typeof MemberProblem> => {
+  const { instanceId, address, condition, because, suspicion } = member;
+  const suspected = describeSuspicion(member, evaluation.observation.nowMs);
   return {
     instanceId,
     address,
     condition,
     because,
     ...(suspected === null ? {} : { suspected }),
-    leftMs: suspicion === null ? null : Math.max(0, suspicion.ripeAtMs - look.observation.nowMs),
-    holds: blocksAgainstMember(look, instanceId),
+    leftMs: suspicion === null ? null : Math.max(0, suspicion.ripeAtMs - evaluation.observation.nowMs),
+    holds: blocksAgainstMember(evaluation, instanceId),
   };
 };
 

@@ -3,7 +3,7 @@
  * event, but does not escape text that it inserts into a template, so a quotation mark would break the payload.
  */
 
-interface Told {
+interface NotificationFields {
   readonly moment: string;
   readonly severity: 'info' | 'warning' | 'critical';
   readonly incident: string;
@@ -22,11 +22,11 @@ interface Posts {
 }
 
 /** @param link the URL of the alert's section in the runbook */
-export const postsOf = ({ moment, severity, incident, subject, text }: Told, link?: string): Posts => {
+export const postsOf = ({ moment, severity, incident, subject, text }: NotificationFields, link?: string): Posts => {
   const payload = { summary: subject, source: 'quorate', severity, custom_details: { text } };
   const links = link === undefined ? {} : { links: [{ href: link, text: 'Runbook' }] };
   return {
-    chat: { text: `*${plain(subject)}*\n${plain(text)}` },
+    chat: { text: `*${escapeForSlack(subject)}*\n${escapeForSlack(text)}` },
     page:
       moment === 'over'
         ? { event_action: 'resolve', dedup_key: incident }
@@ -35,4 +35,5 @@ export const postsOf = ({ moment, severity, incident, subject, text }: Told, lin
 };
 
 /** Escapes external text, because Slack interprets text in angle brackets as a control sequence. */
-const plain = (text: string): string => text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
+const escapeForSlack = (text: string): string =>
+  text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');

@@ -5,23 +5,23 @@ import type { Observation } from '../core/model/observation.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
 import type { Inventory } from '../core/model/observed/inventory.ts';
 import { passedSelfTest } from '../core/model/observed/probes.ts';
-import { Evidence, evidenceOf } from './evidence.ts';
+import { evidenceOf, ProberEvidence } from './evidence.ts';
 import { list } from './list.ts';
-import { Verdict, worstOf } from './verdict.ts';
+import { ReportVerdict, worstOf } from './verdict.ts';
 
-const Node = v.object({
+const ProbedMember = v.object({
   instanceId: v.string(),
   address: v.string(),
   /** The result of this round alone. A diagnosis requires failures for a whole tolerance, not one failed round. */
   round: v.picklist(['works', 'fails', 'unseen']),
-  evidence: list(Evidence),
+  evidence: list(ProberEvidence),
 });
 
 export const ProbeReport = v.object({
   fleet: v.string(),
   atMs: v.number(),
-  verdict: Verdict,
-  nodes: list(Node),
+  verdict: ReportVerdict,
+  nodes: list(ProbedMember),
   /** The probers that have no results at all. */
   blind: list(v.string()),
 });

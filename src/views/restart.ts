@@ -5,29 +5,29 @@ import { RESTART_MEMBER } from '../core/model/observed/commands.ts';
 import { type InstanceId, isSame } from '../core/model/observed/identity.ts';
 import { evictionLoss } from '../core/safety/expected-loss.ts';
 import { withFacts } from '../core/safety/facts/compute.ts';
-import { Answer, answerIn, stepWithCommand, VERDICTS } from './dry-run.ts';
-import { Verdict } from './verdict.ts';
+import { DryRunResult, dryRunResultOf, stepWithCommand, VERDICTS } from './dry-run.ts';
+import { ReportVerdict } from './verdict.ts';
 
 export const RestartReport = v.object({
   fleet: v.string(),
   atMs: v.number(),
   /** `fine`: the command would be accepted. */
-  verdict: Verdict,
+  verdict: ReportVerdict,
   cluster: v.object({ condition: v.string(), because: v.string() }),
   instanceId: v.string(),
-  answer: Answer,
+  answer: DryRunResult,
   /** `null` unless the command would be accepted. */
   plan: v.nullable(v.object({ isGraceful: v.boolean(), expectedLoss: v.string() })),
 });
 export type RestartReport = v.InferOutput<typeof RestartReport>;
 
 /** @returns `null` if the fleet has no such member */
-export const restartReport = (look: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
-  const { fleet, policy, observation, stepped } = look;
+export const restartReport = (evaluation: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
+  const { fleet, policy, observation, stepped } = evaluation;
   if (observation.inventory.ok && !stepped.nodes.some(isSame({ instanceId }))) return null;
   const about = { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId } as const;
-  const commanded = stepWithCommand(look, about);
-  const answer = answerIn(
+  const commanded = stepWithCommand(evaluation, about);
+  const answer = dryRunResultOf(
     commanded,
     'the command would wait until the cluster can be evaluated, or a short block has ended',
   );

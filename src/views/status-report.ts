@@ -6,14 +6,14 @@ import { oppositeGroup } from '../core/model/observed/identity.ts';
 import { activeGroupState, evictionsOf, type State } from '../core/model/state.ts';
 import type { ClusterCondition } from '../core/model/stored/group.ts';
 import { awaitsTermination, remediationsOf } from '../core/operations.ts';
-import { canaryCaveat, keptWords } from './caveats.ts';
-import { isStale, type Status } from './status.ts';
-import { type Verdict, verdictOfCluster } from './verdict.ts';
+import { canaryCaveat, describeProtectedInstances } from './caveats.ts';
+import { type FleetStatus, isStale } from './status.ts';
+import { type ReportVerdict, verdictOfCluster } from './verdict.ts';
 
 /** An open impact or remediation makes the verdict `unhealthy`, whatever the members report. */
-export const statusVerdict = (told: Status): Verdict => {
-  if (told.state === null || isStale(told)) return 'unknown';
-  const { state, nowMs } = told;
+export const statusVerdict = (status: FleetStatus): ReportVerdict => {
+  if (status.state === null || isStale(status)) return 'unknown';
+  const { state, nowMs } = status;
   const { summary } = state;
   const verdict = isOnlyDraining(state) ? 'fine' : verdictOfCluster(activeGroupState(state).cluster);
   const impacts = confirmedImpacts(summary?.impacts ?? [], nowMs);
@@ -43,9 +43,13 @@ export const statusCaveats = ({
   state,
   nowMs,
   unwatched = [],
-}: Pick<Status, 'state' | 'nowMs' | 'unwatched'>): readonly string[] => {
-  const mute = state === null ? null : canaryCaveat(activeGroupState(state));
-  return [...(mute === null ? [] : [mute]), ...unwatched, ...keptWords(state?.summary, nowMs)];
+}: Pick<FleetStatus, 'state' | 'nowMs' | 'unwatched'>): readonly string[] => {
+  const canaryWarning = state === null ? null : canaryCaveat(activeGroupState(state));
+  return [
+    ...(canaryWarning === null ? [] : [canaryWarning]),
+    ...unwatched,
+    ...describeProtectedInstances(state?.summary, nowMs),
+  ];
 };
 
 /** The failover record, with the known state of its target group. */
@@ -61,22 +65,22 @@ const failoverOf = (state: State | null) => {
   return { ...always, ...state.failover, side: other.lastTickMs === 0 ? null : other };
 };
 
-export const statusReport = (told: Status) => {
-  const { fleet, nowMs, state, pause, lease, orders } = told;
-  const side = state === null ? null : activeGroupState(state);
+export const statusReport = (status: FleetStatus) => {
+  const { fleet, nowMs, state, pause, lease, orders } = status;
+  const group = state === null ? null : activeGroupState(state);
   const evictions = state === null ? [] : evictionsOf(state);
   return {
     fleet,
-    verdict: statusVerdict(told),
+    verdict: statusVerdict(status),
     nowMs,
-    lastTickMs: side?.lastTickMs ?? null,
-    isStale: isStale(told),
+    lastTickMs: group?.lastTickMs ?? null,
+    isStale: isStale(status),
     cluster:
-      side === null
+      group === null
         ? null
         : {
-            condition: side.cluster,
-            sinceMs: side.clusterSinceMs,
+            condition: group.cluster,
+            sinceMs: group.clusterSinceMs,
             because: state?.summary?.because ?? null,
           },
     mode: state?.summary?.mode ?? null,
@@ -87,13 +91,13 @@ export const statusReport = (told: Status) => {
     kept: state?.summary?.kept ?? [],
     fills: state?.summary?.fills ?? [],
     suspects: state?.summary?.suspects ?? [],
-    nodes: Object.entries(side?.nodes ?? {}).map(([instanceId, node]) => ({
+    nodes: Object.entries(group?.nodes ?? {}).map(([instanceId, member]) => ({
       instanceId,
-      address: node.address,
-      condition: node.condition,
-      sinceMs: node.conditionSinceMs,
+      address: member.address,
+      condition: member.condition,
+      sinceMs: member.conditionSinceMs,
     })),
-    seats: side?.seats ?? [],
+    seats: group?.seats ?? [],
     inFlight: evictions.at(-1) ?? null,
     evictions,
     retirement: state?.retirement ?? null,
@@ -108,7 +112,7 @@ export const statusReport = (told: Status) => {
     orders,
     pause,
     lease,
-    caveats: statusCaveats(told),
+    caveats: statusCaveats(status),
   };
 };
 
@@ -116,10 +120,10 @@ export const statusReport = (told: Status) => {
  * The sort key for a list of fleets: lower values need more attention.
  * @param status `null`: the status cannot be read
  */
-export const severityOf = (told: Status | null): number => {
-  if (told === null || told.state === null || isStale(told)) return UNTOLD;
-  const rank = WORST_FIRST.indexOf(activeGroupState(told.state).cluster);
-  return rank < 0 ? UNTOLD : rank;
+export const severityOf = (status: FleetStatus | null): number => {
+  if (status === null || status.state === null || isStale(status)) return UNKNOWN_RANK;
+  const rank = WORST_FIRST.indexOf(activeGroupState(status.state).cluster);
+  return rank < 0 ? UNKNOWN_RANK : rank;
 };
 
 const WORST_FIRST: readonly ClusterCondition[] = [
@@ -132,4 +136,4 @@ const WORST_FIRST: readonly ClusterCondition[] = [
   'Forming',
   'Quorate',
 ];
-const UNTOLD = WORST_FIRST.indexOf('Blind');
+const UNKNOWN_RANK = WORST_FIRST.indexOf('Blind');

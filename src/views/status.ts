@@ -5,24 +5,24 @@ import { withMemoryTrends } from '../controller/memory-trends.ts';
 import type { Row, StateStore } from '../controller/ports.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 import { memoryCaveats } from './caveats.ts';
-import { type OrderStory, ordersOf } from './commands.ts';
+import { type CommandView, commandsReportOf } from './commands.ts';
 
 /** An invocation starts every minute and watches for two, so after this long at least two invocations were lost. */
 const STALE_AFTER_MS = 150_000;
 
-export interface Status {
+export interface FleetStatus {
   readonly fleet: string;
   readonly nowMs: number;
   /** `null`: the fleet has not been watched yet. */
   readonly state: State | null;
   readonly pause: Row['pause'];
   readonly lease: Row['lease'];
-  readonly orders: readonly OrderStory[];
+  readonly orders: readonly CommandView[];
   /** The memory pools that are not monitored, and why. Absent: not requested. */
   readonly unwatched?: readonly string[];
 }
 
-export const statusOf = (fleet: string, row: Row, nowMs: number): Status => {
+export const statusOf = (fleet: string, row: Row, nowMs: number): FleetStatus => {
   const { state, pause, lease } = row;
   return {
     fleet,
@@ -31,22 +31,25 @@ export const statusOf = (fleet: string, row: Row, nowMs: number): Status => {
     // An expired pause and an expired lease are not shown.
     pause: pause?.untilMs != null && pause.untilMs <= nowMs ? null : pause,
     lease: isLive(lease, nowMs) ? lease : null,
-    orders: ordersOf(fleet, row).orders,
+    orders: commandsReportOf(fleet, row).orders,
   };
 };
 
 /** Adds caveats from the members' memory trends, which are stored outside the row. */
-export const withUnwatched = async (told: Status, store: Pick<StateStore, 'notes'>): Promise<Status> => {
-  if (told.state === null) return told;
-  const state = await withMemoryTrends(store, told.fleet, told.state);
-  if (state === null) return { ...told, unwatched: ["the note on members' memory cannot be read"] };
-  const side = activeGroupState(state);
-  return { ...told, unwatched: memoryCaveats(side, side.lastTickMs) };
+export const withMemoryCaveats = async (
+  status: FleetStatus,
+  store: Pick<StateStore, 'notes'>,
+): Promise<FleetStatus> => {
+  if (status.state === null) return status;
+  const state = await withMemoryTrends(store, status.fleet, status.state);
+  if (state === null) return { ...status, unwatched: ["the note on members' memory cannot be read"] };
+  const group = activeGroupState(state);
+  return { ...status, unwatched: memoryCaveats(group, group.lastTickMs) };
 };
 
 /** Drops the summary if it belongs to an earlier tick. */
 const withOwnSummary = ({ summary, ...state }: State): State =>
   summary?.atMs === activeGroupState(state).lastTickMs ? { ...state, summary } : state;
 
-export const isStale = ({ state, nowMs }: Pick<Status, 'state' | 'nowMs'>): boolean =>
+export const isStale = ({ state, nowMs }: Pick<FleetStatus, 'state' | 'nowMs'>): boolean =>
   state === null || nowMs - activeGroupState(state).lastTickMs > STALE_AFTER_MS;

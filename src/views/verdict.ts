@@ -3,10 +3,10 @@ import * as v from 'valibot';
 import type { ClusterCondition, NodeCondition } from '../core/model/stored/group.ts';
 
 /** `unknown`: health cannot be determined. */
-export const Verdict = v.picklist(['fine', 'unhealthy', 'unknown']);
-export type Verdict = v.InferOutput<typeof Verdict>;
+export const ReportVerdict = v.picklist(['fine', 'unhealthy', 'unknown']);
+export type ReportVerdict = v.InferOutput<typeof ReportVerdict>;
 
-export const verdictOfCluster = (condition: ClusterCondition): Verdict => {
+export const verdictOfCluster = (condition: ClusterCondition): ReportVerdict => {
   switch (condition) {
     case 'Quorate':
       return 'fine';
@@ -22,13 +22,13 @@ export const verdictOfCluster = (condition: ClusterCondition): Verdict => {
   }
 };
 
-export const verdictOfNode = (condition: NodeCondition): Verdict => {
+export const verdictOfMember = (condition: NodeCondition): ReportVerdict => {
   if (condition === 'Healthy' || condition === 'Starting') return 'fine';
   return condition === 'Unknown' ? 'unknown' : 'unhealthy';
 };
 
 /** One unhealthy member outranks a member of unknown health. */
-export const worstOf = (verdicts: readonly Verdict[]): Verdict => {
+export const worstOf = (verdicts: readonly ReportVerdict[]): ReportVerdict => {
   if (verdicts.includes('unhealthy')) return 'unhealthy';
   return verdicts.includes('unknown') ? 'unknown' : 'fine';
 };

@@ -4,7 +4,7 @@
  */
 import { createActuator } from '../aws/actions/actuator.ts';
 import { createCliWriter } from '../aws/actions/cli-writer.ts';
-import { createMoveReader } from '../aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../aws/actions/failover-reader.ts';
 import { createInventory } from '../aws/inventory/inventory.ts';
 import { createReplicationChecker } from '../aws/lambda/check-replication.ts';
 import { lambdaProber } from '../aws/lambda/lambda-prober.ts';
@@ -17,7 +17,7 @@ import { createBalancerMetrics } from '../aws/telemetry/balancer-metrics.ts';
 import { createReporter } from '../aws/telemetry/reporter.ts';
 import { bundledFleets } from '../config/bundled-fleets.ts';
 import { withChecksAlias } from '../config/checks-alias.ts';
-import type { Fleet, Settings } from '../config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../config/fleet.ts';
 import { readSettings } from '../config/settings.ts';
 import type { Clock, Deps, Recorder, StateStore } from '../controller/ports.ts';
 import { isFrugal, readsBalancerMetrics } from '../deploy/cost/cost.ts';
@@ -53,7 +53,7 @@ interface Overrides {
 
 export const composeDeps = (
   fleet: Fleet,
-  settings: Settings,
+  settings: RuntimeSettings,
   clients: AwsClients,
   {
     log = createLog(),
@@ -66,7 +66,7 @@ export const composeDeps = (
   return {
     clock,
     inventory: createInventory({ fleet, clock, clients }),
-    move: createMoveReader({ fleet, settings, clients, clock }),
+    move: createFailoverReader({ fleet, settings, clients, clock }),
     observers: settings.probers.map((prober) =>
       withToken(lambdaProber(prober, clients.once.lambda), { fleet, clients }),
     ),

@@ -12,17 +12,17 @@ const EVENT_MAX = 1_000;
 const TIMEOUT_WARNING_MS = 200;
 
 /** A parsed event, or the answer that the caller gets instead. */
-export type Understood<Event, Answer> = { readonly event: Event } | { readonly answer: Answer };
+export type ParsedEvent<Event, Answer> = { readonly event: Event } | { readonly answer: Answer };
 
-type Log = Pick<FunctionLog, 'begin' | 'info' | 'error'>;
+type HandlerLog = Pick<FunctionLog, 'begin' | 'info' | 'error'>;
 
 type Middleware = MiddlewareObj<unknown, unknown, Error, Context, { rawEvent?: unknown }>;
 
-interface Around<Event, Answer> {
+interface MiddlewareOptions<Event, Answer> {
   /** @throws where no caller waits for an answer, so that Lambda puts the event into the dead-letter queue */
-  readonly read: (event: unknown) => Understood<Event, Answer>;
+  readonly read: (event: unknown) => ParsedEvent<Event, Answer>;
   /** The probers have no log: they are invoked every second, and only Quorate reads their answers. */
-  readonly log?: Log;
+  readonly log?: HandlerLog;
   /** The log message for each answer. Without it, answers are not logged. */
   readonly told?: string;
   /** Which events the function answers through its alias `checks`. Without it, none. */
@@ -36,10 +36,10 @@ const ONLY_CHECKS = {
 } as const;
 
 /** For handlers whose work parses the event itself, because the command line calls it too. */
-export const asItIs = (event: unknown): { readonly event: unknown } => ({ event });
+export const unparsed = (event: unknown): { readonly event: unknown } => ({ event });
 
 export const withMiddleware = <Event, Answer>(
-  { read, log, told, isCheck = () => false }: Around<Event, Answer>,
+  { read, log, told, isCheck = () => false }: MiddlewareOptions<Event, Answer>,
   work: (event: Event, context: Context) => Promise<Answer>,
 ): ((event: unknown, context: Context) => Promise<Answer>) => {
   const stack = middy<unknown, Answer>({
@@ -49,8 +49,8 @@ export const withMiddleware = <Event, Answer>(
   if (log !== undefined) stack.use([logContext(log), logAnswer(log, told), logError(log)]);
   return stack.use(parseEvent(read, isCheck)).handler(async (event, context) => {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- parseEvent has replaced the event
-    const understood = event as Understood<Event, Answer>;
-    return 'answer' in understood ? understood.answer : await work(understood.event, context);
+    const parsed = event as ParsedEvent<Event, Answer>;
+    return 'answer' in parsed ? parsed.answer : await work(parsed.event, context);
   });
 };
 
@@ -63,7 +63,7 @@ const parseEvent = (read: (event: unknown) => unknown, isCheck: (event: unknown)
   },
 });
 
-const logContext = (log: Log): Middleware => ({
+const logContext = (log: HandlerLog): Middleware => ({
   before: ({ context }) => {
     log.begin(context.awsRequestId);
   },
@@ -72,7 +72,7 @@ const logContext = (log: Log): Middleware => ({
 const eventText = (event: unknown): string => printable(JSON.stringify(event) ?? 'nothing', EVENT_MAX);
 
 /** Answers can contain text from members and hosts, so control characters are removed from them. */
-const logAnswer = (log: Log, message: string | undefined): Middleware => ({
+const logAnswer = (log: HandlerLog, message: string | undefined): Middleware => ({
   after: (request) => {
     request.response = printableIn(request.response);
     if (message === undefined) return;
@@ -81,7 +81,7 @@ const logAnswer = (log: Log, message: string | undefined): Middleware => ({
 });
 
 /** The error stays unhandled, so that Lambda counts it and keeps the event. */
-const logError = (log: Log): Middleware => ({
+const logError = (log: HandlerLog): Middleware => ({
   onError: ({ error, internal }) => {
     log.error('the invocation failed', {
       event: eventText(internal.rawEvent),
@@ -94,7 +94,7 @@ const logError = (log: Log): Middleware => ({
  * Logs the timeout and never answers, so that Lambda ends the process. After an answer Lambda would only freeze it, and the
  * unfinished work would continue during the next invocation, with stale observations.
  */
-const reportTimeout = async (log: Log | undefined): Promise<never> => {
+const reportTimeout = async (log: HandlerLog | undefined): Promise<never> => {
   log?.error('the invocation is about to time out', {});
   return await new Promise<never>(() => {});
 };

@@ -3,7 +3,7 @@
  * on AWS.
  */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
-import { answerPause, type PauseReply } from '../api/pauses.ts';
+import { handlePauseRequest, type PauseReply } from '../api/pauses.ts';
 import { createDynamoStore } from '../aws/store/dynamo-store.ts';
 import { bundledFleets } from '../config/bundled-fleets.ts';
 import { readTable } from '../config/settings.ts';
@@ -25,5 +25,5 @@ export const composePauses = (): ((event: unknown) => Promise<PauseReply>) => {
     const rows = await Promise.all(bundledFleets.map(async ({ name }) => ({ name, row: await store.load(name) })));
     return rows.filter(({ row }) => row.version > 0).map(({ name }) => name);
   };
-  return async (event) => await answerPause(event, watched, { store, clock: systemClock });
+  return async (event) => await handlePauseRequest(event, watched, { store, clock: systemClock });
 };

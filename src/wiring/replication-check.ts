@@ -1,16 +1,16 @@
 /** The session replication function's read-only check of everything that a failover needs from it. */
-import { type CourierTable, createCourierRow } from '../aws/store/replication-row.ts';
+import { createReplicationRow, type ReplicationTable } from '../aws/store/replication-row.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
 import { checkSide } from '../sessions/hazelcast/connect.ts';
 import { sideOf } from '../sessions/hazelcast/endpoints.ts';
 import type { End } from '../sessions/replication/event.ts';
-import type { ComposedVault } from './snapshots.ts';
+import type { ComposedSnapshots } from './snapshots.ts';
 
 interface CheckParts {
-  readonly own: CourierTable;
-  readonly vault: ComposedVault;
+  readonly own: ReplicationTable;
+  readonly vault: ComposedSnapshots;
 }
 
 /** Never rejects. The three checks run in parallel, each with its own deadline. */
@@ -20,7 +20,7 @@ export const checkReplication = async (
   { own, vault }: CheckParts,
 ): Promise<ReplicationCheck> => {
   const [row, bucket, cluster] = await Promise.all([
-    createCourierRow(own).read(),
+    createReplicationRow(own).read(),
     vault.list(fleet),
     checkCluster(fleet, end),
   ]);

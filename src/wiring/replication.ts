@@ -1,7 +1,7 @@
 /** Wires up session replication. Separate from `controller.ts`, which imports everything that acts on AWS. */
 import { createClients } from '../aws/sdk/clients.ts';
-import { createCourierJournal } from '../aws/store/replication-journal.ts';
-import { createCourierRow } from '../aws/store/replication-row.ts';
+import { createReplicationJournal } from '../aws/store/replication-journal.ts';
+import { createReplicationRow } from '../aws/store/replication-row.ts';
 import type { Fleet } from '../config/fleet.ts';
 import { readTable } from '../config/settings.ts';
 import type { SnapshotReport } from '../core/model/observed/failover.ts';
@@ -13,43 +13,47 @@ import type { CourierJob } from '../sessions/replication/job.ts';
 import { type Carried, type CourierParts, carry } from '../sessions/replication/replicate.ts';
 import { systemClock } from '../system/clock.ts';
 import { checkReplication } from './replication-check.ts';
-import { composeVault } from './snapshots.ts';
+import { composeSnapshots } from './snapshots.ts';
 
-type Slice = Pick<CourierJob, 'holder' | 'untilMs'>;
+type InvocationLease = Pick<CourierJob, 'holder' | 'untilMs'>;
 
 /** The result of one invocation. */
-export type Worked = Carried | SnapshotReport | ReplicationCheck;
+export type ReplicationResult = Carried | SnapshotReport | ReplicationCheck;
 
 /** @returns the invocation handler, which never rejects. @throws ConfigInvalid when the environment is invalid. */
-export const composeCourier = (): ((fleet: Fleet, asked: CourierRequest, slice: Slice) => Promise<Worked>) => {
+export const composeReplication = (): ((
+  fleet: Fleet,
+  request: CourierRequest,
+  slice: InvocationLease,
+) => Promise<ReplicationResult>) => {
   const clients = createClients();
   const table = readTable();
-  const vault = composeVault();
-  return async (fleet, asked, slice) => {
+  const vault = composeSnapshots();
+  return async (fleet, request, slice) => {
     const own = { table, fleet: fleet.name, clients };
-    if ('check' in asked) return await checkReplication(fleet, asked.check, { own, vault });
-    if ('keep' in asked) return await vault.keep(fleet, asked.keep, { own, slice });
-    const carried = async (
+    if ('check' in request) return await checkReplication(fleet, request.check, { own, vault });
+    if ('keep' in request) return await vault.keep(fleet, request.keep, { own, slice });
+    const runJob = async (
       connect: CourierParts['connect'],
       ends: Pick<CourierJob, 'undoes' | 'from' | 'to' | 'isRestoring'>,
     ): Promise<Carried> =>
       await carry(
         {
           clock: systemClock,
-          row: createCourierRow(own),
-          journalOf: (of) => createCourierJournal(own, of, () => systemClock.nowMs()),
+          row: createReplicationRow(own),
+          journalOf: (of) => createReplicationJournal(own, of, () => systemClock.nowMs()),
           connect,
           random: Math.random,
         },
-        { ...slice, job: asked.job, ...ends, ...limitsOf(fleet.sessions) },
+        { ...slice, job: request.job, ...ends, ...limitsOf(fleet.sessions) },
       );
-    if ('restore' in asked) {
-      const ends = { undoes: null, isRestoring: true, from: [], to: idsOf(asked.restore) } as const;
-      return await carried(vault.restored(fleet, asked.restore), ends);
+    if ('restore' in request) {
+      const ends = { undoes: null, isRestoring: true, from: [], to: idsOf(request.restore) } as const;
+      return await runJob(vault.restored(fleet, request.restore), ends);
     }
-    const way = endpointsOf(fleet, asked);
-    const { undoes, from, to } = asked;
-    return await carried(async (hear) => (way.ok ? await connectSides(way.value, hear) : way), {
+    const endpoints = endpointsOf(fleet, request);
+    const { undoes, from, to } = request;
+    return await runJob(async (hear) => (endpoints.ok ? await connectSides(endpoints.value, hear) : endpoints), {
       undoes,
       from: idsOf(from),
       to: idsOf(to),

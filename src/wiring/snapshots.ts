@@ -1,7 +1,7 @@
 /** Wires up taking a session snapshot and restoring one into a cluster. */
-import type { CourierTable } from '../aws/store/replication-row.ts';
-import { createVault, createVaultClient } from '../aws/store/snapshot-bucket.ts';
-import { createKeeperRow } from '../aws/store/snapshot-row.ts';
+import type { ReplicationTable } from '../aws/store/replication-row.ts';
+import { createSnapshotBucket, createSnapshotClient } from '../aws/store/snapshot-bucket.ts';
+import { createSnapshotRow } from '../aws/store/snapshot-row.ts';
 import type { Fleet } from '../config/fleet.ts';
 import type { SnapshotReport } from '../core/model/observed/failover.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
@@ -15,17 +15,17 @@ import { generationSource } from '../sessions/snapshots/source.ts';
 import { keep } from '../sessions/snapshots/take-snapshot.ts';
 import { systemClock } from '../system/clock.ts';
 
-interface Keeping {
-  readonly own: CourierTable;
+interface SnapshotContext {
+  readonly own: ReplicationTable;
   readonly slice: Pick<CourierJob, 'holder' | 'untilMs'>;
 }
 
-export interface ComposedVault {
+export interface ComposedSnapshots {
   /** Never rejects. */
   readonly keep: (
     fleet: Fleet,
     from: End,
-    keeping: Keeping,
+    keeping: SnapshotContext,
   ) => Promise<SnapshotReport | { readonly stoodBack: string }>;
   /** Connects the source and target of a job that restores the latest snapshot. */
   readonly restored: (fleet: Fleet, to: End) => CourierParts['connect'];
@@ -33,32 +33,32 @@ export interface ComposedVault {
   readonly list: (fleet: Fleet) => Promise<Fallible<unknown> | null>;
 }
 
-export const composeVault = (): ComposedVault => {
-  const client = createVaultClient();
+export const composeSnapshots = (): ComposedSnapshots => {
+  const client = createSnapshotClient();
   return {
     list: async ({ name, sessions }) => {
       const place = sessions?.vault ?? null;
-      return place === null ? null : await createVault(client, name, place).list();
+      return place === null ? null : await createSnapshotBucket(client, name, place).list();
     },
     keep: async (fleet, from, { own, slice }) => {
-      const way = vaultEndpointOf(fleet, from);
-      if (!way.ok) return { stoodBack: way.error };
-      const { side, sessions, vault } = way.value;
+      const endpoint = vaultEndpointOf(fleet, from);
+      if (!endpoint.ok) return { stoodBack: endpoint.error };
+      const { side, sessions, vault } = endpoint.value;
       return await keep(
         {
           clock: systemClock,
-          row: createKeeperRow(own),
-          vault: createVault(client, fleet.name, vault),
+          row: createSnapshotRow(own),
+          vault: createSnapshotBucket(client, fleet.name, vault),
           connect: async () => await connectKept(side, sessions.maps),
         },
         { ...slice, ...sessions },
       );
     },
     restored: (fleet, to) => async () => {
-      const way = vaultEndpointOf(fleet, to);
-      if (!way.ok) return way;
-      const { side, sessions, vault: place } = way.value;
-      const vault = createVault(client, fleet.name, place);
+      const endpoint = vaultEndpointOf(fleet, to);
+      if (!endpoint.ok) return endpoint;
+      const { side, sessions, vault: place } = endpoint.value;
+      const vault = createSnapshotBucket(client, fleet.name, place);
       const { maxAgeMs } = place;
       const found = await findGeneration(vault, { nowMs: systemClock.nowMs(), maxAgeMs });
       if (!found.ok) return found;

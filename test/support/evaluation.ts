@@ -7,14 +7,14 @@ import { step } from '../../src/core/step.ts';
 import { observationAt, POLICY, quorate, type Scene, T0 } from './core/world.ts';
 import { judged } from './members/evaluated.ts';
 
-interface LookParts {
+interface SceneOptions {
   readonly state?: State | null;
   readonly policy?: Policy;
   readonly lease?: FleetEvaluation['row']['lease'];
   readonly nowMs?: number;
 }
 
-export const lookAt = (scene: Scene, parts: LookParts = {}): FleetEvaluation => {
+export const evaluateScene = (scene: Scene, parts: SceneOptions = {}): FleetEvaluation => {
   const { policy = POLICY, nowMs = T0 + 1_000 } = parts;
   const state = parts.state === undefined ? quorate() : parts.state;
   const lease = parts.lease === undefined ? { holder: 'one', untilMs: nowMs + 9_000 } : parts.lease;

@@ -13,7 +13,7 @@ import { VirtualClock } from './fakes/virtual-clock.ts';
 const MINUTE_MS = 60_000;
 const FAULT_MS = 20_000;
 
-export interface Told {
+export interface SentMessage {
   /** The time since the fault. */
   readonly afterMs: number;
   readonly moment: Message['moment'];
@@ -30,9 +30,10 @@ export interface Script {
   readonly onAct?: (fleet: FakeFleet) => FakeFleet['onAct'];
 }
 
-export const toldOf = async (script: Script): Promise<readonly Told[]> => toldIn(await reportsOf(script));
+export const messagesFor = async (script: Script): Promise<readonly SentMessage[]> =>
+  messagesIn(await reportsOf(script));
 
-export const toldIn = (reports: readonly TickReport[]): readonly Told[] =>
+export const messagesIn = (reports: readonly TickReport[]): readonly SentMessage[] =>
   reports.flatMap((report) => {
     const { message, atMs } = report;
     if (message === undefined) return [];
@@ -80,7 +81,7 @@ export const HUNG = withVictim(hung);
 /**
  * Applies actions to the fake fleet: a killed victim leaves the member lists, and a replaced one gets a replacement.
  */
-export const obeys =
+export const appliesActions =
   (fleet: FakeFleet): FakeFleet['onAct'] =>
   ({ kind }) => {
     if (kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);

@@ -6,7 +6,7 @@ import { gunzipSync, gzipSync } from 'node:zlib';
 import { runLoop } from '../../src/controller/loop.ts';
 import type { Deps } from '../../src/controller/ports.ts';
 import { EVIDENCE_MARK } from '../../src/incidents/recording/evidence.ts';
-import type { Line } from '../../src/incidents/recording/format.ts';
+import type { RecordingLine } from '../../src/incidents/recording/format.ts';
 import { createRecorder, type RecorderParts } from '../../src/incidents/recording/recorder.ts';
 import { systemClock } from '../../src/system/clock.ts';
 import { drive, type Played, type Script } from '../simulation/failover/drive.ts';
@@ -75,12 +75,12 @@ export const FAILOVER: Partial<Script> = {
 /** A budget of zero blocks every eviction. */
 export const BLOCKED: Partial<Script> = { ...EVICTION, policy: { fleetKillsMax: 0 } };
 
-export const linesIn = (bytes: Uint8Array): Line[] =>
+export const linesIn = (bytes: Uint8Array): RecordingLine[] =>
   gunzipSync(bytes)
     .toString()
     .trimEnd()
     .split('\n')
-    .map((text) => JSON.parse(text) as Line);
+    .map((text) => JSON.parse(text) as RecordingLine);
 
 export const packed = (lines: readonly object[]): Buffer =>
   gzipSync(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));

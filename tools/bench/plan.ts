@@ -6,10 +6,10 @@ import type { Controller } from '../../lab/run/controllers.ts';
 import { findScenario, SCENARIOS } from '../../lab/scenarios/all.ts';
 import { BALANCERS } from '../../lab/scenarios/balancers.ts';
 import { DOORS } from '../../lab/scenarios/doors.ts';
-import { MOVING } from '../../lab/scenarios/failover.ts';
+import { FAILOVER_SCENARIOS } from '../../lab/scenarios/failover.ts';
 import { INCIDENT } from '../../lab/scenarios/incident.ts';
 import { QUORUM } from '../../lab/scenarios/quorum.ts';
-import { totalLossVault } from '../../lab/scenarios/snapshots.ts';
+import { totalLossWithSnapshots } from '../../lab/scenarios/snapshots.ts';
 import type { PlayedRun } from './report.ts';
 import { CELLS, profileOf, type Settings, WATCH_S } from './table/layout.ts';
 
@@ -57,21 +57,24 @@ const BASELINES: Readonly<Record<string, readonly Controller[]>> = {
 };
 const BASELINE_SCENARIOS: readonly string[] = Object.keys(BASELINES);
 /** Scenarios in which more than one member is lost, or the whole cluster fails over. */
-export const QUORUM_SCENARIOS: readonly string[] = [...QUORUM, totalLossVault, ...MOVING, ...BALANCERS].map(
-  ({ name }) => name,
-);
+export const QUORUM_SCENARIOS: readonly string[] = [
+  ...QUORUM,
+  totalLossWithSnapshots,
+  ...FAILOVER_SCENARIOS,
+  ...BALANCERS,
+].map(({ name }) => name);
 const SPARED_SCENARIOS: readonly string[] = namesOf(
   ({ name, mustSpare, mustNotFail }) =>
     (mustSpare === true || mustNotFail === true) && !QUORUM_SCENARIOS.includes(name),
 );
 /** No controller runs until an alarm or an operator invokes it. These scenarios test whether Quorate starts. */
-const DOOR_SCENARIOS: readonly string[] = DOORS.map(({ name }) => name).filter(
+const TRIGGER_SCENARIOS: readonly string[] = DOORS.map(({ name }) => name).filter(
   (name) => !SPARED_SCENARIOS.includes(name),
 );
 /** Scenarios with a second failure. They test whether remediation succeeds, not how fast. */
 const DISTURBED_SCENARIOS: readonly string[] = namesOf(
   ({ name, goalMs }) =>
-    goalMs === undefined && ![...SPARED_SCENARIOS, ...QUORUM_SCENARIOS, ...DOOR_SCENARIOS].includes(name),
+    goalMs === undefined && ![...SPARED_SCENARIOS, ...QUORUM_SCENARIOS, ...TRIGGER_SCENARIOS].includes(name),
 );
 
 const SCENARIOS_OF: Readonly<Record<TestSection, readonly string[]>> = {
@@ -80,7 +83,7 @@ const SCENARIOS_OF: Readonly<Record<TestSection, readonly string[]>> = {
   incident: INCIDENT_SCENARIOS,
   baselines: BASELINE_SCENARIOS,
   disturbed: DISTURBED_SCENARIOS,
-  doors: DOOR_SCENARIOS,
+  doors: TRIGGER_SCENARIOS,
   quorum: QUORUM_SCENARIOS,
   spared: SPARED_SCENARIOS,
 };
@@ -127,7 +130,7 @@ const RUNS: Readonly<Record<TestSection, (scenario: string, runs: number) => rea
   spared: (scenario) => withQuorate(scenario, 1),
 };
 
-export interface Choice {
+export interface RunSelection {
   /** The number of runs with the controller on, for scenarios that have a goal. */
   readonly runs: number;
   /** The scenarios to run; all if empty. */
@@ -143,7 +146,7 @@ export interface Choice {
 const tableRuns = (watchS: number): readonly PlannedRun[] =>
   CELLS.map((cell) => ({ ...cell, profile: profileOf(cell), seed: 1, offCapMs: watchS * 1_000 }));
 
-const testRuns = ({ runs, only, sections, controllers }: Choice): readonly PlannedRun[] => {
+const testRuns = ({ runs, only, sections, controllers }: RunSelection): readonly PlannedRun[] => {
   const lacks = (key: 'scenario' | 'controller', run: PlannedRun): boolean =>
     CELLS.every((cell) => cell[key] !== run[key]);
   const isAsked = (run: PlannedRun): boolean =>
@@ -159,10 +162,10 @@ const testRuns = ({ runs, only, sections, controllers }: Choice): readonly Plann
  * A run that belongs to two sections is planned once. A run requested by scenario and controller is planned even if no
  * section includes it.
  */
-export const planRuns = (choice: Choice): readonly PlannedRun[] => {
-  const { only, sections, controllers, watchS = WATCH_S } = choice;
+export const planRuns = (selection: RunSelection): readonly PlannedRun[] => {
+  const { only, sections, controllers, watchS = WATCH_S } = selection;
   const hasTable = sections.length === 0 || sections.includes('table');
-  const wanted = [...(hasTable ? tableRuns(watchS) : []), ...testRuns(choice)]
+  const wanted = [...(hasTable ? tableRuns(watchS) : []), ...testRuns(selection)]
     .filter(({ scenario }) => only.length === 0 || only.includes(scenario))
     .filter(({ controller }) => controllers.length === 0 || controllers.includes(controller));
   const named = only
@@ -192,16 +195,16 @@ const TABLE_TRIES = 2;
  * @param played the runs of this benchmark so far
  */
 export const remainingOf = (
-  choice: Choice & { readonly missing: boolean; readonly limit: number },
+  selection: RunSelection & { readonly missing: boolean; readonly limit: number },
   earlier: readonly PlayedRun[],
   played: readonly PlayedRun[],
 ): readonly PlannedRun[] => {
   const known = [...earlier, ...played];
   const hasTriesLeft = (run: PlannedRun): boolean =>
     played.filter((other) => keyOf(other) === keyOf(run)).length < (run.settings === undefined ? 1 : TABLE_TRIES);
-  return missingOf(planRuns(choice), choice.missing ? known : played)
+  return missingOf(planRuns(selection), selection.missing ? known : played)
     .filter(hasTriesLeft)
-    .slice(0, choice.limit - played.length);
+    .slice(0, selection.limit - played.length);
 };
 
 /** Two runs with the same key are repetitions of the same run. */

@@ -15,10 +15,10 @@ import { DEFAULT_HEARTBEAT_S, SETTLE_S } from './table/layout.ts';
 /** The time that SSM takes to dispatch a command, and again to report its result. Published with every figure. */
 const SSM_DELAY_MS = 1_500;
 /** Covers the boot, the healthy period and the census. A run with Quorate adds its remediation time. */
-const AROUND_MS = 50_000;
-const CURE_MS = 35_000;
+const RUN_OVERHEAD_MS = 50_000;
+const REMEDIATION_MS = 35_000;
 /** A failover lasts until the old group is gone as well. */
-const MOVE_MS = 90_000;
+const FAILOVER_MS = 90_000;
 
 /**
  * In scenarios with a time goal, Auto Scaling uses ELB health checks: most fleets are configured that way, and it is
@@ -81,18 +81,19 @@ const playOne = async (run: PlannedRun, packages: Packages): Promise<PlayedRun> 
  * The expected duration of a run. Outside the table, a run without Quorate may end sooner if the cluster recovers by
  * itself.
  */
-const usualMs = ({ scenario, controller, offCapMs, settings }: PlannedRun): number => {
-  if (settings !== undefined) return AROUND_MS + (findScenario(scenario)?.latentMs ?? 0) + offCapMs;
-  const cureMs = QUORUM_SCENARIOS.includes(scenario) ? MOVE_MS : CURE_MS;
-  return AROUND_MS + (controller === 'on' ? cureMs : offCapMs);
+const expectedDurationMs = ({ scenario, controller, offCapMs, settings }: PlannedRun): number => {
+  if (settings !== undefined) return RUN_OVERHEAD_MS + (findScenario(scenario)?.latentMs ?? 0) + offCapMs;
+  const cureMs = QUORUM_SCENARIOS.includes(scenario) ? FAILOVER_MS : REMEDIATION_MS;
+  return RUN_OVERHEAD_MS + (controller === 'on' ? cureMs : offCapMs);
 };
 
 /** The expected duration of a plan, in ms. */
-export const estimateMs = (plan: readonly PlannedRun[]): number => plan.reduce((sum, run) => sum + usualMs(run), 0);
+export const estimateMs = (plan: readonly PlannedRun[]): number =>
+  plan.reduce((sum, run) => sum + expectedDurationMs(run), 0);
 
 const headlineOf = (run: PlannedRun, done: number, remaining: readonly PlannedRun[]): string => {
   const left = Math.ceil(estimateMs(remaining) / 60_000);
-  const about = `about ${Math.round(usualMs(run) / 1_000)} s, ${left} min to the end`;
+  const about = `about ${Math.round(expectedDurationMs(run) / 1_000)} s, ${left} min to the end`;
   return `[${done + 1} of ${done + remaining.length}] ${nameOf(run)}: ${about}`;
 };
 

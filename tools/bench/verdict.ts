@@ -17,7 +17,7 @@ export const IMPORT_MAX_MS = 100;
 /** The mitigation goal of the eager profile. */
 const EAGER_GOAL_MS = 10_000;
 /** The goal from mitigation to full recovery, excluding the replacement's boot time. */
-const WHOLE_AFTER_RELIEF_MS = 30_000;
+const RECOVERY_AFTER_MITIGATION_MS = 30_000;
 
 /** The median time from the fault within which requests must succeed again; `null` if there is no time goal. */
 const goalMs = ({ scenario, profile, toleranceMs }: ScenarioResult): number | null => {
@@ -61,7 +61,7 @@ export const resultsOf = (report: Report, series: Series): readonly ScenarioResu
  * The recovery time that the controller is responsible for, which excludes the fleet's own boot time. `null` if the
  * fault was not mitigated or the fleet did not recover.
  */
-const wholeAboveBootMs = (
+const recoveryExcludingBootMs = (
   { recoveredAtMs, bootMs, scenario }: ScenarioResult,
   fromMs: number | null,
 ): number | null => {
@@ -71,11 +71,11 @@ const wholeAboveBootMs = (
 };
 
 /** Whether the median recovery time met the goal, if there is one. */
-const isWholeInTime = (results: readonly ScenarioResult[], { scenario }: Series): boolean => {
-  const told = findScenario(scenario);
-  const from = told?.wholeGoalMs === undefined ? 'mitigatedAtMs' : 'faultAtMs';
-  const maxMs = told?.wholeGoalMs ?? (told?.goalMs === undefined ? null : WHOLE_AFTER_RELIEF_MS);
-  const ms = median(results.map((result) => wholeAboveBootMs(result, result[from])));
+const isRecoveredInTime = (results: readonly ScenarioResult[], { scenario }: Series): boolean => {
+  const definition = findScenario(scenario);
+  const from = definition?.wholeGoalMs === undefined ? 'mitigatedAtMs' : 'faultAtMs';
+  const maxMs = definition?.wholeGoalMs ?? (definition?.goalMs === undefined ? null : RECOVERY_AFTER_MITIGATION_MS);
+  const ms = median(results.map((result) => recoveryExcludingBootMs(result, result[from])));
   return maxMs === null || (ms !== null && ms <= maxMs);
 };
 
@@ -87,7 +87,7 @@ export const meetsGoal = (report: Report, series: Series): boolean => {
   const results = resultsOf(report, series);
   const [first] = results;
   if (first === undefined || !isAsExpected(report, series)) return false;
-  if (!isWholeInTime(results, series)) return false;
+  if (!isRecoveredInTime(results, series)) return false;
   const maxMs = goalMs(first);
   const medianMs = medianSinceFaultMs(results, 'mitigatedAtMs');
   return maxMs === null || (medianMs !== null && medianMs <= maxMs);

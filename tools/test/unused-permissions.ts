@@ -1,7 +1,7 @@
 /** `node unused-permissions.ts FOLDER`: the check with which `npm run lab -- all` ends, on the stored results of the scenario jobs. */
 import { existsSync, readFileSync } from 'node:fs';
 import { validate } from '../../lab/measure/result.ts';
-import { surplusRights } from '../../lab/measure/unused-permissions.ts';
+import { unusedPermissions } from '../../lab/measure/unused-permissions.ts';
 import { SCENARIOS } from '../../lab/scenarios/all.ts';
 import { measurementsOf } from './scenario-jobs.ts';
 
@@ -12,6 +12,6 @@ const absent = files.filter((file) => !existsSync(file)).length;
 const problems =
   absent > 0
     ? [`${absent} of ${files.length} scenarios have no result on this source: run them first`]
-    : surplusRights(files.map((file) => validate(JSON.parse(readFileSync(file, 'utf8')))));
+    : unusedPermissions(files.map((file) => validate(JSON.parse(readFileSync(file, 'utf8')))));
 for (const problem of problems) console.error(problem);
 process.exitCode = problems.length === 0 ? 0 : 1;

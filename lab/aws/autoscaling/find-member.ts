@@ -5,13 +5,13 @@ import { type Parameters, text, texts } from '../gateway/parameters.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
 import type { Group, GroupMember } from './group.ts';
 
-export interface Found {
+export interface GroupMembership {
   readonly group: Group;
   readonly member: GroupMember;
 }
 
 /** @throws AwsError `ValidationError` when the instance is in no group, or not in the named one. */
-export const findMember = (scaling: AutoScaling, instanceId: string, groupName?: string): Found => {
+export const findMember = (scaling: AutoScaling, instanceId: string, groupName?: string): GroupMembership => {
   const candidates = groupName ? [findGroup(scaling, groupName)] : [...scaling.groups.values()];
   for (const group of candidates) {
     const member = group.members.get(instanceId);
@@ -22,7 +22,7 @@ export const findMember = (scaling: AutoScaling, instanceId: string, groupName?:
 };
 
 /** The instances that a call names, which must all belong to one group. */
-export const chosenMembers = (scaling: AutoScaling, parameters: Parameters): readonly Found[] => {
+export const chosenMembers = (scaling: AutoScaling, parameters: Parameters): readonly GroupMembership[] => {
   const group = text(parameters, 'AutoScalingGroupName');
   return texts(parameters, 'InstanceIds').map((id) => findMember(scaling, id, group));
 };

@@ -7,7 +7,7 @@ import { reply } from '../gateway/wire.ts';
 import { members } from '../gateway/xml.ts';
 import { type Activities, type Activity, describeActivity } from './activities.ts';
 import { type AutoScaling, isInGrace } from './auto-scaling.ts';
-import { chosenMembers, type Found, findMember } from './find-member.ts';
+import { chosenMembers, findMember, type GroupMembership } from './find-member.ts';
 import { isLeaving } from './group.ts';
 import { type MemberLife, now } from './member-life.ts';
 
@@ -29,7 +29,7 @@ export const memberHandlers = (scaling: AutoScaling, life: MemberLife, activitie
     scaling.tick();
     return reply(call, {});
   };
-  const terminateOne = ({ group, member }: Found, decrements: boolean): Activity => {
+  const terminateOne = ({ group, member }: GroupMembership, decrements: boolean): Activity => {
     const { instanceId, lifecycle } = member;
     // A repeated request returns the running activity, and does not decrement the capacity again.
     const running = activities
@@ -60,7 +60,7 @@ export const memberHandlers = (scaling: AutoScaling, life: MemberLife, activitie
     scaling.tick();
     return reply(call, several.length > 0 ? { Activities: members(started) } : { Activity: started[0] });
   };
-  const single = (parameters: Parameters): Found =>
+  const single = (parameters: Parameters): GroupMembership =>
     findMember(scaling, text(parameters, 'InstanceId'), optionalText(parameters, 'AutoScalingGroupName'));
   return {
     autoscaling: {

@@ -9,7 +9,7 @@ import { reply } from '../gateway/wire.ts';
 import { members } from '../gateway/xml.ts';
 import { type Activities, type Activity, describeActivity } from './activities.ts';
 import { type AutoScaling, findGroup } from './auto-scaling.ts';
-import { chosenMembers, type Found } from './find-member.ts';
+import { chosenMembers, type GroupMembership } from './find-member.ts';
 import type { Group, LifecycleState } from './group.ts';
 import { type MemberLife, now } from './member-life.ts';
 import { activeRefresh } from './refresh.ts';
@@ -20,7 +20,11 @@ export const membershipHandlers = (
   activities: Activities,
   moto: Clients,
 ): Handlers => {
-  const leave = async (found: Found, activity: Activity, after: (found: Found) => void): Promise<void> => {
+  const leave = async (
+    found: GroupMembership,
+    activity: Activity,
+    after: (found: GroupMembership) => void,
+  ): Promise<void> => {
     await life.removeFromLoadBalancer(found.group, found.member);
     after(found);
     await untagDetached(moto, found);
@@ -30,7 +34,7 @@ export const membershipHandlers = (
   const withdraw = (
     call: Parameters,
     transit: 'Detaching' | 'EnteringStandby',
-    after: (found: Found) => void,
+    after: (found: GroupMembership) => void,
   ): readonly object[] => {
     const decrements = flag(call, 'ShouldDecrementDesiredCapacity', false);
     const isStandby = transit === 'EnteringStandby';
@@ -52,7 +56,7 @@ export const membershipHandlers = (
   /**
    * Returns an instance to service and increments the desired capacity, even if entering standby did not decrement it.
    */
-  const comeBack = async ({ group, member }: Found): Promise<object> => {
+  const comeBack = async ({ group, member }: GroupMembership): Promise<object> => {
     const { instanceId } = member;
     const cause = `At ${now()} instance ${instanceId} was moved out of standby in response to a user request, increasing the capacity from ${group.desired - 1} to ${group.desired}.`;
     const description = `Moving EC2 instance out of Standby: ${instanceId}`;
@@ -103,23 +107,23 @@ export const membershipHandlers = (
   };
 };
 
-const isInService = ({ lifecycle }: Found['member']): boolean => lifecycle === 'InService';
+const isInService = ({ lifecycle }: GroupMembership['member']): boolean => lifecycle === 'InService';
 
 /** Auto Scaling removes its own tag, and no other (user guide, "Tag Auto Scaling groups and instances"). */
-const untagDetached = async ({ ec2 }: Clients, { group, member }: Found): Promise<void> => {
+const untagDetached = async ({ ec2 }: Clients, { group, member }: GroupMembership): Promise<void> => {
   const { instanceId } = member;
   if (group.members.has(instanceId)) return;
   await ec2.send(new DeleteTagsCommand({ Resources: [instanceId], Tags: [{ Key: GROUP_TAG }] }));
 };
 
 /** Auto Scaling User Guide, "Suspend and resume processes". */
-const checkLaunching = (chosen: readonly Found[]): void => {
+const checkLaunching = (chosen: readonly GroupMembership[]): void => {
   if (!chosen.some(({ group }) => group.suspended.has('Launch'))) return;
   const message = 'The Launch process is suspended: no instance can be put back in service.';
   throw new AwsError('ValidationError', message);
 };
 
-const checkStates = (chosen: readonly Found[], states: readonly LifecycleState[]): void => {
+const checkStates = (chosen: readonly GroupMembership[], states: readonly LifecycleState[]): void => {
   for (const { member } of chosen) {
     if (states.includes(member.lifecycle)) continue;
     const message = `The instance ${member.instanceId} is not in ${states.join(' or ')}.`;
@@ -131,7 +135,7 @@ const checkStates = (chosen: readonly Found[], states: readonly LifecycleState[]
  * Changes the desired capacity by the number of instances that join or leave. If that exceeds the group's bounds, no
  * instance is changed.
  */
-const resize = (chosen: readonly Found[], by: number, what: string): void => {
+const resize = (chosen: readonly GroupMembership[], by: number, what: string): void => {
   const group: Group | undefined = chosen[0]?.group;
   if (!group || by === 0) return;
   const { name, min, max, desired } = group;

@@ -19,11 +19,11 @@ import { changeOf, describeStack, eventOf, problemsOf, resourceDetail, resourceO
 const BODY_BYTES_MAX = 51_200;
 const PAGE = { sizeDefault: 100, sizeMax: 100 };
 
-type Answer = (parameters: Parameters) => object | Promise<object>;
+type ActionHandler = (parameters: Parameters) => object | Promise<object>;
 
 export const formationHandlers = (stacks: Stacks, moto: Clients): Handlers => {
   const stackOf = (parameters: Parameters) => stacks.find(text(parameters, 'StackName'));
-  const answers: Readonly<Record<string, Answer>> = {
+  const answers: Readonly<Record<string, ActionHandler>> = {
     ...changeSetAnswers(stacks, moto),
     DescribeStacks: (parameters) => {
       const name = optionalText(parameters, 'StackName');
@@ -76,7 +76,7 @@ export const formationHandlers = (stacks: Stacks, moto: Clients): Handlers => {
     },
   };
   const handler =
-    (answer: Answer): Handler =>
+    (answer: ActionHandler): Handler =>
     async (call: Call): Promise<Reply> =>
       reply(call, await answer(call.parameters));
   return {
@@ -89,7 +89,7 @@ export const formationHandlers = (stacks: Stacks, moto: Clients): Handlers => {
   };
 };
 
-const changeSetAnswers = (stacks: Stacks, moto: Clients): Readonly<Record<string, Answer>> => ({
+const changeSetAnswers = (stacks: Stacks, moto: Clients): Readonly<Record<string, ActionHandler>> => ({
   CreateChangeSet: async (parameters) => {
     const proposal = await proposalOf(moto, parameters);
     const { stack, changeSet } = stacks.propose(proposal);

@@ -3,7 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { reasonOf } from '../../sandbox/command.ts';
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Resource } from './intrinsics.ts';
-import type { Act, Kind } from './kind.ts';
+import type { Kind, ResourceAction } from './kind.ts';
 import { type Change, type ChangeSet, enter, note, policyOf, type Stack, type Version } from './stack.ts';
 
 type Verb = 'CREATE' | 'UPDATE' | 'DELETE';
@@ -13,7 +13,7 @@ const step = async (
   stack: Stack,
   { kinds, resolver }: Version,
   resource: Resource,
-  { verb, act }: { readonly verb: Verb; readonly act: (kind: Kind) => Act | undefined },
+  { verb, act }: { readonly verb: Verb; readonly act: (kind: Kind) => ResourceAction | undefined },
 ): Promise<boolean> => {
   const physicalId = resolver.idOf(resource);
   // A resource has no physical id before it is created.
@@ -120,7 +120,7 @@ const rollBack = async (
   enter(stack, `${prefix}ROLLBACK_COMPLETE`);
 };
 
-export const takeAway = async (stack: Stack): Promise<void> => {
+export const deleteStack = async (stack: Stack): Promise<void> => {
   enter(stack, 'DELETE_IN_PROGRESS', 'User Initiated');
   const { version } = stack;
   const failed: string[] = [];

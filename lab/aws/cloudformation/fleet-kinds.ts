@@ -19,7 +19,7 @@ import {
 import type { Clients } from '../gateway/clients.ts';
 import { type Parameters, record, records, text, texts } from '../gateway/parameters.ts';
 import type { Resolver } from './intrinsics.ts';
-import type { Act, Kind, Kinds } from './kind.ts';
+import type { Kind, Kinds, ResourceAction } from './kind.ts';
 
 export const fleetKinds = (clients: Clients, resolver: Resolver): Kinds => ({
   'AWS::EC2::SecurityGroup': securityGroups(clients, resolver),
@@ -29,7 +29,7 @@ export const fleetKinds = (clients: Clients, resolver: Resolver): Kinds => ({
 });
 
 /** CloudFormation would change or replace the resource. The lab fails instead of pretending to. */
-const cannotUpdate: Act = async ({ type }) => {
+const cannotUpdate: ResourceAction = async ({ type }) => {
   throw new Error(`The lab cannot update a resource of type ${type}.`);
 };
 

@@ -4,14 +4,14 @@ import type { Parameters } from '../gateway/parameters.ts';
 import type { Resource } from './intrinsics.ts';
 
 /** @param properties with all intrinsic functions resolved */
-export type Act = (resource: Resource, properties: Parameters) => Promise<void>;
+export type ResourceAction = (resource: Resource, properties: Parameters) => Promise<void>;
 
 export interface Kind {
-  readonly create: Act;
+  readonly create: ResourceAction;
   /** Absent: the resource is created again, replacing the existing one. */
-  readonly update?: Act;
+  readonly update?: ResourceAction;
   /** Absent: the resource disappears with its parent. */
-  readonly remove?: Act;
+  readonly remove?: ResourceAction;
   /** Whether the resource's name is taken; absent: names cannot conflict. */
   readonly exists?: (resource: Resource) => Promise<boolean>;
 }

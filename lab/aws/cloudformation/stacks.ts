@@ -3,7 +3,7 @@
 import { AwsError } from '../gateway/aws-error.ts';
 import type { Parameters } from '../gateway/parameters.ts';
 import { changesBetween, findConflicts } from './changes.ts';
-import { deploy, takeAway } from './deploy.ts';
+import { deleteStack, deploy } from './deploy.ts';
 import type { Resolver } from './intrinsics.ts';
 import type { Kinds } from './kind.ts';
 import {
@@ -135,7 +135,7 @@ export const createStacks = ({ kindsOf, onFailure }: StacksParts): Stacks => {
         throw new AwsError('ValidationError', words);
       }
       if (stack.status === 'DELETE_IN_PROGRESS' || stack.status === 'DELETE_COMPLETE') return;
-      inBackground(stack, takeAway(stack));
+      inBackground(stack, deleteStack(stack));
     },
   };
 };

@@ -5,7 +5,7 @@ import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { page } from '../gateway/page.ts';
 import { flag, optionalText, type Parameters, records, texts } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
-import type { CheckWord, Ec2Status, ScheduledEvent } from './ec2-status.ts';
+import type { CheckStatus, Ec2Status, ScheduledEvent } from './ec2-status.ts';
 import { type Instance, stateOf } from './instance.ts';
 import type { Instances } from './instances.ts';
 
@@ -75,7 +75,7 @@ const itemOf = (instance: Instance, ec2Status: Ec2Status): object => {
   };
 };
 
-const checksOf = (status: CheckWord): object => {
+const checksOf = (status: CheckStatus): object => {
   const reachability = REACHABILITY[status] ?? status;
   return { status, details: { item: [{ name: 'reachability', status: reachability }] } };
 };

@@ -5,7 +5,7 @@
 import type { Instance } from './instance.ts';
 
 /** AWS may add other values in the future. */
-export type CheckWord = 'ok' | 'impaired' | 'initializing' | 'insufficient-data' | (string & {});
+export type CheckStatus = 'ok' | 'impaired' | 'initializing' | 'insufficient-data' | (string & {});
 
 export interface ScheduledEvent {
   /** `instance-retirement`, `instance-stop`, `instance-reboot`, `system-reboot`, `system-maintenance`. */
@@ -15,9 +15,9 @@ export interface ScheduledEvent {
   readonly description?: string;
 }
 
-export interface Findings {
-  readonly system?: CheckWord;
-  readonly instance?: CheckWord;
+export interface StatusOverrides {
+  readonly system?: CheckStatus;
+  readonly instance?: CheckStatus;
   readonly events?: readonly ScheduledEvent[];
   /**
    * The status code of the instance's Spot request, such as `fulfilled` or `marked-for-termination`; absent: not a Spot
@@ -26,7 +26,7 @@ export interface Findings {
   readonly spot?: string;
 }
 
-export interface Patience {
+export interface DetectionDelays {
   /** How long checks may be `impaired` before Auto Scaling acts on them ("a few minutes"). */
   impairedMs: number;
   /** The same delay for an announced scheduled event. AWS does not publish it. */
@@ -39,9 +39,9 @@ export interface Patience {
 
 export interface Ec2Status {
   /** These delays may be changed at any time. */
-  readonly patience: Patience;
+  readonly patience: DetectionDelays;
   /** Omitted fields keep their values. */
-  set: (instanceId: string, findings: Findings) => void;
+  set: (instanceId: string, findings: StatusOverrides) => void;
   clear: (instanceId: string) => void;
   of: (instance: Instance) => Status;
   /** Why Auto Scaling now considers the instance unhealthy, if it does. */
@@ -49,8 +49,8 @@ export interface Ec2Status {
 }
 
 export interface Status {
-  readonly system: CheckWord;
-  readonly instance: CheckWord;
+  readonly system: CheckStatus;
+  readonly instance: CheckStatus;
   readonly events: readonly ScheduledEvent[];
   readonly spot: string | null;
   /** When the status code of the spot request last changed. */
@@ -58,23 +58,23 @@ export interface Status {
 }
 
 interface Known {
-  readonly findings: Findings;
+  readonly findings: StatusOverrides;
   readonly impairedSinceMs: number | null;
   readonly announcedAtMs: number | null;
   readonly spotSinceMs: number;
 }
 
-const PATIENCE: Patience = {
+const PATIENCE: DetectionDelays = {
   impairedMs: 180_000,
   scheduledEventMs: 180_000,
   lostPowerMs: 120_000,
   initializingMs: 60_000,
 };
 
-export const createEc2Status = (patience: Partial<Patience> = {}): Ec2Status => {
+export const createEc2Status = (patience: Partial<DetectionDelays> = {}): Ec2Status => {
   const known = new Map<string, Known>();
-  const settings: Patience = { ...PATIENCE, ...patience };
-  const checksOf = (instance: Instance): CheckWord => {
+  const settings: DetectionDelays = { ...PATIENCE, ...patience };
+  const checksOf = (instance: Instance): CheckStatus => {
     if (instance.state !== 'running') return 'not-applicable';
     if (isOver(instance.powerLostAtMs, settings.lostPowerMs)) return 'impaired';
     return isOver(instance.runningSinceMs, settings.initializingMs) ? 'ok' : 'initializing';
@@ -114,9 +114,9 @@ export const createEc2Status = (patience: Partial<Patience> = {}): Ec2Status => 
   };
 };
 
-const isImpaired = ({ system, instance }: Findings): boolean => system === 'impaired' || instance === 'impaired';
+const isImpaired = ({ system, instance }: StatusOverrides): boolean => system === 'impaired' || instance === 'impaired';
 
-const isAnnounced = ({ events = [] }: Findings): boolean =>
+const isAnnounced = ({ events = [] }: StatusOverrides): boolean =>
   events.some(({ description = '' }) => !/^\[(Completed|Canceled)\]/.test(description));
 
 const since = (isSo: boolean, beforeMs: number | null | undefined): number | null =>

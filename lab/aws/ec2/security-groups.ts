@@ -9,7 +9,7 @@ import {
   type NetworkInterface,
   type SecurityGroup,
 } from '@aws-sdk/client-ec2';
-import { type Allowed, type Doors, PLAN, type Zone } from '../../run/interfaces.ts';
+import { type Allowed, PLAN, type SecurityRules, type Zone } from '../../run/interfaces.ts';
 import type { Clients } from '../gateway/clients.ts';
 import type { Handler, Handlers } from '../gateway/dispatch.ts';
 import { createQueue } from '../queue.ts';
@@ -21,14 +21,17 @@ export interface Security {
   attachFunctions: (zone: Zone, subnetId: string, groupIds: readonly string[]) => Promise<void>;
 }
 
-export const createSecurity = ({ ec2 }: Clients, enforce: ((doors: Doors) => Promise<void>) | undefined): Security => {
+export const createSecurity = (
+  { ec2 }: Clients,
+  enforce: ((doors: SecurityRules) => Promise<void>) | undefined,
+): Security => {
   const oneAtATime = createQueue();
   const read = async (): Promise<void> => {
     if (enforce === undefined) return;
     const { SecurityGroups = [] } = await ec2.send(new DescribeSecurityGroupsCommand({}));
     const { NetworkInterfaces = [] } = await ec2.send(new DescribeNetworkInterfacesCommand({}));
     const { PrefixLists = [] } = await ec2.send(new DescribeManagedPrefixListsCommand({}));
-    await enforce(doorsOf(SecurityGroups, NetworkInterfaces, PrefixLists));
+    await enforce(securityRulesOf(SecurityGroups, NetworkInterfaces, PrefixLists));
   };
   const refresh = async (): Promise<void> => await oneAtATime(read);
   return {
@@ -67,11 +70,11 @@ const HTTPS = 443;
 const ANYWHERE = '0.0.0.0/0';
 
 /** The egress and ingress that each interface's groups allow. Interfaces without a group are not filtered. */
-export const doorsOf = (
+export const securityRulesOf = (
   groups: readonly SecurityGroup[],
   interfaces: readonly NetworkInterface[],
   lists: readonly ManagedPrefixList[],
-): Doors => {
+): SecurityRules => {
   const members = (groupId: string | undefined): readonly string[] => [
     ...new Set(
       interfaces

@@ -4,7 +4,7 @@ import type { Handlers } from '../gateway/dispatch.ts';
 import { asRecord, type Parameters, record, text } from '../gateway/parameters.ts';
 import type { RawCalls } from '../gateway/raw-calls.ts';
 import { reply } from '../gateway/wire.ts';
-import type { ServiceAct } from '../iam/authority.ts';
+import type { ServiceAction } from '../iam/authority.ts';
 import type { EventTarget } from './event-targets.ts';
 
 /** A message as Amazon SNS received it. The email has the same content. */
@@ -31,7 +31,7 @@ const PUBLISH = 'arn:aws:states:::sns:publish';
 /** The subject constraints of `Publish`, from SNS's API reference. */
 const SUBJECT = /^[!-~][ -~]{0,98}$/;
 
-export const createStateMachines = (raw: RawCalls, refusalOf: (act: ServiceAct) => string | null): StateMachines => {
+export const createStateMachines = (raw: RawCalls, refusalOf: (act: ServiceAction) => string | null): StateMachines => {
   const machines = new Map<string, { roleArn: string; parameters: Parameters }>();
   const mails: Mail[] = [];
   /** Newest first, as ListExecutions returns them. */

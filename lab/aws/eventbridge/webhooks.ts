@@ -4,7 +4,7 @@ import { AwsError } from '../gateway/aws-error.ts';
 import type { Handlers } from '../gateway/dispatch.ts';
 import { asRecord, type Parameters, record, records, text } from '../gateway/parameters.ts';
 import { reply } from '../gateway/wire.ts';
-import type { ServiceAct } from '../iam/authority.ts';
+import type { ServiceAction } from '../iam/authority.ts';
 import type { EventTarget } from './event-targets.ts';
 
 export interface Posted {
@@ -25,7 +25,7 @@ export interface Webhooks {
 
 const EVENTS = 'events.amazonaws.com';
 
-export const createWebhooks = (refusalOf: (act: ServiceAct) => string | null): Webhooks => {
+export const createWebhooks = (refusalOf: (act: ServiceAction) => string | null): Webhooks => {
   const keys = new Map<string, Readonly<Record<string, string>>>();
   /** What a connection adds to the body. */
   const added = new Map<string, Readonly<Record<string, string>>>();

@@ -10,14 +10,14 @@ import type { FunctionSpec } from '../lambda/lambda.ts';
 import { CANNOT_JUDGE, denialOf, OF_RESOURCE, type Refusal, sentenceOf } from './denial.ts';
 import { evaluate, type Request, type Verdict } from './evaluate.ts';
 import { actionMatches } from './match.ts';
-import { createRights, type Rights } from './permissions.ts';
+import { createPermissionUsage, type PermissionUsage } from './permissions.ts';
 import { parsePolicy, type Statement } from './policy.ts';
 import { actionOf, requestsOf } from './requests.ts';
 import { mayAssume, type Role, readRole } from './roles.ts';
 import type { Lookup, Tags } from './touched.ts';
 
 export interface Authority {
-  readonly rights: Rights;
+  readonly rights: PermissionUsage;
   /** @throws Error for a policy that the lab cannot evaluate. */
   addRole: (id: string, arn: string, properties: Parameters) => Promise<void>;
   /** Adds an `AWS::Events::EventBusPolicy`, of which only Deny statements are supported. @throws Error for an Allow. */
@@ -29,7 +29,7 @@ export interface Authority {
   /** `null`: the call is allowed. @throws AwsError for a call that the lab cannot evaluate. */
   refusalOf: (call: Call, caller: FunctionSpec, callerArn: string) => Promise<AwsError | null>;
   /** Checks an action that a service takes with a role. @returns AWS's error message, or `null` if it is allowed. */
-  serviceRefusal: (act: ServiceAct) => string | null;
+  serviceRefusal: (act: ServiceAction) => string | null;
   /** The result of IAM's policy simulator, which marks no permission as used. @throws AwsError for an unknown role */
   simulate: (roleArn: string, request: Request) => Verdict;
   /** Replaces one inline policy of a role. @throws AwsError for an unknown role */
@@ -41,7 +41,7 @@ export interface Authority {
   invokeRefusal: (invocation: Invocation) => string | null;
 }
 
-export interface ServiceAct {
+export interface ServiceAction {
   /** `scheduler.amazonaws.com` */
   readonly service: string;
   readonly roleArn: string | null;
@@ -62,7 +62,7 @@ export const createAuthority = (lookup: Lookup): Authority => {
   const roles = new Map<string, Role>();
   const permissions = new Map<string, readonly Statement[]>();
   const denials = new Map<string, readonly Statement[]>();
-  const rights = createRights();
+  const rights = createPermissionUsage();
 
   const refusal = (
     role: Role | undefined,

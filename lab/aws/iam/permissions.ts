@@ -2,7 +2,7 @@
 import { actionMatches } from './match.ts';
 import type { Statement } from './policy.ts';
 
-export interface Rights {
+export interface PermissionUsage {
   /** Records what a policy allows. */
   grant: (statements: readonly Statement[]) => void;
   use: (statements: readonly Statement[], action: string) => void;
@@ -15,7 +15,7 @@ export interface Rights {
   used: () => readonly string[];
 }
 
-export const createRights = (): Rights => {
+export const createPermissionUsage = (): PermissionUsage => {
   const granted = new Set<string>();
   const used = new Set<string>();
   return {

@@ -84,15 +84,15 @@ const sealingBy = async (action: string, parameters: Parameters, lookup: Lookup)
   return [{ action: isPut ? 'kms:GenerateDataKey' : 'kms:Decrypt', resource: sealedWith, values }];
 };
 
-type Told = readonly (readonly [key: string, values: readonly string[]])[];
+type ContextEntries = readonly (readonly [key: string, values: readonly string[]])[];
 
-const tagKeys = (action: string, tag: string, value: string): Told => {
+const tagKeys = (action: string, tag: string, value: string): ContextEntries => {
   const [service = ''] = action.split(':');
   return ['aws', service].map((prefix) => [`${prefix}:resourcetag/${tag}`.toLowerCase(), [value]] as const);
 };
 
 /** The condition keys from the call's parameters. Each event of PutEvents is evaluated separately. */
-const variantsOf = (action: string, parameters: Parameters): readonly Told[] => {
+const variantsOf = (action: string, parameters: Parameters): readonly ContextEntries[] => {
   if (action === 'events:PutEvents') {
     return records(parameters, 'Entries').map((entry) => [
       ['events:source', [optionalText(entry, 'Source') ?? '']],
@@ -114,7 +114,7 @@ const variantsOf = (action: string, parameters: Parameters): readonly Told[] => 
 };
 
 /** Tags that the call gives to what it creates. */
-const requestTags = (parameters: Parameters): Told => {
+const requestTags = (parameters: Parameters): ContextEntries => {
   const tags = records(parameters, 'Tags').map((tag) => ({
     key: optionalText(tag, 'Key') ?? '',
     value: optionalText(tag, 'Value') ?? '',
@@ -127,14 +127,14 @@ const requestTags = (parameters: Parameters): Told => {
 };
 
 /** The group size condition keys that could restrict Quorate. */
-const groupSizes = (parameters: Parameters): Told =>
+const groupSizes = (parameters: Parameters): ContextEntries =>
   ['MinSize', 'MaxSize'].flatMap((name) => {
     const size = optionalText(parameters, name);
     return size === undefined ? [] : [[`autoscaling:${name}`.toLowerCase(), [size]] as const];
   });
 
 /** The tables here have a partition key and nothing else. A put has it among the attributes of its item. */
-const leadingKeys = async (parameters: Parameters, lookup: Lookup): Promise<Told> => {
+const leadingKeys = async (parameters: Parameters, lookup: Lookup): Promise<ContextEntries> => {
   const item = asRecord(parameters['Item']);
   const table = optionalText(parameters, 'TableName') ?? '';
   const name = Object.keys(item).length === 0 ? null : await lookup.partitionKey(table);
@@ -149,7 +149,7 @@ const KEYWORDS = /^(SET|ADD|REMOVE|DELETE|AND|OR|NOT|IN|BETWEEN)$/i;
 const EXPRESSIONS = ['UpdateExpression', 'ConditionExpression', 'ProjectionExpression'];
 
 /** All attributes that a call names, keys included (DynamoDB developer guide, "fine-grained access control"). */
-const attributesOf = (parameters: Parameters): Told => {
+const attributesOf = (parameters: Parameters): ContextEntries => {
   const text = EXPRESSIONS.map((name) => optionalText(parameters, name) ?? '').join(' ');
   // Function names precede a bracket, values follow a colon, and name placeholders follow a hash.
   const plain = [...text.matchAll(/(?<![:#\w])[a-z_]\w*(?![\w(])/gi)].map(([name]) => name);

@@ -20,7 +20,7 @@ export interface FunctionError {
   readonly trace?: readonly string[];
 }
 
-export type Answer =
+export type InvokeOutcome =
   | { readonly kind: 'result'; readonly payload: string }
   | { readonly kind: 'error'; readonly error: FunctionError }
   /** The process has crashed, was killed, or timed out. */
@@ -30,7 +30,7 @@ export interface Environment {
   /** Resolves with the time that loading the modules took, or with the error. */
   readonly ready: Promise<{ initMs: number } | { error: FunctionError }>;
   /** Thaws, runs one event, freezes again. */
-  invoke: (event: string, about: InvokeContext) => Promise<Answer>;
+  invoke: (event: string, about: InvokeContext) => Promise<InvokeOutcome>;
   kill: () => Promise<void>;
   readonly isAlive: () => boolean;
   /** Peak resident memory so far; 0 once the process has ended. */
@@ -50,7 +50,7 @@ type Message =
   | { readonly kind: 'result'; readonly payload: string }
   | { readonly kind: 'error'; readonly error: FunctionError };
 
-type Died = Extract<Answer, { kind: 'died' }>;
+type Died = Extract<InvokeOutcome, { kind: 'died' }>;
 
 const RUNTIME = fileURLToPath(new URL('./runtime.mjs', import.meta.url));
 
@@ -87,7 +87,7 @@ export const startEnvironment = (spec: EnvironmentSpec): Environment => {
     }
     return { error: message.kind === 'result' ? exitError(null, null) : message.error };
   });
-  const invoke = async (event: string, about: InvokeContext): Promise<Answer> => {
+  const invoke = async (event: string, about: InvokeContext): Promise<InvokeOutcome> => {
     const answered = next();
     let isLate = false;
     const timer = setTimeout(() => {

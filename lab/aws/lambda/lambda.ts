@@ -4,7 +4,7 @@ import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { PLAN } from '../../run/interfaces.ts';
 import { AwsError } from '../gateway/aws-error.ts';
-import { type Answer, type Environment, startEnvironment } from './environment.ts';
+import { type Environment, type InvokeOutcome, startEnvironment } from './environment.ts';
 
 export interface FunctionSpec {
   readonly name: string;
@@ -206,7 +206,7 @@ const end = async (target: Running, isMeant: (slot: Slot) => boolean): Promise<n
   return meant.length;
 };
 
-type Answered = Answer & { readonly requestId: string };
+type Answered = InvokeOutcome & { readonly requestId: string };
 
 const run = async (
   target: Running,
@@ -224,7 +224,7 @@ const run = async (
   return { requestId, ...(await slot.environment.invoke(event, about)) };
 };
 
-const outcomeOf = (answer: Answer): Pick<InvokeResult, 'payload' | 'functionError'> =>
+const outcomeOf = (answer: InvokeOutcome): Pick<InvokeResult, 'payload' | 'functionError'> =>
   answer.kind === 'result'
     ? { payload: answer.payload, functionError: null }
     : { payload: JSON.stringify(answer.error), functionError: 'Unhandled' };

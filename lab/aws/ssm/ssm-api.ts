@@ -6,7 +6,7 @@ import { optionalNumber, optionalText, type Parameters, record, text, texts } fr
 import { reply } from '../gateway/wire.ts';
 import { newCommandId } from './ssm.ts';
 import { agentHandlers, type SsmApiParts } from './ssm-agents-api.ts';
-import type { Invocation, Order } from './ssm-command.ts';
+import type { CommandRequest, Invocation } from './ssm-command.ts';
 import { checkValues, scriptsOf } from './ssm-document.ts';
 import { errorsAllowedOf } from './ssm-rate-control.ts';
 
@@ -103,7 +103,7 @@ const describeDocument =
     throw new AwsError('InvalidDocument', `Document with name ${Name} does not exist.`);
   };
 
-const readLimits = (parameters: Parameters, hosts: number): Pick<Order, 'deliveryMs' | 'errorsAllowed'> => {
+const readLimits = (parameters: Parameters, hosts: number): Pick<CommandRequest, 'deliveryMs' | 'errorsAllowed'> => {
   const timeoutS = optionalNumber(parameters, 'TimeoutSeconds') ?? TIMEOUT_S_DEFAULT;
   if (timeoutS < 30) throw new AwsError('ValidationException', 'TimeoutSeconds: at least 30.');
   const errorsAllowed = errorsAllowedOf(optionalText(parameters, 'MaxErrors'), hosts);

@@ -29,7 +29,7 @@ export interface SsmSettings {
   unknownMs: number;
 }
 
-export interface Order {
+export interface CommandRequest {
   readonly commandId: string;
   readonly instanceId: string;
   readonly document: string;

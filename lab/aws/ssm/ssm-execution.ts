@@ -1,6 +1,6 @@
 /** One command on one host, from its dispatch to its report. */
 import type { Hypervisor } from '../../run/interfaces.ts';
-import type { CommandState, Invocation, Order, SsmSettings } from './ssm-command.ts';
+import type { CommandRequest, CommandState, Invocation, SsmSettings } from './ssm-command.ts';
 import type { SsmScript } from './ssm-document.ts';
 import { earlierWavesOf, errorsIn } from './ssm-rate-control.ts';
 
@@ -20,7 +20,7 @@ export interface ExecutionParts {
   readonly invocationsOf: (commandId: string) => readonly Invocation[];
 }
 
-type Execution = (order: Order, invocation: Invocation) => Promise<void>;
+type Execution = (order: CommandRequest, invocation: Invocation) => Promise<void>;
 
 export const createExecution = (parts: ExecutionParts): Execution => {
   const { hypervisor, settings, sleep, isReachable, isFailing, invocationsOf } = parts;
@@ -37,7 +37,7 @@ export const createExecution = (parts: ExecutionParts): Execution => {
     }
     return !invocation.abort.signal.aborted;
   };
-  const deliver = async (order: Order, invocation: Invocation): Promise<boolean> => {
+  const deliver = async (order: CommandRequest, invocation: Invocation): Promise<boolean> => {
     const { commandId, deliveryMs, errorsAllowed } = order;
     const earlier = earlierWavesOf(invocation, invocationsOf(commandId));
     if (earlier.length > 0) {

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto';
 import type { Hypervisor } from '../../run/interfaces.ts';
-import type { Invocation, Order, SsmSettings } from './ssm-command.ts';
+import type { CommandRequest, Invocation, SsmSettings } from './ssm-command.ts';
 import { documentsOfAws, type SsmDocument } from './ssm-document.ts';
 import { createExecution, finish } from './ssm-execution.ts';
 import { createMarks } from './ssm-marks.ts';
@@ -12,7 +12,7 @@ export type { Invocation };
 export interface Ssm {
   readonly documents: Map<string, SsmDocument>;
   readonly settings: SsmSettings;
-  send: (order: Order) => Invocation;
+  send: (order: CommandRequest) => Invocation;
   find: (commandId: string, instanceId: string) => Invocation | undefined;
   all: () => readonly Invocation[];
   /** Blocks delivery of an instance's commands, or only of one document's. @returns a function that releases them. */

@@ -13,11 +13,12 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { PLAN } from '../../run/interfaces.ts';
 import type { Clients } from '../gateway/clients.ts';
-import type { Side, World } from './world.ts';
+import type { GroupResources, World } from './world.ts';
 import { attributesOf, createOtherRule, createTargetGroup } from './world-balancing.ts';
 import { tcp } from './world-security.ts';
 
-const sidesOf = (world: World): readonly Side[] => (world.standby === null ? [world] : [world, world.standby]);
+const sidesOf = (world: World): readonly GroupResources[] =>
+  world.standby === null ? [world] : [world, world.standby];
 
 const STICKY = { stickinessS: 3_600 };
 const SECOND_RULE_PRIORITY = 200;

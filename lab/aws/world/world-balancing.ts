@@ -20,7 +20,7 @@ export const FLEET = 'api';
 /** The same tag as on the group and its instances. Without it Quorate has no permission to change a resource. */
 const Tags = [{ Key: 'quorate:fleet', Value: FLEET }];
 
-export interface Means {
+export interface BalancingDependencies {
   readonly net: Net;
   readonly options: WorldOptions;
 }
@@ -32,7 +32,7 @@ export interface Means {
 export const createTargetGroups = async (
   clients: Clients,
   name: string,
-  means: Means,
+  means: BalancingDependencies,
 ): Promise<{ readonly targetGroupArn: string; readonly adminGroupArn: string | null }> => {
   const { healthCheck, standby } = means.options;
   return {
@@ -54,7 +54,11 @@ export const createTargetGroups = async (
 };
 
 /** Attaches a target group and deletes it. It stays attached to the Auto Scaling group permanently. */
-export const attachDeleted = async (clients: Clients, AutoScalingGroupName: string, means: Means): Promise<void> => {
+export const attachDeleted = async (
+  clients: Clients,
+  AutoScalingGroupName: string,
+  means: BalancingDependencies,
+): Promise<void> => {
   const own = { Name: 'former', Port: PLAN.applicationPort };
   const TargetGroupArn = await createTargetGroup(clients, means, own);
   const attached = { AutoScalingGroupName, TargetGroupARNs: [TargetGroupArn] };
@@ -64,7 +68,7 @@ export const attachDeleted = async (clients: Clients, AutoScalingGroupName: stri
 
 export const createTargetGroup = async (
   { elb }: Clients,
-  { net, options }: Means,
+  { net, options }: BalancingDependencies,
   own: Pick<CreateTargetGroupCommandInput, 'Name' | 'Port' | 'HealthCheckPath' | 'HealthCheckPort'>,
 ): Promise<string> => {
   const { TargetGroups } = await elb.send(

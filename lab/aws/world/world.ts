@@ -15,14 +15,20 @@ import { CreateBucketCommand } from '@aws-sdk/client-s3';
 import { type UserData, writeUserData } from '../../hosts/user-data.ts';
 import { PLAN, ZONES, type Zone } from '../../run/interfaces.ts';
 import type { Clients } from '../gateway/clients.ts';
-import { attachDeleted, createBalancer, createTargetGroups, FLEET, type Means } from './world-balancing.ts';
+import {
+  attachDeleted,
+  type BalancingDependencies,
+  createBalancer,
+  createTargetGroups,
+  FLEET,
+} from './world-balancing.ts';
 import type { Net, WorldOptions } from './world-options.ts';
 import { createSecurityGroups } from './world-security.ts';
 
 export type { WorldOptions };
 
 /** A fleet's active or standby group, with its resources. */
-export interface Side {
+export interface GroupResources {
   readonly group: string;
   readonly targetGroupArn: string;
   /**
@@ -33,11 +39,11 @@ export interface Side {
   readonly launchTemplateId: string;
 }
 
-export interface World extends Net, Side {
+export interface World extends Net, GroupResources {
   readonly loadBalancerArn: string;
   readonly listenerArn: string;
   readonly adminListenerArn: string | null;
-  readonly standby: Side | null;
+  readonly standby: GroupResources | null;
 }
 
 export const GROUP = 'api-servers';
@@ -77,7 +83,7 @@ const createAdminBalancer = async (clients: Clients, net: Net, targetGroupArn: s
   return (await createBalancer(clients, net, wanted)).listenerArn;
 };
 
-const createStandby = async (clients: Clients, means: Means): Promise<Side> => {
+const createStandby = async (clients: Clients, means: BalancingDependencies): Promise<GroupResources> => {
   const own = { CLUSTER_NAME: STANDBY, DISCOVER_GROUP: STANDBY };
   const userData = { ...own, ...means.options.standby?.userData };
   const side = {
@@ -122,8 +128,8 @@ const templateData = (userData: UserData, securityGroups: readonly string[]) => 
 
 const createGroup = async (
   clients: Clients,
-  { group, targetGroupArn, adminGroupArn, launchTemplateId }: Side,
-  { net, options, size }: Means & { readonly size: number },
+  { group, targetGroupArn, adminGroupArn, launchTemplateId }: GroupResources,
+  { net, options, size }: BalancingDependencies & { readonly size: number },
 ): Promise<void> => {
   await clients.autoScaling.send(
     new CreateAutoScalingGroupCommand({

@@ -11,7 +11,7 @@ import type { Stage } from './stage.ts';
 
 /** Quorate normally needs 5 s, and saves its state every 5 s. */
 const DEADLINE_MS = 60_000;
-const LOOK_EVERY_MS = 500;
+const POLL_EVERY_MS = 500;
 const ROW = { TableName: 'quorate-prod-state', Key: { pk: { S: `fleet#${FLEET}` } } };
 
 /** The part of the stored state that lists the members whose backups were in sync. */
@@ -33,6 +33,6 @@ export const untilBackupsSeen = async (stage: Stage, size: number): Promise<void
   const deadlineMs = Date.now() + DEADLINE_MS;
   while ((await membersInSync(stage)) < size) {
     if (Date.now() > deadlineMs) throw new Error('Quorate did not see backups in sync in time');
-    await sleep(LOOK_EVERY_MS);
+    await sleep(POLL_EVERY_MS);
   }
 };

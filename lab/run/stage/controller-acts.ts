@@ -1,7 +1,7 @@
 /** The controller's actions, read from the API journal and not from its own reports. Pure. */
 import { LAB_KEY, PERSON_KEY } from '../../aws/gateway/clients.ts';
 import type { JournalEntry } from '../../aws/gateway/journal.ts';
-import type { JournalAct } from '../../measure/measure.ts';
+import type { JournalAction } from '../../measure/measure.ts';
 
 /** The calls that change something, by the name that Quorate gives them; `DetachInstances` is a baseline's. */
 const KINDS: Readonly<Record<string, string>> = {
@@ -26,7 +26,7 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 
 /** The kind of a host command, by the suffix of the document's name. Setting and lifting a fence share one document. */
-const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
+const HOST_COMMANDS: readonly (readonly [document: RegExp, kind: string])[] = [
   // The host decides whether to kill, so this command counts as a kill only by its result (removals.ts).
   [/"IfSilentAt":/, 'killIfSilent'],
   [/"DocumentName":"[^"]*kill-member"/, 'kill'],
@@ -36,13 +36,13 @@ const ORDERS: readonly (readonly [document: RegExp, kind: string])[] = [
   [/"DocumentName":"[^"]*fence-peer"/, 'fence'],
 ];
 
-export const actsOf = (entries: readonly JournalEntry[]): readonly JournalAct[] =>
+export const actionsOf = (entries: readonly JournalEntry[]): readonly JournalAction[] =>
   entries
     .filter(({ who, action }) => ![LAB_KEY, PERSON_KEY].includes(who) && action in KINDS)
     // Doctor only reads, and a dry run changes nothing.
     .filter(({ who, parameters }) => !who.endsWith('-doctor') && !parameters.includes('"DryRun"'))
     // Probers are invoked all the time, and change nothing.
-    .filter(({ action, parameters }) => action !== 'Invoke' || COURIER.test(parameters))
+    .filter(({ action, parameters }) => action !== 'Invoke' || REPLICATION_FUNCTION.test(parameters))
     // A host query changes nothing either.
     .filter(({ parameters }) => !/"DocumentName":"[^"]*ask-host"/.test(parameters))
     .map(({ atMs, action, parameters, status, code }) => ({
@@ -53,11 +53,11 @@ export const actsOf = (entries: readonly JournalEntry[]): readonly JournalAct[] 
     }));
 
 const kindOf = (action: string, parameters: string): string =>
-  (action === 'SendCommand' ? ORDERS.find(([document]) => document.test(parameters))?.[1] : undefined) ??
+  (action === 'SendCommand' ? HOST_COMMANDS.find(([document]) => document.test(parameters))?.[1] : undefined) ??
   KINDS[action] ??
   action;
 
-const COURIER = /"FunctionName":"[^"]*courier"/;
+const REPLICATION_FUNCTION = /"FunctionName":"[^"]*courier"/;
 
 /**
  * A fence names its victim as the peer. Other calls name their first instance, their group, or the target group that
@@ -72,5 +72,5 @@ const targetOf = (parameters: string): string =>
   /"FunctionName":"([^"]+)"/.exec(parameters)?.[1] ??
   '?';
 
-export const wasStarted = (acts: readonly JournalAct[], instanceId: string): boolean =>
+export const wasStarted = (acts: readonly JournalAction[], instanceId: string): boolean =>
   acts.some(({ kind, target }) => kind === 'start' && target === instanceId);

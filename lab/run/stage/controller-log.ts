@@ -13,7 +13,7 @@ export interface TickLine {
   readonly suspects: readonly string[];
 }
 
-const LOOK_EVERY_MS = 100;
+const POLL_EVERY_MS = 100;
 
 /** Calls `onTick` for each tick; returns a function that stops and resolves when all was read. */
 export const followTicks = (file: string, onTick: (tick: TickLine) => void): (() => Promise<void>) => {
@@ -38,7 +38,7 @@ const follow = async (file: string, stop: AbortSignal, onLine: (line: string) =>
     const lines = (rest + text).split('\n');
     rest = lines.pop() ?? '';
     for (const line of lines) onLine(line);
-    await sleep(LOOK_EVERY_MS, undefined, { signal: stop }).catch(() => {});
+    await sleep(POLL_EVERY_MS, undefined, { signal: stop }).catch(() => {});
   }
 };
 

@@ -3,7 +3,7 @@ import { followTicks, type TickLine } from './controller-log.ts';
 import type { Stage } from './stage.ts';
 
 /** A cold start of three functions and a few ticks take about 5 s. */
-const FIRST_SIGHT_WITHIN_MS = 60_000;
+const FIRST_QUORUM_WITHIN_MS = 60_000;
 
 /**
  * Deploys, and resolves once the controller has seen a quorate cluster.
@@ -26,9 +26,9 @@ export const startController = async (
     await Promise.all(stops.map(async (stop) => await stop()));
   };
   const late = setTimeout(() => {
-    const within = `${FIRST_SIGHT_WITHIN_MS / 1000} s`;
+    const within = `${FIRST_QUORUM_WITHIN_MS / 1000} s`;
     sight.reject(new Error(`the controller did not see a quorate cluster within ${within}: see ${logs.join(', ')}`));
-  }, FIRST_SIGHT_WITHIN_MS);
+  }, FIRST_QUORUM_WITHIN_MS);
   try {
     await sight.promise;
   } catch (error) {

@@ -2,8 +2,8 @@
 import type { Activities, Activity } from '../../aws/autoscaling/activities.ts';
 import type { Instances } from '../../aws/ec2/instances.ts';
 import type { Invocation } from '../../aws/ssm/ssm.ts';
-import type { JournalAct, Truth } from '../../measure/measure.ts';
-import type { Node, Scenario } from '../../scenarios/scenario.ts';
+import type { JournalAction, Truth } from '../../measure/measure.ts';
+import type { FleetMember, Scenario } from '../../scenarios/scenario.ts';
 import type { Routing } from './routing.ts';
 import type { Truth as ClusterTruth } from './truth.ts';
 
@@ -18,7 +18,7 @@ export interface Witness {
 }
 
 export interface Blame extends Pick<Scenario, 'removesItself'> {
-  readonly victims: readonly Node[];
+  readonly victims: readonly FleetMember[];
   /** Quorate is not running, so Auto Scaling's terminations are judged. */
   readonly isLeftToAws: boolean;
 }
@@ -32,8 +32,8 @@ const LETHAL = ['kill', 'stop', 'replace', 'terminate', 'detach'];
  */
 export const witnessedKills = (
   invocations: readonly Pick<Invocation, 'instanceId' | 'stdout' | 'endedAtMs'>[],
-  acts: readonly JournalAct[],
-): readonly JournalAct[] =>
+  acts: readonly JournalAction[],
+): readonly JournalAction[] =>
   invocations
     .filter(({ stdout }) => /^killed pid/m.test(stdout))
     .filter(({ instanceId }) => acts.some(({ kind, target }) => kind === 'killIfSilent' && target === instanceId))
@@ -47,7 +47,7 @@ export const witnessedKills = (
 /** Kills, terminations, and members that left the other members' lists although no fault removes them. */
 export const removalsOf = (
   { region, truth, routing }: Witness,
-  acts: readonly JournalAct[],
+  acts: readonly JournalAction[],
   { removesItself, victims, isLeftToAws }: Blame,
 ): Truth['removals'] => {
   // Removing a member from a group without traffic does no harm, whether traffic has left that group or never reached

@@ -9,7 +9,7 @@ export interface Routing {
   stop(): void;
 }
 
-const LOOK_EVERY_MS = 50;
+const POLL_EVERY_MS = 50;
 
 export const watchRouting = ({ usersGo, scaling }: Pick<Region, 'usersGo' | 'scaling'>): Routing => {
   const now = (): string | null => {
@@ -26,7 +26,7 @@ export const watchRouting = ({ usersGo, scaling }: Pick<Region, 'usersGo' | 'sca
     }
   };
   look();
-  const timer = setInterval(look, LOOK_EVERY_MS);
+  const timer = setInterval(look, POLL_EVERY_MS);
   return {
     now,
     at: (atMs) => changes.findLast(({ sinceMs }) => sinceMs <= atMs)?.group ?? changes[0]?.group ?? null,

@@ -226,7 +226,7 @@ const deploy = async (
 /** Waits until `size` members agree on each other and all of them are healthy targets. */
 export const untilFormed = async (stage: Stage, size: number): Promise<void> => {
   const deadlineMs = Date.now() + CLUSTER_DEADLINE_MS;
-  while (!isWhole(stage, size)) {
+  while (!isFullyHealthy(stage, size)) {
     if (Date.now() > deadlineMs) throw new Error(`the cluster of ${size} did not form in time`);
     await sleep(100);
   }
@@ -242,7 +242,7 @@ export const letGracePass = ({ region }: Pick<Stage, 'region'>): void => {
 };
 
 /** Whether the active group has the desired number of members, all in one cluster, in service, and healthy targets. */
-export const isWhole = (
+export const isFullyHealthy = (
   { truth, balancer, routing, region }: Pick<Stage, 'truth' | 'balancer' | 'routing' | 'region'>,
   size: number,
 ): boolean => {

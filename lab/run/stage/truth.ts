@@ -9,7 +9,7 @@ import type { Lists } from './departures.ts';
 import { createDepartures } from './departures.ts';
 import { addressesIn } from './member-list.ts';
 
-const LOOK_EVERY_MS = 200;
+const POLL_EVERY_MS = 200;
 /** A healthy member answers in 1-4 ms. */
 const ANSWER_WITHIN_MS = 500;
 
@@ -29,7 +29,7 @@ export interface Truth {
 }
 
 /** A host that is on. */
-export interface Asked {
+export interface PolledHost {
   readonly address: string;
   /** Its Auto Scaling group. */
   readonly group: string | null;
@@ -39,7 +39,7 @@ export interface Asked {
  * @param hosts called at each poll
  * @param port the port of the members' REST API, or of the lab's servers that return the same list
  */
-export const watchTruth = (hosts: () => readonly Asked[], port: number = PLAN.memberPort): Truth => {
+export const watchTruth = (hosts: () => readonly PolledHost[], port: number = PLAN.memberPort): Truth => {
   let lists: Lists = new Map();
   let groups: ReadonlyMap<string, string | null> = new Map();
   const departures = createDepartures();
@@ -51,7 +51,7 @@ export const watchTruth = (hosts: () => readonly Asked[], port: number = PLAN.me
       lists = new Map(asked.map(({ address }, index) => [address, answers[index] ?? null]));
       groups = new Map(asked.map(({ address, group }) => [address, group]));
       departures.note(lists, groups);
-      await sleep(LOOK_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
+      await sleep(POLL_EVERY_MS, undefined, { signal: stopping.signal }).catch(() => {});
     }
   };
   const looping = loop();

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JournalEntry } from '../../aws/gateway/journal.ts';
-import { actsOf } from '../../run/stage/controller-acts.ts';
+import { actionsOf } from '../../run/stage/controller-acts.ts';
 import { removalsOf, type Witness } from '../../run/stage/removals.ts';
 
 const entry = (action: string, parameters: object, other: Partial<JournalEntry> = {}) => ({
@@ -26,7 +26,7 @@ const order = (document: string, hosts: readonly string[], parameters: object = 
 describe('what the controller did', () => {
   it('distinguishes the host commands, and names the victim of a fence instead of its hosts', () => {
     const fence = { Hosts: ['i-2,i-3'], PeerId: ['i-1'], PeerAddress: ['10.77.1.4'] };
-    const acts = actsOf([
+    const acts = actionsOf([
       order('kill-member', ['i-1']),
       order('stop-member', ['i-1']),
       order('ask-host', ['i-1']),
@@ -43,7 +43,7 @@ describe('what the controller did', () => {
 
   it("omits reads and the lab's own calls, and reports each outcome", () => {
     const group = { AutoScalingGroupName: 'api-servers' };
-    const acts = actsOf([
+    const acts = actionsOf([
       entry('DescribeInstances', {}),
       entry('SetDesiredCapacity', { ...group, DesiredCapacity: 6 }, { who: 'lab' }),
       entry('EnterStandby', { ...group, InstanceIds: ['i-1'] }),
@@ -65,7 +65,7 @@ describe('what the controller did', () => {
 });
 
 /** The group of all instances. It gets the traffic until `LEFT_AT_MS`. */
-const SIDE = 'api-servers';
+const GROUP_NAME = 'api-servers';
 const LEFT_AT_MS = 8_000;
 
 /** i-1 and i-2 left the lists at these times; Auto Scaling terminated i-2. */
@@ -77,7 +77,7 @@ const witness = (goneAtMs: Readonly<Record<string, number>>, cause = ''): Witnes
           id,
           zone: 'a',
           subnetId: 'subnet-1',
-          group: SIDE,
+          group: GROUP_NAME,
           userData: '',
           address: `10.77.1.${id.slice(2)}`,
           state: 'running',
@@ -106,7 +106,7 @@ const witness = (goneAtMs: Readonly<Record<string, number>>, cause = ''): Witnes
     },
   },
   truth: { goneAtMs: (address) => goneAtMs[address] ?? null },
-  routing: { at: (atMs) => (atMs < LEFT_AT_MS ? SIDE : 'other') },
+  routing: { at: (atMs) => (atMs < LEFT_AT_MS ? GROUP_NAME : 'other') },
 });
 
 describe('what the controller did during a failover', () => {
@@ -114,7 +114,7 @@ describe('what the controller did during a failover', () => {
     const arn = 'arn:aws:elasticloadbalancing:eu-central-1:123456789012';
     const rule = `${arn}:listener-rule/app/api/1/2/3`;
     const TargetGroupArn = `${arn}:targetgroup/api-green/4`;
-    const acts = actsOf([
+    const acts = actionsOf([
       entry('UpdateAutoScalingGroup', { AutoScalingGroupName: 'api-green', MinSize: '3' }),
       entry('SuspendProcesses', { AutoScalingGroupName: 'api-servers' }),
       entry('CreateRule', {

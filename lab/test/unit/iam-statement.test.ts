@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import { checkStatement } from '../../aws/iam/check-statement.ts';
-import { createRights } from '../../aws/iam/permissions.ts';
+import { createPermissionUsage } from '../../aws/iam/permissions.ts';
 import { parsePolicy } from '../../aws/iam/policy.ts';
 import { readRole } from '../../aws/iam/roles.ts';
-import { surplusRights } from '../../measure/unused-permissions.ts';
+import { unusedPermissions } from '../../measure/unused-permissions.ts';
 
 const check = async (Action: string | readonly string[], Condition?: object): Promise<void> => {
   const statement = { Sid: 'S', Effect: 'Allow', Action, Resource: '*' };
@@ -75,7 +75,7 @@ describe('permissions', () => {
   });
 
   it('are recorded as the policy spells them, and a Deny grants none', () => {
-    const rights = createRights();
+    const rights = createPermissionUsage();
     rights.grant(statements);
     rights.use(statements, 'ec2:DescribeInstances');
     expect(rights.granted()).toEqual(['watch/See ec2:Describe*', 'watch/See ec2:RunInstances']);
@@ -85,20 +85,20 @@ describe('permissions', () => {
   it('are reported when no run used them', () => {
     const granted = ['R/S a:One', 'R/S a:Two', 'R/S a:Three'];
     const runs = [{ rights: { granted, used: ['R/S a:One'] } }, { rights: { granted, used: ['R/S a:Two'] } }];
-    expect(surplusRights(runs, {})).toEqual(['no scenario needs R/S a:Three']);
-    expect(surplusRights(runs, { 'R/S a:Three': 'why' })).toEqual([]);
-    expect(surplusRights(runs, { R: 'a whole policy' })).toEqual([]);
+    expect(unusedPermissions(runs, {})).toEqual(['no scenario needs R/S a:Three']);
+    expect(unusedPermissions(runs, { 'R/S a:Three': 'why' })).toEqual([]);
+    expect(unusedPermissions(runs, { R: 'a whole policy' })).toEqual([]);
   });
 
   it('cannot be exempted when they are used, or not granted', () => {
     const runs = [{ rights: { granted: ['R/S a:One'], used: ['R/S a:One'] } }];
-    expect(surplusRights(runs, { 'R/S a:One': 'why', 'R/S a:Gone': 'why' })).toEqual([
+    expect(unusedPermissions(runs, { 'R/S a:One': 'why', 'R/S a:Gone': 'why' })).toEqual([
       'scenarios need R/S a:One, which is said to be unplayed',
       'R/S a:Gone is not given, but said to be unplayed',
     ]);
   });
 
   it('are not checked when nothing was deployed', () => {
-    expect(surplusRights([{}])).toEqual([]);
+    expect(unusedPermissions([{}])).toEqual([]);
   });
 });

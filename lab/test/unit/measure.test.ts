@@ -6,7 +6,7 @@ import { impactOf } from '../../measure/impact.ts';
 import { type Evidence, measure, median } from '../../measure/measure.ts';
 import { mitigatedAt } from '../../measure/mitigation.ts';
 import { validate, writeResults } from '../../measure/result.ts';
-import { sessionFates } from '../../measure/sessions.ts';
+import { sessionOutcomes } from '../../measure/sessions.ts';
 import { createTally } from '../../measure/tally.ts';
 import type { Call, Census, Session, SessionEnd } from '../../traffic/clients/call.ts';
 
@@ -93,7 +93,7 @@ const truth = {
 
 describe('sessions', () => {
   it('that were open at the fault have one outcome each', () => {
-    expect(sessionFates(census, 5_000, truth)).toEqual({
+    expect(sessionOutcomes(census, 5_000, truth)).toEqual({
       before: 5,
       kept: 1,
       moved: 1,
@@ -105,7 +105,7 @@ describe('sessions', () => {
   });
 
   it('are not lost when no live copy was left', () => {
-    expect(sessionFates(census, 5_000, { ...truth, hadCopy: (id) => id !== 'lost' })).toMatchObject({
+    expect(sessionOutcomes(census, 5_000, { ...truth, hadCopy: (id) => id !== 'lost' })).toMatchObject({
       before: 5,
       lost: 0,
     });

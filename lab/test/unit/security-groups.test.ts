@@ -1,6 +1,6 @@
 /** How EC2's security groups translate into the lab's packet filter. */
 import { describe, expect, it } from 'vitest';
-import { doorsOf } from '../../aws/ec2/security-groups.ts';
+import { securityRulesOf } from '../../aws/ec2/security-groups.ts';
 import { PLAN } from '../../run/interfaces.ts';
 import { rulesetOf } from '../../sandbox/packet-filter.ts';
 
@@ -21,7 +21,7 @@ const OBSERVERS = ['10.0.0.9'];
 describe('security groups', () => {
   it('admit members of the group that a rule names, only at its port', () => {
     const IpPermissions = [tcp(5701, { UserIdGroupPairs: [{ GroupId: 'observers' }] })];
-    const doors = doorsOf([{ GroupId: 'nodes', IpPermissions }], INTERFACES, []);
+    const doors = securityRulesOf([{ GroupId: 'nodes', IpPermissions }], INTERFACES, []);
     expect(doors).toEqual({
       secured: NODES,
       out: [],
@@ -36,7 +36,7 @@ describe('security groups', () => {
   ])('let functions out to services of AWS by port 443 to %s', (_, peer, ports) => {
     const lists = [{ PrefixListId: 'pl-1', PrefixListName: 'com.amazonaws.eu-central-1.dynamodb' }];
     const reach = (port: number) =>
-      doorsOf([{ GroupId: 'observers', IpPermissionsEgress: [tcp(port, peer)] }], INTERFACES, lists)
+      securityRulesOf([{ GroupId: 'observers', IpPermissionsEgress: [tcp(port, peer)] }], INTERFACES, lists)
         .out.filter(({ to }) => to.includes(PLAN.endpoint))
         .map((allowed) => allowed.ports?.[0]);
     expect(reach(443)).toEqual(ports);

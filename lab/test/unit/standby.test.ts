@@ -3,7 +3,7 @@ import type { LifecycleState } from '../../aws/autoscaling/group.ts';
 import { readUserData, writeUserData } from '../../hosts/user-data.ts';
 import { flipsOf } from '../../measure/flips.ts';
 import { createDepartures } from '../../run/stage/departures.ts';
-import { leftovers, type Sides } from '../../scenarios/standby.ts';
+import { type FailoverStage, leftovers } from '../../scenarios/standby.ts';
 import { createBackOff } from '../../traffic/clients/back-off.ts';
 import type { Call } from '../../traffic/clients/call.ts';
 
@@ -130,7 +130,7 @@ describe('what a failover leaves behind', () => {
     users: string | null,
     header: { name: string; value: string } | null = null,
     leads = users,
-  ): Sides => ({
+  ): FailoverStage => ({
     region: {
       rules: () => [{ priority: 1, header, forward: [{ targetGroupArn: `${leads}-targets`, weight: 1 }] }],
       scaling: { groups: new Map(groups.map((each) => [each.name, each])) },

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { cured, untouched } from '../../../test/repository/tools/results.ts';
+import { remediated, untouched } from '../../../test/repository/tools/results.ts';
 import { shortcomings } from '../../measure/verdict.ts';
 import { SCENARIOS, THEMES } from '../../scenarios/all.ts';
 
@@ -7,8 +7,8 @@ const spared = { evictedAtMs: null, replacedAtMs: null };
 
 describe('what a run must achieve', () => {
   it('is remediation, from eviction to a recovered fleet', () => {
-    expect(shortcomings(cured(13_000))).toEqual([]);
-    expect(shortcomings(cured(13_000, { ...spared, recoveredAtMs: null }))).toEqual([
+    expect(shortcomings(remediated(13_000))).toEqual([]);
+    expect(shortcomings(remediated(13_000, { ...spared, recoveredAtMs: null }))).toEqual([
       'the victim is still in the cluster',
       'the fleet has not recovered',
       'the instance was not replaced',
@@ -17,15 +17,15 @@ describe('what a run must achieve', () => {
 
   it('is a restart where the fleet allows one, and a replacement for a second failure', () => {
     const restarted = { restart: true, replacedAtMs: null, restartedAtMs: 20_000 } as const;
-    expect(shortcomings(cured(13_000, restarted))).toEqual([]);
-    expect(shortcomings(cured(13_000, { restart: true }))).toEqual(['the member was not restarted on its host']);
-    expect(shortcomings(cured(13_000, { ...restarted, scenario: 'fails-again' }))).toEqual([
+    expect(shortcomings(remediated(13_000, restarted))).toEqual([]);
+    expect(shortcomings(remediated(13_000, { restart: true }))).toEqual(['the member was not restarted on its host']);
+    expect(shortcomings(remediated(13_000, { ...restarted, scenario: 'fails-again' }))).toEqual([
       'the instance was not replaced',
     ]);
   });
 
   it('is a replacement after a kill that was measured as slow, if it loses no session', () => {
-    const slow = cured(13_000, { restart: true, slowKillMs: 12_000 });
+    const slow = remediated(13_000, { restart: true, slowKillMs: 12_000 });
     expect(shortcomings(slow)).toEqual([]);
     expect(shortcomings({ ...slow, sessions: { ...slow.sessions, lost: 1 } })).toHaveLength(1);
     for (const other of [{ replacedAtMs: null }, { scenario: 'hung-master' }]) {
@@ -35,7 +35,7 @@ describe('what a run must achieve', () => {
 
   it('allows a drain only for a member that pauses, and never its eviction', () => {
     const acts = [{ tMs: 1, kind: 'deregister', target: 'i-1', outcome: 'done' }];
-    const paused = cured(6_000, { ...spared, acts, scenario: 'short-pause' });
+    const paused = remediated(6_000, { ...spared, acts, scenario: 'short-pause' });
     expect(shortcomings(paused)).toEqual([]);
     expect(shortcomings({ ...paused, evictedAtMs: 5_000 })).toEqual(['the member was evicted']);
     expect(shortcomings({ ...paused, scenario: 'severed-link' })).toEqual([
@@ -46,7 +46,7 @@ describe('what a run must achieve', () => {
   it("is no breach of the users' judge, except a known one", () => {
     const breach = { rule: 'no-page', atS: 60, detail: 'no page followed' } as const;
     const breaches = [breach, { ...breach, atS: 90, knownCause: 'an impact is forgotten' }];
-    expect(shortcomings(cured(13_000, { breaches }))).toEqual(['no-page at 60 s: no page followed']);
+    expect(shortcomings(remediated(13_000, { breaches }))).toEqual(['no-page at 60 s: no page followed']);
   });
 
   it('is nothing without Quorate', () => {
@@ -56,21 +56,21 @@ describe('what a run must achieve', () => {
   });
 
   it('is to take no action when no member may be touched', () => {
-    const held = cured(6_000, { ...spared, scenario: 'short-pause' });
+    const held = remediated(6_000, { ...spared, scenario: 'short-pause' });
     expect(shortcomings(held)).toEqual([]);
     const act = { tMs: 1, kind: 'kill', target: 'i-1', outcome: 'done' };
     expect(shortcomings({ ...held, acts: [act] })).toEqual(['expected no action, but Quorate took: kill']);
   });
 
   it('is a healthy fleet that serves users, when no replacement is required', () => {
-    const stayed = cured(13_000, { ...spared, scenario: 'abort-after-switch' });
+    const stayed = remediated(13_000, { ...spared, scenario: 'abort-after-switch' });
     const calls = { total: 9, failed: 0, perSecond: 200 };
     expect(shortcomings({ ...stayed, calls })).toEqual([]);
     expect(shortcomings({ ...stayed, calls, recoveredAtMs: null })).toEqual(['the fleet has not recovered']);
   });
 
   it('is no replacement when a tuned JVM exits and is restarted, and still no lost session', () => {
-    const restarted = cured(6_000, { ...spared, scenario: 'metaspace-zombie' });
+    const restarted = remediated(6_000, { ...spared, scenario: 'metaspace-zombie' });
     expect(shortcomings(restarted)).toContain('the instance was not replaced');
     expect(shortcomings({ ...restarted, tuned: true })).toEqual([]);
     const sessions = { ...restarted.sessions, lost: 1 };
@@ -78,7 +78,7 @@ describe('what a run must achieve', () => {
   });
 
   it('is that no call fails, where none has a reason to', () => {
-    const blocked = cured(0, { ...spared, scenario: 'probers-blocked-from-one-node' });
+    const blocked = remediated(0, { ...spared, scenario: 'probers-blocked-from-one-node' });
     expect(shortcomings({ ...blocked, calls: { total: 9, failed: 0, perSecond: 60 } })).toEqual([]);
     expect(shortcomings({ ...blocked, calls: { total: 9, failed: 2, perSecond: 60 } })).toEqual([
       '2 requests failed, expected none',
@@ -86,8 +86,8 @@ describe('what a run must achieve', () => {
   });
 
   it('is never to harm a member', () => {
-    const sessions = { ...cured(0).sessions, lost: 1, resurrected: 3 };
-    const harmful = cured(13_000, {
+    const sessions = { ...remediated(0).sessions, lost: 1, resurrected: 3 };
+    const harmful = remediated(13_000, {
       wronglyEvicted: 1,
       wronglyKilled: 2,
       sessions,

@@ -8,7 +8,7 @@ export interface Mix {
 }
 
 /** The timer interval, in ms. At 60 requests/s, one is due every 17 ms. */
-const LOOK_EVERY_MS = 5;
+const POLL_EVERY_MS = 5;
 
 /**
  * The next user who is not waiting for a login or logout. If all are waiting, one of them gets impatient. A user that
@@ -48,7 +48,7 @@ export const startLoad = (users: readonly User[], perSecond: number, mix: Mix, r
   const timer = setInterval(() => {
     const due = ((performance.now() - startedMs) * perSecond) / 1000;
     for (let call = started; call < due; call += 1) startOne();
-  }, LOOK_EVERY_MS);
+  }, POLL_EVERY_MS);
   return {
     stop: async () => {
       clearInterval(timer);

@@ -9,7 +9,7 @@ import {
   TerminateInstanceInAutoScalingGroupCommand,
 } from '@aws-sdk/client-auto-scaling';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../config/fleet.ts';
+import { describeMissingGroup, type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import type { Actuator, Clock } from '../../controller/ports.ts';
 import {
   type Action,
@@ -19,9 +19,9 @@ import {
   type MemberAction,
 } from '../../core/model/actions.ts';
 import type { InstanceRef } from '../../core/model/observed/identity.ts';
-import { callCourier } from '../lambda/start-replication.ts';
+import { invokeReplication } from '../lambda/start-replication.ts';
 import { createRouter, type Router } from '../routing/router.ts';
-import { done, failed, gone, meant, mutate, type Result } from '../sdk/action-result.ts';
+import { done, doneIfAlready, doneIfGone, failed, mutate, type Result } from '../sdk/action-result.ts';
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { readCommandResults } from '../ssm/command-results.ts';
@@ -34,27 +34,29 @@ import { changeProcesses } from './resumer.ts';
 /**
  * Deadline for one action, including its own reads. Well under the 12 s lease; the caller's signal may abort sooner.
  */
-const ACT_DEADLINE_MS = 4_000;
+const ACTION_DEADLINE_MS = 4_000;
 
 interface ActuatorParts extends FleetParts {
   readonly clock: Clock;
 }
 
-interface Means extends ActuatorParts {
+interface ActuatorContext extends ActuatorParts {
   readonly router: Router | null;
 }
 
 export const createActuator = (given: ActuatorParts): Actuator => {
-  const parts: Means = { ...given, router: createRouter(given) };
+  const parts: ActuatorContext = { ...given, router: createRouter(given) };
   const perform: Actuator['perform'] = async (act, side, signal, followed) => {
     const startedAtMs = parts.clock.nowMs();
     const where = groupOfAction(act, side);
     const fleet = fleetOn(withFollowed(parts.fleet, followed), where);
-    const deadline = within(ACT_DEADLINE_MS, signal);
+    const deadline = within(ACTION_DEADLINE_MS, signal);
     const result =
       fleet === null
-        ? failed(noSuchSide(parts.fleet, where))
-        : await ('target' in act ? onNode({ ...parts, fleet }, act, deadline) : onSide(parts, fleet, act, deadline));
+        ? failed(describeMissingGroup(parts.fleet, where))
+        : await ('target' in act
+            ? performMemberAction({ ...parts, fleet }, act, deadline)
+            : performGroupAction(parts, fleet, act, deadline));
     return { kind: act.kind, startedAtMs, finishedAtMs: parts.clock.nowMs(), ...result };
   };
   return {
@@ -65,7 +67,12 @@ export const createActuator = (given: ActuatorParts): Actuator => {
 };
 
 /** @param there the fleet as configured for the group that the action targets */
-const onSide = async (parts: Means, there: Fleet, act: GroupAction, signal: AbortSignal): Promise<Result> => {
+const performGroupAction = async (
+  parts: ActuatorContext,
+  there: Fleet,
+  act: GroupAction,
+  signal: AbortSignal,
+): Promise<Result> => {
   const { clients, settings, fleet } = parts;
   switch (act.kind) {
     case 'suspend':
@@ -79,18 +86,18 @@ const onSide = async (parts: Means, there: Fleet, act: GroupAction, signal: Abor
     case 'preview':
     case 'endPreview':
     case 'switch':
-      return await lead(parts, act, signal);
+      return await changeRouting(parts, act, signal);
     case 'carry':
     case 'restore':
     case 'keep':
-      return await callCourier(parts, act, signal);
+      return await invokeReplication(parts, act, signal);
     case 'endCarry':
       return await endJob({ table: settings.table, fleet: fleet.name, clients }, act.job, signal);
   }
 };
 
-const lead = async (
-  { fleet, router }: Means,
+const changeRouting = async (
+  { fleet, router }: ActuatorContext,
   { kind, side }: Extract<GroupAction, { kind: 'preview' | 'endPreview' | 'switch' }>,
   signal: AbortSignal,
 ): Promise<Result> => {
@@ -105,7 +112,11 @@ const lead = async (
   }
 };
 
-const onNode = async (parts: ActuatorParts, act: MemberAction | HostQuery, signal: AbortSignal): Promise<Result> => {
+const performMemberAction = async (
+  parts: ActuatorParts,
+  act: MemberAction | HostQuery,
+  signal: AbortSignal,
+): Promise<Result> => {
   switch (act.kind) {
     case 'deregister':
       return await deregister(parts, act.target.instanceId, signal);
@@ -151,7 +162,7 @@ const enterStandby = async (
     return done(answer.Activities?.[0]?.Description ?? 'Auto Scaling lets it stand by');
   });
   // AWS returns this error for an instance in any other state. The next inventory shows which state.
-  return meant(result, 'ValidationError', /not in InService/i, 'out of service already');
+  return doneIfAlready(result, 'ValidationError', /not in InService/i, 'out of service already');
 };
 
 /** Idempotent: a second call finds the instance in service and does not add capacity again. */
@@ -168,7 +179,7 @@ const exitStandby = async (
     const answer = await clients.once.autoScaling.send(command, { abortSignal });
     return done(answer.Activities?.[0]?.Description ?? 'Auto Scaling puts it back in service');
   });
-  return meant(result, 'ValidationError', /not in Standby/i, 'not standing by any more');
+  return doneIfAlready(result, 'ValidationError', /not in Standby/i, 'not standing by any more');
 };
 
 /** Sets the capacity to a value instead of changing it by an amount, so the call can be repeated. */
@@ -209,7 +220,7 @@ const replace = async (
   });
   // AWS has no specific error code for an instance that has left the group or is terminating, so the message is
   // matched.
-  return gone(result, 'ValidationError', /not found|no managed instance|terminating/i);
+  return doneIfGone(result, 'ValidationError', /not found|no managed instance|terminating/i);
 };
 
 const terminate = async (
@@ -227,5 +238,5 @@ const terminate = async (
     const state = answer.TerminatingInstances?.[0]?.CurrentState?.Name;
     return done(state === undefined ? 'EC2 terminates it' : `EC2 says ${state}`);
   });
-  return gone(result, 'InvalidInstanceID.NotFound', /./);
+  return doneIfGone(result, 'InvalidInstanceID.NotFound', /./);
 };

@@ -1,5 +1,5 @@
 /** Writes actions as AWS CLI commands for Bash. Each makes the same call as actuator.ts, with the operator's own permissions. */
-import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../config/fleet.ts';
+import { describeMissingGroup, type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import type { CliWriter } from '../../controller/ports.ts';
 import type { Action } from '../../core/model/actions.ts';
@@ -37,7 +37,7 @@ export const createCliWriter = (parts: FleetParts): CliWriter => {
     commandsOf: async (act, side, signal, followed) => {
       const fleet = fleetOn(withFollowed(parts.fleet, followed), side);
       return fleet === null
-        ? { ok: false, error: noSuchSide(parts.fleet, side) }
+        ? { ok: false, error: describeMissingGroup(parts.fleet, side) }
         : await readingOf(write(fleet, act, signal));
     },
   };

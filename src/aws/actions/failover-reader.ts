@@ -5,30 +5,30 @@ import type { Clock, FailoverReader } from '../../controller/ports.ts';
 import { createRouter } from '../routing/router.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
-import { readCourierReport } from '../store/replication-report.ts';
-import { readVaultReport } from '../store/snapshot-row.ts';
+import { readReplicationReport } from '../store/replication-report.ts';
+import { readSnapshotReport } from '../store/snapshot-row.ts';
 
 /** Same as the deadline of the inventory, which is read in parallel. */
 const ROUTING_DEADLINE_MS = 4_000;
 /** Reading one item takes 5-10 ms. */
-const COURIER_DEADLINE_MS = 2_000;
+const REPORT_DEADLINE_MS = 2_000;
 
-interface MoveReaderParts extends FleetParts {
+interface FailoverReaderParts extends FleetParts {
   readonly clock: Pick<Clock, 'nowMs'>;
 }
 
 /** `null`: the fleet has no routing to change. */
-export const createMoveReader = (parts: MoveReaderParts): FailoverReader | null => {
+export const createFailoverReader = (parts: FailoverReaderParts): FailoverReader | null => {
   const { fleet, settings, clients } = parts;
   const router = createRouter(parts);
   if (router === null) return null;
-  const courierTable = { table: settings.table, fleet: fleet.name, clients };
+  const replicationTable = { table: settings.table, fleet: fleet.name, clients };
   return {
     routing: async (signal) => await readingOf(router.read(within(ROUTING_DEADLINE_MS, signal))),
     courier: async (signal) =>
       fleet.sessions === null
         ? { ok: true, value: null }
-        : await readCourierReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
-    vault: async (signal) => await readVaultReport(courierTable, within(COURIER_DEADLINE_MS, signal)),
+        : await readReplicationReport(replicationTable, within(REPORT_DEADLINE_MS, signal)),
+    vault: async (signal) => await readSnapshotReport(replicationTable, within(REPORT_DEADLINE_MS, signal)),
   };
 };

@@ -10,12 +10,12 @@ import type { Fleet } from '../../config/fleet.ts';
 import type { GroupAction } from '../../core/model/actions.ts';
 import { done, mutate, type Result } from '../sdk/action-result.ts';
 
-type GroupAct = Extract<GroupAction, { kind: 'scale' | 'suspend' | 'unsuspend' | 'markHealthy' }>;
+type AutoScalingAction = Extract<GroupAction, { kind: 'scale' | 'suspend' | 'unsuspend' | 'markHealthy' }>;
 
 export const changeGroup = async (
   client: AutoScalingClient,
   { group: AutoScalingGroupName }: Fleet,
-  act: GroupAct,
+  act: AutoScalingAction,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   switch (act.kind) {

@@ -18,7 +18,7 @@ const DEADLINE_MS = 5_000;
 /** EC2's limit for the value of a tag. */
 export const TAG_VALUE_MAX = 256;
 
-export interface Found {
+export interface TaggedInstance {
   readonly state: string;
   /** Value of the instance's fleet tag; `null` if it has none. */
   readonly fleet: string | null;
@@ -26,7 +26,7 @@ export interface Found {
 }
 
 /** @returns `null`: there is no such instance. @throws CallFailed */
-export const findInstance = async (ec2: EC2Client, instanceId: InstanceId): Promise<Found | null> => {
+export const findInstance = async (ec2: EC2Client, instanceId: InstanceId): Promise<TaggedInstance | null> => {
   // Uses a filter, because EC2 reports an unknown ID in `InstanceIds` as an error.
   const Filters = [{ Name: 'instance-id', Values: [instanceId] }];
   const sent = ec2.send(new DescribeInstancesCommand({ Filters }), {

@@ -4,7 +4,7 @@ import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readGroup } from '../inventory/group.ts';
 import { isGoneTargetGroup } from '../inventory/target-groups.ts';
 import { readTargetHealth, type TargetEntry } from '../inventory/target-health.ts';
-import { done, knowing, meant, mutate, type Result, skipped, worstOf } from '../sdk/action-result.ts';
+import { afterReading, done, doneIfAlready, mutate, type Result, skipped, worstOf } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
 interface TargetGroup {
@@ -47,7 +47,7 @@ export const deregister = async (
   instanceId: InstanceId,
   abortSignal: AbortSignal,
 ): Promise<Result> =>
-  await knowing(deregistrationsOf(parts, instanceId, abortSignal), async (inputs) => {
+  await afterReading(deregistrationsOf(parts, instanceId, abortSignal), async (inputs) => {
     if ('outcome' in inputs) return inputs;
     const results = inputs.map(async (input) => {
       const command = new DeregisterTargetsCommand(input);
@@ -61,7 +61,7 @@ export const deregister = async (
 
 /** Registers the instance on each target group's default port, as Auto Scaling does. */
 export const register = async (parts: FleetParts, instanceId: InstanceId, abortSignal: AbortSignal): Promise<Result> =>
-  await knowing(readArns(parts, abortSignal), async (arns) => {
+  await afterReading(readArns(parts, abortSignal), async (arns) => {
     if (arns.length === 0) return withoutTargets(parts);
     const results = arns.map(async (arn) => {
       const command = new RegisterTargetsCommand({
@@ -72,7 +72,7 @@ export const register = async (parts: FleetParts, instanceId: InstanceId, abortS
         await parts.clients.once.balancing.send(command, { abortSignal });
         return done(`registered in ${nameOf(arn)}`);
       });
-      return meant(result, 'TargetGroupNotFound', /./, `${nameOf(arn)} was deleted`);
+      return doneIfAlready(result, 'TargetGroupNotFound', /./, `${nameOf(arn)} was deleted`);
     });
     return worstOf(await Promise.all(results));
   });
@@ -110,8 +110,8 @@ const ownEntries = (group: TargetGroup, instanceId: InstanceId): readonly Target
 const servesWithout = (group: TargetGroup, instanceId: InstanceId): boolean => {
   const others = group.entries.filter((entry) => entry.instanceId !== instanceId);
   if (others.some((entry) => entry.state === 'healthy')) return true;
-  const victimServes = ownEntries(group, instanceId).some((entry) => entry.state === 'healthy');
-  return !victimServes && others.some((entry) => entry.state === 'unhealthy');
+  const isInstanceHealthy = ownEntries(group, instanceId).some((entry) => entry.state === 'healthy');
+  return !isInstanceHealthy && others.some((entry) => entry.state === 'unhealthy');
 };
 
 /** `...:targetgroup/NAME/ID` to NAME. */

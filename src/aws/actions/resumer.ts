@@ -13,12 +13,12 @@ import {
 import type { Fleet } from '../../config/fleet.ts';
 import type { GroupAction } from '../../core/model/actions.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
-import { done, failed, gone, mutate, type Result } from '../sdk/action-result.ts';
+import { done, doneIfGone, failed, mutate, type Result } from '../sdk/action-result.ts';
 import { within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { changeGroup } from './group-actions.ts';
 
-type ProcessesAct = Extract<GroupAction, { kind: 'suspend' | 'unsuspend' }>;
+type SuspensionAction = Extract<GroupAction, { kind: 'suspend' | 'unsuspend' }>;
 
 /** EventBridge Scheduler responds in 100 ms. The next tick must not wait for an unreachable service. */
 const SCHEDULE_DEADLINE_MS = 1_000;
@@ -27,16 +27,16 @@ const SCHEDULE_DEADLINE_MS = 1_000;
 export const changeProcesses = async (
   parts: FleetParts,
   there: Fleet,
-  act: ProcessesAct,
+  act: SuspensionAction,
   signal: AbortSignal,
 ): Promise<Result> => {
   const name = scheduleName(parts.settings.documents, there.name, act.side);
-  const soon = within(SCHEDULE_DEADLINE_MS, signal);
+  const scheduleDeadline = within(SCHEDULE_DEADLINE_MS, signal);
   // Suspend even if scheduling fails. The next controller invocation then has to resume the processes, which is better
   // than having healthy members replaced.
   const scheduled =
     act.kind === 'suspend' && act.untilMs !== undefined
-      ? await schedule(parts, { name, group: there.group, ...act, untilMs: act.untilMs }, soon)
+      ? await schedule(parts, { name, group: there.group, ...act, untilMs: act.untilMs }, scheduleDeadline)
       : null;
   const changed = await changeGroup(parts.clients.once.autoScaling, there, act, signal);
   if (changed.outcome !== 'done') return changed;
@@ -47,7 +47,7 @@ export const changeProcesses = async (
   }
   if (act.kind === 'suspend' || act.isScheduled !== true) return changed;
   // If the deletion fails, the leftover schedule only resumes processes that are already running.
-  const ended = await endSchedule(parts, name, within(SCHEDULE_DEADLINE_MS, signal));
+  const ended = await deleteSchedule(parts, name, within(SCHEDULE_DEADLINE_MS, signal));
   return ended.outcome === 'done' ? changed : done(`${changed.detail}; ${ended.detail}`);
 };
 
@@ -60,7 +60,7 @@ export const trySchedule = async (parts: FleetParts, nowMs: number, deadlineMs: 
   const trial = { name, group: name, processes: ['HealthCheck'], untilMs: nowMs + TRIAL_MS };
   const created = await schedule(parts, trial, within(deadlineMs));
   // The schedule may exist even if the response to its creation was lost.
-  const deleted = await endSchedule(parts, name, within(deadlineMs));
+  const deleted = await deleteSchedule(parts, name, within(deadlineMs));
   return created.outcome === 'done' ? deleted : created;
 };
 
@@ -75,7 +75,7 @@ const scheduleName = (deployment: string, fleet: string, side: GroupColor | 'tri
   return nameOf(`${fleet.slice(0, -excess - digest.length)}${digest}`);
 };
 
-interface Resuming {
+interface ResumeSchedule {
   readonly name: string;
   readonly group: string;
   readonly processes: readonly string[];
@@ -88,7 +88,7 @@ const NO_ROLE =
 /** Creates the schedule, or postpones an existing schedule with the same name. */
 const schedule = async (
   { settings: { resumer }, clients }: FleetParts,
-  { name, group, processes, untilMs }: Resuming,
+  { name, group, processes, untilMs }: ResumeSchedule,
   signal: AbortSignal,
 ): Promise<Result> => {
   if (resumer === '') return failed(NO_ROLE);
@@ -117,7 +117,7 @@ const schedule = async (
   });
 };
 
-const endSchedule = async (
+const deleteSchedule = async (
   { settings: { resumer }, clients }: FleetParts,
   name: string,
   signal: AbortSignal,
@@ -129,5 +129,5 @@ const endSchedule = async (
     });
     return done(name);
   });
-  return gone(ended, 'ResourceNotFound', /./);
+  return doneIfGone(ended, 'ResourceNotFound', /./);
 };

@@ -11,12 +11,12 @@ import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-
 import type { Clock } from '../../controller/ports.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
 import { CallFailed, pagesOf } from '../sdk/call.ts';
-import { keepAnswers } from '../sdk/response-cache.ts';
+import { cacheResponses } from '../sdk/response-cache.ts';
 import { readTargetGroups } from './target-groups.ts';
 
-const AGES = { freshMs: 300_000, usableMs: 3_600_000 };
+const CACHE_AGES = { freshMs: 300_000, usableMs: 3_600_000 };
 
-interface Clients {
+interface BalancerClients {
   readonly balancing: ElasticLoadBalancingV2Client;
   readonly ec2: EC2Client;
 }
@@ -32,8 +32,8 @@ export type BalancerAddresses = (
   abortSignal: AbortSignal,
 ) => Promise<Balancers | null>;
 
-export const createBalancerAddresses = (clients: Clients, clock: Clock): BalancerAddresses => {
-  const read = keepAnswers(clock, AGES, async (arns, signal) => await readAddresses(clients, arns, signal));
+export const createBalancerAddresses = (clients: BalancerClients, clock: Clock): BalancerAddresses => {
+  const read = cacheResponses(clock, CACHE_AGES, async (arns, signal) => await readAddresses(clients, arns, signal));
   return async (targetGroupArns, abortSignal) => {
     try {
       return await read(targetGroupArns, abortSignal);
@@ -45,7 +45,7 @@ export const createBalancerAddresses = (clients: Clients, clock: Clock): Balance
 };
 
 const readAddresses = async (
-  clients: Clients,
+  clients: BalancerClients,
   targetGroupArns: readonly string[],
   abortSignal: AbortSignal,
 ): Promise<Balancers> => {

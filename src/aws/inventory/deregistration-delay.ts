@@ -6,11 +6,11 @@ import {
 import type { Clock } from '../../controller/ports.ts';
 import type { Inventory } from '../../core/model/observed/inventory.ts';
 import { call, readingOf } from '../sdk/call.ts';
-import { keepAnswers } from '../sdk/response-cache.ts';
+import { cacheResponses } from '../sdk/response-cache.ts';
 import type { Group } from './group.ts';
 import { isGoneTargetGroup } from './target-groups.ts';
 
-const AGES = { freshMs: 300_000, usableMs: 3_600_000 };
+const CACHE_AGES = { freshMs: 300_000, usableMs: 3_600_000 };
 const ATTRIBUTE = 'deregistration_delay.timeout_seconds';
 
 /**
@@ -23,9 +23,9 @@ export type DeregistrationDelay = (
 ) => Promise<Pick<Inventory, 'deregistrationDelayMs'>>;
 
 export const createDeregistrationDelay = (client: ElasticLoadBalancingV2Client, clock: Clock): DeregistrationDelay => {
-  const read = keepAnswers(
+  const read = cacheResponses(
     clock,
-    AGES,
+    CACHE_AGES,
     async (arns, signal) => await Promise.all(arns.map(async (arn) => await readDelayS(client, arn, signal))),
   );
   return async ({ members, targetGroupArns }, abortSignal) => {

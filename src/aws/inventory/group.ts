@@ -16,16 +16,16 @@ import { suspendedProcesses } from './other-actors.ts';
 export const FLEET_TAG = 'quorate:fleet';
 
 /** AWS responded, but the response is unusable. The message is written for operators. */
-export class AnswerUnusable extends QuorateError {
+export class UnusableResponse extends QuorateError {
   override readonly name: string = 'AnswerUnusable';
 }
 
 /** AWS reported that the group does not exist. */
-export class GroupGone extends AnswerUnusable {
+export class GroupGone extends UnusableResponse {
   override readonly name = 'GroupGone';
 }
 
-export class GroupBeingDeleted extends AnswerUnusable {
+export class GroupBeingDeleted extends UnusableResponse {
   override readonly name = 'GroupBeingDeleted';
 }
 
@@ -86,19 +86,19 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
       `Auto Scaling group "${fleet.group}" reports "${found.Status}": remove fleet "${fleet.name}" from the fleets file if that is meant`,
     );
   }
-  if (countsUnits(found)) {
-    throw new AnswerUnusable(
+  if (hasWeightedCapacity(found)) {
+    throw new UnusableResponse(
       `Auto Scaling group "${fleet.group}" counts its capacity in weights, vCPUs or memory: Quorate needs one in which each instance counts as one`,
     );
   }
   if (found.DesiredCapacity === undefined) {
-    throw new AnswerUnusable(`Auto Scaling group "${fleet.group}" came without a desired capacity`);
+    throw new UnusableResponse(`Auto Scaling group "${fleet.group}" came without a desired capacity`);
   }
   if (found.MaxSize === undefined) {
-    throw new AnswerUnusable(`Auto Scaling group "${fleet.group}" came without a maximum size`);
+    throw new UnusableResponse(`Auto Scaling group "${fleet.group}" came without a maximum size`);
   }
   if (found.MinSize === undefined) {
-    throw new AnswerUnusable(`Auto Scaling group "${fleet.group}" came without a minimum size`);
+    throw new UnusableResponse(`Auto Scaling group "${fleet.group}" came without a minimum size`);
   }
   const tags = found.Tags ?? [];
   return {
@@ -127,7 +127,7 @@ const warmupOf = ({ DefaultInstanceWarmup = -1, HealthCheckGracePeriod = 0 }: Au
   DefaultInstanceWarmup >= 0 ? DefaultInstanceWarmup : HealthCheckGracePeriod;
 
 /** With weighted capacity the desired capacity is not a member count, so quorum cannot be derived from it. */
-const countsUnits = ({
+const hasWeightedCapacity = ({
   DesiredCapacityType = 'units',
   MixedInstancesPolicy,
   Instances = [],

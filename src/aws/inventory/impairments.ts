@@ -22,7 +22,7 @@ const IDS_MAX = 100;
 
 export type Impairments = ReadonlyMap<InstanceId, readonly Impairment[]>;
 
-type Found = readonly (readonly [InstanceId, Impairment])[];
+type ImpairmentEntries = readonly (readonly [InstanceId, Impairment])[];
 
 /** Impairments by instance; healthy ones are absent. Never rejects because of an AWS error. */
 export const readImpairments = async (
@@ -42,18 +42,22 @@ export const readImpairments = async (
   return byInstance;
 };
 
-const readStatus = async (client: EC2Client, ids: readonly InstanceId[], abortSignal: AbortSignal): Promise<Found> => {
+const readStatus = async (
+  client: EC2Client,
+  ids: readonly InstanceId[],
+  abortSignal: AbortSignal,
+): Promise<ImpairmentEntries> => {
   const pages = paginateDescribeInstanceStatus({ client }, { InstanceIds: [...ids] }, { abortSignal });
-  const answers = await told('ec2:DescribeInstanceStatus', pages);
-  return answers
-    .flatMap((answer) => answer.InstanceStatuses ?? [])
+  const responses = await pagesOrNone('ec2:DescribeInstanceStatus', pages);
+  return responses
+    .flatMap((response) => response.InstanceStatuses ?? [])
     .flatMap((status) => impairmentsOf(status).map((each) => [status.InstanceId ?? '', each] as const));
 };
 
 const impairmentsOf = (status: InstanceStatus): readonly Impairment[] => [
   ...check('systemStatus', status.SystemStatus?.Status),
   ...check('instanceStatus', status.InstanceStatus?.Status),
-  ...(status.Events ?? []).filter(isAhead).map(
+  ...(status.Events ?? []).filter(isUpcoming).map(
     (event): Impairment => ({
       kind: 'scheduledEvent',
       code: event.Code ?? 'unknown',
@@ -63,11 +67,11 @@ const impairmentsOf = (status: InstanceStatus): readonly Impairment[] => [
 ];
 
 /** `initializing` and `insufficient-data` mean that AWS does not know. Statuses that AWS may add later are ignored. */
-const check = (kind: 'systemStatus' | 'instanceStatus', word: string | undefined): readonly Impairment[] =>
-  word === 'impaired' ? [{ kind, code: word, atMs: null }] : [];
+const check = (kind: 'systemStatus' | 'instanceStatus', checkStatus: string | undefined): readonly Impairment[] =>
+  checkStatus === 'impaired' ? [{ kind, code: checkStatus, atMs: null }] : [];
 
 /** Finished events stay listed for a week, with a prefix in their description. */
-const isAhead = ({ Description = '' }: InstanceStatusEvent): boolean =>
+const isUpcoming = ({ Description = '' }: InstanceStatusEvent): boolean =>
   !/^\[(completed|cancell?ed)\]/i.test(Description.trim());
 
 const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
@@ -80,12 +84,16 @@ const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
 const NOTICE = /^marked-for-/;
 const NOTICE_MS = 120_000;
 
-const readSpotNotices = async (client: EC2Client, ids: readonly string[], abortSignal: AbortSignal): Promise<Found> => {
+const readSpotNotices = async (
+  client: EC2Client,
+  ids: readonly string[],
+  abortSignal: AbortSignal,
+): Promise<ImpairmentEntries> => {
   const input = { SpotInstanceRequestIds: [...ids] };
   const pages = paginateDescribeSpotInstanceRequests({ client }, input, { abortSignal });
-  const answers = await told('ec2:DescribeSpotInstanceRequests', pages);
-  return answers
-    .flatMap((answer) => answer.SpotInstanceRequests ?? [])
+  const responses = await pagesOrNone('ec2:DescribeSpotInstanceRequests', pages);
+  return responses
+    .flatMap((response) => response.SpotInstanceRequests ?? [])
     .filter((request) => NOTICE.test(request.Status?.Code ?? ''))
     .map((request) => {
       const code = request.Status?.Code ?? '';
@@ -96,7 +104,7 @@ const readSpotNotices = async (client: EC2Client, ids: readonly string[], abortS
 };
 
 /** Returns all pages, or none if the call fails. */
-const told = async <T>(action: string, pages: AsyncIterable<T>): Promise<readonly T[]> => {
+const pagesOrNone = async <T>(action: string, pages: AsyncIterable<T>): Promise<readonly T[]> => {
   const all = await readingOf(pagesOf(action, pages));
   return all.ok ? all.value : [];
 };

@@ -3,7 +3,7 @@ import { type EC2Client, type Filter, type Instance, paginateDescribeInstances }
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { pagesOf, slicesOf } from '../sdk/call.ts';
 
-export type Described = ReadonlyMap<InstanceId, Instance>;
+export type InstancesById = ReadonlyMap<InstanceId, Instance>;
 
 /** EC2's limit for one filter. */
 const FILTER_VALUES_MAX = 200;
@@ -13,7 +13,7 @@ export const instancesById = async (
   client: EC2Client,
   ids: readonly InstanceId[],
   abortSignal: AbortSignal,
-): Promise<Described> => {
+): Promise<InstancesById> => {
   const slices = slicesOf(ids, FILTER_VALUES_MAX).map(async (Values) => {
     const filter = { Name: 'instance-id', Values: [...Values] };
     return [...(await describeInstances(client, filter, abortSignal))];
@@ -26,7 +26,7 @@ export const describeInstances = async (
   client: EC2Client,
   filter: Filter,
   abortSignal: AbortSignal,
-): Promise<Described> => {
+): Promise<InstancesById> => {
   const pages = await pagesOf(
     'ec2:DescribeInstances',
     paginateDescribeInstances({ client, pageSize: 1_000 }, { Filters: [filter] }, { abortSignal }),

@@ -7,7 +7,7 @@
  * addresses can also be unknown, and do not delay the read.
  */
 import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
-import { BY_TAG, type Fleet, fleetOn, noSuchSide } from '../../config/fleet.ts';
+import { BY_TAG, describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import type { Clock, InventoryReader } from '../../controller/ports.ts';
 import type { Followed } from '../../core/group-by-tag.ts';
@@ -19,10 +19,10 @@ import type { AwsClients } from '../sdk/clients.ts';
 import { readAgents } from './agents.ts';
 import { type BalancerAddresses, createBalancerAddresses } from './balancer-addresses.ts';
 import { createDeregistrationDelay, type DeregistrationDelay } from './deregistration-delay.ts';
-import { AnswerUnusable, FLEET_TAG, GroupBeingDeleted, GroupGone, type GroupMember, readGroup } from './group.ts';
+import { FLEET_TAG, GroupBeingDeleted, GroupGone, type GroupMember, readGroup, UnusableResponse } from './group.ts';
 import { type Impairments, readImpairments } from './impairments.ts';
 import { describeInstances, instancesById } from './instances.ts';
-import { keptBy } from './kept-tag.ts';
+import { protectionFromTags } from './kept-tag.ts';
 import { activeRefresh, deployment, readRefreshes, refreshing } from './other-actors.ts';
 import { rehearsedBy } from './rehearsed-tag.ts';
 import { readTargets, type TargetEntry, worstStateOf } from './target-health.ts';
@@ -33,7 +33,7 @@ import { readTrafficGroup } from './traffic-group.ts';
  */
 const READ_DEADLINE_MS = 4_000;
 /** Optional reads have a shorter deadline, so that they time out before the whole read does. */
-const EXTRA_DEADLINE_MS = 1_500;
+const OPTIONAL_DEADLINE_MS = 1_500;
 
 interface InventoryParts {
   readonly fleet: Fleet;
@@ -46,13 +46,13 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
   const delay = createDeregistrationDelay(clients.retried.balancing, clock);
   return {
     read: async (side, signal, known = [], followed) => {
-      const there = fleetOn(fleet, side);
-      if (there === null) return { ok: false, error: noSuchSide(fleet, side) };
+      const groupFleet = fleetOn(fleet, side);
+      if (groupFleet === null) return { ok: false, error: describeMissingGroup(fleet, side) };
       try {
         const deadline = within(READ_DEADLINE_MS, signal);
         const readAtMs = clock.nowMs();
-        const sources = { fleet: there, clients, balancerAddresses, delay, readAtMs, known };
-        const found = await (there.group === BY_TAG
+        const sources = { fleet: groupFleet, clients, balancerAddresses, delay, readAtMs, known };
+        const found = await (groupFleet.group === BY_TAG
           ? readFollowed(sources, followed, deadline)
           : readAll(sources, deadline));
         return { ok: true, value: found };
@@ -65,7 +65,7 @@ export const createInventory = ({ fleet, clock, clients }: InventoryParts): Inve
   };
 };
 
-type Sources = Pick<InventoryParts, 'fleet' | 'clients'> & {
+type InventorySources = Pick<InventoryParts, 'fleet' | 'clients'> & {
   readonly balancerAddresses: BalancerAddresses;
   readonly delay: DeregistrationDelay;
   readonly readAtMs: number;
@@ -74,7 +74,7 @@ type Sources = Pick<InventoryParts, 'fleet' | 'clients'> & {
 
 /** Reads the followed group, unless the fleet may leave it for the one that receives traffic, or it was deleted. */
 const readFollowed = async (
-  sources: Sources,
+  sources: InventorySources,
   followed: Followed | undefined,
   signal: AbortSignal,
 ): Promise<Inventory> => {
@@ -98,7 +98,7 @@ const readFollowed = async (
 };
 
 const readAll = async (
-  { fleet, clients, balancerAddresses, delay, readAtMs, known }: Sources,
+  { fleet, clients, balancerAddresses, delay, readAtMs, known }: InventorySources,
   signal: AbortSignal,
 ): Promise<Inventory> => {
   const { autoScaling, ec2, balancing, ssm } = clients.retried;
@@ -106,38 +106,38 @@ const readAll = async (
     readGroup(autoScaling, fleet, signal),
     // Filtering by Auto Scaling's own tag needs no list of IDs, so this call runs in parallel with `readGroup`.
     describeInstances(ec2, { Name: `tag:${GROUP_TAG}`, Values: [fleet.group] }, signal),
-    readRefreshes(autoScaling, fleet, within(EXTRA_DEADLINE_MS, signal)),
+    readRefreshes(autoScaling, fleet, within(OPTIONAL_DEADLINE_MS, signal)),
     // Without a region the calls above fail with a message that explains what to set.
     autoScaling.config.region().catch(() => ''),
   ]);
   const ids = group.members.map((member) => member.instanceId);
   const listed = ids.flatMap((id) => described.get(id) ?? []);
   const missing = known.filter((id) => !ids.includes(id));
-  const extra = within(EXTRA_DEADLINE_MS, signal);
+  const optionalDeadline = within(OPTIONAL_DEADLINE_MS, signal);
   // A terminated instance soon loses its tags (EC2 User Guide, "Terminate your instance"), but Auto Scaling keeps
   // listing it while a lifecycle hook waits, or indefinitely in Standby. EC2 finds it by ID for about an hour.
-  const bare = [...ids, ...missing].filter((id) => id !== '' && !described.has(id));
+  const undescribedIds = [...ids, ...missing].filter((id) => id !== '' && !described.has(id));
   const [targets, balancers, agents, impairments, byId, draining] = await Promise.all([
-    readTargets(balancing, group.targetGroupArns, extra),
-    balancerAddresses(group.targetGroupArns, extra),
-    readAgents(ssm, [...ids, ...missing], extra),
-    readImpairments(ec2, listed, extra),
-    readingOf(instancesById(ec2, bare, extra)),
-    delay(group, extra),
+    readTargets(balancing, group.targetGroupArns, optionalDeadline),
+    balancerAddresses(group.targetGroupArns, optionalDeadline),
+    readAgents(ssm, [...ids, ...missing], optionalDeadline),
+    readImpairments(ec2, listed, optionalDeadline),
+    readingOf(instancesById(ec2, undescribedIds, optionalDeadline)),
+    delay(group, optionalDeadline),
   ]);
   const untagged = byId.ok ? byId.value : null;
   const all = new Map([...described, ...(untagged ?? [])]);
   // A leaving instance that EC2 no longer knows was terminated more than an hour ago.
-  const isOver = ({ instanceId, lifecycle }: GroupMember): boolean =>
+  const isLongTerminated = ({ instanceId, lifecycle }: GroupMember): boolean =>
     untagged !== null && !all.has(instanceId) && isLeaving({ lifecycle, ec2State: 'unknown' });
   const running = missing.filter((id) => RUNNING.includes(all.get(id)?.State?.Name));
-  const detached = running.filter((id) => isOurs(fleet, all.get(id)));
+  const detached = running.filter((id) => isDetachedFromFleet(fleet, all.get(id)));
   const members = [
-    ...group.members.filter((member) => !isOver(member)),
+    ...group.members.filter((member) => !isLongTerminated(member)),
     ...detached.map((instanceId) => ({ ...DETACHED, instanceId })),
   ];
-  const witnesses = { described: all, targets, agents, impairments, readAtMs };
-  const entries = instancesOf(fleet, members, witnesses);
+  const lookups = { described: all, targets, agents, impairments, readAtMs };
+  const entries = instancesOf(fleet, members, lookups);
   const unread = [...entries.unread, ...(untagged === null ? missing.filter((id) => !described.has(id)) : [])];
   const outside = running.filter((id) => !detached.includes(id));
   return {
@@ -164,7 +164,7 @@ const readAll = async (
 const RUNNING: readonly (InstanceStateName | undefined)[] = ['pending', 'running'];
 
 /** The instance belongs to no group but still has the fleet's tag, so an operator can have it evicted (I11). */
-const isOurs = (fleet: Fleet, instance: Instance | undefined): boolean =>
+const isDetachedFromFleet = (fleet: Fleet, instance: Instance | undefined): boolean =>
   isTagged(fleet, instance) && instance?.Tags?.some(({ Key }) => Key === GROUP_TAG) === false;
 
 const isTagged = ({ name }: Fleet, instance: Instance | undefined): boolean =>
@@ -182,7 +182,7 @@ const departedOf = (ids: readonly InstanceId[], described: ReadonlyMap<InstanceI
     .filter(([id, instance]) => instance.State?.Name === 'terminated' && !ids.includes(id))
     .map(([id]) => id);
 
-interface Witnesses {
+interface InstanceLookups {
   readonly described: ReadonlyMap<InstanceId, Instance>;
   readonly targets: readonly (readonly TargetEntry[])[];
   readonly agents: ReadonlySet<InstanceId> | null;
@@ -198,18 +198,18 @@ interface Witnesses {
 const instancesOf = (
   fleet: Fleet,
   members: readonly GroupMember[],
-  witnesses: Witnesses,
+  lookups: InstanceLookups,
 ): Required<Pick<Inventory, 'instances' | 'unread'>> => {
   const entries = members.map((member) => ({
     member,
-    found: instanceOf(fleet, member, witnesses),
+    found: instanceOf(fleet, member, lookups),
   }));
   const instances = entries.flatMap(({ found }) => (typeof found === 'string' ? [] : [found]));
   const unread = entries.filter(({ found }) => typeof found === 'string');
   const serving = entries.filter(({ member }) => member.lifecycle === 'InService');
   const [first] = serving;
   if (typeof first?.found === 'string' && serving.every((entry) => unread.includes(entry))) {
-    throw new AnswerUnusable(`${first.found}; asked again at the next tick`);
+    throw new UnusableResponse(`${first.found}; asked again at the next tick`);
   }
   return { instances, unread: unread.map(({ member }) => member.instanceId) };
 };
@@ -218,7 +218,7 @@ const instancesOf = (
 const instanceOf = (
   fleet: Fleet,
   { instanceId, zone, lifecycle, isMarkedUnhealthy }: GroupMember,
-  { described, targets, agents, impairments, readAtMs }: Witnesses,
+  { described, targets, agents, impairments, readAtMs }: InstanceLookups,
 ): Observed | string => {
   const instance = described.get(instanceId);
   if (instance === undefined) {
@@ -236,7 +236,7 @@ const instanceOf = (
   return {
     instanceId,
     address,
-    ...othersOf(instance),
+    ...otherAddressesOf(instance),
     zone: instance.Placement?.AvailabilityZone ?? zone,
     ec2State,
     lifecycle,
@@ -246,7 +246,7 @@ const instanceOf = (
     ...(isMarkedUnhealthy && { isMarkedUnhealthy }),
     agentOnline: agents?.has(instanceId) ?? null,
     impairments: impairments.get(instanceId) ?? [],
-    ...keptBy(instance.Tags ?? [], readAtMs),
+    ...protectionFromTags(instance.Tags ?? [], readAtMs),
     ...rehearsedBy(instance.Tags ?? [], readAtMs),
   };
 };
@@ -255,9 +255,9 @@ const instanceOf = (
  * Limit on additional addresses. Peers may know a member by any of them, but hosts that run pods have hundreds that
  * belong to no member.
  */
-const OTHERS_MAX = 16;
+const OTHER_ADDRESSES_MAX = 16;
 
-const othersOf = ({
+const otherAddressesOf = ({
   PrivateIpAddress,
   PublicIpAddress,
   NetworkInterfaces = [],
@@ -267,5 +267,5 @@ const othersOf = ({
   );
   const others = new Set([PublicIpAddress, ...all].flatMap((address) => address ?? []));
   others.delete(PrivateIpAddress ?? '');
-  return others.size === 0 ? {} : { otherAddresses: [...others].slice(0, OTHERS_MAX) };
+  return others.size === 0 ? {} : { otherAddresses: [...others].slice(0, OTHER_ADDRESSES_MAX) };
 };

@@ -8,11 +8,11 @@ export const KEEP_TAG = 'quorate:keep-until';
 /** Optional tag: who protected the instance, and why. */
 export const KEEP_REASON_TAG = 'quorate:keep-reason';
 
-export const keptBy = (tags: readonly Tag[], nowMs: number): Pick<Instance, 'kept'> => {
+export const protectionFromTags = (tags: readonly Tag[], nowMs: number): Pick<Instance, 'kept'> => {
   const tag = untilTag(tags, KEEP_TAG, 'instance', nowMs);
   if (tag === null) return {};
-  const told = tags.find(({ Key }) => Key === KEEP_REASON_TAG)?.Value ?? '';
+  const reasonTag = tags.find(({ Key }) => Key === KEEP_REASON_TAG)?.Value ?? '';
   const { untilMs, says } = tag;
-  const reason = untilMs === null || told === '' ? says : quoted(told);
+  const reason = untilMs === null || reasonTag === '' ? says : quoted(reasonTag);
   return { kept: { reason, untilMs } };
 };

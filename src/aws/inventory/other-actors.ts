@@ -38,9 +38,11 @@ export const readRefreshes = async (
 ): Promise<Refreshes> => {
   const input = { AutoScalingGroupName: fleet.group, MaxRecords: REFRESHES_MAX };
   const command = new DescribeInstanceRefreshesCommand(input);
-  const answer = await readingOf(call('autoscaling:DescribeInstanceRefreshes', client.send(command, { abortSignal })));
-  if (!answer.ok) return answer;
-  const { InstanceRefreshes = [] } = answer.value;
+  const response = await readingOf(
+    call('autoscaling:DescribeInstanceRefreshes', client.send(command, { abortSignal })),
+  );
+  if (!response.ok) return response;
+  const { InstanceRefreshes = [] } = response.value;
   return { ok: true, value: InstanceRefreshes.filter(({ Status = '' }) => ACTIVE.has(Status)) };
 };
 
@@ -83,11 +85,11 @@ export const activeRefresh = (
 };
 
 /** Without `Launch` a terminated instance is not replaced; without `Terminate` no instance is removed. */
-const NEEDED: ReadonlySet<string> = new Set(['Launch', 'Terminate']);
+const REQUIRED_PROCESSES: ReadonlySet<string> = new Set(['Launch', 'Terminate']);
 
 export const suspendedProcesses = (group: AutoScalingGroup): readonly OtherActor[] =>
   (group.SuspendedProcesses ?? [])
-    .filter(({ ProcessName }) => NEEDED.has(ProcessName ?? ''))
+    .filter(({ ProcessName }) => REQUIRED_PROCESSES.has(ProcessName ?? ''))
     .map(({ ProcessName, SuspensionReason }) => ({
       kind: 'suspendedProcess',
       detail: `${ProcessName ?? ''} is suspended in the Auto Scaling group (${quoted(SuspensionReason ?? 'no reason given')})`,

@@ -18,8 +18,8 @@ export const readTargetGroups = async (
   const found = targetGroupArns.map(async (arn): Promise<readonly TargetGroup[]> => {
     try {
       const command = new DescribeTargetGroupsCommand({ TargetGroupArns: [arn] });
-      const answer = client.send(command, { abortSignal });
-      return (await call('elasticloadbalancing:DescribeTargetGroups', answer)).TargetGroups ?? [];
+      const response = client.send(command, { abortSignal });
+      return (await call('elasticloadbalancing:DescribeTargetGroups', response)).TargetGroups ?? [];
     } catch (error) {
       if (isGoneTargetGroup(error)) return [];
       throw error;

@@ -33,13 +33,13 @@ export const readTargetHealth = async (
   targetGroupArn: string,
   abortSignal: AbortSignal,
 ): Promise<readonly TargetEntry[]> => {
-  const answer = await call(
+  const response = await call(
     'elasticloadbalancing:DescribeTargetHealth',
     client.send(new DescribeTargetHealthCommand({ TargetGroupArn: targetGroupArn }), {
       abortSignal,
     }),
   );
-  return (answer.TargetHealthDescriptions ?? []).map((description) => ({
+  return (response.TargetHealthDescriptions ?? []).map((description) => ({
     instanceId: description.Target?.Id ?? '',
     port: description.Target?.Port,
     state: stateOf(description.TargetHealth?.State),
@@ -83,7 +83,7 @@ export const worstStateOf = (instanceId: InstanceId, groups: readonly (readonly 
   return WORST_FIRST.find((state) => states.includes(state)) ?? 'unknown';
 };
 
-const stateOf = (word: string | undefined): TargetState => {
-  if (word === 'unhealthy.draining') return 'draining';
-  return WORST_FIRST.find((state) => state === word) ?? 'unknown';
+const stateOf = (awsState: string | undefined): TargetState => {
+  if (awsState === 'unhealthy.draining') return 'draining';
+  return WORST_FIRST.find((state) => state === awsState) ?? 'unknown';
 };

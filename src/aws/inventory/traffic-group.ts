@@ -6,7 +6,7 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { TargetState } from '../../core/model/observed/inventory.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
-import { AnswerUnusable, FLEET_TAG, targetGroupArnsOf } from './group.ts';
+import { FLEET_TAG, targetGroupArnsOf, UnusableResponse } from './group.ts';
 import { isGoneTargetGroup } from './target-groups.ts';
 import { readTargetHealth } from './target-health.ts';
 
@@ -92,6 +92,6 @@ const readServingInstances = async (
 export const withNamedGroup = async (fleet: Fleet, clients: Clients, signal: AbortSignal): Promise<Fleet> => {
   if (fleet.group !== BY_TAG) return fleet;
   const chosen = await readTrafficGroup({ fleet, clients }, undefined, signal);
-  if (!chosen.ok) throw new AnswerUnusable(chosen.error);
+  if (!chosen.ok) throw new UnusableResponse(chosen.error);
   return { ...fleet, group: chosen.value };
 };

@@ -6,7 +6,7 @@ import { quoted } from '../../text/printable.ts';
 import { call } from '../sdk/call.ts';
 import { signing } from '../sdk/connections.ts';
 
-interface Patience {
+interface InvokeTimeouts {
   readonly connectMs: number;
   readonly answerMs: number;
 }
@@ -28,7 +28,7 @@ export interface FunctionCaller {
  * Region and credentials come from the SDK's environment. Makes one attempt, because the operator can repeat the
  * command.
  */
-export const createFunctionCaller = ({ connectMs, answerMs }: Patience): FunctionCaller => {
+export const createFunctionCaller = ({ connectMs, answerMs }: InvokeTimeouts): FunctionCaller => {
   const client = new LambdaClient({
     ...signing(),
     maxAttempts: 1,

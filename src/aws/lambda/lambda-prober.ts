@@ -9,22 +9,22 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
 import type { ExtraProbes, Round, UnservedData } from '../../core/model/observed/probes.ts';
 import type { RawRound, ResponsesByMember } from '../../prober/evaluate/responses.ts';
-import { findingsOf } from '../../prober/evaluate/results.ts';
+import { probeResultsOf } from '../../prober/evaluate/results.ts';
 import {
   BALANCER_ADDRESSES_MAX,
-  CROSSINGS_MAX,
+  PEER_CHECKS_MAX,
   type ProbeReply,
-  type ProberQuestion,
+  type ProberRequest,
   REFUSED,
   readPreview,
   readReply,
   SLICE_NODES_MAX,
 } from '../../prober/protocol.ts';
-import { type JudgedReply, readJudged } from '../../prober/protocol-results.ts';
+import { type EvaluatedReply, readEvaluatedReply } from '../../prober/protocol-results.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { quoted } from '../../text/printable.ts';
 import { slicesOf, within } from '../sdk/call.ts';
-import { failureOf, sentenceOf } from '../sdk/failure.ts';
+import { describeAwsFailure, failureOf } from '../sdk/failure.ts';
 
 /**
  * Time allowed for a response in addition to the probe deadline. A warm invocation takes tens of ms, and 1.5 s keeps
@@ -63,7 +63,9 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
       const { known, ...plain } = request;
       const asked = judges && known !== undefined ? request : plain;
       const replies = await Promise.all(
-        questionsOf(asked).map(async (question) => await askJudge({ client, functionName }, question, deadline)),
+        sliceRequest(asked).map(
+          async (question) => await invokeWithFallback({ client, functionName }, question, deadline),
+        ),
       );
       const seen = replies.filter((reply) => !('failed' in reply));
       if (seen.length > 0) judges = seen.every((reply) => !('sights' in reply) || reply.judges === true);
@@ -73,7 +75,7 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
       const balancerAddresses = request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX);
       const question = { preview: { ...request, balancerAddresses } };
       const deadline = within(request.deadlineMs + WARM_MARGIN_MS, signal);
-      const answer = await answerOf({ client, functionName }, question, deadline);
+      const answer = await invokeRaw({ client, functionName }, question, deadline);
       if ('token' in request && answer.ok && isRefusal(answer.value))
         return { observer: functionName, ...WITHOUT_TOKEN };
       const reply = answer.ok ? readPreview(answer.value) : answer;
@@ -108,7 +110,7 @@ const isRefusal = (answer: unknown): boolean => {
 };
 
 /** Returns at least one request, so that the prober's self-test also runs for an empty fleet. */
-const questionsOf = (request: ProbeRequest): readonly ProbeRequest[] => {
+const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
   // Slices are about equal in size, because a member is compared with the peers in its slice.
   const size = Math.ceil(length / Math.ceil(length / SLICE_NODES_MAX));
@@ -119,28 +121,28 @@ const questionsOf = (request: ProbeRequest): readonly ProbeRequest[] => {
     nodes: nodes.map(plain),
     balancerAddresses: request.balancerAddresses.slice(0, BALANCER_ADDRESSES_MAX),
     probeDeadlineMs: request.probeDeadlineMs,
-    questions: questionsFor(request.questions, nodes, index === 0),
-    ...(request.known !== undefined && { known: ofNodes(request.known, nodes) }),
+    questions: extraProbesFor(request.questions, nodes, index === 0),
+    ...(request.known !== undefined && { known: pickMembers(request.known, nodes) }),
   }));
 };
 
 /** Each slice confirms its own members. Only the first slice runs the peer probes (`crossings`). */
-const questionsFor = (
+const extraProbesFor = (
   { turn, confirm, isLast, crossings, safety }: ExtraProbes,
   nodes: readonly InstanceRef[],
   isFirst: boolean,
 ): ExtraProbes => ({
   turn,
-  confirm: ofNodes(confirm, nodes),
+  confirm: pickMembers(confirm, nodes),
   isLast,
   crossings: isFirst
-    ? crossings.slice(0, CROSSINGS_MAX).map(({ via, to }) => ({ via: plain(via), to: plain(to) }))
+    ? crossings.slice(0, PEER_CHECKS_MAX).map(({ via, to }) => ({ via: plain(via), to: plain(to) }))
     : [],
   safety,
 });
 
 /** Selects the entries of `nodes`, in that order. */
-const ofNodes = <T>(
+const pickMembers = <T>(
   all: Readonly<Record<InstanceId, T>>,
   nodes: readonly InstanceRef[],
 ): Readonly<Record<InstanceId, T>> =>
@@ -153,30 +155,36 @@ const ofNodes = <T>(
 
 const plain = ({ instanceId, address }: InstanceRef): InstanceRef => ({ instanceId, address });
 
-type Reply = ProbeReply | JudgedReply;
+type ProberResponse = ProbeReply | EvaluatedReply;
 
 /**
  * A prober that was rolled back to an older version rejects the `known` field, so the request is repeated without it.
  */
-const askJudge = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<Reply> => {
+const invokeWithFallback = async (
+  prober: ProberFunction,
+  question: ProbeRequest,
+  signal: AbortSignal,
+): Promise<ProberResponse> => {
   const reply = await invoke(prober, question, signal);
-  const { known, ...asBefore } = question;
+  const { known, ...legacyRequest } = question;
   return known !== undefined && 'failed' in reply && reply.failed.startsWith(REFUSED)
-    ? await invoke(prober, asBefore, signal)
+    ? await invoke(prober, legacyRequest, signal)
     : reply;
 };
 
-const invoke = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<Reply> => {
-  const answer = await answerOf(prober, question, signal);
+const invoke = async (prober: ProberFunction, question: ProbeRequest, signal: AbortSignal): Promise<ProberResponse> => {
+  const answer = await invokeRaw(prober, question, signal);
   if (!answer.ok) return { failed: answer.error };
-  const reply: Fallible<Reply> = isJudged(answer.value) ? readJudged(answer.value) : readReply(answer.value);
-  return reply.ok ? onlyAsked(question, reply.value) : { failed: `its answer makes no sense: ${reply.error}` };
+  const reply: Fallible<ProberResponse> = isEvaluated(answer.value)
+    ? readEvaluatedReply(answer.value)
+    : readReply(answer.value);
+  return reply.ok ? onlyRequested(question, reply.value) : { failed: `its answer makes no sense: ${reply.error}` };
 };
 
 /** Returns the prober's unvalidated response, or the reason why there is none. */
-const answerOf = async (
+const invokeRaw = async (
   { client, functionName }: ProberFunction,
-  question: ProberQuestion,
+  question: ProberRequest,
   abortSignal: AbortSignal,
 ): Promise<Fallible<unknown>> => {
   const command = new InvokeCommand({
@@ -185,14 +193,14 @@ const answerOf = async (
   });
   try {
     // The SDK observes the signal only during the request to Lambda, not while it resolves credentials.
-    const output = await Promise.race([client.send(command, { abortSignal }), end(abortSignal)]);
+    const output = await Promise.race([client.send(command, { abortSignal }), rejectOnAbort(abortSignal)]);
     return replyOf(output);
   } catch (error) {
-    return { ok: false, error: sentenceOf('lambda:InvokeFunction', failureOf(error)) };
+    return { ok: false, error: describeAwsFailure('lambda:InvokeFunction', failureOf(error)) };
   }
 };
 
-const end = async (signal: AbortSignal): Promise<never> => {
+const rejectOnAbort = async (signal: AbortSignal): Promise<never> => {
   if (!signal.aborted) await once(signal, 'abort');
   signal.throwIfAborted();
   throw new Error('ended without a reason');
@@ -208,19 +216,19 @@ const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Fallible<unkn
     : { ok: false, error: `it failed (${quoted(FunctionError)}): ${quoted(text)}` };
 };
 
-const isJudged = (value: unknown): boolean => typeof value === 'object' && value !== null && 'findings' in value;
+const isEvaluated = (value: unknown): boolean => typeof value === 'object' && value !== null && 'findings' in value;
 
 /**
  * Drops results for instances that were not requested. An instance that the prober omits counts as missing, not failed.
  */
-const onlyAsked = ({ nodes, questions }: ProbeRequest, reply: Reply): Reply => {
+const onlyRequested = ({ nodes, questions }: ProbeRequest, reply: ProberResponse): ProberResponse => {
   if ('failed' in reply) return reply;
   const crossings = reply.crossings.filter(({ via, to }) =>
     questions.crossings.some((each) => each.via.instanceId === via && each.to.instanceId === to),
   );
   return 'sights' in reply
-    ? { ...reply, sights: ofNodes(reply.sights, nodes), crossings }
-    : { ...reply, findings: ofNodes(reply.findings, nodes), crossings };
+    ? { ...reply, sights: pickMembers(reply.sights, nodes), crossings }
+    : { ...reply, findings: pickMembers(reply.findings, nodes), crossings };
 };
 
 /** A slice takes the members of other slices for outsiders, so an owner is outside the group only if every slice names it. */
@@ -240,7 +248,7 @@ const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData
  */
 const merge = (
   observer: string,
-  replies: readonly Reply[],
+  replies: readonly ProberResponse[],
   known: NonNullable<ProbeRequest['known']>,
 ): Round | RawRound => {
   const rounds = replies.flatMap((reply) => ('failed' in reply ? [] : [reply]));
@@ -261,9 +269,9 @@ const merge = (
   const sights: ResponsesByMember = Object.fromEntries(
     counted.flatMap((round) => ('sights' in round ? Object.entries(round.sights) : [])),
   );
-  const judged = counted.flatMap((round) => ('findings' in round ? Object.entries(round.findings) : []));
+  const evaluated = counted.flatMap((round) => ('findings' in round ? Object.entries(round.findings) : []));
   // During a deploy, some execution environments evaluate their probes and others return raw responses.
-  return judged.length === 0
+  return evaluated.length === 0
     ? { ...rest, sights }
-    : { ...rest, findings: { ...findingsOf(sights, known), ...Object.fromEntries(judged) } };
+    : { ...rest, findings: { ...probeResultsOf(sights, known), ...Object.fromEntries(evaluated) } };
 };

@@ -9,12 +9,12 @@ import type { CourierRequest, End } from '../../sessions/replication/event.ts';
 import { done, failed, mutate, type Result } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
-type CourierAct = Extract<GroupAction, { kind: 'carry' | 'restore' | 'keep' }>;
+type ReplicationAction = Extract<GroupAction, { kind: 'carry' | 'restore' | 'keep' }>;
 
 /** The invocation is asynchronous, because the function runs for minutes. It reports progress in its own row. */
-export const callCourier = async (
+export const invokeReplication = async (
   { fleet, settings, clients }: FleetParts,
-  act: CourierAct,
+  act: ReplicationAction,
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   if (settings.courier === '') {
@@ -32,7 +32,7 @@ export const callCourier = async (
   });
 };
 
-const requestOf = (fleet: string, act: CourierAct): CourierRequest => {
+const requestOf = (fleet: string, act: ReplicationAction): CourierRequest => {
   const end = (side: GroupColor, nodes: readonly InstanceRef[]): End => ({
     side,
     nodes: nodes.map(({ instanceId, address }) => ({ instanceId, address })),
@@ -55,7 +55,7 @@ const requestOf = (fleet: string, act: CourierAct): CourierRequest => {
   }
 };
 
-const replyOf = (act: CourierAct): string => {
+const replyOf = (act: ReplicationAction): string => {
   if (act.kind === 'keep') return `a generation is taken from ${act.nodes.length} members`;
   return `a courier ${act.kind === 'carry' ? 'carries' : 'restores'} job ${act.job}`;
 };

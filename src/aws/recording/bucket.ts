@@ -69,9 +69,9 @@ const bucketOf = async (client: DynamoDBClient, table: string): Promise<string |
   return null;
 };
 
-const ofBucket = async <T>(bucket: string, answer: Promise<T>): Promise<T> => {
+const ofBucket = async <T>(bucket: string, response: Promise<T>): Promise<T> => {
   try {
-    return await answer;
+    return await response;
   } catch (cause) {
     if (!(cause instanceof CallFailed)) throw cause;
     throw new StoreUnavailable(`bucket ${bucket}: ${cause.message}`, { cause });

@@ -11,10 +11,10 @@ import {
   DetachLoadBalancersCommand,
   paginateDescribeLoadBalancers,
 } from '@aws-sdk/client-auto-scaling';
-import { fleetOn, noSuchSide } from '../../config/fleet.ts';
+import { describeMissingGroup, fleetOn } from '../../config/fleet.ts';
 import type { Routing } from '../../core/model/observed/failover.ts';
 import { type GroupColor, oppositeGroup } from '../../core/model/observed/identity.ts';
-import { done, failed, knowing, mutate, type Result } from '../sdk/action-result.ts';
+import { afterReading, done, failed, mutate, type Result } from '../sdk/action-result.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { RoutedBy } from './routing.ts';
 
@@ -33,8 +33,8 @@ export const switchClassic = async (
   side: GroupColor,
   signal: AbortSignal,
 ): Promise<Result> =>
-  await knowing(readAttached(parts, signal), async (attached) => {
-    if (fleetOn(parts.fleet, side) === null) return failed(noSuchSide(parts.fleet, side));
+  await afterReading(readAttached(parts, signal), async (attached) => {
+    if (fleetOn(parts.fleet, side) === null) return failed(describeMissingGroup(parts.fleet, side));
     const other = oppositeGroup(side);
     const left = attached[other] ? await detach(parts, other, signal) : done('');
     if (left.outcome !== 'done') return left;
@@ -46,9 +46,9 @@ const readAttached = async (
   signal: AbortSignal,
 ): Promise<Attached> => {
   const isOn = async (side: GroupColor): Promise<boolean> => {
-    const there = fleetOn(fleet, side);
-    if (there === null) return false;
-    const states = await readStates(clients.retried.autoScaling, there.group, signal);
+    const groupFleet = fleetOn(fleet, side);
+    if (groupFleet === null) return false;
+    const states = await readStates(clients.retried.autoScaling, groupFleet.group, signal);
     return ATTACHED.includes(states.get(routing.balancer) ?? '');
   };
   const [blue, green] = await Promise.all([isOn('blue'), isOn('green')]);

@@ -14,10 +14,10 @@ import type { Clock } from '../../controller/ports.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { readTargetGroups } from '../inventory/target-groups.ts';
 import { CallFailed, call, pagesOf, slicesOf } from '../sdk/call.ts';
-import { keepAnswers } from '../sdk/response-cache.ts';
+import { cacheResponses } from '../sdk/response-cache.ts';
 
 /** Each method rejects with `CallFailed`. */
-export interface Layout {
+export interface BalancerLayout {
   /** Describes the given target groups, omitting deleted ones. */
   readonly targetGroups: (arns: readonly string[], signal: AbortSignal) => Promise<readonly TargetGroup[]>;
   /** All listeners of the given load balancers. */
@@ -26,7 +26,7 @@ export interface Layout {
   readonly tagged: (arns: readonly string[], signal: AbortSignal) => Promise<ReadonlySet<string>>;
 }
 
-const AGES = { freshMs: 60_000, usableMs: 300_000 };
+const CACHE_AGES = { freshMs: 60_000, usableMs: 300_000 };
 /** Maximum ARNs per DescribeTags request. */
 const ARNS_MAX = 20;
 
@@ -34,13 +34,13 @@ export const createLayout = (
   client: ElasticLoadBalancingV2Client,
   fleet: string,
   clock: Pick<Clock, 'nowMs'>,
-): Layout => ({
-  targetGroups: keepAnswers(clock, AGES, async (arns, signal) => await readTargetGroups(client, arns, signal)),
-  listeners: keepAnswers(clock, AGES, async (balancers, signal) => {
+): BalancerLayout => ({
+  targetGroups: cacheResponses(clock, CACHE_AGES, async (arns, signal) => await readTargetGroups(client, arns, signal)),
+  listeners: cacheResponses(clock, CACHE_AGES, async (balancers, signal) => {
     const each = balancers.map(async (arn) => await readListeners(client, arn, signal));
     return (await Promise.all(each)).flat();
   }),
-  tagged: keepAnswers(clock, AGES, async (arns, signal) => await readTagged(client, arns, { fleet, signal })),
+  tagged: cacheResponses(clock, CACHE_AGES, async (arns, signal) => await readTagged(client, arns, { fleet, signal })),
 });
 
 /**
@@ -76,8 +76,8 @@ const readTagged = async (
   const describe = async (ResourceArns: readonly string[]): Promise<readonly TagDescription[]> => {
     try {
       const command = new DescribeTagsCommand({ ResourceArns: [...ResourceArns] });
-      const answer = client.send(command, { abortSignal });
-      return (await call('elasticloadbalancing:DescribeTags', answer)).TagDescriptions ?? [];
+      const response = client.send(command, { abortSignal });
+      return (await call('elasticloadbalancing:DescribeTags', response)).TagDescriptions ?? [];
     } catch (error) {
       if (!isGoneRule(error)) throw error;
       // One deleted resource fails the whole request, so each is retried separately.

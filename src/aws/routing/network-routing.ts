@@ -5,19 +5,19 @@
 import { DescribeListenersCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Routing } from '../../core/model/observed/failover.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
-import { AnswerUnusable } from '../inventory/group.ts';
-import { done, failed, knowing, mutate, type Result } from '../sdk/action-result.ts';
+import { UnusableResponse } from '../inventory/group.ts';
+import { afterReading, done, failed, mutate, type Result } from '../sdk/action-result.ts';
 import { call } from '../sdk/call.ts';
-import { forwardedTo, type RoutedBy, readSideTargets, sideOf } from './routing.ts';
+import { forwardedTo, type RoutedBy, readGroupTargets, routedGroupOf } from './routing.ts';
 import { isSame, withoutTargets } from './routing-actions.ts';
-import type { SideTargets } from './target-pairs.ts';
+import type { TargetsByGroup } from './target-pairs.ts';
 
 type DefaultAction = Parameters<typeof forwardedTo>[0];
 
 /** @throws CallFailed, UnusableResponse */
 export const readNetworkRouting = async (parts: RoutedBy<'network'>, signal: AbortSignal): Promise<Routing> => {
   const [users, targets] = await readAll(parts, signal);
-  return { side: sideOf(users, targets), preview: null };
+  return { side: routedGroupOf(users, targets), preview: null };
 };
 
 /**
@@ -29,7 +29,7 @@ export const switchNetwork = async (
   side: GroupColor,
   abortSignal: AbortSignal,
 ): Promise<Result> =>
-  await knowing(readAll(parts, abortSignal), async ([users, { [side]: wanted }]) => {
+  await afterReading(readAll(parts, abortSignal), async ([users, { [side]: wanted }]) => {
     const { fleet, clients, routing } = parts;
     const [arn] = wanted;
     if (arn === undefined) return failed(withoutTargets(fleet, side));
@@ -52,8 +52,8 @@ export const switchNetwork = async (
 const readAll = async (
   parts: RoutedBy<'network'>,
   signal: AbortSignal,
-): Promise<readonly [users: DefaultAction, targets: SideTargets]> =>
-  await Promise.all([readDefaultAction(parts, signal), readSideTargets(parts, signal)]);
+): Promise<readonly [users: DefaultAction, targets: TargetsByGroup]> =>
+  await Promise.all([readDefaultAction(parts, signal), readGroupTargets(parts, signal)]);
 
 const readDefaultAction = async (
   { fleet, clients, routing }: RoutedBy<'network'>,
@@ -66,7 +66,7 @@ const readDefaultAction = async (
   );
   const [listener] = Listeners;
   if (listener === undefined) {
-    throw new AnswerUnusable(
+    throw new UnusableResponse(
       `the load balancer has no listener ${routing.arn}: correct \`routing\` of fleet "${fleet.name}"`,
     );
   }

@@ -4,14 +4,14 @@ import { balancerOf } from '../../config/balancer-arn.ts';
 import type { VerificationObstacle } from '../../core/model/observed/failover.ts';
 import { type VerificationRequest, verificationRequestOf } from '../../prober/verification-request.ts';
 import { CallFailed } from '../sdk/call.ts';
-import { authenticates, type ByRules, forwardedTo, type KnownRules } from './routing.ts';
+import { type AlbRoutingParts, authenticates, forwardedTo, type ListenerRules } from './routing.ts';
 import { limitsSource, tokenOf } from './rule-guards.ts';
 import { mayMatch, onlyPathOf } from './rule-match.ts';
-import type { SideTargets } from './target-pairs.ts';
+import type { TargetsByGroup } from './target-pairs.ts';
 
-interface Known {
-  readonly rules: KnownRules;
-  readonly targets: SideTargets;
+interface RulesAndTargets {
+  readonly rules: ListenerRules;
+  readonly targets: TargetsByGroup;
 }
 
 /** ELBv2's highest priority. */
@@ -24,8 +24,8 @@ const priorityOf = ({ IsDefault, Priority }: Rule): number =>
  * The priority for the verification rule, or why there must be no such rule. It is the first free one, because rules are
  * evaluated in that order.
  */
-export const placeForRule = (
-  { rules: { all, users, previews }, targets }: Known,
+export const priorityForRule = (
+  { rules: { all, users, previews }, targets }: RulesAndTargets,
   request: VerificationRequest,
 ): { readonly priority: number } | { readonly refusal: string } => {
   if (onlyPathOf(request).length === 0)
@@ -51,11 +51,11 @@ export const placeForRule = (
 
 /** @returns `null` if no obstacle is known. @throws CallFailed */
 export const findObstacle = async (
-  parts: ByRules,
-  known: Known,
+  parts: AlbRoutingParts,
+  known: RulesAndTargets,
   signal: AbortSignal,
 ): Promise<VerificationObstacle | null> => {
-  const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
+  const place = priorityForRule(known, verificationRequestOf(parts.fleet, parts.routing));
   if ('refusal' in place) return { cause: 'rule', reason: place.refusal };
   const [interception, otherPort] = await Promise.all([
     findInterception(parts, known.rules, place.priority, signal),
@@ -67,8 +67,8 @@ export const findObstacle = async (
 
 /** An earlier rule may forward the request to the old group, whose response would then pass for the new group's. */
 const findInterception = async (
-  { fleet, routing, layout, probers }: ByRules,
-  { all, previews, listener }: KnownRules,
+  { fleet, routing, layout, probers }: AlbRoutingParts,
+  { all, previews, listener }: ListenerRules,
   freePriority: number,
   signal: AbortSignal,
 ): Promise<VerificationObstacle | null> => {
@@ -104,8 +104,8 @@ const onlyRefuses = ({ Actions = [] }: Rule): boolean =>
 
 /** The default path of the request is `application.path`, which may exist only on a management port. */
 const findOtherPort = async (
-  { fleet: { application }, routing, layout }: ByRules,
-  { users }: KnownRules,
+  { fleet: { application }, routing, layout }: AlbRoutingParts,
+  { users }: ListenerRules,
   signal: AbortSignal,
 ): Promise<string | null> => {
   if (application === null || routing.verify?.path !== undefined) return null;

@@ -12,8 +12,8 @@ import {
 import { balancerOf, isNetworkListener } from '../../config/balancer-arn.ts';
 import { call } from '../sdk/call.ts';
 import { isGoneRule } from './layout.ts';
-import { type ByRules, forwardedTo, isPreview, type KnownRules, rulesOf } from './routing.ts';
-import type { SideTargets } from './target-pairs.ts';
+import { type AlbRoutingParts, forwardedTo, isPreview, type ListenerRules, rulesOf } from './routing.ts';
+import type { TargetsByGroup } from './target-pairs.ts';
 
 export interface OtherRule {
   /** ARN of the rule, or of the listener for a default action. */
@@ -24,17 +24,17 @@ export interface OtherRule {
   readonly isTagged: boolean;
 }
 
-interface Known {
-  readonly rules: KnownRules;
-  readonly targets: SideTargets;
+interface OtherRulesQuery {
+  readonly rules: ListenerRules;
+  readonly targets: TargetsByGroup;
   /** ARNs of the load balancers that forward to the target groups, if those were described. */
   readonly balancers: readonly string[];
 }
 
 /** @throws CallFailed */
 export const readOtherRules = async (
-  { fleet, clients, layout }: ByRules,
-  { rules: { listener, users, all: beside }, targets, balancers }: Known,
+  { fleet, clients, layout }: AlbRoutingParts,
+  { rules: { listener, users, all: beside }, targets, balancers }: OtherRulesQuery,
   signal: AbortSignal,
 ): Promise<readonly OtherRule[]> => {
   const { balancing } = clients.retried;
@@ -43,10 +43,10 @@ export const readOtherRules = async (
     all
       .flatMap(({ ListenerArn }) => ListenerArn ?? [])
       .filter((arn) => arn !== listener)
-      .map(async (arn) => await rulesBehind(balancing, arn, signal)),
+      .map(async (arn) => await readListenerRules(balancing, arn, signal)),
   );
   const ours = [...targets.blue, ...targets.green];
-  const found = [...rulesWith(listener, beside), ...elsewhere.flat()].filter(
+  const found = [...withModifiableArns(listener, beside), ...elsewhere.flat()].filter(
     ({ rule }) => rule !== users && !isPreview(rule, fleet) && forwardedTo(rule).some((arn) => ours.includes(arn)),
   );
   const tagged = await layout.tagged(
@@ -62,22 +62,22 @@ export const readOtherRules = async (
 };
 
 /** Pairs each rule with the ARN needed to modify it. For a default action that is the listener's ARN. */
-const rulesWith = (
+const withModifiableArns = (
   listener: string,
   rules: readonly Rule[],
 ): readonly { readonly arn: string; readonly rule: Rule }[] =>
   rules.map((rule) => ({ arn: rule.IsDefault === true ? listener : (rule.RuleArn ?? ''), rule }));
 
 /** Returns no rules if the listener has just been deleted. */
-const rulesBehind = async (
+const readListenerRules = async (
   client: ElasticLoadBalancingV2Client,
   arn: string,
   signal: AbortSignal,
-): Promise<ReturnType<typeof rulesWith>> => {
+): Promise<ReturnType<typeof withModifiableArns>> => {
   try {
     return isNetworkListener(arn)
       ? await defaultOf(client, arn, signal)
-      : rulesWith(arn, await rulesOf(client, arn, signal));
+      : withModifiableArns(arn, await rulesOf(client, arn, signal));
   } catch (error) {
     if (isGoneRule(error)) return [];
     throw error;
@@ -89,10 +89,10 @@ const defaultOf = async (
   client: ElasticLoadBalancingV2Client,
   arn: string,
   abortSignal: AbortSignal,
-): Promise<ReturnType<typeof rulesWith>> => {
+): Promise<ReturnType<typeof withModifiableArns>> => {
   const command = new DescribeListenersCommand({ ListenerArns: [arn] });
-  const answer = client.send(command, { abortSignal });
-  const { Listeners = [] } = await call('elasticloadbalancing:DescribeListeners', answer);
+  const response = client.send(command, { abortSignal });
+  const { Listeners = [] } = await call('elasticloadbalancing:DescribeListeners', response);
   return Listeners.map(({ DefaultActions: Actions = [] }) => ({
     arn,
     rule: { IsDefault: true, Actions },

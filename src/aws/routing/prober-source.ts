@@ -2,7 +2,7 @@
 import { DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
 import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { call, readingOf, within } from '../sdk/call.ts';
-import type { ByRules } from './routing.ts';
+import type { AlbRoutingParts } from './routing.ts';
 
 /** The rule must still be created within the deadline of its action. */
 const DEADLINE_MS = 2_000;
@@ -15,7 +15,7 @@ const PREFIX_BITS_MIN = 8;
  * probes by itself, a read that fails, or probers in another VPC, whose addresses may be translated on the way.
  */
 export const findProberSource = async (
-  parts: ByRules,
+  parts: AlbRoutingParts,
   targetGroups: readonly string[],
   signal: AbortSignal,
 ): Promise<string | null> => {
@@ -25,7 +25,7 @@ export const findProberSource = async (
 };
 
 const readSource = async (
-  { clients, probers, layout }: ByRules,
+  { clients, probers, layout }: AlbRoutingParts,
   targetGroups: readonly string[],
   abortSignal: AbortSignal,
 ): Promise<string | null> => {

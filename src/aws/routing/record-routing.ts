@@ -9,8 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { ResourceRecordSet, Route53Client } from '@aws-sdk/client-route-53';
 import type { Routing } from '../../core/model/observed/failover.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
-import { AnswerUnusable } from '../inventory/group.ts';
-import { done, knowing, mutate, type Result } from '../sdk/action-result.ts';
+import { UnusableResponse } from '../inventory/group.ts';
+import { afterReading, done, mutate, type Result } from '../sdk/action-result.ts';
 import { call } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
 import { RETRIED_ATTEMPTS } from '../sdk/connections.ts';
@@ -19,11 +19,11 @@ import type { RoutedBy } from './routing.ts';
 /** Loaded on demand, so that fleets without Route 53 routing never load the SDK client. */
 const loadRoute53 = async () => await import('./route-53.ts');
 
-type Records = Readonly<Record<GroupColor, ResourceRecordSet>>;
+type WeightedRecords = Readonly<Record<GroupColor, ResourceRecordSet>>;
 
 /** Route 53's largest page. No fleet has so many weighted records for one name. */
 const RECORDS_MAX = 300;
-const LOOK_EVERY_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 
 /** @throws CallFailed, UnusableResponse */
 export const readRecordRouting = async (parts: RoutedBy<'record'>, signal: AbortSignal): Promise<Routing> => ({
@@ -40,7 +40,7 @@ export const switchRecords = async (
   side: GroupColor,
   abortSignal: AbortSignal,
 ): Promise<Result> =>
-  await knowing(readRecords(parts, abortSignal), async (records) => {
+  await afterReading(readRecords(parts, abortSignal), async (records) => {
     if (sideOf(records) === side) return done(`users go to the ${side} side already`);
     const { clients, routing } = parts;
     const { ChangeResourceRecordSetsCommand } = await loadRoute53();
@@ -72,17 +72,17 @@ const isInSync = async (clients: Pick<AwsClients, 'options'>, Id: string, signal
     const { GetChangeCommand } = await loadRoute53();
     const client = await clientOf(clients, RETRIED_ATTEMPTS);
     for (;;) {
-      const asked = client.send(new GetChangeCommand({ Id }), { abortSignal: signal });
-      const { ChangeInfo } = await call('route53:GetChange', asked);
+      const response = client.send(new GetChangeCommand({ Id }), { abortSignal: signal });
+      const { ChangeInfo } = await call('route53:GetChange', response);
       if (ChangeInfo?.Status === 'INSYNC') return true;
-      await sleep(LOOK_EVERY_MS, undefined, { signal });
+      await sleep(POLL_INTERVAL_MS, undefined, { signal });
     }
   } catch {
     return false;
   }
 };
 
-const sideOf = ({ blue, green }: Records): GroupColor | null => {
+const sideOf = ({ blue, green }: WeightedRecords): GroupColor | null => {
   const isBlue = (blue.Weight ?? 0) > 0;
   const isGreen = (green.Weight ?? 0) > 0;
   return isBlue === isGreen ? null : isBlue ? 'blue' : 'green';
@@ -91,7 +91,7 @@ const sideOf = ({ blue, green }: Records): GroupColor | null => {
 const readRecords = async (
   { fleet, clients, routing }: RoutedBy<'record'>,
   abortSignal: AbortSignal,
-): Promise<Records> => {
+): Promise<WeightedRecords> => {
   const { zone, name, type } = routing;
   const { ListResourceRecordSetsCommand } = await loadRoute53();
   const client = await clientOf(clients, RETRIED_ATTEMPTS);
@@ -114,7 +114,7 @@ const readRecords = async (
       ? 'is not the name of two records, with the set identifiers blue and green'
       : problemOf([blue, green]);
   if (problem !== null || blue === undefined || green === undefined) {
-    throw new AnswerUnusable(`${name} ${problem} (\`routing\` of fleet "${fleet.name}")`);
+    throw new UnusableResponse(`${name} ${problem} (\`routing\` of fleet "${fleet.name}")`);
   }
   return { blue, green };
 };

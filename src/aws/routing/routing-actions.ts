@@ -10,23 +10,23 @@ import {
   ModifyRuleCommand,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf, isNetworkListener } from '../../config/balancer-arn.ts';
-import { type Fleet, noSuchSide } from '../../config/fleet.ts';
+import { describeMissingGroup, type Fleet } from '../../config/fleet.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
 import { PREVIEW_HEADER } from '../../prober/preview-header.ts';
 import { verificationRequestOf } from '../../prober/verification-request.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
-import { done, failed, gone, knowing, mutate, type Result, worstOf } from '../sdk/action-result.ts';
-import { counterparts, type KnownRouting, readKnown } from './application-routing.ts';
-import { placeForRule } from './obstacles.ts';
+import { afterReading, done, doneIfGone, failed, mutate, type Result, worstOf } from '../sdk/action-result.ts';
+import { counterparts, type RoutingConfig, readRoutingConfig } from './application-routing.ts';
+import { priorityForRule } from './obstacles.ts';
 import type { OtherRule } from './other-rules.ts';
 import { findProberSource } from './prober-source.ts';
-import { type ByRules, forwardedTo, forwardTo, type KnownRules, readRules } from './routing.ts';
+import { type AlbRoutingParts, forwardedTo, forwardTo, type ListenerRules, readRules } from './routing.ts';
 import { newGuards } from './rule-guards.ts';
 import { onlyPathOf } from './rule-match.ts';
 
-type Parts = ByRules;
+type RuleChangeParts = AlbRoutingParts;
 
-interface Known extends KnownRouting {
+interface RoutingChange extends RoutingConfig {
   /** The target groups to route to: the counterparts, in the action's group, of those now in use. */
   readonly wanted: readonly string[];
 }
@@ -46,31 +46,31 @@ const STICKY: Action = {
  * Routes all traffic to one group, preserving other actions such as authentication. Tagged secondary rules are switched
  * first: if one of them fails, the main traffic has not moved, and the others are rolled back.
  */
-export const switchTo = async (parts: Parts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
-  await leading(parts, side, signal, async ({ rules, others, pairs, wanted }) => {
+export const switchTo = async (parts: RuleChangeParts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
+  await withRoutingChange(parts, side, signal, async ({ rules, others, pairs, wanted }) => {
     const { users, listener } = rules;
-    const led = others
+    const secondaryChanges = others
       .filter(({ isTagged }) => isTagged)
       .map((rule) => ({ rule, to: counterparts(rule, side, pairs) }))
       .filter(({ rule, to }) => !isSame(forwardedTo(rule), to))
       .map(async ({ rule, to }) => {
         // A refusal ends the failover, and a rule that a deploy tool has just deleted must not.
         const code = rule.isDefault ? 'ListenerNotFound' : 'RuleNotFound';
-        return gone(await lead(parts, rule, to, signal), code, /./);
+        return doneIfGone(await modifyForward(parts, rule, to, signal), code, /./);
       });
-    const ledAlong = worstOf(await Promise.all(led));
-    if (ledAlong.outcome !== 'done') return ledAlong;
+    const secondaryResult = worstOf(await Promise.all(secondaryChanges));
+    if (secondaryResult.outcome !== 'done') return secondaryResult;
     if (isSame(forwardedTo(users), wanted)) return done(`users go to the ${side} side already`);
     const isDefault = users.IsDefault === true;
     const arn = isDefault ? listener : (users.RuleArn ?? '');
     const rule = { arn, isDefault, Actions: users.Actions ?? [] };
-    const result = await lead(parts, rule, wanted, signal);
+    const result = await modifyForward(parts, rule, wanted, signal);
     return result.outcome === 'done' ? done(`users go to the ${side} side`) : result;
   });
 
 /** Changes one rule, or one listener's default action, in a single call. */
-const lead = async (
-  { clients }: Parts,
+const modifyForward = async (
+  { clients }: RuleChangeParts,
   { arn, isDefault, Actions }: Omit<OtherRule, 'isTagged'>,
   to: readonly string[],
   abortSignal: AbortSignal,
@@ -91,10 +91,10 @@ const lead = async (
 };
 
 /** Adds the verification rule before the rule that routes traffic. It matches only the probers' verification request. */
-export const preview = async (parts: Parts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
-  await leading(parts, side, signal, async (known) => {
+export const preview = async (parts: RuleChangeParts, side: GroupColor, signal: AbortSignal): Promise<Result> =>
+  await withRoutingChange(parts, side, signal, async (known) => {
     const { rules, wanted } = known;
-    const place = placeForRule(known, verificationRequestOf(parts.fleet, parts.routing));
+    const place = priorityForRule(known, verificationRequestOf(parts.fleet, parts.routing));
     if ('refusal' in place) return failed(place.refusal);
     const others = rules.previews.filter((rule) => !isSame(forwardedTo(rule), wanted));
     const ended = await deleteAll(parts, others, signal);
@@ -105,9 +105,9 @@ export const preview = async (parts: Parts, side: GroupColor, signal: AbortSigna
   });
 
 const create = async (
-  parts: Parts,
+  parts: RuleChangeParts,
   side: GroupColor,
-  { rules, others, pairs, wanted, priority }: Known & { readonly priority: number },
+  { rules, others, pairs, wanted, priority }: RoutingChange & { readonly priority: number },
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   const { fleet, clients, routing } = parts;
@@ -139,12 +139,12 @@ const create = async (
   });
 };
 
-export const endPreview = async (parts: Parts, signal: AbortSignal): Promise<Result> =>
-  await knowing(readRules(parts, signal), async ({ previews }) => await deleteAll(parts, previews, signal));
+export const endPreview = async (parts: RuleChangeParts, signal: AbortSignal): Promise<Result> =>
+  await afterReading(readRules(parts, signal), async ({ previews }) => await deleteAll(parts, previews, signal));
 
 const deleteAll = async (
-  { clients }: Parts,
-  rules: KnownRules['previews'],
+  { clients }: RuleChangeParts,
+  rules: ListenerRules['previews'],
   abortSignal: AbortSignal,
 ): Promise<Result> => {
   if (rules.length === 0) return done('there is no rule for verifying');
@@ -154,19 +154,19 @@ const deleteAll = async (
       await clients.once.balancing.send(command, { abortSignal });
       return done('the rule for verifying is deleted');
     });
-    return gone(result, 'RuleNotFound', /./);
+    return doneIfGone(result, 'RuleNotFound', /./);
   });
   return worstOf(await Promise.all(results));
 };
 
 /** Reads the current rules, determines the group's target groups, and runs the routing change. */
-const leading = async (
-  parts: Parts,
+const withRoutingChange = async (
+  parts: RuleChangeParts,
   side: GroupColor,
   signal: AbortSignal,
-  act: (known: Known) => Promise<Result>,
+  act: (known: RoutingChange) => Promise<Result>,
 ): Promise<Result> =>
-  await knowing(readKnown(parts, signal), async (known) => {
+  await afterReading(readRoutingConfig(parts, signal), async (known) => {
     const ours = known.targets[side];
     if (ours.length === 0) return failed(withoutTargets(parts.fleet, side));
     const all = counterparts(known.rules.users, side, known.pairs);
@@ -179,7 +179,7 @@ const leading = async (
 /** Error message for a group that has no target group. */
 export const withoutTargets = (fleet: Fleet, side: GroupColor): string =>
   side === 'green' && fleet.standby === null
-    ? noSuchSide(fleet, side)
+    ? describeMissingGroup(fleet, side)
     : `the group of the ${side} side has no target group: attach one`;
 
 export const isSame = (found: readonly string[], wanted: readonly string[]): boolean =>
@@ -187,13 +187,13 @@ export const isSame = (found: readonly string[], wanted: readonly string[]): boo
 
 /** Replaces the forward action. All other actions keep their content and order. */
 const withForward = (actions: readonly Action[], wanted: readonly string[]): Action[] => {
-  const others = actions.filter(({ Type }) => Type !== 'forward').map(withSecret);
+  const others = actions.filter(({ Type }) => Type !== 'forward').map(withExistingSecret);
   const before = actions.find(({ Type }) => Type === 'forward');
   return [...others, forwardTo(wanted, before)];
 };
 
 /** AWS never returns the OIDC client secret, so a change must either send it or set `UseExistingClientSecret`. */
-const withSecret = (action: Action): Action =>
+const withExistingSecret = (action: Action): Action =>
   action.AuthenticateOidcConfig === undefined
     ? action
     : {

@@ -13,11 +13,11 @@ import { listenerOf } from '../../config/balancer-arn.ts';
 import { type Fleet, type FleetRouting, fleetOn } from '../../config/fleet.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
 import { PREVIEW_HEADER } from '../../prober/preview-header.ts';
-import { AnswerUnusable, readGroup } from '../inventory/group.ts';
+import { readGroup, UnusableResponse } from '../inventory/group.ts';
 import { pagesOf } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
-import type { Layout } from './layout.ts';
-import type { SideTargets } from './target-pairs.ts';
+import type { BalancerLayout } from './layout.ts';
+import type { TargetsByGroup } from './target-pairs.ts';
 
 export type RoutingParts = Pick<FleetParts, 'fleet' | 'clients'>;
 
@@ -27,13 +27,13 @@ export interface RoutedBy<Kind extends FleetRouting['kind']> extends RoutingPart
 }
 
 /** Routing by an Application Load Balancer, with its cached layout. */
-export interface ByRules extends RoutedBy<'application'> {
-  readonly layout: Layout;
+export interface AlbRoutingParts extends RoutedBy<'application'> {
+  readonly layout: BalancerLayout;
   /** The prober functions' names; empty where the controller probes by itself. */
   readonly probers: readonly string[];
 }
 
-export interface KnownRules {
+export interface ListenerRules {
   readonly listener: string;
   /** The rule that routes user traffic. */
   readonly users: Rule;
@@ -47,12 +47,12 @@ export interface KnownRules {
 export const readRules = async (
   { fleet, clients, routing: { arn } }: RoutedBy<'application'>,
   abortSignal: AbortSignal,
-): Promise<KnownRules> => {
+): Promise<ListenerRules> => {
   const listener = listenerOf(arn);
   const rules = await rulesOf(clients.retried.balancing, listener, abortSignal);
   const users = rules.find((rule) => (arn === listener ? rule.IsDefault === true : rule.RuleArn === arn));
   if (users === undefined) {
-    throw new AnswerUnusable(
+    throw new UnusableResponse(
       `the load balancer has no ${arn === listener ? 'default action' : 'rule'} ${arn}: correct \`routing\` of fleet "${fleet.name}"`,
     );
   }
@@ -81,16 +81,19 @@ export const isPreview = ({ Conditions = [] }: Rule, { name }: Fleet): boolean =
   );
 
 /** @throws CallFailed, UnusableResponse when the two groups share a target group */
-export const readSideTargets = async ({ fleet, clients }: RoutingParts, signal: AbortSignal): Promise<SideTargets> => {
+export const readGroupTargets = async (
+  { fleet, clients }: RoutingParts,
+  signal: AbortSignal,
+): Promise<TargetsByGroup> => {
   const of = async (side: GroupColor): Promise<readonly string[]> => {
-    const there = fleetOn(fleet, side);
-    if (there === null) return [];
-    return (await readGroup(clients.retried.autoScaling, there, signal)).targetGroupArns;
+    const groupFleet = fleetOn(fleet, side);
+    if (groupFleet === null) return [];
+    return (await readGroup(clients.retried.autoScaling, groupFleet, signal)).targetGroupArns;
   };
   const [blue, green] = await Promise.all([of('blue'), of('green')]);
   const common = blue.find((arn) => green.includes(arn));
   if (common !== undefined) {
-    throw new AnswerUnusable(
+    throw new UnusableResponse(
       `both groups of fleet "${fleet.name}" register in target group ${common}: give each one of its own`,
     );
   }
@@ -98,7 +101,7 @@ export const readSideTargets = async ({ fleet, clients }: RoutingParts, signal: 
 };
 
 /** `null`: the rule does not send all requests to a single group. */
-export const sideOf = (rule: Pick<Rule, 'Actions'>, targets: SideTargets): GroupColor | null => {
+export const routedGroupOf = (rule: Pick<Rule, 'Actions'>, targets: TargetsByGroup): GroupColor | null => {
   const used = forwardedTo(rule);
   if (used.length === 0) return null;
   const all = (arns: readonly string[]): boolean => used.every((arn) => arns.includes(arn));

@@ -6,26 +6,26 @@
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Fleet } from '../../config/fleet.ts';
 import { type GroupColor, oppositeGroup } from '../../core/model/observed/identity.ts';
-import { AnswerUnusable } from '../inventory/group.ts';
-import type { Layout } from './layout.ts';
+import { UnusableResponse } from '../inventory/group.ts';
+import type { BalancerLayout } from './layout.ts';
 
 /** The target groups of the blue and the green group. */
-export type SideTargets = Readonly<Record<GroupColor, readonly string[]>>;
+export type TargetsByGroup = Readonly<Record<GroupColor, readonly string[]>>;
 
 /** Maps the ARN of a target group in use, blue or green, to the pair that it belongs to. */
-export type Pairs = ReadonlyMap<string, Readonly<Record<GroupColor, string>>>;
+export type TargetGroupPairs = ReadonlyMap<string, Readonly<Record<GroupColor, string>>>;
 
 interface DescribedTargets {
   /** Excludes deleted target groups, which Auto Scaling groups keep listing. */
-  readonly targets: SideTargets;
+  readonly targets: TargetsByGroup;
   /** Empty if each group has at most one target group, because the pairing is then obvious. */
   readonly described: readonly TargetGroup[];
 }
 
 /** @throws CallFailed */
 export const describeTargets = async (
-  { targetGroups }: Layout,
-  targets: SideTargets,
+  { targetGroups }: BalancerLayout,
+  targets: TargetsByGroup,
   abortSignal: AbortSignal,
 ): Promise<DescribedTargets> => {
   const { blue, green } = targets;
@@ -40,7 +40,11 @@ export const describeTargets = async (
  *
  * @throws UnusableResponse when a target group has no counterpart, or more than one
  */
-export const pairsOf = (fleet: Fleet, { targets, described }: DescribedTargets, used: readonly string[]): Pairs => {
+export const pairsOf = (
+  fleet: Fleet,
+  { targets, described }: DescribedTargets,
+  used: readonly string[],
+): TargetGroupPairs => {
   const { blue, green } = targets;
   const [onlyBlue, onlyGreen] = [blue[0], green[0]];
   if (onlyBlue === undefined || onlyGreen === undefined) return new Map();
@@ -55,7 +59,7 @@ export const pairsOf = (fleet: Fleet, { targets, described }: DescribedTargets, 
     const alike = alikeOf(arn, targets[other], described);
     const [counterpart] = alike;
     if (counterpart === undefined || alike.length > 1) {
-      throw new AnswerUnusable(
+      throw new UnusableResponse(
         `target group ${arn} of fleet "${fleet.name}" has ${alike.length} counterparts on the ${other} side with its protocol and port: give it one`,
       );
     }

@@ -15,8 +15,8 @@ export const withToken = (observer: Prober, { fleet, clients }: RoutingParts): P
       // A request without the token would be answered by the old group, so none is sent.
       if (!rules.ok) return { observer: observer.name, answer: 'silent', detail: rules.error, isUnsent: true };
       const token = tokenOf(rules.value.previews[0]);
-      const asked: TokenRequest = token === undefined ? request : { ...request, token };
-      return await observer.preview(asked, signal);
+      const tokenRequest: TokenRequest = token === undefined ? request : { ...request, token };
+      return await observer.preview(tokenRequest, signal);
     },
   };
 };

@@ -1,11 +1,11 @@
 /** Classifies the result of an action: done, deferred, failed or unknown. */
 import type { ActionResult } from '../../core/model/actions.ts';
 import { CallFailed, call } from './call.ts';
-import type { Failure } from './failure.ts';
+import type { AwsFailure } from './failure.ts';
 
 export type Result = Pick<ActionResult, 'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'> & {
   /** AWS's refusal, for callers that can interpret it. */
-  readonly refusal?: Failure;
+  readonly refusal?: AwsFailure;
 };
 
 export const done = (detail: string): Result => ({ outcome: 'done', detail, commandId: null });
@@ -42,24 +42,24 @@ export const mutate = async (action: string, signal: AbortSignal, send: () => Pr
 };
 
 /** Runs an action that depends on a fresh read. If the read fails for any reason, nothing is done. */
-export const knowing = async <T>(reading: Promise<T>, act: (known: T) => Promise<Result>): Promise<Result> => {
+export const afterReading = async <T>(reading: Promise<T>, act: (known: T) => Promise<Result>): Promise<Result> => {
   let known: T;
   try {
     known = await reading;
   } catch (error) {
-    const mayPass = error instanceof CallFailed && error.failure.kind !== 'refused';
+    const isTransient = error instanceof CallFailed && error.failure.kind !== 'refused';
     const why = error instanceof Error ? error.message : String(error);
-    return (mayPass ? deferred : failed)(`nothing done: ${why}`);
+    return (isTransient ? deferred : failed)(`nothing done: ${why}`);
   }
   return await act(known);
 };
 
 /** Treats an "already gone" error as success. */
-export const gone = (result: Result, code: string, message: RegExp): Result =>
-  meant(result, code, message, 'already gone or on its way out');
+export const doneIfGone = (result: Result, code: string, message: RegExp): Result =>
+  doneIfAlready(result, code, message, 'already gone or on its way out');
 
 /** Treats an error that means "already in that state" as success. Codes are compared without the suffix `Exception`. */
-export const meant = (result: Result, code: string, message: RegExp, is: string): Result => {
+export const doneIfAlready = (result: Result, code: string, message: RegExp, is: string): Result => {
   const { refusal, ...plain } = result;
   if (refusal === undefined || refusal.code.replace(/Exception$/, '') !== code || !message.test(refusal.message)) {
     return plain;
@@ -68,7 +68,7 @@ export const meant = (result: Result, code: string, message: RegExp, is: string)
 };
 
 /** Replaces an error's text when AWS's message does not name the cause and the fix. */
-export const explained = (result: Result, code: string, detail: string): Result =>
+export const withExplanation = (result: Result, code: string, detail: string): Result =>
   result.refusal?.code === code ? { ...result, detail } : result;
 
 const WORST_FIRST: readonly Result['outcome'][] = ['unknown', 'failed', 'deferred', 'skipped'];

@@ -2,15 +2,15 @@
 
 import { QuorateError } from '../../controller/errors.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import { type Failure, failureOf, keptOut, sentenceOf } from './failure.ts';
+import { type AwsFailure, credentialsMessageOf, describeAwsFailure, failureOf } from './failure.ts';
 
 /** A failed AWS call. The message is written for operators. */
 export class CallFailed extends QuorateError {
   override readonly name = 'CallFailed';
-  readonly failure: Failure;
+  readonly failure: AwsFailure;
   constructor(action: string, cause: unknown) {
     const failure = failureOf(cause);
-    super(sentenceOf(action, failure), { cause });
+    super(describeAwsFailure(action, failure), { cause });
     this.failure = failure;
   }
 }
@@ -22,25 +22,27 @@ export const isAbsent = (error: unknown): boolean =>
     : error instanceof Error && isAbsent(error.cause);
 
 /** The caller's credentials are missing or have expired, so a retry cannot help. */
-export const isKeptOut = (error: unknown): boolean =>
-  error instanceof CallFailed ? keptOut(error.failure) !== null : error instanceof Error && isKeptOut(error.cause);
+export const isCredentialsError = (error: unknown): boolean =>
+  error instanceof CallFailed
+    ? credentialsMessageOf(error.failure) !== null
+    : error instanceof Error && isCredentialsError(error.cause);
 
 /**
  * @param action as IAM spells it, for example `ec2:DescribeInstances`.
  * @throws CallFailed
  */
-export const call = async <T>(action: string, answer: Promise<T>): Promise<T> => {
+export const call = async <T>(action: string, response: Promise<T>): Promise<T> => {
   try {
-    return await answer;
+    return await response;
   } catch (error) {
     throw error instanceof CallFailed ? error : new CallFailed(action, error);
   }
 };
 
 /** Converts a call to a `Fallible`. Never rejects because of a refused call or a lost or unusable response. */
-export const readingOf = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
+export const readingOf = async <T>(response: Promise<T>): Promise<Fallible<T>> => {
   try {
-    return { ok: true, value: await answer };
+    return { ok: true, value: await response };
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     return { ok: false, error: error.message };

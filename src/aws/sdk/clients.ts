@@ -14,13 +14,13 @@ import { EventBridgeClient } from '@aws-sdk/client-eventbridge';
 import { LambdaClient } from '@aws-sdk/client-lambda';
 import { SchedulerClient } from '@aws-sdk/client-scheduler';
 import { SSMClient } from '@aws-sdk/client-ssm';
-import type { Fleet, Settings } from '../../config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../../config/fleet.ts';
 import { type ClientOptions, createConnections, RETRIED_ATTEMPTS } from './connections.ts';
 
 /** A probe round lasts as long as its probes. The prober's caller sets the real deadline. */
 const INVOKE_TIMEOUT_MS = 15_000;
 
-interface Attempted {
+interface ServiceClients {
   readonly autoScaling: AutoScalingClient;
   readonly ec2: EC2Client;
   readonly balancing: ElasticLoadBalancingV2Client;
@@ -29,8 +29,8 @@ interface Attempted {
 }
 
 export interface AwsClients {
-  readonly once: Attempted & { readonly lambda: LambdaClient; readonly scheduler: SchedulerClient };
-  readonly retried: Attempted & {
+  readonly once: ServiceClients & { readonly lambda: LambdaClient; readonly scheduler: SchedulerClient };
+  readonly retried: ServiceClients & {
     readonly events: EventBridgeClient;
     readonly cloudWatch: CloudWatchClient;
   };
@@ -43,13 +43,13 @@ export interface AwsClients {
 /** Dependencies of everything that acts on a fleet. */
 export interface FleetParts {
   readonly fleet: Fleet;
-  readonly settings: Settings;
+  readonly settings: RuntimeSettings;
   readonly clients: Pick<AwsClients, 'once' | 'retried' | 'options'>;
 }
 
 export const createClients = (): AwsClients => {
   const { options, destroy } = createConnections();
-  const attempted = (maxAttempts: number): Attempted => ({
+  const serviceClients = (maxAttempts: number): ServiceClients => ({
     autoScaling: new AutoScalingClient(options(maxAttempts)),
     ec2: new EC2Client(options(maxAttempts)),
     balancing: new ElasticLoadBalancingV2Client(options(maxAttempts)),
@@ -58,12 +58,12 @@ export const createClients = (): AwsClients => {
   });
   return {
     once: {
-      ...attempted(1),
+      ...serviceClients(1),
       lambda: new LambdaClient(options(1, INVOKE_TIMEOUT_MS)),
       scheduler: new SchedulerClient(options(1)),
     },
     retried: {
-      ...attempted(RETRIED_ATTEMPTS),
+      ...serviceClients(RETRIED_ATTEMPTS),
       events: new EventBridgeClient(options(RETRIED_ATTEMPTS)),
       cloudWatch: new CloudWatchClient(options(RETRIED_ATTEMPTS)),
     },

@@ -79,13 +79,13 @@ export const createTableClients = () => {
   return { once: { dynamo: dynamo(1) }, retried: { dynamo: dynamo(RETRIED_ATTEMPTS) }, destroy };
 };
 
-type TableClients = ReturnType<typeof createTableClients>;
+type OwnedTableClients = ReturnType<typeof createTableClients>;
 
 /**
  * Early check for commands that would otherwise fail repeatedly, or only after minutes. @returns `null` if region and
  * credentials are available
  */
-export const whyNoAws = async ({ once }: Pick<TableClients, 'once'>): Promise<string | null> => {
+export const findCredentialsProblem = async ({ once }: Pick<OwnedTableClients, 'once'>): Promise<string | null> => {
   const { region, credentials } = once.dynamo.config;
   const found = await readingOf(call('signing in to AWS', Promise.all([region(), credentials()])));
   return found.ok ? null : found.error;

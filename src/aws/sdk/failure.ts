@@ -2,7 +2,7 @@
 import * as v from 'valibot';
 import { quoted } from '../../text/printable.ts';
 
-export type Failure =
+export type AwsFailure =
   /** AWS rejected the request, and nothing happened. */
   | { readonly kind: 'refused'; readonly code: string; readonly message: string }
   /** Nothing happened, and asking again later may work: throttled, busy, or never sent. */
@@ -44,7 +44,7 @@ const BUSY = new Set([
 
 const isBusy = (name: string): boolean => BUSY.has(name.replace(/(Exception|Fault)$/, ''));
 
-const AWAKE = 'it was not called for weeks, and Lambda makes it ready: ask again in two minutes';
+const INACTIVE_FUNCTION_HINT = 'it was not called for weeks, and Lambda makes it ready: ask again in two minutes';
 
 /** The environment names a profile that does not exist. The error's message is the profile name. */
 export const NO_PROFILE = 'NoProfile';
@@ -68,7 +68,7 @@ const EXPIRED = 'the AWS session has expired; sign in again, for example with `a
  * Errors that block all of an operator's AWS calls. They do not occur in a function, which always has a region and a
  * role.
  */
-const KEPT_OUT: Readonly<Record<string, string>> = {
+const CREDENTIALS_MESSAGES: Readonly<Record<string, string>> = {
   NoRegion:
     'no AWS region is set; set AWS_REGION to that of the deployment, or AWS_PROFILE to a profile that names one',
   CredentialsProviderError:
@@ -81,12 +81,14 @@ const KEPT_OUT: Readonly<Record<string, string>> = {
 };
 
 /** `null`: the call reached AWS with valid credentials. */
-export const keptOut = ({ code, message }: Failure): string | null => {
+export const credentialsMessageOf = ({ code, message }: AwsFailure): string | null => {
   if (code === NO_PROFILE) {
     return `there is no AWS profile ${message}; \`aws configure list-profiles\` lists those that there are`;
   }
   // The SDK uses the same error name for expired and for missing credentials.
-  return code === 'CredentialsProviderError' && message.includes('expired') ? EXPIRED : (KEPT_OUT[code] ?? null);
+  return code === 'CredentialsProviderError' && message.includes('expired')
+    ? EXPIRED
+    : (CREDENTIALS_MESSAGES[code] ?? null);
 };
 
 /** Message for a missing resource, with hints on where it may be. */
@@ -98,8 +100,8 @@ const REMEDIES: Readonly<Record<string, string>> = {
   ENOTFOUND: 'is AWS_REGION a region, and is there a network?',
   EAI_AGAIN: 'is there a network?',
   ResourceNotFoundException: 'is it deployed in this region, under this stage?',
-  CodeArtifactUserPendingException: AWAKE,
-  ResourceNotReadyException: AWAKE,
+  CodeArtifactUserPendingException: INACTIVE_FUNCTION_HINT,
+  ResourceNotReadyException: INACTIVE_FUNCTION_HINT,
   SubnetIPAddressLimitReachedException: 'give the functions subnets with free addresses',
   ENILimitReachedException: 'ask AWS for more network interfaces in the VPC',
   InvalidClientTokenId: 'are these the credentials of the account with the deployment?',
@@ -126,7 +128,7 @@ const ErrorShape = v.object({
 
 const firstLine = (message: string): string => quoted(message.split('\n', 1)[0]?.trim() ?? '');
 
-export const failureOf = (error: unknown): Failure => {
+export const failureOf = (error: unknown): AwsFailure => {
   const parsed = v.safeParse(ErrorShape, error);
   if (!parsed.success) return { kind: 'lost', code: 'NoReply', message: firstLine(String(error)) };
   const { name, code: systemCode } = parsed.output;
@@ -150,9 +152,9 @@ export const failureOf = (error: unknown): Failure => {
  *
  * @param action as IAM spells it, for example `ec2:DescribeInstances`.
  */
-export const sentenceOf = (action: string, failure: Failure): string => {
-  const outside = keptOut(failure);
-  if (outside !== null) return outside;
+export const describeAwsFailure = (action: string, failure: AwsFailure): string => {
+  const credentialsMessage = credentialsMessageOf(failure);
+  if (credentialsMessage !== null) return credentialsMessage;
   // A refused connection does not depend on the action, so the message omits it.
   if (failure.code === 'ECONNREFUSED') {
     return `AWS was not reached (${failure.message}): is AWS_ENDPOINT_URL right?`;
@@ -178,14 +180,14 @@ export const sentenceOf = (action: string, failure: Failure): string => {
 };
 
 /** Rewords an error message for an operator, who has to retry manually. */
-export const byHand = (sentence: string): string =>
+export const forManualRetry = (sentence: string): string =>
   sentence
     .replaceAll(/: asked again at the next tick(?=.*: asked again)/g, '')
     .replaceAll(': asked again at the next tick', ': ask again');
 
-const remedyOf = ({ code }: Failure): string => {
+const remedyOf = ({ code }: AwsFailure): string => {
   const remedy = REMEDIES[code];
   return remedy === undefined ? '' : `; ${remedy}`;
 };
 
-export const isLate = ({ code }: Failure): boolean => ['TimeoutError', 'AbortError', 'ETIMEDOUT'].includes(code);
+export const isLate = ({ code }: AwsFailure): boolean => ['TimeoutError', 'AbortError', 'ETIMEDOUT'].includes(code);

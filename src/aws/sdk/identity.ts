@@ -1,6 +1,6 @@
 /** Finds the AWS account and region that this process's calls go to. */
 import { GetCallerIdentityCommand, STSClient } from '@aws-sdk/client-sts';
-import { CallFailed, call, isKeptOut, readingOf, within } from './call.ts';
+import { CallFailed, call, isCredentialsError, readingOf, within } from './call.ts';
 import { createConnections, RETRIED_ATTEMPTS } from './connections.ts';
 
 export interface Identity {
@@ -24,7 +24,7 @@ export const readIdentity = async (deadlineMs: number): Promise<Identity> => {
       : { account: Account, region: region.value };
   } catch (error) {
     if (!(error instanceof CallFailed)) throw error;
-    const why = !isKeptOut(error) && { error: error.message };
+    const why = !isCredentialsError(error) && { error: error.message };
     return { account: null, region: region.ok ? region.value : null, ...why };
   } finally {
     destroy();

@@ -24,12 +24,12 @@ export const readCommandResults = async (
   const all = (status: CommandStatus): readonly CommandResult[] =>
     instanceIds.map((instanceId) => ({ commandId, instanceId, ...status }));
   try {
-    const told = await readInvocations(client, commandId, within(STATUS_DEADLINE_MS, signal));
+    const statuses = await readInvocations(client, commandId, within(STATUS_DEADLINE_MS, signal));
     return instanceIds.map((instanceId) => ({
       commandId,
       instanceId,
       // SSM is eventually consistent: an invocation shows up some time after SendCommand.
-      ...(told.get(instanceId) ?? { status: 'pending' }),
+      ...(statuses.get(instanceId) ?? { status: 'pending' }),
     }));
   } catch (error) {
     const detail = error instanceof CallFailed ? error.message : String(error);

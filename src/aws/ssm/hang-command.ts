@@ -2,11 +2,11 @@
 import type { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import { AnswerUnusable } from '../inventory/group.ts';
+import { UnusableResponse } from '../inventory/group.ts';
 import { memberParameters } from './member-parameters.ts';
 import { DELIVERY_S, outputOf, runDocument } from './run-document.ts';
 
-interface Held {
+interface HangOptions {
   readonly member: Fleet['member'];
   readonly stage: string;
   readonly seconds: number;
@@ -14,12 +14,12 @@ interface Held {
 }
 
 /** Resolves when the host has frozen the member. @throws CallFailed, UnusableResponse */
-export const holdMemberStill = async (
+export const hangMember = async (
   client: SSMClient,
   instanceId: InstanceId,
-  { member, stage, seconds, nowMs }: Held,
+  { member, stage, seconds, nowMs }: HangOptions,
 ): Promise<void> => {
-  const [told] = await runDocument(client, {
+  const [invocation] = await runDocument(client, {
     document: `quorate-${stage}-hang-member`,
     hosts: [instanceId],
     comment: 'quorate rehearse',
@@ -30,7 +30,7 @@ export const holdMemberStill = async (
       ...memberParameters(member),
     },
   });
-  if (told?.Status === 'Success') return;
-  const said = told === undefined ? 'SSM lost the order' : `${told.Status}: ${outputOf(told)}`;
-  throw new AnswerUnusable(`${instanceId} did not do it: ${said}`);
+  if (invocation?.Status === 'Success') return;
+  const reason = invocation === undefined ? 'SSM lost the order' : `${invocation.Status}: ${outputOf(invocation)}`;
+  throw new UnusableResponse(`${instanceId} did not do it: ${reason}`);
 };

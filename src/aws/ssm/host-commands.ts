@@ -6,23 +6,23 @@ import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/clien
 import type { Fleet } from '../../config/fleet.ts';
 import type { Action, HostQuery } from '../../core/model/actions.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import { done, explained, mutate, type Result } from '../sdk/action-result.ts';
+import { done, mutate, type Result, withExplanation } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 import { reachedMemberParameters } from './member-parameters.ts';
 
 /** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
 const DELIVERY_TIMEOUT_S = 30;
 
-type HostAct = Extract<Action, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
+type HostAction = Extract<Action, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
 
-type NamedOrder = HostOrder & { readonly words: readonly string[] };
+type LabeledHostCommand = HostCommandSpec & { readonly words: readonly string[] };
 
 /** The call that `sendHostCommand` makes for a kill. `plan` prints it in shadow mode. */
-export const hostCommandOf = (parts: FleetParts, act: HostAct): SendCommandCommandInput =>
-  inputOf(parts, numberedOrderOf(parts.fleet, act));
+export const hostCommandOf = (parts: FleetParts, act: HostAction): SendCommandCommandInput =>
+  inputOf(parts, fencedCommandOf(parts.fleet, act));
 
-const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
-  const { document, hosts, parameters } = orderOf(fleet, act);
+const fencedCommandOf = (fleet: Fleet, act: HostAction): LabeledHostCommand => {
+  const { document, hosts, parameters } = commandSpecOf(fleet, act);
   const numbered = {
     ...parameters,
     Fence: act.fence,
@@ -33,14 +33,18 @@ const numberedOrderOf = (fleet: Fleet, act: HostAct): NamedOrder => {
   return { document, hosts, parameters: numbered, words };
 };
 
-export const sendHostCommand = async (parts: FleetParts, act: HostAct, abortSignal: AbortSignal): Promise<Result> => {
-  const order = numberedOrderOf(parts.fleet, act);
+export const sendHostCommand = async (
+  parts: FleetParts,
+  act: HostAction,
+  abortSignal: AbortSignal,
+): Promise<Result> => {
+  const hostCommand = fencedCommandOf(parts.fleet, act);
   const others = act.kind === 'fence' ? (act.otherAddresses ?? []) : [];
   const parameters = {
-    ...order.parameters,
+    ...hostCommand.parameters,
     ...(others.length > 0 && { OtherAddresses: others.join(',') }),
   };
-  return await sendCompatibly(parts, { ...order, parameters }, ['OtherAddresses', 'Reached'], abortSignal);
+  return await sendCompatibly(parts, { ...hostCommand, parameters }, ['OtherAddresses', 'Reached'], abortSignal);
 };
 
 /** The host's response is one word, on the last line of the command's output. */
@@ -53,28 +57,28 @@ export const askHost = async (
     InstanceId: instanceId,
     ...reachedMemberParameters(parts.fleet.member, port),
   };
-  const order = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
-  return await sendCompatibly(parts, order, ['Port', 'Reached'], abortSignal);
+  const hostCommand = { document: 'ask-host', hosts: [instanceId], parameters, words: [kind] } as const;
+  return await sendCompatibly(parts, hostCommand, ['Port', 'Reached'], abortSignal);
 };
 
 /** @param newer parameters that the document of an older version lacks, so that SSM refuses the command as a whole */
 const sendCompatibly = async (
   parts: FleetParts,
-  order: NamedOrder,
+  hostCommand: LabeledHostCommand,
   newer: readonly string[],
   abortSignal: AbortSignal,
 ): Promise<Result> => {
-  const result = await send(parts, order, abortSignal);
-  const all = Object.entries(order.parameters);
+  const result = await send(parts, hostCommand, abortSignal);
+  const all = Object.entries(hostCommand.parameters);
   const older = all.filter(([name]) => !newer.includes(name));
   return result.refusal?.code === 'InvalidParameters' && older.length < all.length
-    ? await send(parts, { ...order, parameters: Object.fromEntries(older) }, abortSignal)
+    ? await send(parts, { ...hostCommand, parameters: Object.fromEntries(older) }, abortSignal)
     : result;
 };
 
 const inputOf = (
   { fleet, settings }: FleetParts,
-  { document, hosts, parameters, words }: NamedOrder,
+  { document, hosts, parameters, words }: LabeledHostCommand,
 ): SendCommandCommandInput => ({
   DocumentName: `${settings.documents}-${document}`,
   InstanceIds: [...hosts],
@@ -85,25 +89,25 @@ const inputOf = (
   Parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, [`${value}`]])),
 });
 
-const send = async (parts: FleetParts, order: NamedOrder, abortSignal: AbortSignal): Promise<Result> => {
+const send = async (parts: FleetParts, hostCommand: LabeledHostCommand, abortSignal: AbortSignal): Promise<Result> => {
   const { clients } = parts;
-  const command = new SendCommandCommand(inputOf(parts, order));
+  const command = new SendCommandCommand(inputOf(parts, hostCommand));
   const result = await mutate('ssm:SendCommand', abortSignal, async () => {
     const commandId = (await clients.once.ssm.send(command, { abortSignal })).Command?.CommandId;
     return commandId === undefined
       ? { outcome: 'unknown', detail: 'SSM gave no command id', commandId: null }
       : { ...done(`SSM took it as command ${commandId}`), commandId };
   });
-  return explained(result, 'InvalidInstanceId', WITHOUT_AGENT);
+  return withExplanation(result, 'InvalidInstanceId', WITHOUT_AGENT);
 };
 
-interface HostOrder {
+interface HostCommandSpec {
   readonly document: 'kill-member' | 'fence-peer' | 'stop-member' | 'start-member' | 'ask-host';
   readonly hosts: readonly InstanceId[];
   readonly parameters: Readonly<Record<string, string | number>>;
 }
 
-const orderOf = (fleet: Fleet, act: HostAct): HostOrder => {
+const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
   switch (act.kind) {
     case 'kill':
       return {

@@ -7,10 +7,10 @@ import {
   type SSMClient,
 } from '@aws-sdk/client-ssm';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import { AnswerUnusable } from '../inventory/group.ts';
+import { UnusableResponse } from '../inventory/group.ts';
 import { CallFailed, call, pagesOf } from '../sdk/call.ts';
 
-export interface HandOrder {
+export interface DocumentRun {
   readonly document: string;
   /** At most 50, SSM's limit per command. */
   readonly hosts: readonly InstanceId[];
@@ -25,12 +25,12 @@ export interface HandOrder {
 export const DELIVERY_S = 30;
 const POLL_MS = 1_000;
 /** Covers delivery, execution on the host, and reporting. */
-const PATIENCE_MS = 45_000;
+const WAIT_TIMEOUT_MS = 45_000;
 
 /** @returns each host's status, once all have finished or the wait has ended. @throws CallFailed, UnusableResponse */
 export const runDocument = async (
   client: SSMClient,
-  { document, hosts, comment, parameters, signal }: HandOrder,
+  { document, hosts, comment, parameters, signal }: DocumentRun,
 ): Promise<readonly CommandInvocation[]> => {
   const command = new SendCommandCommand({
     DocumentName: document,
@@ -43,18 +43,18 @@ export const runDocument = async (
   });
   const sent = await call('ssm:SendCommand', client.send(command)).catch((error: unknown) => {
     if (!(error instanceof CallFailed) || error.failure.code !== 'InvalidDocument') throw error;
-    throw new AnswerUnusable(`there is no document ${document} yet: deploy this version`);
+    throw new UnusableResponse(`there is no document ${document} yet: deploy this version`);
   });
-  const asked = { CommandId: sent.Command?.CommandId ?? '', Details: true };
-  const untilMs = performance.now() + PATIENCE_MS;
+  const listInput = { CommandId: sent.Command?.CommandId ?? '', Details: true };
+  const untilMs = performance.now() + WAIT_TIMEOUT_MS;
   for (;;) {
     await sleep(POLL_MS);
-    const pages = paginateListCommandInvocations({ client }, asked);
-    const told = (await pagesOf('ssm:ListCommandInvocations', pages)).flatMap(
+    const pages = paginateListCommandInvocations({ client }, listInput);
+    const invocations = (await pagesOf('ssm:ListCommandInvocations', pages)).flatMap(
       ({ CommandInvocations = [] }) => CommandInvocations,
     );
-    const isOver = told.length === hosts.length && told.every(hasEnded);
-    if (isOver || signal?.aborted === true || performance.now() > untilMs) return told;
+    const isOver = invocations.length === hosts.length && invocations.every(hasEnded);
+    if (isOver || signal?.aborted === true || performance.now() > untilMs) return invocations;
   }
 };
 

@@ -15,7 +15,7 @@
  * The row has no `ttl`: expiring it would forget evictions in flight and the fence number.
  */
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
-import { withOrder } from '../../controller/command-queue.ts';
+import { withQueuedCommand } from '../../controller/command-queue.ts';
 import { StoreUnavailable } from '../../controller/errors.ts';
 import type { StateStore, StateWrite } from '../../controller/ports.ts';
 import { EMPTY_ROW, type RowColumns, rowOf, textOfState } from '../../controller/state-row.ts';
@@ -31,7 +31,7 @@ import { ofTable } from './table-call.ts';
 const STORE_DEADLINE_MS = 2_000;
 
 /** The lease holder writes at most once a second, so a second attempt almost always succeeds. */
-const ORDER_TRIES = 5;
+const ADD_COMMAND_ATTEMPTS = 5;
 
 interface StoreParts {
   readonly table: string;
@@ -39,9 +39,9 @@ interface StoreParts {
 }
 
 export const createDynamoStore = ({ table, clients: { once, retried } }: StoreParts): StateStore => {
-  const placeOf = (fleet: string) => ({ table, pk: `fleet#${fleet}` });
+  const itemKeyOf = (fleet: string) => ({ table, pk: `fleet#${fleet}` });
   const load: StateStore['load'] = async (fleet, signal) => {
-    const read = readItem(retried.dynamo, placeOf(fleet), within(STORE_DEADLINE_MS, signal));
+    const read = readItem(retried.dynamo, itemKeyOf(fleet), within(STORE_DEADLINE_MS, signal));
     const item = await ofTable(table, read);
     return item === null ? EMPTY_ROW : rowOf(fleet, columnsOf(item));
   };
@@ -49,10 +49,10 @@ export const createDynamoStore = ({ table, clients: { once, retried } }: StorePa
   const update = async (
     { dynamo }: TableClients['once'],
     fleet: string,
-    change: Change,
+    change: StateRowUpdate,
     signal: AbortSignal | undefined,
   ): Promise<boolean> => {
-    const changed = changeItem(dynamo, placeOf(fleet), change, within(STORE_DEADLINE_MS, signal));
+    const changed = changeItem(dynamo, itemKeyOf(fleet), change, within(STORE_DEADLINE_MS, signal));
     return (await ofTable(table, changed)) !== 'refused';
   };
   return {
@@ -66,23 +66,23 @@ export const createDynamoStore = ({ table, clients: { once, retried } }: StorePa
     setPause: async (fleet, pause, signal, expectedVersion) =>
       (await update(retried, fleet, pauseOf(pause, expectedVersion), signal)) ? undefined : 'conflict',
     addOrder: async (fleet, order, signal) => {
-      for (let tries = 0; tries < ORDER_TRIES; tries += 1) {
+      for (let tries = 0; tries < ADD_COMMAND_ATTEMPTS; tries += 1) {
         const row = await load(fleet, signal);
-        const orders = withOrder(row.orders, order);
+        const orders = withQueuedCommand(row.orders, order);
         if (orders === null) return;
-        if (await update(once, fleet, ordersOf(row.version, orders), signal)) return;
+        if (await update(once, fleet, commandsUpdateOf(row.version, orders), signal)) return;
       }
       throw new StoreUnavailable('the row is written all the time: ask again');
     },
   };
 };
 
-type Change = Parameters<typeof changeItem>[2];
+type StateRowUpdate = Parameters<typeof changeItem>[2];
 
 /** Condition that the row is unchanged since it was loaded. Version 0 means that there was no row. */
 const isUnchanged = (version: number): string => (version === 0 ? 'attribute_not_exists(#pk)' : '#version = :expected');
 
-const saveOf = ({ expectedVersion, state, lease }: StateWrite): Change => ({
+const saveOf = ({ expectedVersion, state, lease }: StateWrite): StateRowUpdate => ({
   onlyIf: isUnchanged(expectedVersion),
   update: [
     'SET #state = :state, #version = :version',
@@ -110,13 +110,13 @@ const REGISTER = {
 };
 
 /** Must touch no other attributes, because the IAM permission to pause covers only these (docs/security.md). */
-const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): Change => ({
+const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): StateRowUpdate => ({
   ...(expectedVersion !== undefined && { onlyIf: '#version = :expected' }),
   update: `${pause === null ? 'REMOVE #pause' : 'SET #pause = :pause'} ADD #version :one`,
   values: { one: 1, expected: expectedVersion, pause: JSON.stringify(pause) },
 });
 
-const ordersOf = (version: number, orders: readonly OperatorCommand[]): Change => ({
+const commandsUpdateOf = (version: number, orders: readonly OperatorCommand[]): StateRowUpdate => ({
   onlyIf: isUnchanged(version),
   update: 'SET #orders = :orders ADD #version :one',
   values: { orders: JSON.stringify(orders), one: 1, expected: version },

@@ -11,20 +11,20 @@ import { changeItem, readItem } from './items.ts';
 import { ofTable } from './table-call.ts';
 
 const DAY_MS = 86_400_000;
-const KEPT_MS = 90 * DAY_MS;
+const RETENTION_MS = 90 * DAY_MS;
 /** Deadline for one write, or for reading all days. */
 const DEADLINE_MS = 3_000;
 
 export const createHistory = (table: string, dynamo: DynamoDBClient): History => ({
   note: async (fleet, incident, signal) => {
     const day = Math.floor(incident.sinceMs / DAY_MS);
-    const ttl = ((day + 1) * DAY_MS + KEPT_MS) / 1_000;
+    const ttl = ((day + 1) * DAY_MS + RETENTION_MS) / 1_000;
     const change = {
       update: `SET #${incident.sinceMs} = :incident, #ttl = :ttl`,
       values: { incident: JSON.stringify(incident), ttl },
     };
-    const place = { table, pk: keyOf(fleet, day) };
-    await ofTable(table, changeItem(dynamo, place, change, within(DEADLINE_MS, signal)));
+    const itemKey = { table, pk: keyOf(fleet, day) };
+    await ofTable(table, changeItem(dynamo, itemKey, change, within(DEADLINE_MS, signal)));
   },
   recall: async (fleet, fromMs, toMs, signal) => {
     const first = Math.floor(fromMs / DAY_MS);

@@ -16,13 +16,13 @@ export interface TableClients {
   readonly retried: { readonly dynamo: DynamoDBClient };
 }
 
-interface Place {
+interface ItemKey {
   readonly table: string;
   /** The item's key. */
   readonly pk: string;
 }
 
-interface Change {
+interface ItemUpdate {
   /** Condition expression. `#name` refers to the attribute of that name, and `:name` to the value. */
   readonly onlyIf?: string;
   readonly update: string;
@@ -32,15 +32,15 @@ interface Change {
   readonly isTold?: true;
 }
 
-const keyOf = ({ table, pk }: Place) => ({ TableName: table, Key: { pk: { S: pk } } });
+const keyOf = ({ table, pk }: ItemKey) => ({ TableName: table, Key: { pk: { S: pk } } });
 
 /** @returns `null`: there is no such item. @throws CallFailed */
 export const readItem = async (
   dynamo: Pick<DynamoDBClient, 'send'>,
-  place: Place,
+  itemKey: ItemKey,
   abortSignal: AbortSignal,
 ): Promise<Item | null> => {
-  const command = new GetItemCommand({ ...keyOf(place), ConsistentRead: true });
+  const command = new GetItemCommand({ ...keyOf(itemKey), ConsistentRead: true });
   const { Item = null } = await call('dynamodb:GetItem', dynamo.send(command, { abortSignal }));
   return Item;
 };
@@ -48,14 +48,14 @@ export const readItem = async (
 /** @returns `refused`: the condition does not hold. @throws CallFailed */
 export const changeItem = async (
   dynamo: Pick<DynamoDBClient, 'send'>,
-  place: Place,
-  { onlyIf, update, values, isTold }: Change,
+  itemKey: ItemKey,
+  { onlyIf, update, values, isTold }: ItemUpdate,
   abortSignal: AbortSignal,
 ): Promise<Item | 'refused'> => {
   const used = new Set([onlyIf, update].join(' ').match(/[#:]\w+/g));
   const names = [...used].filter((each) => each.startsWith('#'));
   const command = new UpdateItemCommand({
-    ...keyOf(place),
+    ...keyOf(itemKey),
     ConditionExpression: onlyIf,
     UpdateExpression: update,
     ExpressionAttributeNames: Object.fromEntries(names.map((each) => [each, each.slice(1)])),

@@ -3,19 +3,19 @@ import { PutItemCommand } from '@aws-sdk/client-dynamodb';
 import type { Journal } from '../../sessions/replication/ports.ts';
 import { call, readingOf, within } from '../sdk/call.ts';
 import { readItem } from './items.ts';
-import type { CourierTable } from './replication-row.ts';
+import type { ReplicationTable } from './replication-row.ts';
 
 /** 380 KB take 50 ms. */
 const ITEM_DEADLINE_MS = 3_000;
 /** No failover takes a day. */
-const KEPT_S = 86_400;
+const RETENTION_S = 86_400;
 
 /**
  * Journal keys share the replication row's prefix, so that one condition in the replication function's role covers
  * both.
  */
-export const createCourierJournal = (
-  { table, fleet, clients }: CourierTable,
+export const createReplicationJournal = (
+  { table, fleet, clients }: ReplicationTable,
   job: number,
   nowMs: () => number,
 ): Journal => {
@@ -23,7 +23,7 @@ export const createCourierJournal = (
   const keyOf = (segment: string, item: number): string => `courier#${fleet}#${job}#${segment}#${item}`;
   return {
     append: async (segment, item, bytes) => {
-      const ttl = { N: `${Math.floor(nowMs() / 1_000) + KEPT_S}` };
+      const ttl = { N: `${Math.floor(nowMs() / 1_000) + RETENTION_S}` };
       const command = new PutItemCommand({
         TableName: table,
         Item: { pk: { S: keyOf(segment, item) }, lines: { B: bytes }, ttl },
@@ -33,8 +33,8 @@ export const createCourierJournal = (
       return written.ok ? { ok: true, value: null } : written;
     },
     read: async (segment, item) => {
-      const place = { table, pk: keyOf(segment, item) };
-      const read = await readingOf(readItem(dynamo, place, within(ITEM_DEADLINE_MS)));
+      const itemKey = { table, pk: keyOf(segment, item) };
+      const read = await readingOf(readItem(dynamo, itemKey, within(ITEM_DEADLINE_MS)));
       if (!read.ok) return read;
       const lines = read.value?.['lines']?.B;
       return { ok: true, value: lines === undefined ? null : Buffer.from(lines) };

@@ -7,12 +7,12 @@ import { ReplicationReport } from '../../core/model/observed/failover.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { done, mutate, type Result } from '../sdk/action-result.ts';
 import { changeItem } from './items.ts';
-import type { CourierTable } from './replication-row.ts';
+import type { ReplicationTable } from './replication-row.ts';
 import { readReport } from './report-item.ts';
 
 /** Never rejects. The value is `null` if session replication has never reported. */
-export const readCourierReport = async (
-  parts: CourierTable,
+export const readReplicationReport = async (
+  parts: ReplicationTable,
   signal: AbortSignal,
 ): Promise<Fallible<ReplicationReport | null>> => {
   const kind = { schema: ReplicationReport, whose: 'courier' };
@@ -21,7 +21,7 @@ export const readCourierReport = async (
 
 /** Tells jobs up to `job` to end. It can be repeated, and never lowers the number. */
 export const endJob = async (
-  { table, fleet, clients }: CourierTable,
+  { table, fleet, clients }: ReplicationTable,
   job: number,
   signal: AbortSignal,
 ): Promise<Result> =>

@@ -15,14 +15,14 @@ import { packed, unpacked } from './packed-text.ts';
  */
 export const ROW_DEADLINE_MS = 2_000;
 
-export interface CourierTable {
+export interface ReplicationTable {
   readonly table: string;
   readonly fleet: string;
   readonly clients: TableClients;
 }
 
-export const createCourierRow = ({ table, fleet, clients }: CourierTable): CourierRow => {
-  const place = { table, pk: `courier#${fleet}` };
+export const createReplicationRow = ({ table, fleet, clients }: ReplicationTable): CourierRow => {
+  const itemKey = { table, pk: `courier#${fleet}` };
   const write = async (
     { dynamo }: TableClients['once'],
     own: Standing,
@@ -31,11 +31,11 @@ export const createCourierRow = ({ table, fleet, clients }: CourierTable): Couri
   ): Promise<Fallible<Item | 'refused'>> => {
     const values = { ...valuesOf(own), before: before?.holder, beatBefore: before?.word.beat };
     const change = { onlyIf, update: WRITE, values, isTold: true } as const;
-    return await readingOf(changeItem(dynamo, place, change, within(ROW_DEADLINE_MS)));
+    return await readingOf(changeItem(dynamo, itemKey, change, within(ROW_DEADLINE_MS)));
   };
   return {
     read: async () => {
-      const read = readItem(clients.retried.dynamo, place, within(ROW_DEADLINE_MS));
+      const read = readItem(clients.retried.dynamo, itemKey, within(ROW_DEADLINE_MS));
       const item = await readingOf(read);
       return item.ok ? rowIn(item.value ?? {}) : item;
     },

@@ -4,9 +4,9 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { readingOf } from '../sdk/call.ts';
 import { type Item, readItem } from './items.ts';
-import type { CourierTable } from './replication-row.ts';
+import type { ReplicationTable } from './replication-row.ts';
 
-interface Kind<T> {
+interface ReportKind<T> {
   readonly schema: v.GenericSchema<unknown, T>;
   /** The report's source, for error messages. */
   readonly whose: string;
@@ -14,16 +14,16 @@ interface Kind<T> {
 
 /** Never rejects. The value is `null` if there is no report yet. */
 export const readReport = async <T>(
-  { table, clients }: Pick<CourierTable, 'table' | 'clients'>,
+  { table, clients }: Pick<ReplicationTable, 'table' | 'clients'>,
   pk: string,
-  kind: Kind<T>,
+  kind: ReportKind<T>,
   signal: AbortSignal,
 ): Promise<Fallible<T | null>> => {
   const item = await readingOf(readItem(clients.retried.dynamo, { table, pk }, signal));
   return item.ok ? reportIn(item.value ?? {}, kind) : item;
 };
 
-export const reportIn = <T>({ word }: Item, { schema, whose }: Kind<T>): Fallible<T | null> => {
+export const reportIn = <T>({ word }: Item, { schema, whose }: ReportKind<T>): Fallible<T | null> => {
   if (word?.S === undefined) return { ok: true, value: null };
   const report = v.safeParse(schema, parseJson(word.S));
   return report.success

@@ -22,7 +22,7 @@ const CONNECT_TIMEOUT_MS = 1_000;
 /** Maximum keys per DeleteObjects request. */
 const DELETED_MAX = 1_000;
 
-export interface VaultPlace {
+export interface SnapshotBucketConfig {
   readonly bucket: string;
   /** ARN of a KMS key. */
   readonly key: string;
@@ -31,7 +31,7 @@ export interface VaultPlace {
 export const prefixOf = (fleet: string): string => `quorate/${fleet}/`;
 
 /** Create once per process. */
-export const createVaultClient = (): S3Client =>
+export const createSnapshotClient = (): S3Client =>
   new S3Client({
     maxAttempts: ATTEMPTS,
     requestHandler: {
@@ -41,7 +41,7 @@ export const createVaultClient = (): S3Client =>
     },
   });
 
-export const createVault = (client: S3Client, fleet: string, place: VaultPlace): Vault => {
+export const createSnapshotBucket = (client: S3Client, fleet: string, place: SnapshotBucketConfig): Vault => {
   const { bucket: Bucket, key } = place;
   const prefix = prefixOf(fleet);
   return {

@@ -8,20 +8,20 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { KeeperRow } from '../../sessions/replication/ports.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import { changeItem } from './items.ts';
-import { type CourierTable, ROW_DEADLINE_MS } from './replication-row.ts';
+import { type ReplicationTable, ROW_DEADLINE_MS } from './replication-row.ts';
 import { readReport, reportIn } from './report-item.ts';
 
-const VAULT = { schema: SnapshotReport, whose: 'vault' };
+const SNAPSHOT_REPORT = { schema: SnapshotReport, whose: 'vault' };
 
 const keyOf = (fleet: string): string => `courier#${fleet}#vault`;
 
 /** Never rejects. The value is `null` if there is no report yet. */
-export const readVaultReport = async (
-  parts: CourierTable,
+export const readSnapshotReport = async (
+  parts: ReplicationTable,
   signal: AbortSignal,
-): Promise<Fallible<SnapshotReport | null>> => await readReport(parts, keyOf(parts.fleet), VAULT, signal);
+): Promise<Fallible<SnapshotReport | null>> => await readReport(parts, keyOf(parts.fleet), SNAPSHOT_REPORT, signal);
 
-export const createKeeperRow = ({ table, fleet, clients }: CourierTable): KeeperRow => {
+export const createSnapshotRow = ({ table, fleet, clients }: ReplicationTable): KeeperRow => {
   // One attempt only: a retry would mistake its own first write for another invocation's.
   const write = async (change: Parameters<typeof changeItem>[2]) =>
     await readingOf(changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)));
@@ -35,16 +35,16 @@ export const createKeeperRow = ({ table, fleet, clients }: CourierTable): Keeper
       });
       if (!claimed.ok) return claimed;
       if (claimed.value === 'refused') return { ok: true, value: 'taken' };
-      const word = reportIn(claimed.value, VAULT);
+      const word = reportIn(claimed.value, SNAPSHOT_REPORT);
       return { ok: true, value: { before: word.ok ? word.value : null } };
     },
     finish: async (holder, word) => {
-      const told = await write({
+      const written = await write({
         onlyIf: '#holder = :holder',
         update: 'SET #word = :word, #untilMs = :over',
         values: { holder, word: JSON.stringify(word), over: 0 },
       });
-      return told.ok ? { ok: true, value: null } : told;
+      return written.ok ? { ok: true, value: null } : written;
     },
   };
 };

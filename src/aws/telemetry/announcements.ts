@@ -8,7 +8,7 @@ import type { Failover } from '../../core/model/stored/failover.ts';
 import type { EventDetail, QuorateEvent } from './event-schemas.ts';
 
 /** The switch is requested one tick after it is decided, and `drain` begins when the load balancer shows the change. */
-const MOMENTS = { switch: 'UsersMoving', drain: 'UsersMoved' } as const;
+const EVENT_BY_PHASE = { switch: 'UsersMoving', drain: 'UsersMoved' } as const;
 
 export const announcements = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore } = report;
@@ -16,16 +16,16 @@ export const announcements = (report: TickReport): readonly QuorateEvent[] => {
   const { fence, phase } = failover;
   if (phase !== 'switch' && phase !== 'drain') return [];
   if (failoverBefore?.fence === fence && failoverBefore.phase === phase) return [];
-  return [{ name: MOMENTS[phase], detail: detailOf(report, failover) }];
+  return [{ name: EVENT_BY_PHASE[phase], detail: detailOf(report, failover) }];
 };
 
 const detailOf = ({ fleet, atMs, mode, carried }: TickReport, failover: Failover): EventDetail<'UsersMoving'> => {
   const { fence, from, to } = failover;
-  const word = sessionsOf(carried, fence);
-  const loggedOut = loggedOutBy(word, isRestoring(failover));
+  const replication = sessionsOf(carried, fence);
+  const loggedOut = loggedOutBy(replication, isRestoring(failover));
   // After a loss of quorum even a complete copy lacks the sessions that only the failed members held, and nothing counts those.
   const isUncertain =
-    doubtAboutCopy(failover, word) !== null || (loggedOut === 'nobody' && failover.begunBy === 'loss');
+    doubtAboutCopy(failover, replication) !== null || (loggedOut === 'nobody' && failover.begunBy === 'loss');
   return {
     fleet,
     atMs,
@@ -34,7 +34,7 @@ const detailOf = ({ fleet, atMs, mode, carried }: TickReport, failover: Failover
     from,
     to,
     ...(isUncertain ? { loggedOut: 'some', isUncertain } : { loggedOut }),
-    sessions: counted(word),
+    sessions: sessionCountsOf(replication),
   };
 };
 
@@ -46,13 +46,17 @@ export const sessionsOf = (carried: ReplicationReport | null, fence: number): Re
  * Considers users whose session is stored in the cluster, except for sessions that were about to expire. Users who
  * logged in after the latest snapshot are logged out, even if the whole snapshot was restored.
  */
-const loggedOutBy = (word: ReplicationReport | null, isVault: boolean): EventDetail<'UsersMoving'>['loggedOut'] => {
-  if (!isVault && word !== null && word.passes > 0 && word.unreachable === 0) return 'nobody';
-  return word !== null && word.moved > 0 ? 'some' : 'everybody';
+const loggedOutBy = (
+  replication: ReplicationReport | null,
+  isFromSnapshot: boolean,
+): EventDetail<'UsersMoving'>['loggedOut'] => {
+  if (!isFromSnapshot && replication !== null && replication.passes > 0 && replication.unreachable === 0)
+    return 'nobody';
+  return replication !== null && replication.moved > 0 ? 'some' : 'everybody';
 };
 
-export const counted = (word: ReplicationReport | null): EventDetail<'FailoverEnded'>['sessions'] => {
-  if (word === null) return null;
-  const { moved, expired, unreachable, conflicts } = word;
+export const sessionCountsOf = (replication: ReplicationReport | null): EventDetail<'FailoverEnded'>['sessions'] => {
+  if (replication === null) return null;
+  const { moved, expired, unreachable, conflicts } = replication;
   return { moved, expired, unreachable, conflicts };
 };

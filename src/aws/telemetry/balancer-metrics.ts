@@ -1,42 +1,42 @@
 /** Reads the requests, 5xx responses and response time of a group from the metrics of its Application Load Balancers. */
 import { GetMetricDataCommand, type MetricDataQuery } from '@aws-sdk/client-cloudwatch';
-import { type Fleet, fleetOn, noSuchSide, withFollowed } from '../../config/fleet.ts';
+import { describeMissingGroup, type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import type { BalancerMetrics, Clock } from '../../controller/ports.ts';
 import { COUNTED_MINUTES, COUNTS_LAG_MS, MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
 import type { BalancerCounts } from '../../core/model/stored/history.ts';
-import { AnswerUnusable, readGroup } from '../inventory/group.ts';
+import { readGroup, UnusableResponse } from '../inventory/group.ts';
 import { readTargetGroups } from '../inventory/target-groups.ts';
 import { call } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
-import { keepAnswers } from '../sdk/response-cache.ts';
+import { cacheResponses } from '../sdk/response-cache.ts';
 
 /** A group's target groups seldom change. */
-const AGES = { freshMs: 300_000, usableMs: 3_600_000 };
+const CACHE_AGES = { freshMs: 300_000, usableMs: 3_600_000 };
 
-interface Parts {
+interface BalancerMetricsParts {
   readonly fleet: Fleet;
   readonly clock: Clock;
   readonly clients: Pick<AwsClients, 'retried'>;
 }
 
 /** The values of CloudWatch's dimensions: `app/NAME/ID` and `targetgroup/NAME/ID`. */
-interface Source {
+interface MetricDimensions {
   readonly LoadBalancer: string;
   readonly TargetGroup: string;
 }
 
-export const createBalancerMetrics = (parts: Parts): BalancerMetrics => {
-  const sourcesOf = keepAnswers(
+export const createBalancerMetrics = (parts: BalancerMetricsParts): BalancerMetrics => {
+  const sourcesOf = cacheResponses(
     parts.clock,
-    AGES,
+    CACHE_AGES,
     async ([group = ''], signal) => await readSources(parts, group, signal),
   );
   return {
     read: async (side, signal, followed) => {
-      const there = fleetOn(withFollowed(parts.fleet, followed), side);
-      if (there === null) return { ok: false, error: noSuchSide(parts.fleet, side) };
+      const groupFleet = fleetOn(withFollowed(parts.fleet, followed), side);
+      if (groupFleet === null) return { ok: false, error: describeMissingGroup(parts.fleet, side) };
       try {
-        const sources = await sourcesOf([there.group], signal);
+        const sources = await sourcesOf([groupFleet.group], signal);
         return sources.length === 0
           ? { ok: false, error: 'no Application Load Balancer forwards to the group' }
           : { ok: true, value: await readCounts(parts, sources, signal) };
@@ -48,10 +48,10 @@ export const createBalancerMetrics = (parts: Parts): BalancerMetrics => {
 };
 
 const readSources = async (
-  { fleet, clients: { retried } }: Parts,
+  { fleet, clients: { retried } }: BalancerMetricsParts,
   group: string,
   signal: AbortSignal,
-): Promise<readonly Source[]> => {
+): Promise<readonly MetricDimensions[]> => {
   const { targetGroupArns } = await readGroup(retried.autoScaling, { ...fleet, group }, signal);
   const targetGroups = await readTargetGroups(retried.balancing, targetGroupArns, signal);
   return targetGroups.flatMap(({ TargetGroupArn = '', LoadBalancerArns = [] }) =>
@@ -71,7 +71,7 @@ const SERIES = {
   balancerErrors: ['HTTPCode_ELB_5XX_Count', 'Sum'],
 } as const;
 
-const queriesOf = (sources: readonly Source[]): MetricDataQuery[] => {
+const queriesOf = (sources: readonly MetricDimensions[]): MetricDataQuery[] => {
   const balancers = [...new Set(sources.map(({ LoadBalancer }) => LoadBalancer))];
   return Object.entries(SERIES).flatMap(([series, [MetricName, Stat]]) => {
     const owners = series === 'balancerErrors' ? balancers.map((LoadBalancer) => ({ LoadBalancer })) : sources;
@@ -84,8 +84,8 @@ const queriesOf = (sources: readonly Source[]): MetricDataQuery[] => {
 };
 
 const readCounts = async (
-  { clock, clients }: Parts,
-  sources: readonly Source[],
+  { clock, clients }: BalancerMetricsParts,
+  sources: readonly MetricDimensions[],
   abortSignal: AbortSignal,
 ): Promise<readonly BalancerCounts[]> => {
   const endMs = Math.floor((clock.nowMs() - COUNTS_LAG_MS) / MINUTE_MS) * MINUTE_MS;
@@ -102,7 +102,7 @@ const readCounts = async (
   );
   // A series that failed looks like one without errors.
   if (results.filter(({ StatusCode }) => StatusCode === 'Complete').length < queries.length) {
-    throw new AnswerUnusable('CloudWatch returned only part of the metrics');
+    throw new UnusableResponse('CloudWatch returned only part of the metrics');
   }
   const points = results.flatMap(({ Id = '', Timestamps = [], Values = [] }) =>
     Values.map((value, at) => ({

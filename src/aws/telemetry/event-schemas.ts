@@ -7,7 +7,7 @@ import type { Action } from '../../core/model/actions.ts';
 import { FAILOVER_PHASES } from '../../core/model/stored/failover.ts';
 import { CLUSTER_CONDITIONS, NODE_CONDITIONS, namesOf } from '../../core/model/stored/group.ts';
 
-const ACTS: readonly Action['kind'][] = [
+const ACTION_KINDS: readonly Action['kind'][] = [
   'deregister',
   'register',
   'kill',
@@ -22,8 +22,8 @@ const ACTS: readonly Action['kind'][] = [
   'terminate',
 ];
 
-const FAILOVER_ACTS: readonly Action['kind'][] = [
-  ...ACTS,
+const FAILOVER_ACTION_KINDS: readonly Action['kind'][] = [
+  ...ACTION_KINDS,
   'scale',
   'suspend',
   'unsuspend',
@@ -43,7 +43,7 @@ const described = <T extends v.GenericSchema>(schema: T, text: string) => v.pipe
 
 const Ms = v.pipe(v.number(), v.description('milliseconds since the epoch, controller clock'));
 
-const every = {
+const commonFields = {
   fleet: described(v.string(), 'name of the fleet'),
   atMs: Ms,
   mode: described(v.picklist(['shadow', 'act']), 'shadow: decided and told, nothing is done'),
@@ -55,13 +55,13 @@ const eviction = {
   address: v.string(),
 };
 
-const Side = v.picklist(['blue', 'green']);
+const GroupColorSchema = v.picklist(['blue', 'green']);
 
 const failover = {
   fence: described(v.number(), 'number of the failover, rising; shared with evictions'),
   path: described(v.picklist(['move', 'rebuild']), 'move: to the other side; rebuild: in place'),
-  from: Side,
-  to: described(Side, 'the same as from in a rebuild'),
+  from: GroupColorSchema,
+  to: described(GroupColorSchema, 'the same as from in a rebuild'),
 };
 
 const sessions = described(
@@ -77,10 +77,10 @@ const sessions = described(
 );
 
 const announcement = v.object({
-  ...every,
+  ...commonFields,
   fence: failover.fence,
-  from: described(Side, 'the side that users leave'),
-  to: described(Side, 'the side that they are led to'),
+  from: described(GroupColorSchema, 'the side that users leave'),
+  to: described(GroupColorSchema, 'the side that they are led to'),
   loggedOut: described(
     v.picklist(['nobody', 'some', 'everybody']),
     'of users whose session lives in the cluster; some: users whose sessions could not be read, or who logged in after the restored generation',
@@ -94,7 +94,7 @@ const announcement = v.object({
 
 export const EVENT_SCHEMAS = {
   NodeConditionChanged: v.object({
-    ...every,
+    ...commonFields,
     instanceId: v.string(),
     address: described(v.nullable(v.string()), 'null once the instance has left the group'),
     from: described(v.nullable(v.string()), 'null when the node is new'),
@@ -102,7 +102,7 @@ export const EVENT_SCHEMAS = {
     because: v.string(),
   }),
   ClusterConditionChanged: v.object({
-    ...every,
+    ...commonFields,
     from: v.nullable(v.string()),
     to: v.picklist(namesOf(CLUSTER_CONDITIONS)),
     because: v.string(),
@@ -110,35 +110,35 @@ export const EVENT_SCHEMAS = {
     seats: described(v.number(), 'size of the quorum base'),
   }),
   ActHeld: v.object({
-    ...every,
+    ...commonFields,
     rail: described(v.string(), 'the safety rule that blocks the action, see docs/safety.md'),
     instanceId: v.nullable(v.string()),
     reason: v.string(),
     untilMs: described(v.nullable(v.number()), 'null: until something changes'),
   }),
   EvictionStarted: v.object({
-    ...every,
+    ...commonFields,
     ...eviction,
     condition: v.picklist(namesOf(NODE_CONDITIONS)),
     failingSinceMs: Ms,
     reason: v.string(),
   }),
   EvictionStepped: v.object({
-    ...every,
+    ...commonFields,
     fence: v.nullable(v.number()),
     instanceId: v.string(),
     address: v.string(),
-    act: v.picklist(ACTS),
+    act: v.picklist(ACTION_KINDS),
     outcome: described(v.picklist(OUTCOMES), 'deferred: asked again; unknown: the reply was lost, the next look tells'),
     detail: v.string(),
   }),
   MemberEvicted: v.object({
-    ...every,
+    ...commonFields,
     ...eviction,
     afterMs: described(v.number(), 'from the first failed probe until no core member listed it'),
   }),
   EvictionEnded: v.object({
-    ...every,
+    ...commonFields,
     ...eviction,
     ended: described(
       v.picklist(['completed', 'stoodDown']),
@@ -151,7 +151,7 @@ export const EVENT_SCHEMAS = {
     tookMs: v.number(),
   }),
   FailoverStarted: v.object({
-    ...every,
+    ...commonFields,
     ...failover,
     begunBy: described(v.picklist(['loss', 'order']), 'loss: the majority was lost; order: asked for'),
     because: v.string(),
@@ -159,14 +159,14 @@ export const EVENT_SCHEMAS = {
     size: described(v.number(), 'members that the new cluster shall have'),
   }),
   FailoverStepped: v.object({
-    ...every,
+    ...commonFields,
     ...failover,
     phase: described(
       v.picklist(FAILOVER_PHASES),
       'with act null: it begins; switch is told before users go to the other side, drain after',
     ),
-    act: v.nullable(v.picklist(FAILOVER_ACTS)),
-    side: described(v.nullable(Side), 'what the act was done to, when it was a side'),
+    act: v.nullable(v.picklist(FAILOVER_ACTION_KINDS)),
+    side: described(v.nullable(GroupColorSchema), 'what the act was done to, when it was a side'),
     instanceId: described(v.nullable(v.string()), 'the same, when it was an instance'),
     outcome: v.nullable(v.picklist(OUTCOMES)),
     detail: v.string(),
@@ -174,7 +174,7 @@ export const EVENT_SCHEMAS = {
   UsersMoving: announcement,
   UsersMoved: announcement,
   UsersFailing: v.object({
-    ...every,
+    ...commonFields,
     sinceMs: Ms,
     instanceIds: described(
       v.array(v.string()),
@@ -182,7 +182,7 @@ export const EVENT_SCHEMAS = {
     ),
   }),
   Message: v.object({
-    ...every,
+    ...commonFields,
     moment: described(
       v.picklist(['begun', 'person', 'reminder', 'over', 'test', 'advice']),
       'person: it needs one; test: asked for by quorate notify --test; advice: the daily audit, or a reminder outside an incident',
@@ -201,14 +201,14 @@ export const EVENT_SCHEMAS = {
     ),
   }),
   MemoryRunsOut: v.object({
-    ...every,
+    ...commonFields,
     instanceId: v.string(),
     address: v.string(),
     fullInMs: described(v.number(), 'until its Metaspace, PermGen or heap is full'),
     because: v.string(),
   }),
   FailoverEnded: v.object({
-    ...every,
+    ...commonFields,
     ...failover,
     ended: described(v.picklist(['completed', 'undone']), 'undone: everything was changed back'),
     because: v.string(),

@@ -4,7 +4,7 @@ import type { TickReport } from '../../controller/ports.ts';
 import type { Action, ActionResult } from '../../core/model/actions.ts';
 import { type Failover, reasonToUndo } from '../../core/model/stored/failover.ts';
 import { FAILOVER_PHASES } from '../../text/operations.ts';
-import { announcements, counted, sessionsOf } from './announcements.ts';
+import { announcements, sessionCountsOf, sessionsOf } from './announcements.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 
 export const failoverEvents = (report: TickReport): readonly QuorateEvent[] => [
@@ -14,7 +14,7 @@ export const failoverEvents = (report: TickReport): readonly QuorateEvent[] => [
   ...endEvents(report),
 ];
 
-const everyOf = ({ fleet, atMs, mode }: TickReport, { fence, path, from, to }: Failover) => ({
+const commonFieldsOf = ({ fleet, atMs, mode }: TickReport, { fence, path, from, to }: Failover) => ({
   fleet,
   atMs,
   mode,
@@ -28,7 +28,7 @@ const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore } = report;
   if (failover === null || failover.fence === failoverBefore?.fence) return [];
   const { begunBy, because, expected, size } = failover;
-  const detail = { ...everyOf(report, failover), begunBy, because, expected, size };
+  const detail = { ...commonFieldsOf(report, failover), begunBy, because, expected, size };
   return [{ name: 'FailoverStarted', detail }];
 };
 
@@ -42,7 +42,7 @@ const phaseEvents = (report: TickReport): readonly QuorateEvent[] => {
     {
       name: 'FailoverStepped',
       detail: {
-        ...everyOf(report, failover),
+        ...commonFieldsOf(report, failover),
         phase,
         act: null,
         side: null,
@@ -55,7 +55,7 @@ const phaseEvents = (report: TickReport): readonly QuorateEvent[] => {
 };
 
 /** `null`: the action is not part of a failover. */
-export const failoverActEvent = (
+export const failoverActionEvent = (
   report: TickReport,
   act: Action,
   { outcome, detail }: Pick<ActionResult, 'outcome' | 'detail'>,
@@ -67,7 +67,7 @@ export const failoverActEvent = (
   const { phase } = failover;
   return {
     name: 'FailoverStepped',
-    detail: { ...everyOf(report, failover), phase, act: act.kind, ...about, outcome, detail },
+    detail: { ...commonFieldsOf(report, failover), phase, act: act.kind, ...about, outcome, detail },
   };
 };
 
@@ -76,11 +76,11 @@ const endEvents = (report: TickReport): readonly QuorateEvent[] => {
   if (ended === null || failover?.fence === ended.fence) return [];
   const undoneFor = reasonToUndo(ended) ?? failover?.because ?? null;
   const detail = {
-    ...everyOf(report, ended),
+    ...commonFieldsOf(report, ended),
     ended: undoneFor === null ? ('completed' as const) : ('undone' as const),
     because: undoneFor ?? ended.because,
     tookMs: report.atMs - ended.startedAtMs,
-    sessions: counted(sessionsOf(carried, ended.fence)),
+    sessions: sessionCountsOf(sessionsOf(carried, ended.fence)),
   };
   return [{ name: 'FailoverEnded', detail }];
 };

@@ -1,42 +1,42 @@
 /** Converts a tick's report to events for other programs and for operators. */
 
-import { describeTarget, type Target } from '../../config/target.ts';
+import { type DeploymentTarget, describeTarget } from '../../config/target.ts';
 import type { Advice, TickReport } from '../../controller/ports.ts';
 import { blocksOf, type Change } from '../../core/model/actions.ts';
 import { evictionsFrom } from '../../core/model/evictions.ts';
 import { unfinishedRestarts } from '../../core/model/restarts.ts';
 import type { Eviction } from '../../core/model/stored/eviction.ts';
 import { printable } from '../../text/printable.ts';
-import { type Written, writeAdvice, writeMessage, writeTest } from '../../views/message.ts';
+import { type RenderedMessage, writeAdvice, writeMessage, writeTest } from '../../views/message.ts';
 import { postsOf } from '../../views/posts.ts';
 import type { QuorateEvent } from './event-schemas.ts';
-import { failoverActEvent, failoverEvents } from './failover-events.ts';
+import { failoverActionEvent, failoverEvents } from './failover-events.ts';
 
 /** @param reportedBlocks keys of the blocks that were already reported */
-export const eventsOf = (report: TickReport, toldHolds: readonly string[]): readonly QuorateEvent[] => [
+export const eventsOf = (report: TickReport, reportedBlocks: readonly string[]): readonly QuorateEvent[] => [
   ...report.changes.map((change) => changeEvent(report, change)),
   ...startEvents(report),
   ...stepEvents(report),
-  ...proofEvents(report),
+  ...evictedEvents(report),
   ...endEvents(report),
   ...failoverEvents(report),
-  ...holdEvents(report, toldHolds),
+  ...blockEvents(report, reportedBlocks),
   ...usersFailingEvents(report),
   ...memoryEvents(report),
 ];
 
-export const holdKeysOf = (report: TickReport): readonly string[] => blocksOf(report.plan).map(keyOf);
+export const blockKeysOf = (report: TickReport): readonly string[] => blocksOf(report.plan).map(keyOf);
 
 /** Keys of the blocks that another invocation reported, according to the state row. */
-export const knownHoldsOf = ({ heldBefore = [] }: TickReport): readonly string[] => heldBefore.map(keyOf);
+export const reportedBlockKeysOf = ({ heldBefore = [] }: TickReport): readonly string[] => heldBefore.map(keyOf);
 
-const everyOf = ({ fleet, atMs, mode }: TickReport) => ({ fleet, atMs, mode });
+const commonFieldsOf = ({ fleet, atMs, mode }: TickReport) => ({ fleet, atMs, mode });
 
 const evictionOf = ({ fence, instanceId, address }: Eviction) => ({ fence, instanceId, address });
 
 const changeEvent = (report: TickReport, change: Change): QuorateEvent => {
   const { from, because } = change;
-  const every = { ...everyOf(report), from, because };
+  const every = { ...commonFieldsOf(report), from, because };
   if (change.instanceId === null) {
     const { core } = report.cluster;
     const detail = { ...every, to: report.cluster.condition, core: [...core], seats: report.seats };
@@ -59,7 +59,7 @@ const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { inFlight, plan } = report;
   if (inFlight === null || inFlight.startedAtMs !== report.atMs) return [];
   const detail = {
-    ...everyOf(report),
+    ...commonFieldsOf(report),
     ...evictionOf(inFlight),
     condition: inFlight.condition,
     failingSinceMs: inFlight.failingSinceMs,
@@ -69,14 +69,14 @@ const startEvents = (report: TickReport): readonly QuorateEvent[] => {
 };
 
 /** An eviction that ends in a restart ends in the tick that finds its member gone. */
-const proofEvents = (report: TickReport): readonly QuorateEvent[] =>
+const evictedEvents = (report: TickReport): readonly QuorateEvent[] =>
   [
     ...evictionsFrom(report).filter(({ evictedAtMs }) => evictedAtMs === report.atMs),
     ...endedIn(report).filter((each) => each.evictedAtMs === null && isRestarted(report, each)),
   ].map((eviction) => ({
     name: 'MemberEvicted',
     detail: {
-      ...everyOf(report),
+      ...commonFieldsOf(report),
       ...evictionOf(eviction),
       afterMs: report.atMs - eviction.failingSinceMs,
     },
@@ -94,12 +94,12 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
     const act = plan.acts[index];
     // A kill that the host decides on is not yet a step. If the host performs it, an eviction starts.
     if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act) return [];
-    const ofFailover = evictions.length === 0 ? failoverActEvent(report, act, one) : null;
+    const ofFailover = evictions.length === 0 ? failoverActionEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
     if (!('target' in act)) return [];
     const { instanceId } = act.target;
     const detail = {
-      ...everyOf(report),
+      ...commonFieldsOf(report),
       fence:
         [...evictions, ...unfinishedRestarts(report)].find((each) => each.instanceId === instanceId)?.fence ?? null,
       instanceId,
@@ -124,7 +124,7 @@ const endEvents = (report: TickReport): readonly QuorateEvent[] =>
   endedIn(report).map((ended) => ({
     name: 'EvictionEnded',
     detail: {
-      ...everyOf(report),
+      ...commonFieldsOf(report),
       ...evictionOf(ended),
       ended: ended.confirmedAtMs === null ? ('stoodDown' as const) : ('completed' as const),
       ...(isRestarted(report, ended) && { isRestarted: true }),
@@ -135,7 +135,7 @@ const endEvents = (report: TickReport): readonly QuorateEvent[] =>
 const usersFailingEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { usersFail, symptoms } = report;
   if (usersFail?.isNew !== true) return [];
-  const detail = { ...everyOf(report), sinceMs: usersFail.sinceMs, instanceIds: [...symptoms] };
+  const detail = { ...commonFieldsOf(report), sinceMs: usersFail.sinceMs, instanceIds: [...symptoms] };
   return [{ name: 'UsersFailing', detail }];
 };
 
@@ -143,11 +143,11 @@ const usersFailingEvents = (report: TickReport): readonly QuorateEvent[] => {
 export interface Sender {
   /** The flags with which a command reaches this fleet. */
   readonly flags: string;
-  readonly target: Target | null;
+  readonly target: DeploymentTarget | null;
   readonly runbookUrl?: string | undefined;
 }
 
-const signed = ({ subject, text }: Written, { target }: Sender): Written => ({
+const signed = ({ subject, text }: RenderedMessage, { target }: Sender): RenderedMessage => ({
   subject,
   text: target === null ? text : `${text}\nDeployment: ${printable(describeTarget(target))}`,
 });
@@ -164,23 +164,23 @@ export const messageEvents = (report: TickReport, sender: Sender): readonly Quor
     ...signed(written, sender),
   };
   const posts = postsOf(told, written.link);
-  return [{ name: 'Message', detail: { ...everyOf(report), ...told, ...posts } }];
+  return [{ name: 'Message', detail: { ...commonFieldsOf(report), ...told, ...posts } }];
 };
 
-export type Every = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;
+export type CommonEventFields = Pick<TickReport, 'fleet' | 'atMs' | 'mode'>;
 
 /** The test uses the highest severity, because it must prove that an operator gets paged. */
-export const testEvent = (every: Every, by: string, sender: Sender): QuorateEvent =>
+export const testEvent = (every: CommonEventFields, by: string, sender: Sender): QuorateEvent =>
   noticeOf(every, { moment: 'test', severity: 'critical' }, signed(writeTest(every.fleet, by, sender.flags), sender));
 
-export const adviceEvent = (every: Every, advice: Advice, sender: Sender): QuorateEvent =>
+export const adviceEvent = (every: CommonEventFields, advice: Advice, sender: Sender): QuorateEvent =>
   noticeOf(every, { moment: 'advice', severity: 'info' }, signed(writeAdvice(advice, sender.flags), sender));
 
 /** Builds a message that belongs to no incident. */
 const noticeOf = (
-  every: Every,
+  every: CommonEventFields,
   kind: { readonly moment: 'test' | 'advice'; readonly severity: 'critical' | 'info' },
-  { subject, text }: Written,
+  { subject, text }: RenderedMessage,
 ): QuorateEvent => {
   const incident = `${every.fleet}-${kind.moment}-${every.atMs}`;
   const told = { ...kind, incident, subject, text };
@@ -203,7 +203,7 @@ const memoryEvents = (report: TickReport): readonly QuorateEvent[] =>
           {
             name: 'MemoryRunsOut',
             detail: {
-              ...everyOf(report),
+              ...commonFieldsOf(report),
               instanceId,
               address,
               fullInMs: shortage.inMs,
@@ -214,12 +214,12 @@ const memoryEvents = (report: TickReport): readonly QuorateEvent[] =>
       : [],
   );
 
-const holdEvents = (report: TickReport, told: readonly string[]): readonly QuorateEvent[] =>
+const blockEvents = (report: TickReport, told: readonly string[]): readonly QuorateEvent[] =>
   blocksOf(report.plan)
-    .filter((hold) => !told.includes(keyOf(hold)))
+    .filter((block) => !told.includes(keyOf(block)))
     .map(({ rail, instanceId, reason, untilMs }) => ({
       name: 'ActHeld',
-      detail: { ...everyOf(report), rail, instanceId, reason, untilMs },
+      detail: { ...commonFieldsOf(report), rail, instanceId, reason, untilMs },
     }));
 
 /**

@@ -12,7 +12,7 @@ import { blocksOf } from '../../core/model/actions.ts';
 import { quorumOf } from '../../core/model/diagnosis.ts';
 
 /** What has happened since the metrics were last sent. */
-export interface Tally {
+export interface MetricsTally {
   readonly actsStarted: number;
   readonly holds: number;
   /** At least one tick evaluated the fleet's health. */
@@ -26,17 +26,17 @@ export interface Tally {
 }
 
 const NOTHING = { actsStarted: 0, holds: 0, hasSeen: false, tickMs: [], delayMs: 0 };
-export const EMPTY_TALLY: Tally = { ...NOTHING, dueAtMs: null };
+export const EMPTY_TALLY: MetricsTally = { ...NOTHING, dueAtMs: null };
 const TICKS_MAX = 150;
 /** A longer delay is a gap between invocations, and does not count as a late tick. */
 const GAP_MS = 30_000;
 
-export const tallied = (tally: Tally, report: TickReport): Tally => {
+export const tallied = (tally: MetricsTally, report: TickReport): MetricsTally => {
   const delayMs = tally.dueAtMs === null ? 0 : report.atMs - tally.dueAtMs;
   return {
-    actsStarted: tally.actsStarted + actsStartedIn(report),
+    actsStarted: tally.actsStarted + actionsStartedIn(report),
     holds: tally.holds + (blocksOf(report.plan).length > 0 ? 1 : 0),
-    hasSeen: tally.hasSeen || canJudge(report),
+    hasSeen: tally.hasSeen || canEvaluate(report),
     tickMs: [...tally.tickMs, report.tookMs].slice(-TICKS_MAX),
     delayMs: delayMs < GAP_MS ? Math.max(tally.delayMs, delayMs) : tally.delayMs,
     dueAtMs: report.plan.nextCheckAtMs,
@@ -44,10 +44,10 @@ export const tallied = (tally: Tally, report: TickReport): Tally => {
 };
 
 /** Resets the tally after its metrics were sent. */
-export const emptied = ({ dueAtMs }: Tally): Tally => ({ ...NOTHING, dueAtMs });
+export const emptied = ({ dueAtMs }: MetricsTally): MetricsTally => ({ ...NOTHING, dueAtMs });
 
 /** Counts the calls that were made, whatever their outcome. Snapshots are excluded because they change nothing. */
-export const actsStartedIn = ({ outcome }: TickReport): number =>
+export const actionsStartedIn = ({ outcome }: TickReport): number =>
   outcome?.kind === 'acted'
     ? outcome.outcomes.filter(({ kind, outcome: how }) => kind !== 'keep' && how !== 'skipped' && how !== 'deferred')
         .length
@@ -57,7 +57,7 @@ export const actsStartedIn = ({ outcome }: TickReport): number =>
  * Without its table (I6) Quorate can neither act nor notify, so the `blind` alarm must fire. An empty group needs no
  * evaluation.
  */
-const canJudge = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
+const canEvaluate = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
   blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
   (isScaledToZero === true || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
@@ -69,9 +69,9 @@ const isAtRisk = ({ cluster: { condition, core }, seats }: TickReport): boolean 
   condition !== 'Blind' && core.length < seats && core.length <= quorumOf(seats);
 
 /** @param isFrugal the fleet ticks once a minute */
-export const metricsOf = (report: TickReport, tally: Tally, isFrugal: boolean): MetricDatum[] => {
+export const metricsOf = (report: TickReport, tally: MetricsTally, isFrugal: boolean): MetricDatum[] => {
   const { nodes, cluster } = report;
-  const troubles: Readonly<Record<string, number>> = {
+  const problemCounts: Readonly<Record<string, number>> = {
     NotQuorate: cluster.condition === 'Quorate' ? 0 : 1,
     QuorumAtRisk: isAtRisk(report) ? 1 : 0,
     UsersFailing: report.usersFail === undefined ? 0 : 1,
@@ -79,15 +79,15 @@ export const metricsOf = (report: TickReport, tally: Tally, isFrugal: boolean): 
     ActsStarted: tally.actsStarted,
     Holds: tally.holds,
   };
-  const told = Object.entries(troubles).filter(([, value]) => value > 0);
-  const isTold = !isFrugal || told.length > 0;
+  const nonzero = Object.entries(problemCounts).filter(([, value]) => value > 0);
+  const sendsAllGauges = !isFrugal || nonzero.length > 0;
   const gauges: Readonly<Record<string, number>> = {
     Heartbeat: tally.hasSeen ? 1 : 0,
-    ...(isTold && {
+    ...(sendsAllGauges && {
       WorkingNodes: nodes.filter((node) => node.condition === 'Healthy').length,
       CoreSize: cluster.core.length,
     }),
-    ...Object.fromEntries(told),
+    ...Object.fromEntries(nonzero),
   };
   const every = {
     Timestamp: new Date(report.atMs),

@@ -4,7 +4,7 @@
  */
 import { PutMetricDataCommand } from '@aws-sdk/client-cloudwatch';
 import { PutEventsCommand, type PutEventsRequestEntry, type PutEventsResultEntry } from '@aws-sdk/client-eventbridge';
-import type { Fleet, Settings } from '../../config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import type { Clock, History, Reporter, TickReport } from '../../controller/ports.ts';
 import type { Log } from '../../system/log.ts';
@@ -14,15 +14,15 @@ import type { AwsClients } from '../sdk/clients.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 import {
   adviceEvent,
-  type Every,
+  blockKeysOf,
+  type CommonEventFields,
   eventsOf,
-  holdKeysOf,
-  knownHoldsOf,
   messageEvents,
+  reportedBlockKeysOf,
   type Sender,
   testEvent,
 } from './report-events.ts';
-import { actsStartedIn, EMPTY_TALLY, emptied, metricsOf, type Tally, tallied } from './report-metrics.ts';
+import { actionsStartedIn, EMPTY_TALLY, emptied, type MetricsTally, metricsOf, tallied } from './report-metrics.ts';
 
 /** Short, because the next tick waits for these parallel calls. */
 const SEND_DEADLINE_MS = 1_000;
@@ -37,13 +37,13 @@ const EVENTS_PER_CALL = 10;
 /** Unsent events are queued for later ticks. On overflow the oldest are dropped. */
 const UNSENT_MAX = 200;
 /** A failed channel is skipped for this long, so that it does not slow down every tick. */
-const REST_MS = 10_000;
+const BACKOFF_MS = 10_000;
 /** After this long a block is reported again, because another invocation may have cleared it in the meantime. */
-const MEMORY_MS = 30_000;
+const REPORTED_BLOCKS_TTL_MS = 30_000;
 
-interface ReporterParts {
+interface AwsReporterParts {
   readonly fleet: Fleet;
-  readonly settings: Settings;
+  readonly settings: RuntimeSettings;
   readonly clients: Pick<AwsClients, 'retried'>;
   readonly clock: Clock;
   readonly log: Log;
@@ -51,7 +51,7 @@ interface ReporterParts {
   readonly history?: History | undefined;
 }
 
-export const createReporter = (parts: ReporterParts): Reporter => {
+export const createReporter = (parts: AwsReporterParts): Reporter => {
   const events = createEvents(parts);
   const metrics = createMetrics(parts);
   const incidents = createIncidents(parts);
@@ -79,19 +79,19 @@ const logTick = (log: Log, report: TickReport): void => {
   });
 };
 
-type Send = (report: TickReport, signal: AbortSignal) => Promise<void>;
+type SendTickReport = (report: TickReport, signal: AbortSignal) => Promise<void>;
 
-const createEvents = (parts: ReporterParts): Send => {
+const createEvents = (parts: AwsReporterParts): SendTickReport => {
   const { name, runbookUrl } = parts.fleet;
   const sender = { ...senderOf(name, parts.settings), runbookUrl };
   const sendEvents = createQueue('events', parts);
   // Messages have their own queue, so that a page never waits behind a backlog of events.
   const sendMessages = createQueue('messages', parts);
-  let told: { readonly atMs: number; readonly holds: readonly string[] } | null = null;
+  let lastReported: { readonly atMs: number; readonly holds: readonly string[] } | null = null;
   return async (report, signal) => {
-    const isRecent = told !== null && report.atMs - told.atMs <= MEMORY_MS;
-    const events = eventsOf(report, isRecent ? (told?.holds ?? []) : knownHoldsOf(report));
-    told = { atMs: report.atMs, holds: holdKeysOf(report) };
+    const isRecent = lastReported !== null && report.atMs - lastReported.atMs <= REPORTED_BLOCKS_TTL_MS;
+    const events = eventsOf(report, isRecent ? (lastReported?.holds ?? []) : reportedBlockKeysOf(report));
+    lastReported = { atMs: report.atMs, holds: blockKeysOf(report) };
     await Promise.all([
       // A message's lines are printable already, and must stay separate lines.
       sendMessages(messageEvents(report, sender), signal),
@@ -101,7 +101,7 @@ const createEvents = (parts: ReporterParts): Send => {
 };
 
 /** Sends events in order, and keeps for later ticks those that could not be sent. */
-const createQueue = (channel: string, { clients, settings, clock, log }: ReporterParts) => {
+const createQueue = (channel: string, { clients, settings, clock, log }: AwsReporterParts) => {
   const attempt = createAttempt(channel, { clock, log });
   let unsent: readonly PutEventsRequestEntry[] = [];
   return async (events: readonly QuorateEvent[], abortSignal: AbortSignal): Promise<void> => {
@@ -111,14 +111,17 @@ const createQueue = (channel: string, { clients, settings, clock, log }: Reporte
         const command = new PutEventsCommand({ Entries: [...slice] });
         const sent = clients.retried.events.send(command, { abortSignal });
         const results = (await call('events:PutEvents', sent)).Entries ?? [];
-        unsent = [...slice.filter((_, index) => mayPass(results[index])), ...unsent.slice(slice.length)];
+        unsent = [...slice.filter((_, index) => isRetryable(results[index])), ...unsent.slice(slice.length)];
         throwIfRefused(results);
       }
     });
   };
 };
 
-const entryOf = ({ eventBus }: Pick<Settings, 'eventBus'>, { name, detail }: QuorateEvent): PutEventsRequestEntry => ({
+const entryOf = (
+  { eventBus }: Pick<RuntimeSettings, 'eventBus'>,
+  { name, detail }: QuorateEvent,
+): PutEventsRequestEntry => ({
   EventBusName: eventBus,
   Source: 'quorate',
   DetailType: name,
@@ -130,8 +133,8 @@ const entryOf = ({ eventBus }: Pick<Settings, 'eventBus'>, { name, detail }: Quo
 const TEST_DEADLINE_MS = 5_000;
 
 const sendOne = async (
-  { fleet, settings, clients, clock }: ReporterParts,
-  eventOf: (every: Every, sender: Sender) => QuorateEvent,
+  { fleet, settings, clients, clock }: AwsReporterParts,
+  eventOf: (every: CommonEventFields, sender: Sender) => QuorateEvent,
 ): Promise<void> => {
   const { name, policy } = fleet;
   const every = { fleet: name, atMs: clock.nowMs(), mode: policy.mode };
@@ -143,7 +146,7 @@ const sendOne = async (
 };
 
 /** With stage, region and account, a command reaches this deployment or none, whatever the folder and the credentials. */
-const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
+const senderOf = (fleet: string, { target, eventBus }: RuntimeSettings): Sender => {
   // The bus is named after its stage (infra/stack/notifications.yml).
   const stage = target?.stage ?? /^quorate-(.+)$/.exec(eventBus)?.[1] ?? 'prod';
   const region = target?.region ?? null;
@@ -154,7 +157,7 @@ const senderOf = (fleet: string, { target, eventBus }: Settings): Sender => {
 };
 
 /** A response with status 200 may still contain rejected entries. Only these two error codes are worth a retry. */
-const mayPass = (result: PutEventsResultEntry | undefined): boolean =>
+const isRetryable = (result: PutEventsResultEntry | undefined): boolean =>
   result?.ErrorCode === 'ThrottlingException' || result?.ErrorCode === 'InternalFailure';
 
 const throwIfRefused = (results: readonly PutEventsResultEntry[]): void => {
@@ -165,17 +168,17 @@ const throwIfRefused = (results: readonly PutEventsResultEntry[]): void => {
   );
 };
 
-const createMetrics = ({ fleet, clients, clock, log }: ReporterParts): Send => {
+const createMetrics = ({ fleet, clients, clock, log }: AwsReporterParts): SendTickReport => {
   const attempt = createAttempt('metrics', { clock, log });
   const isFrugal = fleet.policy.tickEveryMs >= METRICS_EVERY_MS;
   const everyMs = isFrugal ? FRUGAL_METRICS_EVERY_MS - EARLY_MS : METRICS_EVERY_MS;
-  let tally: Tally = EMPTY_TALLY;
+  let tally: MetricsTally = EMPTY_TALLY;
   let sentAtMs = Number.NEGATIVE_INFINITY;
   return async (report, abortSignal) => {
     tally = tallied(tally, report);
     const nowMs = clock.nowMs();
-    const isNews = report.changes.length > 0 || actsStartedIn(report) > 0 || report.usersFail?.isNew === true;
-    await attempt(isNews || nowMs - sentAtMs >= everyMs, async () => {
+    const hasChanges = report.changes.length > 0 || actionsStartedIn(report) > 0 || report.usersFail?.isNew === true;
+    await attempt(hasChanges || nowMs - sentAtMs >= everyMs, async () => {
       const MetricData = metricsOf(report, tally, isFrugal);
       const command = new PutMetricDataCommand({ Namespace: 'Quorate', MetricData });
       const sent = clients.retried.cloudWatch.send(command, { abortSignal });
@@ -187,7 +190,7 @@ const createMetrics = ({ fleet, clients, clock, log }: ReporterParts): Send => {
 };
 
 /** An incident is recorded when it begins, once by each invocation that continues it, and when it ends. */
-const createIncidents = ({ history, clock, log }: ReporterParts): Send => {
+const createIncidents = ({ history, clock, log }: AwsReporterParts): SendTickReport => {
   const attempt = createAttempt('incidents for the history', { clock, log });
   let notedMs: number | null = null;
   return async ({ fleet, incident }, abortSignal) => {
@@ -201,11 +204,11 @@ const createIncidents = ({ history, clock, log }: ReporterParts): Send => {
 };
 
 /** Runs `send` when it is due. Logs once when sending starts to fail, and once when it recovers. */
-const createAttempt = (channel: string, { clock, log }: Pick<ReporterParts, 'clock' | 'log'>) => {
+const createAttempt = (channel: string, { clock, log }: Pick<AwsReporterParts, 'clock' | 'log'>) => {
   let failedAtMs: number | null = null;
   return async (isDue: boolean, send: () => Promise<void>): Promise<void> => {
-    const isResting = failedAtMs !== null && clock.nowMs() - failedAtMs < REST_MS;
-    if (!isDue || isResting) return;
+    const isBackingOff = failedAtMs !== null && clock.nowMs() - failedAtMs < BACKOFF_MS;
+    if (!isDue || isBackingOff) return;
     try {
       await send();
       if (failedAtMs !== null) log.info(`${channel} are sent again`, {});

@@ -5,16 +5,16 @@ import { PROFILE_NAMES, type ProfileName } from '../../config/profiles.ts';
 import type { Run } from '../operate/action-commands.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { ReportOptions } from './report.ts';
-import { namesFile } from './subject.ts';
+import { isFileArgument } from './subject.ts';
 
 /** Lab scenarios that have a recording in assets/demo. `npm run demo:record` regenerates the recordings. */
 export const DEMOS = ['metaspace-zombie', 'quorum-loss'] as const;
 
-const SUBJECT = 'a time during the incident (2026-11-23T20:00:05Z), latest, or a recording file';
+const INCIDENT_ARGUMENT_HELP = 'a time during the incident (2026-11-23T20:00:05Z), latest, or a recording file';
 
-const isTolerances = (name: string | undefined): name is ProfileName => PROFILE_NAMES.some((each) => each === name);
+const isProfileName = (name: string | undefined): name is ProfileName => PROFILE_NAMES.some((each) => each === name);
 
-const withSource = (command: Command): Command =>
+const withSourceOptions = (command: Command): Command =>
   command
     .option('--from <time>', 'start of the period; without an incident, any recorded period')
     .option('--to <time>', 'end of the period')
@@ -26,34 +26,34 @@ const optionsFor = async (
   subject: string | undefined,
   { recordings = '' }: Pick<ReportOptions, 'recordings'>,
 ): Promise<GlobalOptions> =>
-  namesFile(subject) ? offlineOptionsOf() : await optionsOf({ isStoreOnly: !recordings.startsWith('s3://') });
+  isFileArgument(subject) ? offlineOptionsOf() : await optionsOf({ isStoreOnly: !recordings.startsWith('s3://') });
 
-export const addIncidents = (program: Command, run: Run): void => {
+export const addIncidentCommands = (program: Command, run: Run): void => {
   const { terminal, setExit } = run;
-  type Own = Omit<ReportOptions, keyof GlobalOptions>;
-  withSource(program.command('report'))
+  type ReportFlags = Omit<ReportOptions, keyof GlobalOptions>;
+  withSourceOptions(program.command('report'))
     .description('write an incident report: cause, impact, timeline')
-    .argument('[incident]', `${SUBJECT} (default: latest)`)
+    .argument('[incident]', `${INCIDENT_ARGUMENT_HELP} (default: latest)`)
     .addOption(
       new Option('--format <format>', 'recording: a file for replay or a bug report')
         .choices(['html', 'markdown', 'recording'])
         .default('html'),
     )
     .option('--out <file>', 'default: named after the incident; stdout for markdown')
-    .action(async (subject: string | undefined, own: Own) => {
+    .action(async (subject: string | undefined, own: ReportFlags) => {
       const { report } = await import('./report.ts');
       setExit(await report({ ...(await optionsFor(run, subject, own)), ...own, subject }, terminal));
     });
-  withSource(program.command('replay'))
+  withSourceOptions(program.command('replay'))
     .description('run a recording through this version, and compare')
-    .argument('<incident>', SUBJECT)
+    .argument('<incident>', INCIDENT_ARGUMENT_HELP)
     .addHelpText(
       'after',
       '\nWith --profile careful, balanced, eager or fast the replay uses that profile.\nExit code 1 means that a decision differs.',
     )
-    .action(async (subject: string, own: Own) => {
+    .action(async (subject: string, own: ReportFlags) => {
       const { profile } = program.opts<{ profile?: string }>();
-      const tolerances = isTolerances(profile) ? profile : undefined;
+      const tolerances = isProfileName(profile) ? profile : undefined;
       if (profile !== tolerances && existsSync(subject)) {
         throw new WrongUsage(`--profile is ${PROFILE_NAMES.join(', ')}, not ${profile}`);
       }

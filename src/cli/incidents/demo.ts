@@ -6,11 +6,11 @@ import { replay } from '../../incidents/recording/replay.ts';
 import type { IncidentReport, TimelineEvent } from '../../incidents/report/model.ts';
 import { reportOf } from '../../incidents/report/summary.ts';
 import { offset } from '../../incidents/report/units.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { labelled, wrapped } from '../shared/layout.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { replayLines } from './replay.ts';
-import { pageOf, save, summaryLines } from './report.ts';
+import { renderHtmlReport, save, summaryLines } from './report.ts';
 import { fileBytes } from './sources.ts';
 
 export interface DemoOptions {
@@ -30,9 +30,9 @@ export const demo = async (options: DemoOptions, terminal: Terminal): Promise<Ex
   const source = [await fileBytes(recording)];
   const replayed = await replay(readRecording(source));
   const data = await reportOf(readRecording(source));
-  const file = await save(out, await pageOf(data));
+  const file = await save(out, await renderHtmlReport(data));
   const answer = { scenario, isRecording: true, recording, file, replay: replayed, report: data };
-  tellAnswer(answer, terminal, (shown) => [
+  printResult(answer, terminal, (shown) => [
     ...wrapped(INTRODUCTION),
     '',
     ...timelineLines(shown.report, terminal),

@@ -4,9 +4,9 @@
  */
 import type { ProfileName } from '../../config/profiles.ts';
 import { readRecording } from '../../incidents/recording/read.ts';
-import { type Decision, type Replay, replay as run } from '../../incidents/recording/replay.ts';
+import { type Replay, replay as run, type TickDecision } from '../../incidents/recording/replay.ts';
 import { clockTime, duration, plural } from '../../incidents/report/units.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { labelled, wrapped } from '../shared/layout.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { openRecording, type SourceOptions } from './sources.ts';
@@ -20,7 +20,7 @@ export const replay = async (options: ReplayOptions, terminal: Terminal): Promis
   const { tolerances } = options;
   const source = await openRecording(options, terminal.nowMs());
   const result = await run(readRecording(source), tolerances);
-  tellAnswer({ ...result, profile: tolerances ?? null }, terminal, (shown) => [
+  printResult({ ...result, profile: tolerances ?? null }, terminal, (shown) => [
     ...wrapped(
       `Replayed fleet ${shown.fleet}, recorded by Quorate ${shown.recordedBy ?? 'of an unknown version'}, with ${tolerances ? `profile ${tolerances}` : 'the recorded policy'}.`,
     ),
@@ -47,8 +47,8 @@ export const replayLines = (result: Replay, terminal: Terminal): readonly string
   const place = identical + unreadable + 1;
   return [
     `${paint(terminal, 'yellow', 'First difference')} at ${clockTime(atMs)} UTC, tick ${place} of ${ticks}:`,
-    ...labelled('recorded', describe(recorded)),
-    ...labelled('replayed', describe(replayed)),
+    ...labelled('recorded', describeDecision(recorded)),
+    ...labelled('replayed', describeDecision(replayed)),
     ...(recordedLaterAtMs === null
       ? []
       : labelled('earlier', `by ${duration(recordedLaterAtMs - atMs)} than in the recording`)),
@@ -60,7 +60,7 @@ export const replayLines = (result: Replay, terminal: Terminal): readonly string
   ];
 };
 
-const describe = ({ actions, blocks }: Decision): string =>
+const describeDecision = ({ actions, blocks }: TickDecision): string =>
   [
     ...actions.map(({ kind, target }) => (target === null ? kind : `${kind} ${target}`)),
     ...blocks.map(({ rail, reason }) => `blocked by ${rail}: ${reason}`),

@@ -12,7 +12,7 @@ import type { IncidentReport } from '../../incidents/report/model.ts';
 import { reportOf } from '../../incidents/report/summary.ts';
 import { dateTime, isoSecond, names } from '../../incidents/report/units.ts';
 import { printableIn } from '../../text/printable.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { labelled, listed, wrapped } from '../shared/layout.ts';
 import { WrongUsage } from '../shared/options.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
@@ -31,7 +31,7 @@ export const report = async (options: ReportOptions, terminal: Terminal): Promis
   const entries = readRecording(format === 'recording' ? segments : source, { isForReport: true });
   const data = await reportOf(entries);
   if (terminal.isJson === true && out === undefined && format !== 'recording') {
-    tellAnswer(data, terminal);
+    printResult(data, terminal);
     return EXIT.fine;
   }
   if (format === 'markdown' && out === undefined) {
@@ -44,7 +44,7 @@ export const report = async (options: ReportOptions, terminal: Terminal): Promis
   }
   const file = await save(path, await contentOf(data, segments, format));
   // Only JSON output includes the whole report, and sanitising all of its text takes time.
-  tellAnswer(terminal.isJson === true ? { ...data, file } : {}, terminal, () => [
+  printResult(terminal.isJson === true ? { ...data, file } : {}, terminal, () => [
     ...summaryLines(data, terminal),
     `${(format === 'recording' ? 'recording' : 'report').padEnd(11)}${file}`,
   ]);
@@ -57,10 +57,10 @@ const contentOf = async (
   format: ReportOptions['format'],
 ): Promise<string | Uint8Array> => {
   if (format === 'recording') return Buffer.concat(segments);
-  return format === 'markdown' ? renderMarkdown(data) : await pageOf(data);
+  return format === 'markdown' ? renderMarkdown(data) : await renderHtmlReport(data);
 };
 
-export const pageOf = async (data: IncidentReport): Promise<string> => {
+export const renderHtmlReport = async (data: IncidentReport): Promise<string> => {
   // Browsers normalise line endings before they hash a script, and a checkout on Windows may have changed them.
   const asset = async (name: string): Promise<string> =>
     (await readFile(join(HOME, 'assets/report', name), 'utf8')).replaceAll('\r\n', '\n');

@@ -7,14 +7,19 @@ import type { StateStore } from '../../controller/ports.ts';
 import { COUNTS_LAG_MS, MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import { type Counts, type Scope, textOf } from '../../incidents/recording/format.ts';
-import { RecordingRefused, readRecording, type Source, UNPACKED_MAX_BYTES } from '../../incidents/recording/read.ts';
+import {
+  RecordingRefused,
+  type RecordingSource,
+  readRecording,
+  UNPACKED_MAX_BYTES,
+} from '../../incidents/recording/read.ts';
 import { headerOf } from '../../incidents/recording/recorder.ts';
 import { DAY_MS, RETENTION_DAYS, type SegmentReader, segmentsIn } from '../../incidents/recording/segments.ts';
 import { countsIn } from '../../incidents/report/balancer-counts.ts';
 import { endOf } from '../../incidents/report/timeline.ts';
 import { createRecordingFolder } from '../../system/recording-folder.ts';
 import { chooseFleetName, type GlobalOptions, openStore, recordingsFolder, WrongUsage } from '../shared/options.ts';
-import { namesFile, TIME } from './subject.ts';
+import { isFileArgument, TIME } from './subject.ts';
 
 export interface SourceOptions extends GlobalOptions {
   /** A file, or a time during an incident. Defaults to the latest incident. */
@@ -28,14 +33,14 @@ export interface SourceOptions extends GlobalOptions {
 /** A report shows this much before the start of an incident and after its recovery. */
 const MARGIN_MS = 60_000;
 /** An incident stays open this long after recovery, so a time within this period still selects it. */
-const QUIET_MS = 300_000;
+const INCIDENT_QUIET_PERIOD_MS = 300_000;
 
 /** @throws WrongUsage, StoreUnavailable, RecordingRefused; reading the source throws the same. */
-export const openRecording = async (options: SourceOptions, nowMs: number): Promise<Source> => {
+export const openRecording = async (options: SourceOptions, nowMs: number): Promise<RecordingSource> => {
   const { subject } = options;
-  if (subject === undefined || !namesFile(subject)) {
+  if (subject === undefined || !isFileArgument(subject)) {
     const fleet = chooseFleetName(options);
-    return stored(options, fleet, await scopeOf(options, fleet, nowMs));
+    return storedSegments(options, fleet, await scopeOf(options, fleet, nowMs));
   }
   if (options.from !== undefined || options.to !== undefined) {
     throw new WrongUsage('--from and --to select from stored recordings, not from a file');
@@ -59,7 +64,7 @@ export const fileBytes = async (path: string): Promise<Uint8Array> => {
   });
 };
 
-const timeOf = (name: string, text: string): number => {
+const parseTime = (name: string, text: string): number => {
   const atMs = TIME.test(text) ? Date.parse(text) : Number.NaN;
   if (atMs > 0) return atMs;
   throw new WrongUsage(`${name} is a time such as 2026-11-23T20:00:05Z, not ${text}`);
@@ -67,7 +72,7 @@ const timeOf = (name: string, text: string): number => {
 
 const scopeOf = async (options: SourceOptions, fleet: string, nowMs: number): Promise<Scope> => {
   const { subject, from, to } = options;
-  const [fromMs, toMs] = [from && timeOf('--from', from), to && timeOf('--to', to)];
+  const [fromMs, toMs] = [from && parseTime('--from', from), to && parseTime('--to', to)];
   const isPeriod = subject === undefined && Boolean(fromMs);
   const incident = isPeriod ? undefined : await findIncident(options, fleet, nowMs);
   const endMs = (incident && endOf(incident)) ?? nowMs;
@@ -91,13 +96,14 @@ const scopeOf = async (options: SourceOptions, fleet: string, nowMs: number): Pr
 
 const findIncident = async (options: SourceOptions, fleet: string, nowMs: number): Promise<Incident> => {
   const { subject = 'latest' } = options;
-  const atMs = subject === 'latest' ? nowMs : timeOf('INCIDENT', subject);
+  const atMs = subject === 'latest' ? nowMs : parseTime('INCIDENT', subject);
   const { store, close } = await openStore(options.store, false);
   try {
     // A time given without seconds may fall just before the intended incident.
     const found = await lastStartedBefore(store, fleet, Math.min(nowMs, atMs + MARGIN_MS));
-    const isMeant = found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + QUIET_MS);
-    if (isMeant) return found;
+    const isMatch =
+      found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + INCIDENT_QUIET_PERIOD_MS);
+    if (isMatch) return found;
     throw new StoreUnavailable(
       subject === 'latest'
         ? `fleet ${fleet} had no incident in the last ${RETENTION_DAYS} days: --from TIME reports on any recorded period`
@@ -129,7 +135,7 @@ const lastStartedBefore = async (store: StateStore, fleet: string, atMs: number)
  * Yields the stored segments of a period, followed by the scope. An incident without segments still produces a report,
  * from the history alone.
  */
-async function* stored(options: SourceOptions, fleet: string, scope: Scope): AsyncGenerator<Uint8Array> {
+async function* storedSegments(options: SourceOptions, fleet: string, scope: Scope): AsyncGenerator<Uint8Array> {
   const { readers, close } = await openReaders(options);
   try {
     let isEmpty = true;

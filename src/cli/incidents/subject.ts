@@ -2,5 +2,5 @@
 
 export const TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 
-export const namesFile = (subject: string | undefined): boolean =>
+export const isFileArgument = (subject: string | undefined): boolean =>
   subject !== undefined && subject !== 'latest' && !TIME.test(subject);

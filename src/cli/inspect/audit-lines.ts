@@ -2,8 +2,8 @@
  * Formats the audit report: each finding with its cost and remediation, highest benefit first, then a table of worst
  * cases.
  */
-import { type AuditReport, costWords } from '../../doctor/audit/audit.ts';
-import type { Case, Finding } from '../../doctor/audit/evaluate.ts';
+import { type AuditReport, describeCost } from '../../doctor/audit/audit.ts';
+import type { AuditFinding, Case } from '../../doctor/audit/evaluate.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
@@ -29,7 +29,9 @@ export const auditLines = (report: AuditReport, terminal: Terminal): readonly st
 
 const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[] => [
   paint(terminal, 'dim', rowOf('in the worst case', 'detected', 'mitigated', 'recovered', 'unaided')),
-  ...cases.map((each) => rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(timeOf))),
+  ...cases.map((each) =>
+    rowOf(each.fault, ...[each.noticedS, each.relievedS, each.wholeS, each.aloneS].map(formatSeconds)),
+  ),
   ...labelled('unaided', 'time to mitigation when Quorate cannot act'),
   ...weakestLines(cases),
 ];
@@ -37,18 +39,18 @@ const caseLines = (cases: readonly Case[], terminal: Terminal): readonly string[
 const rowOf = (fault: string, ...times: readonly string[]): string =>
   `${fault.padEnd(34)}${times.map((time) => time.padStart(10)).join('')}`;
 
-const timeOf = (seconds: number | null): string => (seconds === null ? 'never' : span(seconds * 1000));
+const formatSeconds = (seconds: number | null): string => (seconds === null ? 'never' : span(seconds * 1000));
 
 /** Reports the longest stage of the fault that takes longest to mitigate. */
 const weakestLines = (cases: readonly Case[]): readonly string[] => {
-  const endless = cases.find(({ relievedS }) => relievedS === null);
-  if (endless !== undefined) {
-    return labelled('weakest', `no recovery when ${endless.fault}`);
+  const unmitigated = cases.find(({ relievedS }) => relievedS === null);
+  if (unmitigated !== undefined) {
+    return labelled('weakest', `no recovery when ${unmitigated.fault}`);
   }
   const [worst] = cases.toSorted((a, b) => (b.relievedS ?? 0) - (a.relievedS ?? 0));
   if (worst === undefined || worst.weakest === null) return [];
   const { what, s } = worst.weakest;
-  return labelled('weakest', `${what}: ${timeOf(s)} of ${timeOf(worst.relievedS)}`);
+  return labelled('weakest', `${what}: ${formatSeconds(s)} of ${formatSeconds(worst.relievedS)}`);
 };
 
 /**
@@ -68,20 +70,20 @@ const TITLES: Readonly<Record<string, string>> = {
 
 const titleOf = (name: string): string => TITLES[name] ?? name;
 
-const COLOURS: Readonly<Record<Finding['severity'], Colour>> = {
+const COLOURS: Readonly<Record<AuditFinding['severity'], Colour>> = {
   high: 'red',
   medium: 'yellow',
   low: 'dim',
 };
 
 const findingLines = (
-  { name, severity, read, costs, remedy, commands, flags, source }: Finding,
+  { name, severity, read, costs, remedy, commands, flags, source }: AuditFinding,
   terminal: Terminal,
   label: string = severity,
 ): readonly string[] => [
   `${paint(terminal, COLOURS[severity], label.padEnd(9))}  ${paint(terminal, 'bold', titleOf(name))}`,
   ...labelled('read', read),
-  ...costs.flatMap((cost, index) => labelled(index === 0 ? 'costs' : '', costWords(cost, span))),
+  ...costs.flatMap((cost, index) => labelled(index === 0 ? 'costs' : '', describeCost(cost, span))),
   ...labelled('remedy', remedy),
   ...commands.flatMap(commandLines),
   ...flags.map(indented),
@@ -90,10 +92,10 @@ const findingLines = (
 ];
 
 /** Combines the JVM flags of all findings, so that each member restarts only once. */
-const restartLines = (findings: readonly Finding[]): readonly string[] => {
-  const asking = findings.filter(({ flags }) => flags.length > 0);
-  if (asking.length < 2) return [];
-  const flags = [...new Set(asking.flatMap((finding) => finding.flags))];
+const restartLines = (findings: readonly AuditFinding[]): readonly string[] => {
+  const findingsWithFlags = findings.filter(({ flags }) => flags.length > 0);
+  if (findingsWithFlags.length < 2) return [];
+  const flags = [...new Set(findingsWithFlags.flatMap((finding) => finding.flags))];
   return ['', 'all JVM flags together, so that each member restarts once:', ...flags.map(indented)];
 };
 

@@ -4,15 +4,15 @@
  */
 
 import { refusal } from '../../api/reply.ts';
-import { isKeptOut } from '../../aws/sdk/call.ts';
+import { isCredentialsError } from '../../aws/sdk/call.ts';
 import { createClients } from '../../aws/sdk/clients.ts';
-import { whyNoAws } from '../../aws/sdk/connections.ts';
+import { findCredentialsProblem } from '../../aws/sdk/connections.ts';
 import { auditOf } from '../../doctor/audit/audit.ts';
 import { readFacts } from '../../doctor/audit/read.ts';
-import { tellAnswer } from '../shared/answer.ts';
-import { chooseFleet, type GlobalOptions, openStore, troubleWith } from '../shared/options.ts';
+import { printResult } from '../shared/answer.ts';
+import { chooseFleet, type GlobalOptions, openStore, storeReadError } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
 import { auditLines } from './audit-lines.ts';
 
@@ -20,18 +20,18 @@ export const audit = async (options: GlobalOptions, terminal: Terminal): Promise
   const fleet = chooseFleet(options);
   const clients = createClients();
   try {
-    const missing = await whyNoAws(clients);
-    if (missing !== null) return tellRefusal(refusal('unknown', missing), terminal);
+    const missing = await findCredentialsProblem(clients);
+    if (missing !== null) return printRefusal(refusal('unknown', missing), terminal);
     const { store, close } = await openStore(options.store, false);
     try {
-      const trouble = await troubleWith({ store }, fleet.name);
-      if (isKeptOut(trouble)) {
-        return tellRefusal(refusal('unknown', `${trouble?.message}`), terminal);
+      const storeError = await storeReadError({ store }, fleet.name);
+      if (isCredentialsError(storeError)) {
+        return printRefusal(refusal('unknown', `${storeError?.message}`), terminal);
       }
       const sources = { fleet, clients, store, stage: options.stage, nowMs: terminal.nowMs() };
       const facts = await withProgress('AWS and the hosts', readFacts(sources), terminal);
       const report = auditOf(facts);
-      tellAnswer(report, terminal, (shown) => auditLines(shown, terminal));
+      printResult(report, terminal, (shown) => auditLines(shown, terminal));
       return exitOf(report.verdict);
     } finally {
       close();

@@ -24,7 +24,7 @@ const COLOURS: Readonly<Record<NodeCondition | ClusterCondition, Colour>> = {
   Blind: 'yellow',
 };
 
-const isKnown = (word: string): word is keyof typeof COLOURS => word in COLOURS;
+const isKnown = (conditionName: string): conditionName is keyof typeof COLOURS => conditionName in COLOURS;
 
 /** @param condition left uncoloured if it comes from another version and is unknown to this one */
 export const paintCondition = (terminal: Terminal, condition: string): string =>

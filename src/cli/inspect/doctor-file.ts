@@ -8,7 +8,7 @@ import { type Check, failed, notApplicable, notChecked, passed } from '../../doc
 import { commandLine, type GlobalOptions, readAllFleets } from '../shared/options.ts';
 
 const ID = 'fleets-file';
-const Reply = v.object({ configuration: Configuration });
+const DoctorConfigurationResponse = v.object({ configuration: Configuration });
 
 /** @param reply the doctor function's response */
 export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown): Check => {
@@ -17,18 +17,18 @@ export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown)
   if (!isOfFile && (isPinned || !existsSync(file)))
     return notApplicable(ID, 'there is no fleets file of this deployment here to compare it with');
   const deploy = commandLine('deploy', options);
-  const parsed = v.safeParse(Reply, reply);
+  const parsed = v.safeParse(DoctorConfigurationResponse, reply);
   if (!parsed.success) return notChecked(ID, `an earlier version is deployed: ${deploy}`);
   try {
     const all = readAllFleets(file);
-    const own = all.find(({ name }) => name === fleet);
+    const localFleet = all.find(({ name }) => name === fleet);
     const names = all.map(({ name }) => name);
     const differences =
-      own === undefined
+      localFleet === undefined
         ? [`fleet ${fleet} is deployed, but not in the file`]
         : differencesOf(
             parsed.output.configuration,
-            configurationOf(own, readDeployment(file, { anyNumber: true }), names),
+            configurationOf(localFleet, readDeployment(file, { anyNumber: true }), names),
           );
     if (differences.length === 0) return passed(ID, 'the deployment matches it');
     const fix = { fix: `deploy ${file}, or undo its changes`, commands: [deploy] };

@@ -1,7 +1,13 @@
 /** Formats doctor's results: one line for each capability, followed by its fixes. */
 
-import type { Refusal } from '../../api/reply.ts';
-import { CAPABILITY_LABELS, type Capability, type Check, type DoctorReport, type Status } from '../../doctor/report.ts';
+import type { ApiRefusal } from '../../api/reply.ts';
+import {
+  CAPABILITY_LABELS,
+  type Capability,
+  type Check,
+  type CheckStatus,
+  type DoctorReport,
+} from '../../doctor/report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
@@ -11,11 +17,11 @@ export type DoctorResult =
   | {
       readonly fleet: string;
       readonly verdict: 'unknown';
-      readonly why: Refusal['why'];
+      readonly why: ApiRefusal['why'];
       readonly because: string;
     };
 
-const STATUSES: Readonly<Record<Status, readonly [word: string, colour: Colour]>> = {
+const STATUSES: Readonly<Record<CheckStatus, readonly [word: string, colour: Colour]>> = {
   ok: ['OK', 'green'],
   failed: ['FAILED', 'red'],
   'not-checked': ['NOT CHECKED', 'yellow'],
@@ -53,13 +59,13 @@ const capabilityLines = (
   { status, checks }: Pick<Capability, 'status' | 'checks'>,
   terminal: Terminal,
 ): readonly string[] => {
-  const having = (wanted: Status): readonly Check[] => checks.filter((check) => check.status === wanted);
-  const summary = having('ok')
+  const checksWithStatus = (wanted: CheckStatus): readonly Check[] => checks.filter((check) => check.status === wanted);
+  const summary = checksWithStatus('ok')
     .map(({ detail }) => detail)
     .join('; ');
   if (status === 'ok') return statusLines(label, status, summary, terminal);
   return [
-    ...[...having('failed'), ...having('not-checked')].flatMap((check, index) => [
+    ...[...checksWithStatus('failed'), ...checksWithStatus('not-checked')].flatMap((check, index) => [
       ...statusLines(index === 0 ? label : '', check.status, check.detail, terminal),
       ...fixLines(check),
     ]),
@@ -67,7 +73,7 @@ const capabilityLines = (
   ];
 };
 
-const statusLines = (label: string, status: Status, text: string, terminal: Terminal): readonly string[] => {
+const statusLines = (label: string, status: CheckStatus, text: string, terminal: Terminal): readonly string[] => {
   const [word, colour] = STATUSES[status];
   const start = `${label.padEnd(LABEL_WIDTH)}${paint(terminal, colour, word)}${' '.repeat(STATUS_WIDTH - word.length)}`;
   return labelled('', text, INDENT).map((line, index) => (index === 0 ? `${start}${line.slice(INDENT)}` : line));

@@ -4,22 +4,22 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { refusal } from '../../api/reply.ts';
-import { byHand } from '../../aws/sdk/failure.ts';
+import { forManualRetry } from '../../aws/sdk/failure.ts';
 import { DoctorReport, verdictOfCheck } from '../../doctor/report.ts';
 import type { DoctorRequest } from '../../doctor/request.ts';
 import { worstOf } from '../../views/verdict.ts';
-import { tellAnswer } from '../shared/answer.ts';
-import { reportIn } from '../shared/backend.ts';
-import { CONNECT_MS, isThrottled, refusalIfDisabled, unreached } from '../shared/deployed.ts';
+import { printResult } from '../shared/answer.ts';
+import { parseReport } from '../shared/backend.ts';
+import { CONNECT_MS, invocationRefusal, isThrottled, refusalIfDisabled } from '../shared/deployed.ts';
 import { fleetNames, type GlobalOptions } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { type Exit, exitOf, type Session, type Terminal } from '../shared/terminal.ts';
 import { checkFile } from './doctor-file.ts';
 import { type DoctorResult, doctorLines } from './doctor-lines.ts';
 
 /** Covers the function's 25 s limit for its checks, plus a cold start. */
-const ANSWER_MS = 40_000;
+const RESPONSE_TIMEOUT_MS = 40_000;
 /** The function allows one invocation at a time, so a second caller retries for up to a minute. */
 const BUSY_TRIES = 30;
 const BUSY_WAIT_MS = 2_000;
@@ -31,12 +31,12 @@ export const doctor = async (options: GlobalOptions, terminal: Session): Promise
   const results = await examineFleets(options, fleets, 'person', terminal);
   const [first, ...others] = results;
   if (first !== undefined && others.length === 0) {
-    if ('because' in first) return tellRefusal(refusal(first.why, first.because), terminal);
-    tellAnswer(first, terminal, (shown) => doctorLines([shown], terminal));
+    if ('because' in first) return printRefusal(refusal(first.why, first.because), terminal);
+    printResult(first, terminal, (shown) => doctorLines([shown], terminal));
     return exitOf(first.verdict);
   }
   const verdict = worstOf(results.map((each) => each.verdict));
-  tellAnswer({ verdict, fleets: results }, terminal, (all) => doctorLines(all.fleets, terminal));
+  printResult({ verdict, fleets: results }, terminal, (all) => doctorLines(all.fleets, terminal));
   return exitOf(verdict);
 };
 
@@ -49,8 +49,8 @@ export const examineFleets = async (
 ): Promise<readonly DoctorResult[]> => {
   const results: DoctorResult[] = [];
   for (const fleet of fleets) {
-    const asked = askDoctor(options, { fleet, trigger }, terminal);
-    results.push(await withProgress(`the checks of fleet ${fleet}`, asked, terminal));
+    const pendingResult = askDoctor(options, { fleet, trigger }, terminal);
+    results.push(await withProgress(`the checks of fleet ${fleet}`, pendingResult, terminal));
   }
   return results;
 };
@@ -62,7 +62,7 @@ export const askDoctor = async (
   { signal }: Terminal & Partial<Session>,
 ): Promise<DoctorResult> => {
   const answer = await invoke(options.stage, request, signal);
-  const reply = reportIn(answer, DoctorReport);
+  const reply = parseReport(answer, DoctorReport);
   if (reply.ok && request.trigger !== 'person') return reply.report;
   if (reply.ok) {
     const file = checkFile(options, request.fleet, answer);
@@ -73,24 +73,24 @@ export const askDoctor = async (
     };
   }
   const { why, message } = reply;
-  return { fleet: request.fleet, verdict: 'unknown', why, because: byHand(message) };
+  return { fleet: request.fleet, verdict: 'unknown', why, because: forManualRetry(message) };
 };
 
 const invoke = async (stage: string, request: DoctorRequest, signal: AbortSignal | undefined): Promise<unknown> => {
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
-  const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS });
+  const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: RESPONSE_TIMEOUT_MS });
   const name = `quorate-${stage}-doctor`;
   // A dry run may be used during an emergency, so it must not wait for retries.
   const tries = request.trigger === 'dry-run' ? 1 : BUSY_TRIES;
-  const attempt = async (left: number): Promise<unknown> =>
+  const attempt = async (attemptsLeft: number): Promise<unknown> =>
     await caller.invoke(name, request, signal).catch(async (error: unknown) => {
       if (signal?.aborted === true) return refusal('unknown', INTERRUPTED);
-      if (!isThrottled(error)) return await unreached(name, error);
-      const disabled = left === tries ? await refusalIfDisabled(name) : null;
+      if (!isThrottled(error)) return await invocationRefusal(name, error);
+      const disabled = attemptsLeft === tries ? await refusalIfDisabled(name) : null;
       if (disabled !== null) return disabled;
-      if (left === 1) return refusal('unknown', `another run of ${name} is in progress`);
+      if (attemptsLeft === 1) return refusal('unknown', `another run of ${name} is in progress`);
       await sleep(BUSY_WAIT_MS, undefined, { signal }).catch(() => null);
-      return await attempt(left - 1);
+      return await attempt(attemptsLeft - 1);
     });
   return await attempt(tries).finally(caller.close);
 };

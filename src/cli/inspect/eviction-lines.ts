@@ -1,10 +1,10 @@
 /** Formats `evict --dry-run`. Whether the command would be accepted is derived from the member's `explain` report. */
 import * as v from 'valibot';
 import { ExplainReport } from '../../views/explain.ts';
-import type { Verdict } from '../../views/verdict.ts';
+import type { ReportVerdict } from '../../views/verdict.ts';
 import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
-import { headLines, heldLines } from './report-lines.ts';
+import { headLines, safetyBlockLines } from './report-lines.ts';
 
 /** The exit code is 1 if a safety rule would block the eviction, as with `failover --dry-run`. */
 export const EvictionReport = v.pipe(
@@ -14,8 +14,8 @@ export const EvictionReport = v.pipe(
       const holds = node.holds.filter(({ override }) => override?.name !== 'evict' && override?.name !== 'replace');
       return { ...node, holds };
     });
-    const isHeld = nodes.some(({ holds }) => holds.length > 0);
-    const verdict: Verdict = isHeld ? 'unhealthy' : 'fine';
+    const isBlocked = nodes.some(({ holds }) => holds.length > 0);
+    const verdict: ReportVerdict = isBlocked ? 'unhealthy' : 'fine';
     return { ...report, nodes, verdict };
   }),
 );
@@ -36,7 +36,7 @@ export const evictionLines = (
     ),
     ...(holds.length === 0
       ? labelled('to run it', `npx --no-install quorate evict ${instanceId} ${flags} --reason "..."`)
-      : heldLines('blocked by', holds, atMs)),
+      : safetyBlockLines('blocked by', holds, atMs)),
     ...labelled('by itself', next),
     ...labelled('would do', `kill the member of ${instanceId}, and replace its instance`),
     ...labelled('would lose', expectedLoss ?? 'unknown'),

@@ -4,7 +4,7 @@ import { describeMapSize, type MapSize } from '../../core/model/map-sizes.ts';
 import type { FailoverReport } from '../../views/failover.ts';
 import { labelled, listed } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
-import { caveatLines, headLines, heldLines } from './report-lines.ts';
+import { caveatLines, headLines, safetyBlockLines } from './report-lines.ts';
 
 const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
   move: 'failover to the standby group',
@@ -12,7 +12,7 @@ const PATHS: Readonly<Record<FailoverReport['path'], string>> = {
 };
 
 /** Describes whether the command would be accepted, and how to run it. */
-const answerWords = ({ kind, answer }: FailoverReport, terminal: Terminal, flags: string): string => {
+const describeAcceptance = ({ kind, answer }: FailoverReport, terminal: Terminal, flags: string): string => {
   switch (answer.status) {
     case 'accepted': {
       const command = `npx --no-install quorate failover ${flags}${kind === 'move' ? ' --planned' : ''} --reason "..."`;
@@ -43,12 +43,12 @@ export const failoverLines = (report: FailoverReport, terminal: Terminal, flags:
   const { atMs, path, because, expected, steps, against, caveats } = report;
   return [
     ...headLines(report, terminal),
-    ...labelled('command', answerWords(report, terminal, flags)),
+    ...labelled('command', describeAcceptance(report, terminal, flags)),
     '',
     ...labelled('way', PATHS[path]),
     // A failover or rebuild requested by an operator needs no reason.
     ...(path === 'move' || path === 'rebuild' ? [] : labelled('because', because)),
-    ...(against.length === 0 ? [] : heldLines('no standby', against, atMs)),
+    ...(against.length === 0 ? [] : safetyBlockLines('no standby', against, atMs)),
     ...listed('would do', steps),
     ...labelled('lost', expected),
     ...listed('maps', mapLines(report.maps ?? [])),

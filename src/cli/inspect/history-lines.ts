@@ -6,7 +6,7 @@ import { labelled, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { caveatLines } from './report-lines.ts';
 
-export interface Past {
+export interface FleetHistory {
   readonly fleet: string;
   readonly sinceMs: number;
   /** Oldest first. */
@@ -15,10 +15,10 @@ export interface Past {
   readonly unwatchedSinceMs: number | null;
 }
 
-export const historyLines = (past: Past, nowMs: number, terminal: Terminal): readonly string[] => {
-  const { fleet, sinceMs, incidents, unwatchedSinceMs } = past;
+export const historyLines = (fleetHistory: FleetHistory, nowMs: number, terminal: Terminal): readonly string[] => {
+  const { fleet, sinceMs, incidents, unwatchedSinceMs } = fleetHistory;
   const name = paint(terminal, 'bold', fleet);
-  const since = `since ${timeOf(sinceMs)} ${zoneOf(sinceMs)}`;
+  const since = `since ${formatLocalTime(sinceMs)} ${zoneOf(sinceMs)}`;
   const feltMs = incidents.reduce((sum, each) => sum + each.feltMs, 0);
   const count = incidents.length === 1 ? '1 incident' : `${incidents.length} incidents`;
   const unknown =
@@ -29,7 +29,7 @@ export const historyLines = (past: Past, nowMs: number, terminal: Terminal): rea
     ...wrapped(
       incidents.length === 0
         ? `${name}  nothing happened ${since}`
-        : `${name}  ${count} ${since}, ${feltWords(feltMs)}`,
+        : `${name}  ${count} ${since}, ${describeRequestImpact(feltMs)}`,
     ),
     ...incidents.flatMap((incident) => ['', ...incidentLines(incident, nowMs, terminal)]),
     ...caveatLines(unknown, terminal),
@@ -50,46 +50,46 @@ const incidentLines = (
       ? paint(terminal, 'red', `ongoing, ${span(nowMs - sinceMs)} so far`)
       : `lasted ${span(endMs - sinceMs)}`;
   const { members, failover, failoverFailure, loss, impacts = [] } = incident;
-  const isLost = LOST.includes(cluster);
+  const isQuorumLost = NO_QUORUM_CONDITIONS.includes(cluster);
   // Members and a confirmed loss of quorum have lines of their own.
-  const others = impacts.filter((kind) => kind !== 'member' && !(kind === 'quorum' && isLost));
+  const others = impacts.filter((kind) => kind !== 'member' && !(kind === 'quorum' && isQuorumLost));
   const line = (text: string): readonly string[] => labelled('', text, INDENT);
   return [
-    ...labelled(timeOf(sinceMs), `${lasted}, ${feltWords(feltMs)}`, INDENT),
-    ...(isLost ? line(`${cluster}: ${because}`) : []),
+    ...labelled(formatLocalTime(sinceMs), `${lasted}, ${describeRequestImpact(feltMs)}`, INDENT),
+    ...(isQuorumLost ? line(`${cluster}: ${because}`) : []),
     ...others.flatMap((kind) => line(describeImpact(kind))),
-    ...members.flatMap((member) => line(memberWords(member))),
-    ...(failover === undefined ? [] : line(failoverWords(failover))),
+    ...members.flatMap((member) => line(describeMember(member))),
+    ...(failover === undefined ? [] : line(describeFailover(failover))),
     ...(failoverFailure === undefined || failoverFailure === failover?.end
       ? []
       : line(`a failover failed: ${failoverFailure}`)),
     ...(loss === undefined ? [] : line(describeLoss(loss))),
-    ...(members.length + others.length === 0 && failover === undefined && !isLost
+    ...(members.length + others.length === 0 && failover === undefined && !isQuorumLost
       ? line('requests failed, but all members were healthy')
       : []),
   ];
 };
 
-const LOST: readonly string[] = ['Down', 'QuorumLost', 'Split'];
+const NO_QUORUM_CONDITIONS: readonly string[] = ['Down', 'QuorumLost', 'Split'];
 
-const feltWords = (feltMs: number): string =>
+const describeRequestImpact = (feltMs: number): string =>
   feltMs < 500 ? 'no request impact' : `requests affected for ${span(feltMs)}`;
 
-const memberWords = (member: Affected): string => {
+const describeMember = (member: Affected): string => {
   const { instanceId, because, sinceMs, dueAtMs } = member;
   const due = dueAtMs === undefined ? '' : `; in act mode it would have been evicted after ${span(dueAtMs - sinceMs)}`;
-  return `${instanceId} ${conditionOf(member)}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${outcomeWords(member)}${due}`;
+  return `${instanceId} ${conditionOf(member)}, ${because}${member.isRehearsal === true ? ' (rehearsal)' : ''}: ${describeOutcome(member)}${due}`;
 };
 
-const outcomeWords = (member: Affected): string => {
+const describeOutcome = (member: Affected): string => {
   const { instanceId, restart, askedBy } = member;
-  if (restart === undefined) return fateWords(member);
-  const words = `restart ${instanceId} ${restart === 'rejoined' ? 'succeeded' : 'failed'}`;
-  if (!isOnlyRestarted(member)) return `${fateWords(member)}; ${words}`;
-  return askedBy === undefined ? words : `${words}, asked for by ${askedBy}`;
+  if (restart === undefined) return describeEvictionOutcome(member);
+  const restartText = `restart ${instanceId} ${restart === 'rejoined' ? 'succeeded' : 'failed'}`;
+  if (!isOnlyRestarted(member)) return `${describeEvictionOutcome(member)}; ${restartText}`;
+  return askedBy === undefined ? restartText : `${restartText}, asked for by ${askedBy}`;
 };
 
-const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {
+const describeEvictionOutcome = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {
   const after = `after ${span(fateAtMs - sinceMs)}`;
   switch (fate) {
     case 'recovered':
@@ -103,13 +103,13 @@ const fateWords = ({ fate, fateAtMs, sinceMs, askedBy }: Affected): string => {
   }
 };
 
-const failoverWords = ({ path, to, because, end }: NonNullable<Incident['failover']>): string => {
+const describeFailover = ({ path, to, because, end }: NonNullable<Incident['failover']>): string => {
   const what = path === 'move' ? `failed over to ${to}` : 'rebuilt in place';
   return `Quorate ${what} (${because}): ${end}`;
 };
 
 /** Uses this machine's time zone, because operators remember incidents in local time. */
-const timeOf = (ms: number): string =>
+const formatLocalTime = (ms: number): string =>
   new Intl.DateTimeFormat('sv-SE', { dateStyle: 'short', timeStyle: 'medium' }).format(ms);
 
 const zoneOf = (ms: number): string =>

@@ -6,12 +6,12 @@ import { refusal } from '../../api/reply.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { activeGroupState } from '../../core/model/state.ts';
 import { isStale, statusOf } from '../../views/status.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { fleetNames, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
-import { historyLines, type Past } from './history-lines.ts';
+import { type FleetHistory, historyLines } from './history-lines.ts';
 import { readIncidents } from './incidents.ts';
 
 export interface HistoryOptions extends GlobalOptions {
@@ -24,10 +24,10 @@ const DAYS_MAX = 90;
 
 export const history = async (options: HistoryOptions, terminal: Terminal): Promise<Exit> => {
   const nowMs = terminal.nowMs();
-  const sinceMs = sinceOf(options.since, nowMs);
+  const sinceMs = parseSince(options.since, nowMs);
   const { store, close } = await openStore(options.store, false);
   try {
-    const read = (await fleetNames(options)).map(async (fleet): Promise<Past | string> => {
+    const read = (await fleetNames(options)).map(async (fleet): Promise<FleetHistory | string> => {
       const row = await store.load(fleet);
       const { state } = row;
       if (state === null) return fleet;
@@ -37,18 +37,18 @@ export const history = async (options: HistoryOptions, terminal: Terminal): Prom
       return { fleet, sinceMs, incidents, unwatchedSinceMs };
     });
     const found = await withProgress(options.store, Promise.all(read), terminal);
-    const strangers = found.filter((each) => typeof each === 'string');
-    if (strangers.length > 0) {
-      const why = `nothing is known: fleet ${strangers.join(', ')} was never watched`;
-      return tellRefusal(refusal('unknown', why), terminal);
+    const unknownFleets = found.filter((each) => typeof each === 'string');
+    if (unknownFleets.length > 0) {
+      const why = `nothing is known: fleet ${unknownFleets.join(', ')} was never watched`;
+      return printRefusal(refusal('unknown', why), terminal);
     }
-    const pasts = found.filter((each) => typeof each !== 'string');
-    const [only, ...others] = pasts;
-    const answer = others.length === 0 && only !== undefined ? only : { fleets: pasts };
-    tellAnswer(answer, terminal, (shown) =>
-      ('fleets' in shown ? shown.fleets : [shown]).flatMap((past, index) => [
+    const histories = found.filter((each) => typeof each !== 'string');
+    const [only, ...others] = histories;
+    const answer = others.length === 0 && only !== undefined ? only : { fleets: histories };
+    printResult(answer, terminal, (shown) =>
+      ('fleets' in shown ? shown.fleets : [shown]).flatMap((fleetHistory, index) => [
         ...(index === 0 ? [] : ['']),
-        ...historyLines(past, nowMs, terminal),
+        ...historyLines(fleetHistory, nowMs, terminal),
       ]),
     );
     return EXIT.fine;
@@ -58,7 +58,7 @@ export const history = async (options: HistoryOptions, terminal: Terminal): Prom
 };
 
 /** @throws WrongUsage */
-const sinceOf = (text: string, nowMs: number): number => {
+const parseSince = (text: string, nowMs: number): number => {
   const [, days] = /^(\d{1,3})d$/.exec(text) ?? [];
   const forMs = days === undefined ? parseDuration(text) : Number(days) * DAY_MS;
   const sinceMs = forMs === null ? Date.parse(text) : nowMs - forMs;

@@ -3,7 +3,7 @@
 import type { Row, StateStore } from '../../controller/ports.ts';
 import type { Incident } from '../../core/model/stored/history.ts';
 import type { DoctorReport } from '../../doctor/report.ts';
-import type { Status } from '../../views/status.ts';
+import type { FleetStatus } from '../../views/status.ts';
 
 const DAY_MS = 86_400_000;
 
@@ -24,7 +24,7 @@ export const readIncidents = async (
 };
 
 /** The outcomes of members that would have been evicted if the fleet had not been in shadow mode. */
-export interface Score {
+export interface ShadowScore {
   readonly recovered: number;
   readonly stayedSick: number;
   readonly replaced: number;
@@ -33,9 +33,9 @@ export interface Score {
 }
 
 /** A status with the shadow mode score and the last doctor result. */
-export interface Told extends Status {
+export interface DetailedStatus extends FleetStatus {
   /** The score for the last 30 days, or the reason why there is none. Absent unless the fleet is in shadow mode. */
-  readonly shadow?: Score | string;
+  readonly shadow?: ShadowScore | string;
   /** The last doctor result. Absent if there is none or it cannot be read. */
   readonly doctor?: DoctorReport;
 }
@@ -44,18 +44,18 @@ export interface Told extends Status {
  * A member that takes longer than this to recover counts as having stayed unhealthy: its users were affected
  * throughout.
  */
-const SOON_MS = 600_000;
+const RECOVERY_WINDOW_MS = 600_000;
 
-export const scoreOf = (incidents: readonly Incident[], nowMs: number): Score => {
-  const fates = incidents
+export const shadowScoreOf = (incidents: readonly Incident[], nowMs: number): ShadowScore => {
+  const outcomes = incidents
     .flatMap(({ members }) => members)
-    .flatMap(({ dueAtMs, fate, fateAtMs }): readonly (keyof Score)[] => {
+    .flatMap(({ dueAtMs, fate, fateAtMs }): readonly (keyof ShadowScore)[] => {
       if (dueAtMs === undefined) return [];
       if (fate === 'taken') return ['replaced'];
-      if (fate === 'sick' && nowMs - dueAtMs < SOON_MS) return ['sickNow'];
-      return fate === 'recovered' && fateAtMs - dueAtMs < SOON_MS ? ['recovered'] : ['stayedSick'];
+      if (fate === 'sick' && nowMs - dueAtMs < RECOVERY_WINDOW_MS) return ['sickNow'];
+      return fate === 'recovered' && fateAtMs - dueAtMs < RECOVERY_WINDOW_MS ? ['recovered'] : ['stayedSick'];
     });
-  const countOf = (fate: keyof Score): number => fates.filter((each) => each === fate).length;
+  const countOf = (fate: keyof ShadowScore): number => outcomes.filter((each) => each === fate).length;
   return {
     recovered: countOf('recovered'),
     stayedSick: countOf('stayedSick'),

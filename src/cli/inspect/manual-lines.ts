@@ -15,13 +15,13 @@ export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly 
     ...labelled('', `Paste this within ${span(validUntilMs - nowMs)}. It stops at the first error.`),
     '',
     "AWS_PAGER= bash -e <<'EOF'",
-    ...steps.flatMap(({ what, commands }) => [`# ${what}`, ...commands.flatMap(continued)]),
+    ...steps.flatMap(({ what, commands }) => [`# ${what}`, ...commands.flatMap(wrapCommand)]),
     'EOF',
     ...afterwards.flatMap(({ what, commands }) => [
       '',
       ...labelled('afterwards', `${what}:`),
       '',
-      ...commands.flatMap(continued),
+      ...commands.flatMap(wrapCommand),
     ]),
   ];
 };
@@ -29,12 +29,12 @@ export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly 
 /** Leaves room for the backslash in 80 columns. */
 const WIDTH = 78;
 /** Matches a shell word including its quoted parts, which must never be split. */
-const WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g;
+const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g;
 
 /** Breaks a command before its flags. */
-const continued = (command: string): readonly string[] => {
+const wrapCommand = (command: string): readonly string[] => {
   const parts: string[] = [];
-  for (const word of command.match(WORD) ?? []) {
+  for (const word of command.match(SHELL_WORD) ?? []) {
     parts.push(parts.length === 0 || /^(--|\|\|)/.test(word) ? word : `${parts.pop()} ${word}`);
   }
   const [first = '', ...others] = parts;

@@ -1,55 +1,55 @@
 /** Formats `plan`: the planned actions, what blocks them, and the unhealthy members. */
 
-import type { PlanReport, Step } from '../../views/plan.ts';
+import type { PlannedStep, PlanReport } from '../../views/plan.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
 import type { Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
 import { manualLines } from './manual-lines.ts';
-import { caveatLines, headLines, heldLines, NEVER_EVICTED } from './report-lines.ts';
+import { caveatLines, headLines, NEVER_EVICTED, safetyBlockLines } from './report-lines.ts';
 
 export const planLines = (report: PlanReport, terminal: Terminal): readonly string[] => {
   const { atMs, mode, next, unheld, troubles, vault, nextCheckAtMs, caveats } = report;
   return [
     ...headLines(report, terminal),
     ...stepLines(next, atMs),
-    ...(unheld === null ? [] : unheldLines(unheld, mode, atMs)),
+    ...(unheld === null ? [] : hypotheticalPlanLines(unheld, mode, atMs)),
     ...labelled('next probe', `in ${span(nextCheckAtMs - atMs)}`),
     ...(vault === null ? [] : labelled('snapshot', vault)),
-    ...troubles.flatMap((trouble) => ['', ...troubleLines(trouble, report, terminal)]),
+    ...troubles.flatMap((trouble) => ['', ...unhealthyMemberLines(trouble, report, terminal)]),
     ...caveatLines(caveats, terminal),
     ...manualLines(report.manual, atMs),
   ];
 };
 
 /** Omits blocks that were already printed for the next step. */
-const troubleLines = (
+const unhealthyMemberLines = (
   { instanceId, address, condition, because, suspected, holds }: PlanReport['troubles'][number],
   { next, atMs }: PlanReport,
   terminal: Terminal,
 ): readonly string[] => {
   const how = suspected === undefined ? '' : `, ${suspected}`;
-  const told = next.holds.map(({ reason }) => reason);
-  const more = holds.filter(({ reason }) => !told.includes(reason));
+  const printedReasons = next.holds.map(({ reason }) => reason);
+  const more = holds.filter(({ reason }) => !printedReasons.includes(reason));
   return [
     `${instanceId}  ${address}  ${paintCondition(terminal, condition)}${how}`,
     ...labelled('because', because),
-    ...(more.length === 0 || NEVER_EVICTED.includes(condition) ? [] : heldLines('blocked by', more, atMs)),
+    ...(more.length === 0 || NEVER_EVICTED.includes(condition) ? [] : safetyBlockLines('blocked by', more, atMs)),
   ];
 };
 
-const stepLines = ({ acts, reason, lastLook, holds }: Step, nowMs: number): readonly string[] => {
+const stepLines = ({ acts, reason, lastLook, holds }: PlannedStep, nowMs: number): readonly string[] => {
   if (acts.length === 0) {
-    const held = holds.length === 0 ? [] : heldLines('blocked by', holds, nowMs);
-    return [...labelled('would do', holds.length === 0 ? `nothing: ${reason}` : 'nothing'), ...held];
+    const blockLines = holds.length === 0 ? [] : safetyBlockLines('blocked by', holds, nowMs);
+    return [...labelled('would do', holds.length === 0 ? `nothing: ${reason}` : 'nothing'), ...blockLines];
   }
   return [
-    ...listed('would do', acts.map(stepWords)),
+    ...listed('would do', acts.map(describeAction)),
     ...labelled('because', reason),
     ...(lastLook ? labelled('before', 'a final check: if the member is healthy again, no action is taken') : []),
   ];
 };
 
-const stepWords = ({ kind, instanceId, address, side, ifSilentAtMs }: Step['acts'][number]): string => {
+const describeAction = ({ kind, instanceId, address, side, ifSilentAtMs }: PlannedStep['acts'][number]): string => {
   const what = instanceId === null ? (side ?? '') : `${instanceId} (${address ?? ''})`;
   return `${kind} ${what}${ifSilentAtMs === undefined ? '' : ' if it stays silent'}`.trim();
 };
@@ -58,10 +58,14 @@ const stepWords = ({ kind, instanceId, address, side, ifSilentAtMs }: Step['acts
  * Shows the plan as it would be in act mode or without the pause. New fleets run in shadow mode so that operators can
  * compare.
  */
-const unheldLines = ({ acts, holds }: Step, mode: PlanReport['mode'], nowMs: number): readonly string[] => {
+const hypotheticalPlanLines = (
+  { acts, holds }: PlannedStep,
+  mode: PlanReport['mode'],
+  nowMs: number,
+): readonly string[] => {
   const label = mode === 'shadow' ? 'act mode' : 'unpaused';
   if (acts.length === 0) {
-    return holds.length === 0 ? labelled(label, 'nothing either') : heldLines(label, holds, nowMs);
+    return holds.length === 0 ? labelled(label, 'nothing either') : safetyBlockLines(label, holds, nowMs);
   }
-  return listed(label, acts.map(stepWords));
+  return listed(label, acts.map(describeAction));
 };

@@ -6,11 +6,11 @@ import { FailoverReport } from '../../views/failover.ts';
 import { PlanReport } from '../../views/plan.ts';
 import { ProbeReport } from '../../views/probe.ts';
 import { RestartReport } from '../../views/restart.ts';
-import type { Verdict } from '../../views/verdict.ts';
-import { tellAnswer } from '../shared/answer.ts';
-import { type BackendOptions, openBackend, reportIn } from '../shared/backend.ts';
+import type { ReportVerdict } from '../../views/verdict.ts';
+import { printResult } from '../shared/answer.ts';
+import { type BackendOptions, openBackend, parseReport } from '../shared/backend.ts';
 import { chooseFleetName, flagsOf } from '../shared/options.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { type Exit, exitOf, type Terminal } from '../shared/terminal.ts';
 import { EvictionReport, evictionLines } from './eviction-lines.ts';
 import { explainLines } from './explain-lines.ts';
@@ -19,15 +19,15 @@ import { probeLines } from './probe-lines.ts';
 import { restartLines } from './restart-lines.ts';
 
 export const plan = async (options: BackendOptions, terminal: Terminal): Promise<Exit> =>
-  await show(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
+  await queryAndPrint(options, terminal, { kind: 'plan' }, [PlanReport, planLines]);
 
 /** @param instanceId omit for all members */
 export const explain = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
-  await show(options, terminal, { kind: 'explain', instanceId }, [ExplainReport, explainLines]);
+  await queryAndPrint(options, terminal, { kind: 'explain', instanceId }, [ExplainReport, explainLines]);
 
 /** @param instanceId omit for all members */
 export const probe = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
-  await show(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
+  await queryAndPrint(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
 
 /** Dry run: shows what a failover would do, with doctor's checks of it. */
 export const failover = async (
@@ -39,7 +39,7 @@ export const failover = async (
   const { allowEmptyMaps } = options;
   const query = { kind: 'failover', order, ...(allowEmptyMaps && { allowEmptyMaps }) } as const;
   const flag = allowEmptyMaps ? ' --allow-empty-maps' : '';
-  return await show(options, terminal, query, [
+  return await queryAndPrint(options, terminal, query, [
     FailoverReport,
     (report, screen, flags) => checkedFailoverLines(report, screen, `${flags}${flag}`),
     async (report) => await withChecks(report, options, terminal),
@@ -48,33 +48,33 @@ export const failover = async (
 
 /** Dry run: shows whether a command to evict this member would be accepted. */
 export const eviction = async (options: BackendOptions, terminal: Terminal, instanceId: string): Promise<Exit> =>
-  await show(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
+  await queryAndPrint(options, terminal, { kind: 'explain', instanceId }, [EvictionReport, evictionLines]);
 
 /** Dry run: shows whether a command to restart this member would be accepted. */
 export const restart = async (options: BackendOptions, terminal: Terminal, instanceId: string): Promise<Exit> =>
-  await show(options, terminal, { kind: 'restart', instanceId }, [RestartReport, restartLines]);
+  await queryAndPrint(options, terminal, { kind: 'restart', instanceId }, [RestartReport, restartLines]);
 
-type Asked = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'> : never) : never;
+type QueryWithoutFleet = Query extends infer Each ? (Each extends Query ? Omit<Each, 'fleet'> : never) : never;
 
-type Shown<T> = readonly [
+type ReportView<T> = readonly [
   schema: v.GenericSchema<unknown, T>,
   linesOf: (report: T, terminal: Terminal, flags: string) => readonly string[],
   complete?: (report: T) => Promise<T>,
 ];
 
-const show = async <T extends { readonly verdict: Verdict }>(
+const queryAndPrint = async <T extends { readonly verdict: ReportVerdict }>(
   options: BackendOptions,
   terminal: Terminal,
-  asked: Asked,
-  [schema, linesOf, complete]: Shown<T>,
+  partialQuery: QueryWithoutFleet,
+  [schema, linesOf, complete]: ReportView<T>,
 ): Promise<Exit> => {
   const fleet = chooseFleetName(options);
   const backend = await openBackend(options, terminal);
   try {
-    const reply = reportIn(await backend.ask({ ...asked, fleet }), schema);
-    if (!reply.ok) return tellRefusal(reply, terminal);
+    const reply = parseReport(await backend.ask({ ...partialQuery, fleet }), schema);
+    if (!reply.ok) return printRefusal(reply, terminal);
     const report = (await complete?.(reply.report)) ?? reply.report;
-    tellAnswer(report, terminal, (shown) => linesOf(shown, terminal, flagsOf(fleet, options)));
+    printResult(report, terminal, (shown) => linesOf(shown, terminal, flagsOf(fleet, options)));
     return exitOf(report.verdict);
   } finally {
     backend.close();

@@ -9,28 +9,28 @@ import { labelled, listed, span, wrapped } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
 
-interface Head {
+interface ReportHeading {
   readonly fleet: string;
   readonly cluster: { readonly condition: string; readonly because: string };
 }
 
-export const headLines = ({ fleet, cluster }: Head, terminal: Terminal): readonly string[] =>
+export const headLines = ({ fleet, cluster }: ReportHeading, terminal: Terminal): readonly string[] =>
   wrapped(`${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, cluster.condition)}: ${cluster.because}`);
 
 /** Members in these conditions are never evicted, regardless of the safety rules. */
 export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unknown'];
 
-type Held = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
+type DisplayedBlock = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
 
 /** Lists the blocks one below the other, with the label beside the first. */
-export const heldLines = (label: string, holds: readonly Held[], nowMs: number): readonly string[] => {
-  const words = holds.map(({ rail, reason, untilMs }) => {
+export const safetyBlockLines = (label: string, holds: readonly DisplayedBlock[], nowMs: number): readonly string[] => {
+  const descriptions = holds.map(({ rail, reason, untilMs }) => {
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
     return `${ruleName(rail)}: ${reason}${left}`;
   });
-  if (words.length === 0) return labelled(label, 'no safety rule');
+  if (descriptions.length === 0) return labelled(label, 'no safety rule');
   // A block that applies to several members in the same way is printed once.
-  return listed(label, [...new Set(words)]);
+  return listed(label, [...new Set(descriptions)]);
 };
 
 export const caveatLines = (caveats: readonly string[], terminal: Terminal): readonly string[] =>

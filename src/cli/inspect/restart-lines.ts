@@ -11,8 +11,8 @@ export const restartLines = (
   flags: string,
 ): readonly string[] => {
   if (plan === null) {
-    const words = answer.status === 'refused' ? `would be refused: ${answer.detail}` : answer.detail;
-    return [...headLines(head, terminal), ...labelled('command', words)];
+    const text = answer.status === 'refused' ? `would be refused: ${answer.detail}` : answer.detail;
+    return [...headLines(head, terminal), ...labelled('command', text)];
   }
   const end = plan.isGraceful ? 'stop its member gracefully' : 'kill its member';
   return [

@@ -15,18 +15,18 @@ import { operationsOf } from '../../core/operations.ts';
 import { describeDepartures, describeLoss, describeOutage, describeUnserved } from '../../text/impact.ts';
 import { describeOperation, FAILOVER_PHASES } from '../../text/operations.ts';
 import { quoted } from '../../text/printable.ts';
-import { describeAside, describeTolerance, describeVault } from '../../text/tick.ts';
-import { adviceWords, advisoryOf, RETIRE } from '../../views/advisory.ts';
-import type { OrderStory } from '../../views/commands.ts';
-import { isStale, type Status } from '../../views/status.ts';
+import { describeDeregistered, describeSnapshots, describeTolerance } from '../../text/tick.ts';
+import { advisoryOf, describeAdvice, RETIRE } from '../../views/advisory.ts';
+import type { CommandView } from '../../views/commands.ts';
+import { type FleetStatus, isStale } from '../../views/status.ts';
 import { statusCaveats } from '../../views/status-report.ts';
 import { labelled, span } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
 import { countLines } from './count-lines.ts';
 import { lastDoctorLines } from './doctor-lines.ts';
-import type { Told } from './incidents.ts';
-import { caveatLines, heldLines } from './report-lines.ts';
+import type { DetailedStatus } from './incidents.ts';
+import { caveatLines, safetyBlockLines } from './report-lines.ts';
 
 /** The display order of member conditions. */
 const WORST_FIRST: readonly NodeCondition[] = [
@@ -45,68 +45,72 @@ const WORST_FIRST: readonly NodeCondition[] = [
 ];
 
 /** @param flags the flags that make a printed command target this fleet */
-export const statusLines = (told: Told, flags: string, terminal: Terminal): readonly string[] => {
-  const { state, fleet, nowMs } = told;
+export const statusLines = (info: DetailedStatus, flags: string, terminal: Terminal): readonly string[] => {
+  const { state, fleet, nowMs } = info;
   if (state === null) {
     return [
       `fleet ${fleet} has not been watched yet`,
-      ...labelled('you', adviceWords(advisoryOf(told), flags)),
-      ...pauseLines(told.pause, nowMs),
+      ...labelled('you', describeAdvice(advisoryOf(info), flags)),
+      ...pauseLines(info.pause, nowMs),
     ];
   }
   return [
-    ...firstLines({ ...told, state }, flags, terminal),
+    ...firstLines({ ...info, state }, flags, terminal),
     ...reasonLines(state, nowMs),
     ...countLines(state.summary, nowMs),
     ...followingLines(state),
     '',
-    ...nodeLines(state, nowMs, terminal),
+    ...memberLines(state, nowMs, terminal),
     '',
     ...operationLines(state, nowMs),
     ...endedRestartLines(state, nowMs),
     ...earlyDrainLines(state, nowMs),
     ...retainedLines(state, flags, nowMs),
     ...suspendedLines(state),
-    ...vaultLines(state, nowMs),
-    ...shadowLines(told.shadow),
-    ...(told.doctor === undefined ? [] : lastDoctorLines(told.doctor, nowMs, flags)),
+    ...snapshotLines(state, nowMs),
+    ...shadowLines(info.shadow),
+    ...(info.doctor === undefined ? [] : lastDoctorLines(info.doctor, nowMs, flags)),
     ...state.fences.flatMap(fenceLines),
-    ...orderLines(told.orders, nowMs),
-    ...pauseLines(told.pause, nowMs),
-    told.lease === null
+    ...operatorCommandLines(info.orders, nowMs),
+    ...pauseLines(info.pause, nowMs),
+    info.lease === null
       ? 'lease      free'
-      : `lease      ${told.lease.holder}, ${span(Math.max(0, told.lease.untilMs - nowMs))} left`,
+      : `lease      ${info.lease.holder}, ${span(Math.max(0, info.lease.untilMs - nowMs))} left`,
     `last tick  ${span(nowMs - activeGroupState(state).lastTickMs)} ago`,
-    ...caveatLines(statusCaveats(told), terminal),
+    ...caveatLines(statusCaveats(info), terminal),
   ];
 };
 
 /** The fleet's health, what Quorate is doing and what the operator should do: all that a paged operator needs. */
-const firstLines = (told: Status & { readonly state: State }, flags: string, terminal: Terminal): readonly string[] => {
-  const { state, fleet, nowMs } = told;
-  const situation = advisoryOf(told);
+const firstLines = (
+  info: FleetStatus & { readonly state: State },
+  flags: string,
+  terminal: Terminal,
+): readonly string[] => {
+  const { state, fleet, nowMs } = info;
+  const situation = advisoryOf(info);
   const age = span(nowMs - activeGroupState(state).lastTickMs);
   const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
   return [
-    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, activeGroupState(state).cluster)}${lasting(told)}${mode}`,
-    ...(isStale(told)
+    `${paint(terminal, 'bold', fleet)}  ${paintCondition(terminal, activeGroupState(state).cluster)}${conditionDuration(info)}${mode}`,
+    ...(isStale(info)
       ? [paint(terminal, 'red', `Not watched for ${age}: this status is out of date.`)]
       : labelled('now', situation.now)),
-    ...labelled('you', adviceWords(situation, flags)),
+    ...labelled('you', describeAdvice(situation, flags)),
     ...optional('users', describeOutage(state.summary)),
     ...optional('', describeUnserved(state.summary)),
-    ...optional('data', dataWords(state)),
+    ...optional('data', describeDataLoss(state)),
   ];
 };
 
 const optional = (label: string, text: string | null): readonly string[] =>
   text === null ? [] : labelled(label, text);
 
-const dataWords = ({ incident, summary }: State): string | null =>
+const describeDataLoss = ({ incident, summary }: State): string | null =>
   incident?.loss === undefined ? describeDepartures(summary) : describeLoss(incident.loss);
 
 /** No duration is shown if the condition has never changed, because it began before the first tick. */
-const lasting = ({ state, nowMs }: Status): string =>
+const conditionDuration = ({ state, nowMs }: FleetStatus): string =>
   state !== null && activeGroupState(state).clusterSinceMs > 0
     ? ` for ${span(nowMs - activeGroupState(state).clusterSinceMs)}`
     : '';
@@ -122,35 +126,38 @@ const reasonLines = (state: State, nowMs: number): readonly string[] => {
   const { holds = [] } = summary ?? {};
   const main = mainBlock(holds, state);
   const others = [...new Set(holds.map(({ rail }) => rail))].filter((rail) => rail !== main?.rail);
-  const held = seats.filter(({ instanceId }) => instanceId !== null).length;
+  const filledSlots = seats.filter(({ instanceId }) => instanceId !== null).length;
   return [
-    ...labelled('because', summary?.because ?? `${held} of ${seats.length} member slots are filled`),
-    ...(main === undefined ? [] : heldLines('blocked by', [main], nowMs)),
+    ...labelled('because', summary?.because ?? `${filledSlots} of ${seats.length} member slots are filled`),
+    ...(main === undefined ? [] : safetyBlockLines('blocked by', [main], nowMs)),
     ...optional('', others.length === 0 ? null : `also by ${others.join(', ')}: see explain`),
   ];
 };
 
 /** One line per fleet. */
-export const overviewLines = (fleets: readonly (Status | Unreadable)[], terminal: Terminal): readonly string[] => {
+export const overviewLines = (
+  fleets: readonly (FleetStatus | UnreadableFleet)[],
+  terminal: Terminal,
+): readonly string[] => {
   const width = Math.max(...fleets.map(({ fleet }) => fleet.length)) + 2;
-  return fleets.flatMap((told) => {
-    const name = told.fleet.padEnd(width);
-    if ('error' in told) return labelled(name, `cannot be read: ${told.error}`, width);
-    const { state } = told;
-    if (state === null) return labelled(name, advisoryOf(told).now, width);
+  return fleets.flatMap((info) => {
+    const name = info.fleet.padEnd(width);
+    if ('error' in info) return labelled(name, `cannot be read: ${info.error}`, width);
+    const { state } = info;
+    if (state === null) return labelled(name, advisoryOf(info).now, width);
     const mode = state.summary === undefined ? '' : `, mode ${state.summary.mode}`;
-    const how = `${paintCondition(terminal, activeGroupState(state).cluster)}${lasting(told)}${mode}`;
-    return labelled(name, `${how}: ${advisoryOf(told).now}`, width);
+    const how = `${paintCondition(terminal, activeGroupState(state).cluster)}${conditionDuration(info)}${mode}`;
+    return labelled(name, `${how}: ${advisoryOf(info).now}`, width);
   });
 };
 
 /** A state row that this version cannot parse. */
-export interface Unreadable {
+export interface UnreadableFleet {
   readonly fleet: string;
   readonly error: string;
 }
 
-const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly string[] => {
+const memberLines = (state: State, nowMs: number, terminal: Terminal): readonly string[] => {
   const nodes = Object.entries(activeGroupState(state).nodes).toSorted(
     ([a, one], [b, other]) =>
       WORST_FIRST.indexOf(one.condition) - WORST_FIRST.indexOf(other.condition) || a.localeCompare(b),
@@ -158,12 +165,16 @@ const nodeLines = (state: State, nowMs: number, terminal: Terminal): readonly st
   if (nodes.length === 0) return ['no nodes'];
   const header = `${'node'.padEnd(21)}${'address'.padEnd(17)}${'condition'.padEnd(13)}since`;
   const rows = nodes.flatMap(([instanceId, { address, condition, conditionSinceMs }]) => {
-    const place = `${instanceId.padEnd(21)}${address.padEnd(17)}`;
-    const word = paintCondition(terminal, condition);
+    const identityColumns = `${instanceId.padEnd(21)}${address.padEnd(17)}`;
+    const conditionLabel = paintCondition(terminal, condition);
     const suspect = state.summary?.suspects.find((each) => each.instanceId === instanceId);
     return suspect === undefined
-      ? `${place}${word}${' '.repeat(13 - condition.length)}${span(nowMs - conditionSinceMs)}`
-      : labelled(place, `${word}, ${describeTolerance(suspect, activeGroupState(state).lastTickMs)}`, place.length);
+      ? `${identityColumns}${conditionLabel}${' '.repeat(13 - condition.length)}${span(nowMs - conditionSinceMs)}`
+      : labelled(
+          identityColumns,
+          `${conditionLabel}, ${describeTolerance(suspect, activeGroupState(state).lastTickMs)}`,
+          identityColumns.length,
+        );
   });
   return [paint(terminal, 'dim', header), ...rows];
 };
@@ -183,7 +194,7 @@ const operationLines = (state: State, nowMs: number): readonly string[] => {
 const earlyDrainLines = (state: State, nowMs: number): readonly string[] =>
   state.aside
     .filter((each) => each.isEarly === true && ![...state.evictions, ...unfinishedRestarts(state)].some(isSame(each)))
-    .flatMap((each) => labelled('drain', describeAside(each, nowMs)));
+    .flatMap((each) => labelled('drain', describeDeregistered(each, nowMs)));
 
 const endedRestartLines = ({ restarts = [] }: State, nowMs: number): readonly string[] =>
   restarts
@@ -198,15 +209,15 @@ const evictionLines = (eviction: Eviction, nowMs: number): readonly string[] => 
   const proof = evictedAtMs === null ? '' : ', removed from all member lists';
   return [
     `in flight  eviction ${fence} of ${instanceId} (${condition}), ${span(nowMs - startedAtMs)}${proof}`,
-    ...rungs.flatMap((rung) => labelled('', rungText(rung, nowMs))),
+    ...rungs.flatMap((rung) => labelled('', describeEvictionStep(rung, nowMs))),
   ];
 };
 
 const failoverLines = (failover: Failover, nowMs: number): readonly string[] => {
   const { fence, path, from, to, phase, phaseSinceMs, startedAtMs } = failover;
-  const way = path === 'move' ? `from ${from} to ${to}` : 'in place';
+  const route = path === 'move' ? `from ${from} to ${to}` : 'in place';
   return [
-    ...labelled('failover', `${fence} ${way}, ${span(nowMs - startedAtMs)}`),
+    ...labelled('failover', `${fence} ${route}, ${span(nowMs - startedAtMs)}`),
     ...labelled('', `${phase} for ${span(nowMs - phaseSinceMs)}: ${FAILOVER_PHASES[phase]}`),
     ...labelled('', reasonToUndo(failover) ?? failover.because),
     ...labelled('', `expected session loss: ${expectedLossOf(failover)}`),
@@ -219,7 +230,7 @@ const retainedLines = ({ retained, summary }: State, flags: string, nowMs: numbe
   if (retiring !== undefined) return labelled('old group', `${side} is being retired`);
   return [
     ...labelled('old group', `${side} is still running, ${span(nowMs - sinceMs)} after the failover`),
-    ...(impactOf(summary, 'unrouted') === undefined ? labelled('', adviceWords({ you: RETIRE }, flags)) : []),
+    ...(impactOf(summary, 'unrouted') === undefined ? labelled('', describeAdvice({ you: RETIRE }, flags)) : []),
   ];
 };
 
@@ -228,30 +239,30 @@ const suspendedLines = ({ still }: State): readonly string[] =>
     ? []
     : labelled('suspended', `Auto Scaling processes ${still.processes.join(' and ')}`);
 
-const vaultLines = ({ vault }: State, nowMs: number): readonly string[] => {
-  const told = describeVault(vault, nowMs);
-  return told === null ? [] : labelled('snapshot', told);
+const snapshotLines = ({ vault }: State, nowMs: number): readonly string[] => {
+  const info = describeSnapshots(vault, nowMs);
+  return info === null ? [] : labelled('snapshot', info);
 };
 
 /** Shows whether the evictions that shadow mode withheld would have been justified. */
-const shadowLines = (score: Told['shadow']): readonly string[] => {
+const shadowLines = (score: DetailedStatus['shadow']): readonly string[] => {
   if (score === undefined) return [];
   if (typeof score === 'string') return labelled('shadow', score);
   const { recovered, stayedSick, replaced, sickNow } = score;
   const count = recovered + stayedSick + replaced + sickNow;
   if (count === 0) return labelled('shadow', 'in 30 days it would have evicted no member');
   const members = count === 1 ? '1 member' : `${count} members`;
-  const fates = `${recovered} recovered unaided within 10 min, ${stayedSick} stayed unhealthy, ${replaced} replaced by others${sickNow === 0 ? '' : `, ${sickNow} unhealthy now`}`;
-  return labelled('shadow', `in 30 days it would have evicted ${members}: ${fates}`);
+  const outcomes = `${recovered} recovered unaided within 10 min, ${stayedSick} stayed unhealthy, ${replaced} replaced by others${sickNow === 0 ? '' : `, ${sickNow} unhealthy now`}`;
+  return labelled('shadow', `in 30 days it would have evicted ${members}: ${outcomes}`);
 };
 
 /** A fence is applied on other hosts and must be removed from them later. */
 const fenceLines = ({ fence, instanceId, hosts }: Fence): readonly string[] => {
-  const words = hosts.map((host) => `${host.instanceId} ${host.wanted} ${host.status}`).join(', ');
-  return labelled('fenced', `${instanceId} by number ${fence}: ${words || 'no peer yet'}`);
+  const hostsText = hosts.map((host) => `${host.instanceId} ${host.wanted} ${host.status}`).join(', ');
+  return labelled('fenced', `${instanceId} by number ${fence}: ${hostsText || 'no peer yet'}`);
 };
 
-const rungText = ({ rung, outcome, detail, deadlineMs }: EvictionStep, nowMs: number): string => {
+const describeEvictionStep = ({ rung, outcome, detail, deadlineMs }: EvictionStep, nowMs: number): string => {
   const left = deadlineMs - nowMs;
   const end = left > 0 ? `, ${span(left)} left` : ', past its deadline';
   const text = `${rung.padEnd(10)} ${outcome}${outcome === 'pending' ? end : ''}`;
@@ -271,12 +282,12 @@ const pauseLines = (pause: Pause | null, nowMs: number): readonly string[] => {
 };
 
 /** Lists waiting commands and the results of recent ones. */
-const orderLines = (orders: readonly OrderStory[], nowMs: number): readonly string[] =>
+const operatorCommandLines = (orders: readonly CommandView[], nowMs: number): readonly string[] =>
   orders
-    .filter(({ status, atMs }) => status === 'waiting' || nowMs - atMs < ORDER_SHOWN_MS)
+    .filter(({ status, atMs }) => status === 'waiting' || nowMs - atMs < COMMAND_RESULT_VISIBLE_MS)
     .flatMap(({ kind, instanceId, status, by, detail, atMs }) => {
       const who = `${instanceId === null ? kind : `${kind} ${instanceId}`} ${status}, by ${by}, ${span(nowMs - atMs)} ago`;
       return [...labelled('order', who), ...labelled('', detail)];
     });
 
-const ORDER_SHOWN_MS = 600_000;
+const COMMAND_RESULT_VISIBLE_MS = 600_000;

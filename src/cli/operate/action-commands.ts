@@ -4,7 +4,7 @@ import { eviction, failover, restart } from '../inspect/queries.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import type { Access } from '../shared/target.ts';
 import type { Exit, Session } from '../shared/terminal.ts';
-import { type Asked, type OrderOptions, order } from './send-command.ts';
+import { type ActionOptions, type ActionRequest, sendCommand } from './send-command.ts';
 
 export const LOCAL = ['--local', 'run on this machine instead of in Lambda; it must reach the nodes'] as const;
 
@@ -18,7 +18,7 @@ export interface Run {
 }
 
 /** Adds a command with the options that all action commands share. */
-const orderCommand = (program: Command, name: string, description: string): Command =>
+const actionCommand = (program: Command, name: string, description: string): Command =>
   program
     .command(name)
     .description(description)
@@ -30,55 +30,55 @@ const orderCommand = (program: Command, name: string, description: string): Comm
 const REASON = ['--reason <text>', 'reason, shown to your team'] as const;
 const REASON_UNLESS_DRY = [REASON[0], 'reason, shown to your team; required unless --dry-run'] as const;
 
-type Own = Omit<OrderOptions, keyof GlobalOptions | 'reason'> & { readonly reason?: string };
+type ActionFlags = Omit<ActionOptions, keyof GlobalOptions | 'reason'> & { readonly reason?: string };
 
-interface Dry extends Own {
+interface DryRunFlags extends ActionFlags {
   readonly dryRun?: boolean;
   readonly planned?: boolean;
 }
 
-export const addOrders = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
+export const addActionCommands = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   /** @throws WrongUsage */
-  const place = async (asked: Asked, { reason, ...own }: Own): Promise<void> => {
+  const submit = async (request: ActionRequest, { reason, ...own }: ActionFlags): Promise<void> => {
     if (reason === undefined) throw new WrongUsage('--reason is required unless --dry-run is given');
-    setExit(await order(asked, { ...(await optionsOf()), ...own, reason }, terminal));
+    setExit(await sendCommand(request, { ...(await optionsOf()), ...own, reason }, terminal));
   };
-  orderCommand(program, 'evict', 'kill a member, even a healthy one, and replace its instance')
+  actionCommand(program, 'evict', 'kill a member, even a healthy one, and replace its instance')
     .argument('<node>', 'instance id')
     .option('--dry-run', 'show whether a safety rule would block it; change nothing')
     .option(...REASON_UNLESS_DRY)
-    .action(async (instanceId: string, { dryRun, ...own }: Dry) => {
-      if (dryRun !== true) return await place({ kind: 'evict', instanceId }, own);
+    .action(async (instanceId: string, { dryRun, ...own }: DryRunFlags) => {
+      if (dryRun !== true) return await submit({ kind: 'evict', instanceId }, own);
       setExit(await eviction({ ...(await optionsOf()), ...own }, terminal, instanceId));
     });
-  orderCommand(program, 'replace', 'replace an instance gracefully, launching a spare first')
+  actionCommand(program, 'replace', 'replace an instance gracefully, launching a spare first')
     .argument('<node>', 'instance id')
     .requiredOption(...REASON)
-    .action(async (instanceId: string, own: Own) => await place({ kind: 'replace', instanceId }, own));
-  orderCommand(program, 'restart', 'restart a member on its host, gracefully if it is healthy')
+    .action(async (instanceId: string, own: ActionFlags) => await submit({ kind: 'replace', instanceId }, own));
+  actionCommand(program, 'restart', 'restart a member on its host, gracefully if it is healthy')
     .argument('<node>', 'instance id')
     .option('--dry-run', 'show whether a safety rule would block it; change nothing')
     .option(...REASON_UNLESS_DRY)
-    .action(async (instanceId: string, { dryRun, ...own }: Dry) => {
-      if (dryRun !== true) return await place({ kind: 'restart', instanceId }, own);
+    .action(async (instanceId: string, { dryRun, ...own }: DryRunFlags) => {
+      if (dryRun !== true) return await submit({ kind: 'restart', instanceId }, own);
       setExit(await restart({ ...(await optionsOf()), ...own }, terminal, instanceId));
     });
-  orderCommand(program, 'failover', FAILOVER)
+  actionCommand(program, 'failover', FAILOVER)
     .option('--dry-run', 'show the steps and the expected session loss; change nothing')
     .option('--planned', 'switchover of a healthy cluster: no member is isolated')
     .option('--allow-empty-maps', 'go on although only other maps than sessions.maps hold entries')
     .option(...REASON_UNLESS_DRY)
-    .action(async ({ dryRun, planned, ...own }: Dry) => {
+    .action(async ({ dryRun, planned, ...own }: DryRunFlags) => {
       const kind = planned === true ? 'move' : 'failover';
-      if (dryRun !== true) return await place({ kind, instanceId: null }, own);
+      if (dryRun !== true) return await submit({ kind, instanceId: null }, own);
       setExit(await failover({ ...(await optionsOf()), ...own }, terminal, kind));
     });
-  orderCommand(program, 'abort', 'roll back the failover in progress')
+  actionCommand(program, 'abort', 'roll back the failover in progress')
     .requiredOption(...REASON)
-    .action(async (own: Own) => await place({ kind: 'abort', instanceId: null }, own));
-  orderCommand(program, 'retire', 'terminate the group that was kept running after a failover')
+    .action(async (own: ActionFlags) => await submit({ kind: 'abort', instanceId: null }, own));
+  actionCommand(program, 'retire', 'terminate the group that was kept running after a failover')
     .requiredOption(...REASON)
-    .action(async (own: Own) => await place({ kind: 'retire', instanceId: null }, own));
+    .action(async (own: ActionFlags) => await submit({ kind: 'retire', instanceId: null }, own));
 };
 
 const FAILOVER = 'fail over to the standby group, or rebuild in place';

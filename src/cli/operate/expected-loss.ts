@@ -6,37 +6,37 @@
 import { printable } from '../../text/printable.ts';
 import { ExplainReport } from '../../views/explain.ts';
 import { FailoverReport } from '../../views/failover.ts';
-import { type BackendOptions, openBackend, reportIn } from '../shared/backend.ts';
+import { type BackendOptions, openBackend, parseReport } from '../shared/backend.ts';
 import type { Terminal } from '../shared/terminal.ts';
 
-interface Subject {
+interface LossEstimateRequest {
   readonly kind: string;
   readonly instanceId: string | null;
 }
 
 /** @returns `null` for commands that do not override the gate. A failed query never stops the command. */
 export const expectedLoss = async (
-  { kind, instanceId }: Subject,
+  { kind, instanceId }: LossEstimateRequest,
   options: BackendOptions & { readonly fleet: string },
   terminal: Terminal,
 ): Promise<string | null> => {
-  const isOfMember = kind === 'evict' || kind === 'restart';
-  if (!isOfMember && kind !== 'failover' && kind !== 'move') return null;
+  const targetsMember = kind === 'evict' || kind === 'restart';
+  if (!targetsMember && kind !== 'failover' && kind !== 'move') return null;
   const { fleet } = options;
   const backend = await openBackend(options, terminal);
   try {
-    if (isOfMember) {
+    if (targetsMember) {
       const query = { kind: 'explain', fleet, instanceId: instanceId ?? undefined } as const;
-      const reply = reportIn(await backend.ask(query), ExplainReport);
+      const reply = parseReport(await backend.ask(query), ExplainReport);
       return printable(reply.ok ? (reply.report.nodes[0]?.expectedLoss ?? 'unknown') : unknown(reply));
     }
-    const reply = reportIn(await backend.ask({ kind: 'failover', fleet, order: kind }), FailoverReport);
-    return printable(reply.ok ? `${reply.report.expected} (${WAYS[reply.report.path]})` : unknown(reply));
+    const reply = parseReport(await backend.ask({ kind: 'failover', fleet, order: kind }), FailoverReport);
+    return printable(reply.ok ? `${reply.report.expected} (${PATH_LABELS[reply.report.path]})` : unknown(reply));
   } finally {
     backend.close();
   }
 };
 
-const WAYS = { move: 'failover to the standby', rebuild: 'rebuild in place' } as const;
+const PATH_LABELS = { move: 'failover to the standby', rebuild: 'rebuild in place' } as const;
 
 const unknown = ({ message }: { readonly message: string }): string => `unknown (${message})`;

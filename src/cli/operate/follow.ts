@@ -1,26 +1,26 @@
 /** Polls an accepted command until it completes. Progress goes to stderr, one line per change. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { type Refusal, refusal } from '../../api/reply.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import { RETAINED_GROUP } from '../../core/model/observed/commands.ts';
-import { type FailoverStory, type Flight, type OrderStory, OrdersReport } from '../../views/commands.ts';
-import { reportIn } from '../shared/backend.ts';
+import { CommandsReport, type CommandView, type EvictionView, type FailoverView } from '../../views/commands.ts';
+import { parseReport } from '../shared/backend.ts';
 import type { Backend } from '../shared/deployed.ts';
 import type { Session } from '../shared/terminal.ts';
 
-interface Followed {
+interface FollowOptions {
   readonly fleet: string;
   readonly requestId: string;
   readonly terminal: Session;
 }
 
-export type Ended =
+export type CommandCompletion =
   | {
       readonly ok: true;
       readonly answer: 'done';
       readonly requestId: string;
       readonly message: string;
     }
-  | Refusal;
+  | ApiRefusal;
 
 const POLL_MS = 2_000;
 /** One minute of failed polls, in which three invocations would have responded. */
@@ -30,18 +30,18 @@ const STALE_MS = 150_000;
 
 export const follow = async (
   backend: Pick<Backend, 'ask'>,
-  { fleet, requestId, terminal }: Followed,
-): Promise<Ended> => {
+  { fleet, requestId, terminal }: FollowOptions,
+): Promise<CommandCompletion> => {
   const { signal } = terminal;
-  const told = new Set<string>();
+  const printedLines = new Set<string>();
   let failures = 0;
   while (!signal.aborted) {
-    const reply = reportIn(await backend.ask({ kind: 'orders', fleet }), OrdersReport);
+    const reply = parseReport(await backend.ask({ kind: 'orders', fleet }), CommandsReport);
     failures = reply.ok ? 0 : failures + 1;
     const lines = reply.ok ? progressOf(reply.report, requestId) : [`waiting: ${reply.message}`];
-    for (const line of lines.filter((each) => !told.has(each))) terminal.error(line);
-    for (const line of lines) told.add(line);
-    const end = reply.ok ? endOf(reply.report, requestId, terminal.nowMs()) : null;
+    for (const line of lines.filter((each) => !printedLines.has(each))) terminal.error(line);
+    for (const line of lines) printedLines.add(line);
+    const end = reply.ok ? completionOf(reply.report, requestId, terminal.nowMs()) : null;
     if (end !== null) return end;
     if (!reply.ok && failures >= FAILURES_MAX) return reply;
     await sleep(POLL_MS, undefined, { signal }).catch(() => undefined);
@@ -50,24 +50,24 @@ export const follow = async (
 };
 
 /** A function of an earlier version reports only the newest eviction. */
-const evictionsIn = ({ inFlight, evictions }: OrdersReport): readonly Flight[] =>
+const evictionsIn = ({ inFlight, evictions }: CommandsReport): readonly EvictionView[] =>
   evictions.length > 0 || inFlight === null ? evictions : [inFlight];
 
-const progressOf = (report: OrdersReport, requestId: string): readonly string[] => {
+const progressOf = (report: CommandsReport, requestId: string): readonly string[] => {
   const { orders, failover } = report;
-  const order = orders.find(({ id }) => id === requestId);
-  if (order === undefined) return [];
+  const command = orders.find(({ id }) => id === requestId);
+  if (command === undefined) return [];
   if (failover !== null && failover.orderId === requestId) return [failoverLine(failover)];
-  const restart = report.restarts.find(({ instanceId }) => instanceId === order.instanceId);
+  const restart = report.restarts.find(({ instanceId }) => instanceId === command.instanceId);
   if (restart !== undefined) return [restart.words];
-  const flight = evictionsIn(report).find(({ instanceId }) => instanceId === order.instanceId);
-  return flight === undefined ? [`${order.status}: ${order.detail}`] : flightLines(flight);
+  const eviction = evictionsIn(report).find(({ instanceId }) => instanceId === command.instanceId);
+  return eviction === undefined ? [`${command.status}: ${command.detail}`] : evictionProgressLines(eviction);
 };
 
-const failoverLine = ({ fence, words, undoneFor }: FailoverStory): string =>
+const failoverLine = ({ fence, words, undoneFor }: FailoverView): string =>
   `failover ${fence}: ${words}${undoneFor === null ? '' : `, because ${undoneFor}`}`;
 
-const flightLines = ({ fence, isOut, rungs }: Flight): readonly string[] => [
+const evictionProgressLines = ({ fence, isOut, rungs }: EvictionView): readonly string[] => [
   ...rungs.map(({ rung, outcome, detail }) => {
     const words = detail === '' ? outcome : `${outcome}: ${detail}`;
     return `eviction ${fence}: ${rung} ${words}`;
@@ -75,24 +75,26 @@ const flightLines = ({ fence, isOut, rungs }: Flight): readonly string[] => [
   ...(isOut ? [`eviction ${fence}: removed from all member lists`] : []),
 ];
 
-const endOf = (report: OrdersReport, requestId: string, nowMs: number): Ended | null => {
+const completionOf = (report: CommandsReport, requestId: string, nowMs: number): CommandCompletion | null => {
   const { orders, retirement, failover, lastTickMs } = report;
-  const order: OrderStory | undefined = orders.find(({ id }) => id === requestId);
-  if (order === undefined) {
+  const command: CommandView | undefined = orders.find(({ id }) => id === requestId);
+  if (command === undefined) {
     return refusal('unknown', `nothing is known of request ${requestId} any more`);
   }
-  if (order.status === 'done') {
-    return { ok: true, answer: 'done', requestId, message: order.detail };
+  if (command.status === 'done') {
+    return { ok: true, answer: 'done', requestId, message: command.detail };
   }
-  if (order.status === 'refused') return refusal('refused', order.detail);
+  if (command.status === 'refused') return refusal('refused', command.detail);
   if (lastTickMs !== null && nowMs - lastTickMs > STALE_MS) {
     return refusal('unknown', 'the fleet is no longer monitored: see npx --no-install quorate status');
   }
-  const isUnderWay =
-    order.instanceId === null
+  const isInProgress =
+    command.instanceId === null
       ? failover?.orderId === requestId
-      : [...evictionsIn(report), ...report.restarts, retirement].some((each) => each?.instanceId === order.instanceId);
-  return order.status === 'waiting' || order.instanceId === RETAINED_GROUP || isUnderWay
+      : [...evictionsIn(report), ...report.restarts, retirement].some(
+          (each) => each?.instanceId === command.instanceId,
+        );
+  return command.status === 'waiting' || command.instanceId === RETAINED_GROUP || isInProgress
     ? null
     : refusal('unknown', 'the action is no longer in progress: see npx --no-install quorate explain');
 };

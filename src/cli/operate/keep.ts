@@ -4,18 +4,24 @@
  */
 import { EC2Client } from '@aws-sdk/client-ec2';
 import * as v from 'valibot';
-import { type Refusal, refusal } from '../../api/reply.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import { InstanceName } from '../../api/text-fields.ts';
-import { type Found, findInstance, keepInstance, releaseInstance, TAG_VALUE_MAX } from '../../aws/actions/keep-tags.ts';
+import {
+  findInstance,
+  keepInstance,
+  releaseInstance,
+  TAG_VALUE_MAX,
+  type TaggedInstance,
+} from '../../aws/actions/keep-tags.ts';
 import { createConnections, RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import { printable } from '../../text/printable.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { caller } from '../shared/caller.ts';
 import { type GlobalOptions, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { reasonOf } from './pausing.ts';
 
@@ -27,44 +33,44 @@ export interface KeepOptions extends GlobalOptions {
 }
 
 /** The duration is capped, because an unhealthy member harms the others for as long as it is protected. */
-const LONGEST = '168h';
+const MAX_DURATION = '168h';
 
-interface Wanted {
+interface ProtectionRequest {
   readonly untilMs: number;
   readonly reason: string;
 }
 
 export const keep = async (instanceId: string, options: KeepOptions, terminal: Terminal): Promise<Exit> => {
   const isEnd = options.end === true;
-  const lead = isEnd ? 'STILL KEPT' : 'NOT KEPT';
+  const errorPrefix = isEnd ? 'STILL KEPT' : 'NOT KEPT';
   try {
-    const wanted = isEnd ? null : wantedBy(options, terminal);
+    const wanted = isEnd ? null : parseProtectionRequest(options, terminal);
     if (!v.is(InstanceName, instanceId)) {
       const given = JSON.stringify(printable(instanceId, 100));
       throw new WrongUsage(`it takes an instance id such as i-0a1b2c3d4e5f60002, not ${given}`);
     }
-    const asked = change(instanceId, options.fleet, wanted);
-    const changed = await withProgress('EC2', asked, terminal);
-    if ('ok' in changed) return refuse(changed, lead, terminal);
+    const pendingChange = setProtection(instanceId, options.fleet, wanted);
+    const changed = await withProgress('EC2', pendingChange, terminal);
+    if ('ok' in changed) return refuse(changed, errorPrefix, terminal);
     const { fleet, isKept: wasKept } = changed;
     const kept = wanted && { ...wanted, until: new Date(wanted.untilMs).toISOString() };
-    tellAnswer({ fleet, instanceId, kept }, terminal, () => [
-      wordsOf({ instanceId, isEnd, wasKept }, options, terminal),
+    printResult({ fleet, instanceId, kept }, terminal, () => [
+      describeResult({ instanceId, isEnd, wasKept }, options, terminal),
     ]);
     return EXIT.fine;
   } catch (error) {
-    if (error instanceof WrongUsage) return refuse(refusal('wrong', error.message), lead, terminal);
-    if (error instanceof QuorateError) return refuse(refusal('unknown', error.message), lead, terminal);
+    if (error instanceof WrongUsage) return refuse(refusal('wrong', error.message), errorPrefix, terminal);
+    if (error instanceof QuorateError) return refuse(refusal('unknown', error.message), errorPrefix, terminal);
     throw error;
   }
 };
 
 /** The outcome is printed first and in capitals, because operators rely on the protection. */
-const refuse = (reply: Refusal, lead: string, terminal: Terminal): Exit =>
-  tellRefusal({ ...reply, message: `${lead}: ${reply.message}` }, terminal, '');
+const refuse = (reply: ApiRefusal, errorPrefix: string, terminal: Terminal): Exit =>
+  printRefusal({ ...reply, message: `${errorPrefix}: ${reply.message}` }, terminal, '');
 
 /** @throws WrongUsage */
-const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal): Wanted => {
+const parseProtectionRequest = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal): ProtectionRequest => {
   if (reason.trim() === '') {
     throw new WrongUsage('--reason is required: it tells your team why an unhealthy member is left alone');
   }
@@ -72,11 +78,11 @@ const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal):
   if (forMs === null || forMs === 0) {
     throw new WrongUsage(`--for is a duration such as 30m or 2h, not ${text}`);
   }
-  if (forMs > (parseDuration(LONGEST) ?? 0)) {
-    throw new WrongUsage(`--for is at most ${LONGEST}, not ${text}: run keep again when it expires`);
+  if (forMs > (parseDuration(MAX_DURATION) ?? 0)) {
+    throw new WrongUsage(`--for is at most ${MAX_DURATION}, not ${text}: run keep again when it expires`);
   }
-  const told = `${caller()}: ${reasonOf(reason)}`;
-  return { untilMs: nowMs() + forMs, reason: printable(told, TAG_VALUE_MAX) };
+  const attributedReason = `${caller()}: ${reasonOf(reason)}`;
+  return { untilMs: nowMs() + forMs, reason: printable(attributedReason, TAG_VALUE_MAX) };
 };
 
 /**
@@ -85,16 +91,16 @@ const wantedBy = ({ for: text, reason = '' }: KeepOptions, { nowMs }: Terminal):
  * @returns the instance as it was before the change
  * @throws CallFailed
  */
-const change = async (
+const setProtection = async (
   instanceId: string,
   fleet: string | undefined,
-  wanted: Wanted | null,
-): Promise<Found | Refusal> => {
+  wanted: ProtectionRequest | null,
+): Promise<TaggedInstance | ApiRefusal> => {
   const { options, destroy } = createConnections();
   const ec2 = new EC2Client(options(RETRIED_ATTEMPTS));
   try {
     const found = await findInstance(ec2, instanceId);
-    const why = againstIt(found, fleet);
+    const why = refusalReason(found, fleet);
     if (found === null || why !== null) return refusal('refused', `${instanceId} ${why ?? ''}`);
     if (wanted !== null) await keepInstance(ec2, instanceId, wanted);
     else if (found.isKept) await releaseInstance(ec2, instanceId);
@@ -104,14 +110,14 @@ const change = async (
   }
 };
 
-const againstIt = (found: Found | null, fleet: string | undefined): string | null => {
+const refusalReason = (found: TaggedInstance | null, fleet: string | undefined): string | null => {
   if (found === null) return 'is not an instance in this account and region';
   if (found.state === 'terminated' || found.state === 'shutting-down') return `is ${found.state}`;
   if (found.fleet === null) return 'belongs to no fleet (no tag quorate:fleet): Quorate never touches it';
   return fleet === undefined || fleet === found.fleet ? null : `belongs to fleet ${found.fleet}, not ${fleet}`;
 };
 
-const wordsOf = (
+const describeResult = (
   { instanceId, isEnd, wasKept }: Record<'isEnd' | 'wasKept', boolean> & { instanceId: string },
   options: KeepOptions,
   terminal: Terminal,

@@ -4,19 +4,19 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Command } from 'commander';
-import { tellAnswer } from '../shared/answer.ts';
-import { type BackendOptions, commandReplyIn, openBackend } from '../shared/backend.ts';
+import { printResult } from '../shared/answer.ts';
+import { type BackendOptions, openBackend, parseCommandReply } from '../shared/backend.ts';
 import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
 import { chooseFleetName, WrongUsage } from '../shared/options.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import { LOCAL, type Run } from './action-commands.ts';
 
 /** Matches the time that the deployed function has to respond. */
-const ANSWER_MS = 25_000;
+const RESPONSE_TIMEOUT_MS = 25_000;
 
-const MISSING = 'Nothing came? docs/troubleshooting.md, "Notifications", lists what to check.';
+const TROUBLESHOOTING_HINT = 'Nothing came? docs/troubleshooting.md, "Notifications", lists what to check.';
 
 export const addNotify = (program: Command, { terminal, setExit, optionsOf }: Run): void => {
   program
@@ -37,9 +37,12 @@ const notify = async (options: BackendOptions, terminal: Terminal): Promise<Exit
   const backend = await openBackend(options, terminal);
   try {
     const command = { kind: 'notify', fleet, by: caller(), requestId: randomUUID() } as const;
-    const reply = commandReplyIn(await backend.order(command, { untilMs: terminal.nowMs() + ANSWER_MS }));
-    if (!reply.ok) return tellRefusal(reply, terminal);
-    tellAnswer(reply, terminal, ({ answer, message }) => [...wrapped(`${answer}: ${message}.`), ...wrapped(MISSING)]);
+    const reply = parseCommandReply(await backend.order(command, { untilMs: terminal.nowMs() + RESPONSE_TIMEOUT_MS }));
+    if (!reply.ok) return printRefusal(reply, terminal);
+    printResult(reply, terminal, ({ answer, message }) => [
+      ...wrapped(`${answer}: ${message}.`),
+      ...wrapped(TROUBLESHOOTING_HINT),
+    ]);
     return EXIT.fine;
   } finally {
     backend.close();

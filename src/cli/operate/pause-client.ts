@@ -5,15 +5,15 @@
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
 import {
-  answerPause,
-  type Changing,
   type Fleets,
+  handlePauseRequest,
+  type PauseChangeRequest,
   type Paused,
   type PauseEvent,
   type PauseReply,
 } from '../../api/pauses.ts';
-import { Refusal, refusal } from '../../api/reply.ts';
-import { isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
+import { ApiRefusal, refusal } from '../../api/reply.ts';
+import { isAbsent, isCredentialsError } from '../../aws/sdk/call.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import { Pause } from '../../core/model/observed/commands.ts';
 import { GroupColor } from '../../core/model/observed/identity.ts';
@@ -21,10 +21,10 @@ import { type GlobalOptions, openStore } from '../shared/options.ts';
 import type { Terminal } from '../shared/terminal.ts';
 
 /** A cold start takes a second; after a longer wait the row is written directly. */
-const PATIENCE = { connectMs: 1_500, answerMs: 3_000 };
+const FUNCTION_TIMEOUTS = { connectMs: 1_500, answerMs: 3_000 };
 
-const Reply: v.GenericSchema<unknown, PauseReply> = v.union([
-  Refusal,
+const PauseReplySchema: v.GenericSchema<unknown, PauseReply> = v.union([
+  ApiRefusal,
   v.object({
     ok: v.literal(true),
     message: v.string(),
@@ -36,8 +36,8 @@ const Reply: v.GenericSchema<unknown, PauseReply> = v.union([
 ]);
 
 export interface PauseClient {
-  readonly change: (asked: Changing) => Promise<Paused | Refusal>;
-  readonly fleets: () => Promise<Fleets | Refusal>;
+  readonly change: (request: PauseChangeRequest) => Promise<Paused | ApiRefusal>;
+  readonly fleets: () => Promise<Fleets | ApiRefusal>;
   /**
    * A one-line reason why the function was bypassed. `null` if the function handled the request or was not meant to be
    * called.
@@ -49,45 +49,48 @@ export const createPauseClient = (options: GlobalOptions, terminal: Terminal): P
   const { stage, store } = options;
   const isDeployed = store === `dynamodb:quorate-${stage}-state`;
   let detour: string | null = null;
-  const ask = async (event: PauseEvent): Promise<PauseReply> => {
+  const send = async (event: PauseEvent): Promise<PauseReply> => {
     if (isDeployed && detour === null) {
-      const reply = await askFunction(`quorate-${stage}-pause`, event);
+      const reply = await invokePauseFunction(`quorate-${stage}-pause`, event);
       if (!('detour' in reply)) return reply;
       detour = reply.detour;
     }
-    const reply = await askStore(options, terminal, event);
+    const reply = await applyToStore(options, terminal, event);
     return detour !== null && !reply.ok && reply.why === 'unknown'
       ? { ...reply, message: `${detour}; writing to the state table also failed: ${reply.message}` }
       : reply;
   };
   return {
-    change: async (asked) => {
-      const reply = await ask({ ...asked, requestId: randomUUID() });
-      return 'fleets' in reply ? NONSENSE : reply;
+    change: async (request) => {
+      const reply = await send({ ...request, requestId: randomUUID() });
+      return 'fleets' in reply ? UNEXPECTED_RESPONSE : reply;
     },
     fleets: async () => {
-      const reply = await ask({ kind: 'fleets' });
-      return 'pause' in reply ? NONSENSE : reply;
+      const reply = await send({ kind: 'fleets' });
+      return 'pause' in reply ? UNEXPECTED_RESPONSE : reply;
     },
     detour: () => detour,
   };
 };
 
-const NONSENSE = refusal('unknown', 'unexpected response from the function');
+const UNEXPECTED_RESPONSE = refusal('unknown', 'unexpected response from the function');
 
 /** @returns a `detour` with its reason if the function failed and the row may be written directly instead */
-const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply | { readonly detour: string }> => {
+const invokePauseFunction = async (
+  name: string,
+  event: PauseEvent,
+): Promise<PauseReply | { readonly detour: string }> => {
   // Imported lazily: loading takes half a second, which would slow down other commands.
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
-  const { invoke, close } = createFunctionCaller(PATIENCE);
+  const { invoke, close } = createFunctionCaller(FUNCTION_TIMEOUTS);
   try {
-    const parsed = v.safeParse(Reply, await invoke(name, event));
-    const reply = parsed.success ? parsed.output : NONSENSE;
+    const parsed = v.safeParse(PauseReplySchema, await invoke(name, event));
+    const reply = parsed.success ? parsed.output : UNEXPECTED_RESPONSE;
     return !reply.ok && reply.why === 'unknown' ? { detour: reply.message } : reply;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     // Without credentials the table is inaccessible too.
-    if (isKeptOut(error)) return refusal('unknown', error.message);
+    if (isCredentialsError(error)) return refusal('unknown', error.message);
     return { detour: isAbsent(error) ? `there is no function ${name}` : error.message };
   } finally {
     close();
@@ -95,14 +98,14 @@ const askFunction = async (name: string, event: PauseEvent): Promise<PauseReply 
 };
 
 /** @throws WrongUsage, StoreUnavailable */
-const askStore = async (
+const applyToStore = async (
   { store: where }: GlobalOptions,
   { nowMs }: Terminal,
   event: PauseEvent,
 ): Promise<PauseReply> => {
   const { store, fleets, close } = await openStore(where, false);
   try {
-    return await answerPause(event, fleets, { store, clock: { nowMs } });
+    return await handlePauseRequest(event, fleets, { store, clock: { nowMs } });
   } finally {
     close();
   }

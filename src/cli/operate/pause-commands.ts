@@ -10,11 +10,11 @@ import { type ResumeOptions, resume } from './resume.ts';
 const ALL = ['--all', 'every fleet; needs no fleets file'] as const;
 
 /** Usage errors get the same prefix as other failures, because a misspelt option also means that nothing was done. */
-const beginningWith = (words: string): OutputConfiguration => ({
-  outputError: (text, write) => write(`${words}: ${text.replace(/^error: /, '')}`),
+const withErrorPrefix = (prefix: string): OutputConfiguration => ({
+  outputError: (text, write) => write(`${prefix}: ${text.replace(/^error: /, '')}`),
 });
 
-export const addPauses = (program: Command, run: Run): void => {
+export const addPauseCommands = (program: Command, run: Run): void => {
   const { terminal, setExit, optionsOf } = run;
   program
     .command('pause')
@@ -22,7 +22,7 @@ export const addPauses = (program: Command, run: Run): void => {
     .option('--reason <text>', 'reason, shown to your team', NO_REASON)
     .option('--for <duration>', 'expires after this time, for example 2h')
     .option(...ALL)
-    .configureOutput(beginningWith('NOT PAUSED'))
+    .configureOutput(withErrorPrefix('NOT PAUSED'))
     .action(async (own: Omit<PauseOptions, keyof GlobalOptions>) => setExit(await pause(optionsOf, own, terminal)));
   program
     .command('resume')
@@ -43,10 +43,10 @@ export const addKeep = (program: Command, { terminal, setExit, optionsOf }: Run)
     .option('--for <duration>', 'expires after this time', '2h')
     .option('--reason <text>', 'reason, shown to your team')
     .option('--end', 'end the protection now')
-    .configureOutput(beginningWith('NOT KEPT'))
-    .action(async (node: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {
+    .configureOutput(withErrorPrefix('NOT KEPT'))
+    .action(async (instanceId: string, own: Omit<KeepOptions, keyof GlobalOptions>) => {
       // Imported lazily: loading the EC2 client takes half a second, which would slow down other commands.
       const { keep } = await import('./keep.ts');
-      setExit(await keep(node, { ...(await optionsOf()), ...own }, terminal));
+      setExit(await keep(instanceId, { ...(await optionsOf()), ...own }, terminal));
     });
 };

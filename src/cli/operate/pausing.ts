@@ -1,8 +1,8 @@
 /** Shared by `pause` and `resume`: fleet selection and the one-line description of a pause. */
 import * as v from 'valibot';
-import { CI_MARK, NO_REASON } from '../../api/pause-list.ts';
+import { CI_SUFFIX, NO_REASON } from '../../api/pause-list.ts';
 import type { Fleets } from '../../api/pauses.ts';
-import { type Refusal, refusal } from '../../api/reply.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import { BY_MAX, REASON_MAX, Reason } from '../../api/text-fields.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
 import { printable, quoted } from '../../text/printable.ts';
@@ -12,7 +12,7 @@ import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.t
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import type { PauseClient } from './pause-client.ts';
 
-export interface Which extends GlobalOptions {
+export interface FleetSelection extends GlobalOptions {
   /** Selects every fleet. */
   readonly all?: boolean;
 }
@@ -21,22 +21,22 @@ export interface Which extends GlobalOptions {
  * A fleet given by `--fleet` needs no fleets file, because an error in that file must not prevent a pause.
  * @throws WrongUsage, ConfigInvalid
  */
-export const fleetsOf = async (options: Which, desk: PauseClient): Promise<Fleets | Refusal> => {
+export const fleetsOf = async (options: FleetSelection, client: PauseClient): Promise<Fleets | ApiRefusal> => {
   if (options.all !== true) {
     return { ok: true, fleets: [options.fleet ?? chooseFleet(options).name] };
   }
   if (options.fleet !== undefined) throw new WrongUsage('use --fleet or --all, not both');
-  const known = await desk.fleets();
+  const known = await client.fleets();
   return known.ok && known.fleets.length === 0
     ? refusal('refused', 'deploy it first: no fleet has ever been watched')
     : known;
 };
 
 /** With `--all`, adds the fleet's name to the message, because a failed call does not identify its fleet. */
-export const refusedFor = (reply: Refusal, fleet: string, { all }: Which): Refusal =>
+export const refusedFor = (reply: ApiRefusal, fleet: string, { all }: FleetSelection): ApiRefusal =>
   all === true && reply.why === 'unknown' ? { ...reply, message: `fleet ${fleet}: ${reply.message}` } : reply;
 
-export const worst = (exits: readonly Exit[]): Exit =>
+export const worstExitCode = (exits: readonly Exit[]): Exit =>
   exits.reduce((one, other) => (other > one ? other : one), EXIT.fine);
 
 /** A reason never prevents a pause: an empty one is replaced, and a long one is shortened. */
@@ -46,12 +46,12 @@ export const reasonOf = (given: string): string => {
 };
 
 /** The caller's name in a pause request. CI jobs run on changing hosts, so their pauses are marked as CI pauses. */
-export const pauser = ({ isCi }: Terminal): string =>
-  isCi === true ? `${printable(caller(), BY_MAX - CI_MARK.length)}${CI_MARK}` : caller();
+export const pauseOwner = ({ isCi }: Terminal): string =>
+  isCi === true ? `${printable(caller(), BY_MAX - CI_SUFFIX.length)}${CI_SUFFIX}` : caller();
 
-export const endOf = ({ untilMs }: Pause, nowMs: number): string =>
+export const describeExpiry = ({ untilMs }: Pause, nowMs: number): string =>
   untilMs === null ? 'until resumed' : `for ${span(untilMs - nowMs)} more`;
 
 /** Describes a pause's owner, duration and reason. */
-export const describe = (pause: Pause, nowMs: number): string =>
-  `by ${quoted(pause.by)}${pause.isCi === true ? CI_MARK : ''} ${endOf(pause, nowMs)}: ${quoted(pause.reason)}`;
+export const describePause = (pause: Pause, nowMs: number): string =>
+  `by ${quoted(pause.by)}${pause.isCi === true ? CI_SUFFIX : ''} ${describeExpiry(pause, nowMs)}: ${quoted(pause.reason)}`;

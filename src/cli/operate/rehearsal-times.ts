@@ -14,7 +14,7 @@ import { seconds } from '../../core/seconds.ts';
  * A timing is `null` if it was not measured. The state and the load balancer are polled once a second, which limits the
  * precision.
  */
-export interface Times {
+export interface RehearsalTimings {
   /** From sending a command until SSM reports its result. */
   readonly ssmMs: number | null;
   /** From the deregistration until the load balancer reports it. */
@@ -31,9 +31,9 @@ export const LAB_TIMES = {
   deregistrationMs: 5_000,
   restartMs: 15_000,
   bootMs: 105_000,
-} as const satisfies Times;
+} as const satisfies RehearsalTimings;
 
-interface Watched {
+interface StopwatchOptions {
   readonly balancing: ElasticLoadBalancingV2Client;
   readonly targetGroupArns: readonly string[];
   readonly victim: InstanceId;
@@ -46,18 +46,18 @@ interface Watched {
 export interface Stopwatch {
   /** AWS errors never cause a rejection. */
   readonly note: (state: State) => Promise<void>;
-  readonly times: () => Times;
+  readonly times: () => RehearsalTimings;
 }
 
-const READ_MS = 2_000;
+const READ_TIMEOUT_MS = 2_000;
 
-export const createStopwatch = (watched: Watched): Stopwatch => {
-  const { balancing, targetGroupArns, victim, before, ssmMs, nowMs } = watched;
+export const createStopwatch = (options: StopwatchOptions): Stopwatch => {
+  const { balancing, targetGroupArns, victim, before, ssmMs, nowMs } = options;
   const startedAtMs = new Map<EvictionStepName, number>();
   let drainingAtMs: number | undefined;
   let last: State | null = null;
   const isDraining = async (arn: string): Promise<boolean> => {
-    const targets = await readingOf(readTargetHealth(balancing, arn, within(READ_MS)));
+    const targets = await readingOf(readTargetHealth(balancing, arn, within(READ_TIMEOUT_MS)));
     const own = targets.ok ? targets.value.filter(isSame({ instanceId: victim })) : null;
     return own?.every(({ state }) => state === 'draining' || state === 'unused') === true;
   };
@@ -82,13 +82,13 @@ export const createStopwatch = (watched: Watched): Stopwatch => {
       if ((await Promise.all(targetGroupArns.map(isDraining))).every(Boolean)) drainingAtMs = nowMs();
     },
     times: () => {
-      const [earlier, side] = [before, last].map((state) => state && activeGroupState(state));
-      const hasBooted = side?.boots.join() !== earlier?.boots.join();
+      const [earlier, current] = [before, last].map((state) => state && activeGroupState(state));
+      const hasBooted = current?.boots.join() !== earlier?.boots.join();
       return {
         ssmMs,
         deregistrationMs: since('deregister', drainingAtMs),
-        restartMs: since('kill', side?.nodes[victim]?.worksSinceMs),
-        bootMs: hasBooted ? (side?.boots.at(-1) ?? null) : null,
+        restartMs: since('kill', current?.nodes[victim]?.worksSinceMs),
+        bootMs: hasBooted ? (current?.boots.at(-1) ?? null) : null,
       };
     },
   };
@@ -104,7 +104,7 @@ const ROWS = [
 const row = (what: string, measured: string, assumed: string): string =>
   `${what.padEnd(36)}${measured.padEnd(15)}${assumed}`;
 
-export const timesLines = (times: Times): readonly string[] => [
+export const timesLines = (times: RehearsalTimings): readonly string[] => [
   row('', 'this account', 'the lab assumes'),
   ...ROWS.map(([key, what]) => {
     const ms = times[key];

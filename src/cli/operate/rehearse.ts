@@ -4,13 +4,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CreateTagsCommand, type EC2Client } from '@aws-sdk/client-ec2';
-import { type Refusal, refusal } from '../../api/reply.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import { readGroup } from '../../aws/inventory/group.ts';
 import { REHEARSED_TAG } from '../../aws/inventory/rehearsed-tag.ts';
 import { CallFailed, call, readingOf } from '../../aws/sdk/call.ts';
 import { createClients } from '../../aws/sdk/clients.ts';
-import { byHand } from '../../aws/sdk/failure.ts';
-import { holdMemberStill } from '../../aws/ssm/hang-command.ts';
+import { forManualRetry } from '../../aws/sdk/failure.ts';
+import { hangMember } from '../../aws/ssm/hang-command.ts';
 import { DELIVERY_S } from '../../aws/ssm/run-document.ts';
 import { parseDuration } from '../../config/duration.ts';
 import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
@@ -20,15 +20,15 @@ import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { isRestarting, restartOf } from '../../core/model/restarts.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../../core/model/state.ts';
 import type { Affected } from '../../core/model/stored/history.ts';
-import { isStale, type Status, statusOf } from '../../views/status.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { type FleetStatus, isStale, statusOf } from '../../views/status.ts';
+import { printResult } from '../shared/answer.ts';
 import { span, wrapped } from '../shared/layout.ts';
 import { chooseFleet, flagsOf, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { tellRefusal } from '../shared/refusal.ts';
-import { inTarget } from '../shared/target.ts';
+import { printRefusal } from '../shared/refusal.ts';
+import { targetSuffix } from '../shared/target.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
-import { createStopwatch, LAB_TIMES, type Stopwatch, type Times, timesLines } from './rehearsal-times.ts';
+import { createStopwatch, LAB_TIMES, type RehearsalTimings, type Stopwatch, timesLines } from './rehearsal-times.ts';
 import { confirm } from './send-command.ts';
 
 export interface RehearseOptions extends GlobalOptions {
@@ -42,15 +42,15 @@ export interface RehearseOptions extends GlobalOptions {
  * A staging fleet has this tag on its group and on each instance. An operator who rehearses needs IAM permissions only
  * on those resources (docs/security.md).
  */
-const TAG = 'quorate:rehearsal';
+const REHEARSAL_OPT_IN_TAG = 'quorate:rehearsal';
 /** The host enforces the same limit (infra/host/hang-member.sh). */
-const LONGEST_MS = 600_000;
-const LOOK_MS = 1_000;
+const MAX_HANG_MS = 600_000;
+const POLL_INTERVAL_MS = 1_000;
 /** Allows for slow boots: by then the replacement has joined, or the group has a problem. */
-const PATIENCE_MS = 1_200_000;
-const READ_MS = 15_000;
+const RECOVERY_TIMEOUT_MS = 1_200_000;
+const READ_TIMEOUT_MS = 15_000;
 
-interface Stand {
+interface RehearsalContext {
   readonly fleet: Fleet;
   readonly store: StateStore;
   readonly options: RehearseOptions;
@@ -59,22 +59,22 @@ interface Stand {
 
 export const rehearse = async (options: RehearseOptions, terminal: Session): Promise<Exit> => {
   const forMs = parseDuration(options.for);
-  if (forMs === null || forMs < 1_000 || forMs > LONGEST_MS) {
+  if (forMs === null || forMs < 1_000 || forMs > MAX_HANG_MS) {
     throw new WrongUsage(`nothing was begun: --for is 1s to 10m, not ${options.for}`);
   }
   const fleet = chooseFleet(options);
   const { store, close } = await openStore(options.store, false);
   try {
-    const end = await play({ fleet, store, options, terminal }, Math.ceil(forMs / 1_000));
-    if ('why' in end) return tellRefusal(end, terminal, '');
-    tellAnswer(end, terminal, (shown) => [...wrapped(endWords(shown)), '', ...timesLines(shown.measured)]);
+    const end = await runRehearsal({ fleet, store, options, terminal }, Math.ceil(forMs / 1_000));
+    if ('why' in end) return printRefusal(end, terminal, '');
+    printResult(end, terminal, (shown) => [...wrapped(describeResult(shown)), '', ...timesLines(shown.measured)]);
     return EXIT.fine;
   } finally {
     close();
   }
 };
 
-interface Cured {
+interface RehearsalResult {
   readonly ok: true;
   readonly fleet: string;
   readonly instanceId: InstanceId;
@@ -85,60 +85,60 @@ interface Cured {
   readonly isRestarted?: true;
   /** How long requests waited for the member, as observed by the probers. */
   readonly feltMs: number;
-  readonly measured: Times;
-  readonly assumedInLab: Times;
+  readonly measured: RehearsalTimings;
+  readonly assumedInLab: RehearsalTimings;
 }
 
-const endWords = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs, isRestarted }: Cured): string =>
+const describeResult = ({ instanceId, evictedAfterMs, wholeAfterMs, feltMs, isRestarted }: RehearsalResult): string =>
   `cured: users felt it for ${span(feltMs)}. ${instanceId} was evicted after ${span(evictedAfterMs)}, and ${isRestarted ? 'restarted' : 'replaced'} after ${span(wholeAfterMs)}`;
 
-const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => {
-  const { store, options, terminal } = stand;
+const runRehearsal = async (context: RehearsalContext, seconds: number): Promise<RehearsalResult | ApiRefusal> => {
+  const { store, options, terminal } = context;
   const clients = createClients();
-  let asked: InstanceId | null = null;
+  let signalledInstance: InstanceId | null = null;
   try {
-    const status = statusOf(stand.fleet.name, await store.load(stand.fleet.name), terminal.nowMs());
-    const fleet = activeFleet(stand.fleet, status);
-    const unfit = whyNot(status);
-    if (unfit !== null) return refusal('refused', `nothing was begun: ${unfit}`);
-    const group = await readGroup(clients.retried.autoScaling, fleet, AbortSignal.timeout(READ_MS));
-    if (!group.tagged || group.tags.every(({ Key }) => Key !== TAG)) {
+    const status = statusOf(context.fleet.name, await store.load(context.fleet.name), terminal.nowMs());
+    const fleet = activeFleet(context.fleet, status);
+    const blockReason = rehearsalBlockReason(status);
+    if (blockReason !== null) return refusal('refused', `nothing was begun: ${blockReason}`);
+    const group = await readGroup(clients.retried.autoScaling, fleet, AbortSignal.timeout(READ_TIMEOUT_MS));
+    if (!group.tagged || group.tags.every(({ Key }) => Key !== REHEARSAL_OPT_IN_TAG)) {
       const remedy = `only a staging fleet may carry it, on its group and its instances`;
-      const why = `Auto Scaling group ${fleet.group} does not carry the tag ${TAG}: ${remedy}`;
+      const why = `Auto Scaling group ${fleet.group} does not carry the tag ${REHEARSAL_OPT_IN_TAG}: ${remedy}`;
       return refusal('refused', `nothing was begun: ${why}`);
     }
-    const working = workingIn(status, new Set(group.members.map(({ instanceId }) => instanceId)));
-    const victim = options.node === undefined ? working.at(-1) : options.node;
-    if (victim === undefined || !working.includes(victim)) {
+    const healthy = healthyMembers(status, new Set(group.members.map(({ instanceId }) => instanceId)));
+    const victim = options.node === undefined ? healthy.at(-1) : options.node;
+    if (victim === undefined || !healthy.includes(victim)) {
       const who = options.node === undefined ? 'no member' : `${options.node} is no member that`;
       return refusal('refused', `nothing was begun: ${who} works in ${fleet.group}`);
     }
-    const means = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will ${remedyFor(fleet, status, victim)} it`;
+    const consequence = `holds ${victim} still for ${span(seconds * 1_000)} at most; Quorate will ${remedyFor(fleet, status, victim)} it`;
     const who = { name: fleet.name, options, terminal };
-    const where = inTarget(options.target);
-    if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, means, who))) {
+    const where = targetSuffix(options.target);
+    if (!(await confirm(`rehearse a hung member in fleet ${fleet.name}${where}`, consequence, who))) {
       return refusal('refused', 'nothing was begun: not confirmed');
     }
     await markRehearsed(clients.retried.ec2, victim, seconds, terminal);
-    const held = { member: fleet.member, stage: options.stage, seconds, nowMs: terminal.nowMs() };
-    asked = victim;
-    const holding = holdMemberStill(clients.retried.ssm, victim, held);
-    await withProgress('the host', holding, terminal);
+    const hangRequest = { member: fleet.member, stage: options.stage, seconds, nowMs: terminal.nowMs() };
+    signalledInstance = victim;
+    const pendingHang = hangMember(clients.retried.ssm, victim, hangRequest);
+    await withProgress('the host', pendingHang, terminal);
     const stopwatch = createStopwatch({
       balancing: clients.retried.balancing,
       targetGroupArns: group.targetGroupArns,
       victim,
       before: status.state,
-      ssmMs: terminal.nowMs() - held.nowMs,
+      ssmMs: terminal.nowMs() - hangRequest.nowMs,
       nowMs: terminal.nowMs,
     });
-    return await follow(stand, victim, stopwatch);
+    return await awaitRecovery(context, victim, stopwatch);
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     const isLost = error instanceof CallFailed && error.failure.kind === 'lost';
     const how =
-      asked !== null && isLost
-        ? `it is not known whether ${asked} hangs, which would go on by itself after ${span(seconds * 1_000)}`
+      signalledInstance !== null && isLost
+        ? `it is not known whether ${signalledInstance} hangs, which would go on by itself after ${span(seconds * 1_000)}`
         : 'nothing was begun';
     return refusal('unknown', `${how}: ${error.message}`);
   } finally {
@@ -147,7 +147,7 @@ const play = async (stand: Stand, seconds: number): Promise<Cured | Refusal> => 
 };
 
 /** A member is restarted at most once an hour. */
-const remedyFor = ({ policy }: Fleet, { state }: Status, victim: InstanceId): string =>
+const remedyFor = ({ policy }: Fleet, { state }: FleetStatus, victim: InstanceId): string =>
   policy.restart === true && restartOf(state ?? {}, victim) === undefined ? 'restart' : 'replace';
 
 /** The tag only labels the incident, so the rehearsal continues if the caller is not permitted to set it. */
@@ -158,15 +158,16 @@ const markRehearsed = async (ec2: EC2Client, victim: InstanceId, seconds: number
     Tags: [{ Key: REHEARSED_TAG, Value }],
   });
   const tagged = await readingOf(call('ec2:CreateTags', ec2.send(command)));
-  if (!tagged.ok) terminal.error(`warning: the incident will not be labelled as a rehearsal: ${byHand(tagged.error)}`);
+  if (!tagged.ok)
+    terminal.error(`warning: the incident will not be labelled as a rehearsal: ${forManualRetry(tagged.error)}`);
 };
 
 /** Returns the fleet with its currently monitored group, which changes after a failover or a deployment. */
-const activeFleet = (fleet: Fleet, { state }: Status): Fleet =>
+const activeFleet = (fleet: Fleet, { state }: FleetStatus): Fleet =>
   fleetOn(withFollowed(fleet, state?.following?.group), state?.active ?? 'blue') ?? fleet;
 
 /** Returns why Quorate would not remediate the fault now, in which case a rehearsal would only cause harm. */
-const whyNot = (status: Status): string | null => {
+const rehearsalBlockReason = (status: FleetStatus): string | null => {
   const { state, pause } = status;
   if (state === null || isStale(status)) return 'the fleet is not monitored, so nothing would remediate the fault';
   if (state.summary?.mode !== 'act') return 'the fleet is in shadow mode, so nothing would remediate the fault';
@@ -182,24 +183,28 @@ const whyNot = (status: Status): string | null => {
 };
 
 /** Returns the healthy members that AWS also lists. */
-const workingIn = ({ state }: Status, listed: ReadonlySet<InstanceId>): readonly InstanceId[] =>
+const healthyMembers = ({ state }: FleetStatus, listed: ReadonlySet<InstanceId>): readonly InstanceId[] =>
   Object.entries(state === null ? {} : activeGroupState(state).nodes)
     .filter(([id, { condition }]) => condition === 'Healthy' && listed.has(id))
     .map(([id]) => id)
     .toSorted();
 
-const follow = async (stand: Stand, instanceId: InstanceId, stopwatch: Stopwatch): Promise<Cured | Refusal> => {
-  const { fleet, terminal } = stand;
+const awaitRecovery = async (
+  context: RehearsalContext,
+  instanceId: InstanceId,
+  stopwatch: Stopwatch,
+): Promise<RehearsalResult | ApiRefusal> => {
+  const { fleet, terminal } = context;
   const { signal } = terminal;
   const beganMs = terminal.nowMs();
-  let told = '';
-  const tell = (words: string): void => {
-    if (words !== told) terminal.error(`${span(terminal.nowMs() - beganMs).padEnd(8)}${words}`);
-    told = words;
+  let lastMessage = '';
+  const tell = (text: string): void => {
+    if (text !== lastMessage) terminal.error(`${span(terminal.nowMs() - beganMs).padEnd(8)}${text}`);
+    lastMessage = text;
   };
   tell(`${instanceId} is hung, and resumes when the time is over`);
-  while (!signal.aborted && terminal.nowMs() - beganMs < PATIENCE_MS) {
-    const state = await stateOf(stand);
+  while (!signal.aborted && terminal.nowMs() - beganMs < RECOVERY_TIMEOUT_MS) {
+    const state = await stateOf(context);
     if (state !== null) await stopwatch.note(state);
     const incident = state?.incident;
     const member = incident?.members.find((each) => each.instanceId === instanceId);
@@ -226,11 +231,11 @@ const follow = async (stand: Stand, instanceId: InstanceId, stopwatch: Stopwatch
         };
       }
     }
-    await sleep(LOOK_MS, undefined, { signal }).catch(() => {});
+    await sleep(POLL_INTERVAL_MS, undefined, { signal }).catch(() => {});
   }
   return refusal(
     'unknown',
-    `the end was not seen: ${instanceId} goes on by itself, and npx --no-install quorate status ${flagsOf(fleet.name, stand.options)} says how it is`,
+    `the end was not seen: ${instanceId} goes on by itself, and npx --no-install quorate status ${flagsOf(fleet.name, context.options)} says how it is`,
   );
 };
 
@@ -241,7 +246,7 @@ const progressOf = (state: State, { instanceId, fate, restart }: Affected): stri
   return `${instanceId} is evicted; waiting for its ${isComingBack ? 'restart' : 'replacement'}`;
 };
 
-const stateOf = async ({ store, fleet }: Stand): Promise<State | null> => {
+const stateOf = async ({ store, fleet }: RehearsalContext): Promise<State | null> => {
   try {
     return (await store.load(fleet.name)).state;
   } catch (error) {

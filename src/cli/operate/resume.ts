@@ -2,17 +2,17 @@
 
 import { pausesInForce } from '../../api/pause-list.ts';
 import type { Paused } from '../../api/pauses.ts';
-import { type Refusal, refusal } from '../../api/reply.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
 import type { Pause } from '../../core/model/observed/commands.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { caller } from '../shared/caller.ts';
 import { wrapped } from '../shared/layout.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { createPauseClient, type PauseClient } from './pause-client.ts';
-import { describe, fleetsOf, reasonOf, refusedFor, type Which, worst } from './pausing.ts';
+import { describePause, type FleetSelection, fleetsOf, reasonOf, refusedFor, worstExitCode } from './pausing.ts';
 
-export interface ResumeOptions extends Which {
+export interface ResumeOptions extends FleetSelection {
   /** Lifts all pauses without confirmation. */
   readonly yes?: boolean;
   /** Lifts only the pause with this reason. */
@@ -20,62 +20,62 @@ export interface ResumeOptions extends Which {
 }
 
 export const resume = async (options: ResumeOptions, terminal: Session): Promise<Exit> => {
-  const desk = createPauseClient(options, terminal);
-  const fleets = await fleetsOf(options, desk);
+  const client = createPauseClient(options, terminal);
+  const fleets = await fleetsOf(options, client);
   if (!fleets.ok) return notResumed(fleets, terminal);
   const exits: Exit[] = [];
   for (const fleet of fleets.fleets) {
-    exits.push(await resumeOne(fleet, desk, options, terminal));
+    exits.push(await resumeOne(fleet, client, options, terminal));
   }
-  return worst(exits);
+  return worstExitCode(exits);
 };
 
-const notResumed = (reply: Refusal, terminal: Terminal): Exit => tellRefusal(reply, terminal, 'not resumed: ');
+const notResumed = (reply: ApiRefusal, terminal: Terminal): Exit => printRefusal(reply, terminal, 'not resumed: ');
 
 /** Lifts the caller's own pause and, when run in CI, all CI pauses. Any other pause needs confirmation. */
 const resumeOne = async (
   fleet: string,
-  desk: PauseClient,
+  client: PauseClient,
   options: ResumeOptions,
   terminal: Session,
 ): Promise<Exit> => {
   const by = caller();
-  const which = options.reason === undefined ? {} : { reason: reasonOf(options.reason) };
-  let reply = await desk.change({ kind: 'resume', fleet, by, own: true, ...which });
+  const reasonFilter = options.reason === undefined ? {} : { reason: reasonOf(options.reason) };
+  let reply = await client.change({ kind: 'resume', fleet, by, own: true, ...reasonFilter });
   if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
-  const isMeant = ({ reason }: Pause): boolean => (which.reason ?? reason) === reason;
+  const matchesReason = ({ reason }: Pause): boolean => (reasonFilter.reason ?? reason) === reason;
   const lifted = [...reply.lifted];
   // A function of an earlier version does not recognise the caller's own CI pause.
-  const ofCi = pausesInForce(reply.pause, terminal.nowMs())
-    .filter(isMeant)
+  const ciPauses = pausesInForce(reply.pause, terminal.nowMs())
+    .filter(matchesReason)
     .filter((each) => each.isCi === true && (terminal.isCi === true || each.by === by));
-  for (const { atMs } of ofCi) {
-    reply = await desk.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
+  for (const { atMs } of ciPauses) {
+    reply = await client.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
     if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
     lifted.push(...reply.lifted);
   }
-  const left = pausesInForce(reply.pause, terminal.nowMs()).filter(isMeant);
-  const tell = (what: string, pauses: readonly Pause[]): void => {
-    for (const each of pauses) terminal.error(`${what} ${describe(each, terminal.nowMs())}`);
+  const left = pausesInForce(reply.pause, terminal.nowMs()).filter(matchesReason);
+  const printPauses = (what: string, pauses: readonly Pause[]): void => {
+    for (const each of pauses) terminal.error(`${what} ${describePause(each, terminal.nowMs())}`);
   };
-  tell('lifted the pause', lifted);
+  printPauses('lifted the pause', lifted);
   if (left.length > 0) {
-    tell(`fleet ${fleet} is paused`, left);
-    const answer = await mayLift(fleet, options, terminal);
+    printPauses(`fleet ${fleet} is paused`, left);
+    const answer = await confirmLift(fleet, options, terminal);
     if (answer !== 'yes' && lifted.length === 0) {
-      return tellRefusal(refusal('refused', answer), terminal);
+      return printRefusal(refusal('refused', answer), terminal);
     }
     for (const { atMs } of answer === 'yes' ? left : []) {
-      reply = await desk.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
+      reply = await client.change({ kind: 'resume', fleet, by, pausedAtMs: atMs });
       if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
     }
   }
-  tellResumed({ fleet, reply, wasPaused: lifted.length + left.length > 0 }, terminal);
+  printResumed({ fleet, reply, wasPaused: lifted.length + left.length > 0 }, terminal);
   return EXIT.fine;
 };
 
 /** @returns `yes`, or the reason for refusing */
-const mayLift = async (fleet: string, { yes }: ResumeOptions, terminal: Session): Promise<string> => {
+const confirmLift = async (fleet: string, { yes }: ResumeOptions, terminal: Session): Promise<string> => {
   if (yes === true) return 'yes';
   if (terminal.ask === null || terminal.isJson === true) {
     return `fleet ${fleet} stays paused: --yes lifts every pause, --yes --reason "..." the one with that reason`;
@@ -90,11 +90,11 @@ interface Resumed {
   readonly wasPaused: boolean;
 }
 
-const tellResumed = ({ fleet, reply: { pause: left }, wasPaused }: Resumed, terminal: Terminal): void =>
-  tellAnswer({ fleet, pause: left }, terminal, () =>
+const printResumed = ({ fleet, reply: { pause: left }, wasPaused }: Resumed, terminal: Terminal): void =>
+  printResult({ fleet, pause: left }, terminal, () =>
     wrapped(
       left === null
         ? `${paint(terminal, 'green', `fleet ${fleet} ${wasPaused ? 'resumed' : 'was not paused'}`)}: Quorate acts as its mode says`
-        : `${paint(terminal, 'yellow', `fleet ${fleet} stays paused`)} ${describe(left, terminal.nowMs())}`,
+        : `${paint(terminal, 'yellow', `fleet ${fleet} stays paused`)} ${describePause(left, terminal.nowMs())}`,
     ),
   );

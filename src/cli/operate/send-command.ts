@@ -4,20 +4,20 @@
  */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
-import type { Command } from '../../api/command.ts';
+import type { CommandRequest } from '../../api/command.ts';
 import { InstanceName, Reason, RequestId } from '../../api/text-fields.ts';
 import { printable } from '../../text/printable.ts';
-import { tellAnswer } from '../shared/answer.ts';
-import { type BackendOptions, commandReplyIn, openBackend } from '../shared/backend.ts';
+import { printResult } from '../shared/answer.ts';
+import { type BackendOptions, openBackend, parseCommandReply } from '../shared/backend.ts';
 import { caller } from '../shared/caller.ts';
 import { chooseFleetName, flagsOf, WrongUsage } from '../shared/options.ts';
-import { tellRefusal } from '../shared/refusal.ts';
-import { inTarget } from '../shared/target.ts';
+import { printRefusal } from '../shared/refusal.ts';
+import { targetSuffix } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session, type Terminal } from '../shared/terminal.ts';
 import { expectedLoss } from './expected-loss.ts';
 import { follow } from './follow.ts';
 
-export interface OrderOptions extends BackendOptions {
+export interface ActionOptions extends BackendOptions {
   readonly reason: string;
   readonly requestId?: string;
   /** Skips the confirmation. */
@@ -29,14 +29,14 @@ export interface OrderOptions extends BackendOptions {
 }
 
 /** Matches the time that the deployed function has to respond. */
-const DECIDE_MS = 25_000;
+const DECISION_TIMEOUT_MS = 25_000;
 
 /** The command and its target instance. `instanceId` is `null` if the command applies to the whole fleet. */
-export type Asked =
+export type ActionRequest =
   | { readonly kind: 'evict' | 'replace' | 'restart'; readonly instanceId: string }
   | { readonly kind: 'failover' | 'move' | 'abort' | 'retire'; readonly instanceId: null };
 
-const MEANS: Readonly<Record<Asked['kind'], string>> = {
+const CONSEQUENCES: Readonly<Record<ActionRequest['kind'], string>> = {
   evict: 'kills its member and replaces its instance, whatever its health',
   replace: 'removes it gracefully once a spare has joined the cluster',
   restart:
@@ -48,96 +48,100 @@ const MEANS: Readonly<Record<Asked['kind'], string>> = {
     'terminates the group that was kept running after the last failover. Sessions that only its members hold are lost',
 };
 
-const verbOf = ({ kind, instanceId }: Asked): string => (instanceId === null ? WORDS[kind] : `${kind} ${instanceId}`);
+const verbOf = ({ kind, instanceId }: ActionRequest): string =>
+  instanceId === null ? FLEET_ACTION_VERBS[kind] : `${kind} ${instanceId}`;
 
-const WORDS: Readonly<Record<'failover' | 'move' | 'abort' | 'retire', string>> = {
+const FLEET_ACTION_VERBS: Readonly<Record<'failover' | 'move' | 'abort' | 'retire', string>> = {
   failover: 'fail over',
   move: 'switch over to the standby group',
   abort: 'abort the failover in progress',
   retire: 'retire the previous group',
 };
 
-export const order = async (asked: Asked, options: OrderOptions, terminal: Session): Promise<Exit> => {
+export const sendCommand = async (request: ActionRequest, options: ActionOptions, terminal: Session): Promise<Exit> => {
   const { reason, requestId = randomUUID() } = options;
   const fleet = chooseFleetName(options);
-  const { instanceId } = asked;
-  if (instanceId !== null) check(InstanceName, instanceId);
-  check(Reason, reason);
-  check(RequestId, requestId);
-  const verb = verbOf(asked);
-  const where = inTarget(options.target);
+  const { instanceId } = request;
+  if (instanceId !== null) assertValid(InstanceName, instanceId);
+  assertValid(Reason, reason);
+  assertValid(RequestId, requestId);
+  const verb = verbOf(request);
+  const where = targetSuffix(options.target);
   const what = `${verb}${instanceId === null ? ':' : ' of'} fleet ${fleet}${where}`;
   const name = instanceId ?? fleet;
-  const isAsking = options.yes !== true && terminal.ask !== null;
-  const loss = isAsking ? await expectedLoss(asked, { ...options, fleet }, terminal) : null;
-  const means = loss === null ? MEANS[asked.kind] : `${MEANS[asked.kind]}.\nExpected loss: ${loss}`;
-  const confirmed = await confirm(what, means, { name, options, terminal });
+  const willPrompt = options.yes !== true && terminal.ask !== null;
+  const loss = willPrompt ? await expectedLoss(request, { ...options, fleet }, terminal) : null;
+  const consequence =
+    loss === null ? CONSEQUENCES[request.kind] : `${CONSEQUENCES[request.kind]}.\nExpected loss: ${loss}`;
+  const confirmed = await confirm(what, consequence, { name, options, terminal });
   if (!confirmed) {
-    return tellRefusal({ ok: false, why: 'refused', message: 'not confirmed' }, terminal);
+    return printRefusal({ ok: false, why: 'refused', message: 'not confirmed' }, terminal);
   }
   terminal.error(`asking fleet ${fleet}${where} to ${verb}, request id ${requestId}`);
   const backend = await openBackend(options, terminal);
   try {
     const { allowEmptyMaps } = options;
     const command = {
-      ...commandOf(asked, { fleet, reason, by: caller(), requestId }),
+      ...commandOf(request, { fleet, reason, by: caller(), requestId }),
       ...(allowEmptyMaps && { allowEmptyMaps }),
     };
     // A local controller runs until the eviction completes, because there may be no deployed function to finish it.
-    const isOurs = options.local === true && options.wait;
-    const untilMs = isOurs ? Number.MAX_SAFE_INTEGER : Date.now() + DECIDE_MS;
-    const reply = commandReplyIn(await backend.order(command, { untilMs, signal: terminal.signal }));
-    if (!reply.ok) return tellRefusal(reply, terminal);
+    const runsLocally = options.local === true && options.wait;
+    const untilMs = runsLocally ? Number.MAX_SAFE_INTEGER : Date.now() + DECISION_TIMEOUT_MS;
+    const reply = parseCommandReply(await backend.order(command, { untilMs, signal: terminal.signal }));
+    if (!reply.ok) return printRefusal(reply, terminal);
     const { answer, message } = reply;
     if (answer === 'done' || !options.wait) {
-      const exit = tellEnd({ ok: true, answer, requestId, message }, terminal);
+      const exit = printSuccess({ ok: true, answer, requestId, message }, terminal);
       if (answer === 'accepted') terminal.error(`progress: npx --no-install quorate status ${flagsOf(fleet, options)}`);
       return exit;
     }
     terminal.error(`accepted: ${message}`);
     const end = await follow(backend, { fleet, requestId, terminal });
-    return end.ok ? tellEnd(end, terminal) : tellRefusal(end, terminal);
+    return end.ok ? printSuccess(end, terminal) : printRefusal(end, terminal);
   } finally {
     backend.close();
   }
 };
 
-const commandOf = (asked: Asked, every: Readonly<Record<'fleet' | 'reason' | 'by' | 'requestId', string>>): Command =>
-  asked.instanceId === null ? { kind: asked.kind, ...every } : { ...asked, ...every };
+const commandOf = (
+  request: ActionRequest,
+  common: Readonly<Record<'fleet' | 'reason' | 'by' | 'requestId', string>>,
+): CommandRequest => (request.instanceId === null ? { kind: request.kind, ...common } : { ...request, ...common });
 
 /** @throws WrongUsage */
-const check = (schema: v.GenericSchema<string, string>, value: string): void => {
+const assertValid = (schema: v.GenericSchema<string, string>, value: string): void => {
   const parsed = v.safeParse(schema, value);
   if (!parsed.success) {
     throw new WrongUsage(`needs ${parsed.issues[0].message}, not ${JSON.stringify(printable(value, 100))}`);
   }
 };
 
-export interface Confirming {
+export interface ConfirmationPrompt {
   /** The text that the operator must type to confirm. */
   readonly name: string;
-  readonly options: Pick<OrderOptions, 'yes'>;
+  readonly options: Pick<ActionOptions, 'yes'>;
   readonly terminal: Session;
 }
 
 /** @throws WrongUsage if there is no terminal to prompt on */
 export const confirm = async (
   what: string,
-  means: string,
-  { name, options, terminal }: Confirming,
+  consequence: string,
+  { name, options, terminal }: ConfirmationPrompt,
 ): Promise<boolean> => {
   if (options.yes === true) return true;
   if (terminal.ask === null) {
     throw new WrongUsage(`--yes is required when there is no terminal: this would ${what}`);
   }
-  terminal.error(`${what}: this ${means}.`);
+  terminal.error(`${what}: this ${consequence}.`);
   const typed = await terminal.ask(`Type ${name} to continue: `, terminal.signal);
   return typed.trim() === name;
 };
 
-type End = { readonly answer: string; readonly requestId: string; readonly message: string };
+type CommandSuccess = { readonly answer: string; readonly requestId: string; readonly message: string };
 
-const tellEnd = (end: End & { readonly ok: true }, terminal: Terminal): Exit => {
-  tellAnswer(end, terminal, ({ answer, message }) => [`${paint(terminal, 'green', answer)}: ${message}`]);
+const printSuccess = (end: CommandSuccess & { readonly ok: true }, terminal: Terminal): Exit => {
+  printResult(end, terminal, ({ answer, message }) => [`${paint(terminal, 'green', answer)}: ${message}`]);
   return EXIT.fine;
 };

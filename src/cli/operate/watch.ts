@@ -4,19 +4,19 @@
  */
 
 import { refusal } from '../../api/reply.ts';
-import { isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
+import { isAbsent, isCredentialsError } from '../../aws/sdk/call.ts';
 import { createClients } from '../../aws/sdk/clients.ts';
-import { whyNoAws } from '../../aws/sdk/connections.ts';
+import { findCredentialsProblem } from '../../aws/sdk/connections.ts';
 import { runLoop as watchFleet } from '../../controller/loop.ts';
 import { createLog } from '../../system/log.ts';
 import { createRecordingFolder } from '../../system/recording-folder.ts';
 import { composeRecorder } from '../../wiring/controller.ts';
 import { deployedParts, localDeps, watcherId } from '../shared/local.ts';
-import { chooseFleet, type GlobalOptions, openStore, recordingsFolder, troubleWith } from '../shared/options.ts';
-import { tellRefusal } from '../shared/refusal.ts';
+import { chooseFleet, type GlobalOptions, openStore, recordingsFolder, storeReadError } from '../shared/options.ts';
+import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 
-interface WatchOptions extends GlobalOptions {
+interface WatchCommandOptions extends GlobalOptions {
   readonly eventBus: string;
   readonly documents: string;
   /** The folder of the flight recorder. */
@@ -25,22 +25,22 @@ interface WatchOptions extends GlobalOptions {
 
 const NOT_WATCHING = 'not watching: ';
 
-export const watch = async (options: WatchOptions, terminal: Session): Promise<Exit> => {
+export const watch = async (options: WatchCommandOptions, terminal: Session): Promise<Exit> => {
   const fleet = chooseFleet(options);
   // On a signal, the process finishes the current tick before it exits.
   const { signal } = terminal;
   const clients = createClients();
-  const unable = await whyNoAws(clients);
-  if (unable !== null) {
+  const awsProblem = await findCredentialsProblem(clients);
+  if (awsProblem !== null) {
     clients.destroy();
-    return tellRefusal(refusal('unknown', unable), terminal, NOT_WATCHING);
+    return printRefusal(refusal('unknown', awsProblem), terminal, NOT_WATCHING);
   }
   const { store, close } = await openStore(options.store, true);
   try {
-    const trouble = await troubleWith({ store }, fleet.name);
+    const storeError = await storeReadError({ store }, fleet.name);
     // These errors are permanent: no later tick would succeed.
-    if (trouble !== null && (isKeptOut(trouble) || isAbsent(trouble))) {
-      return tellRefusal(refusal('unknown', trouble.message), terminal, NOT_WATCHING);
+    if (storeError !== null && (isCredentialsError(storeError) || isAbsent(storeError))) {
+      return printRefusal(refusal('unknown', storeError.message), terminal, NOT_WATCHING);
     }
     const { eventBus, documents } = options;
     const log = createLog();

@@ -1,6 +1,6 @@
 /** `quorate check [FILE]`: validates the fleets file and summarises its effective settings. */
 
-import type { Deployment } from '../../config/deploy-field.ts';
+import type { DeployConfig } from '../../config/deploy-field.ts';
 import { formatDuration } from '../../config/duration.ts';
 import { BY_TAG, type Fleet, type FleetRouting } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
@@ -8,15 +8,15 @@ import { ConfigInvalid } from '../../controller/errors.ts';
 import type { Policy } from '../../core/policy.ts';
 import { UNRESERVED_WARNING } from '../../deploy/concurrency.ts';
 import { describeRule, ingressRules } from '../../deploy/ingress.ts';
-import { tellAnswer } from '../shared/answer.ts';
-import { tellInvalid } from '../shared/refusal.ts';
+import { printResult } from '../shared/answer.ts';
+import { printConfigProblems } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 
 export const check = (file: string, terminal: Terminal): Exit => {
   try {
     const fleets = readFleetsFile(file);
     const deploy = readDeployment(file);
-    tellAnswer({ ok: true, fleets, deploy }, terminal, (shown) => [
+    printResult({ ok: true, fleets, deploy }, terminal, (shown) => [
       ...fleetsLines(file, shown.fleets, terminal),
       ...deployLines(shown.deploy, shown.fleets, terminal),
     ]);
@@ -24,7 +24,7 @@ export const check = (file: string, terminal: Terminal): Exit => {
   } catch (error) {
     if (!(error instanceof ConfigInvalid)) throw error;
     const { problems } = error;
-    tellInvalid(error, terminal);
+    printConfigProblems(error, terminal);
     if (terminal.isJson !== true) {
       terminal.error(`${problems.length} ${problems.length === 1 ? 'problem' : 'problems'}`);
     }
@@ -42,29 +42,29 @@ const fleetsLines = (file: string, fleets: readonly Fleet[], terminal: Terminal)
 
 const fleetLines = (fleet: Fleet, terminal: Terminal): readonly string[] => {
   const { name, group, member, application, networks, policy, standby, routing } = fleet;
-  const place = standby === null ? 'rebuilt in place' : `moved to ${standby.group}`;
+  const recovery = standby === null ? 'rebuilt in place' : `moved to ${standby.group}`;
   const how = policy.failover === 'act' ? 'by itself' : 'on your command';
   return [
-    `${paint(terminal, 'bold', name)}  ${actsWords(policy)}`,
+    `${paint(terminal, 'bold', name)}  ${describeMode(policy)}`,
     `  group        ${group === BY_TAG ? 'the one that receives traffic' : group}, tag quorate:fleet=${name}`,
     `  networks     ${networks.join(', ')}`,
     `  member       port ${member.port}, ${member.service ?? 'no unit'}, Hazelcast ${member.version}`,
-    `  canary       ${canaryWords(member)}`,
+    `  canary       ${describeCanary(member)}`,
     `  application  ${application === null ? 'none' : `port ${application.port}, ${application.path}${application.https === true ? ', HTTPS' : ''}`}`,
     `  tolerances   silence ${formatDuration(policy.silenceToleranceMs)}${policy.witnessedToleranceMs === undefined ? '' : ` (${formatDuration(policy.witnessedToleranceMs)} with a witness)`}, wrong answers ${formatDuration(policy.faultToleranceMs)}`,
-    `  remedies     ${remedyWords(policy)}`,
+    `  remedies     ${describeRemediation(policy)}`,
     ...(policy.restart === true && member.service === null
       ? ['  warning      without a unit, only a container can be restarted: doctor checks that']
       : []),
     `  grace        ${formatDuration(policy.startupGraceMs)} for startup, until five boots have been measured`,
-    `  lost         ${place}, ${how} (failover: ${policy.failover})`,
-    ...(routing === null ? [] : [`  led by       ${ledBy(routing)}`]),
-    ...besideWords(fleet),
+    `  lost         ${recovery}, ${how} (failover: ${policy.failover})`,
+    ...(routing === null ? [] : [`  led by       ${describeRouting(routing)}`]),
+    ...sessionAndWebhookLines(fleet),
     `  at most      ${policy.seatKillsMax} per member slot in ${formatDuration(policy.seatBudgetWindowMs)}, ${policy.fleetKillsMax} in ${formatDuration(policy.fleetBudgetWindowMs)}`,
   ];
 };
 
-const remedyWords = ({ deregisterAfterMs, restart }: Policy): string =>
+const describeRemediation = ({ deregisterAfterMs, restart }: Policy): string =>
   [
     ...(deregisterAfterMs === undefined
       ? []
@@ -79,51 +79,51 @@ const PLACEHOLDER = /-0{7}/;
 /**
  * Prints nothing if the file has no `deploy` settings: Quorate may run as a process, or be configured with `--param`.
  */
-const deployLines = (deploy: Deployment, fleets: readonly Fleet[], terminal: Terminal): readonly string[] => {
+const deployLines = (deploy: DeployConfig, fleets: readonly Fleet[], terminal: Terminal): readonly string[] => {
   const { region, stage = 'prod', subnets = [], securityGroup, vpc, email = [] } = deploy;
   if (Object.keys(deploy).length === 0) return [];
   const group = vpc === undefined ? securityGroup : `a new security group in ${vpc}`;
   const network = [...subnets, ...(group === undefined ? [] : [group])];
-  const isOwn = network.length === 3 && !network.some((id) => PLACEHOLDER.test(id));
+  const isConfigured = network.length === 3 && !network.some((id) => PLACEHOLDER.test(id));
   return [
     '',
     `${paint(terminal, 'bold', 'deploy')}  stage ${stage}, ${region ?? 'in the region of the AWS CLI'}`,
-    `  network      ${isOwn ? network.join(', ') : 'missing: set subnets and securityGroup before you deploy'}`,
+    `  network      ${isConfigured ? network.join(', ') : 'missing: set subnets and securityGroup before you deploy'}`,
     ...ingressRules(fleets).map((rule) => `  opens        ${describeRule(rule)}, for the probers`),
     ...(email.length === 0 ? [] : [`  email        ${email.join(', ')}`]),
     ...(deploy.reserveConcurrency === false ? [`  warning      ${UNRESERVED_WARNING}`] : []),
   ];
 };
 
-const actsWords = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
+const describeMode = ({ mode, fleetKillsMax, seatKillsMax }: Policy): string => {
   if (mode === 'shadow') return 'shadow: decides and notifies, takes no action';
   const none = fleetKillsMax === 0 ? 'fleetKillsMax' : seatKillsMax === 0 ? 'seatKillsMax' : null;
   return none === null ? 'acts' : `never evicts a member: mode is act, but policy.${none} is 0`;
 };
 
 /** Describes what is replicated for a failover, and the notification webhook. */
-const besideWords = ({ standby, sessions, announce }: Fleet): readonly string[] => {
-  const vault = sessions?.vault ?? null;
+const sessionAndWebhookLines = ({ standby, sessions, announce }: Fleet): readonly string[] => {
+  const snapshots = sessions?.vault ?? null;
   const left = standby === null ? 'there is no standby' : 'users who are moved to the standby are logged out';
   return [
     `  sessions     ${sessions === null ? `not carried: ${left}` : `carried: ${sessions.maps.join(', ')}`}`,
-    `  vault        ${vault === null ? 'none' : `${vault.bucket}, every ${formatDuration(vault.everyMs)}, used until ${formatDuration(vault.maxAgeMs)} old`}`,
+    `  vault        ${snapshots === null ? 'none' : `${snapshots.bucket}, every ${formatDuration(snapshots.everyMs)}, used until ${formatDuration(snapshots.maxAgeMs)} old`}`,
     `  webhook      ${announce === null ? 'none' : `${announce.webhook}, with the secret ${announce.secret}`}`,
   ];
 };
 
 /** Describes whether stuck members can be identified, and what that requires. */
-const canaryWords = ({ canary, version, cluster }: Fleet['member']): string => {
+const describeCanary = ({ canary, version, cluster }: Fleet['member']): string => {
   if (version === '3.x') return 'none: no probe names a stuck member of 3.x';
   if (canary === null) return 'off: stuck members cannot be named';
-  const way = version === '2.x' ? 'by REST' : `as a client of cluster ${cluster}`;
-  return `map ${canary}, ${way}`;
+  const protocol = version === '2.x' ? 'by REST' : `as a client of cluster ${cluster}`;
+  return `map ${canary}, ${protocol}`;
 };
 
 /** Marks features that were never tested with real members and a real load balancer. */
 const UNPROVEN = 'unproven: see docs/failover.md';
 
-const ledBy = (routing: FleetRouting): string => {
+const describeRouting = (routing: FleetRouting): string => {
   switch (routing.kind) {
     case 'application':
       return `Application Load Balancer, ${routing.arn}`;

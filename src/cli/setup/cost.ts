@@ -4,16 +4,16 @@ import { ConfigInvalid, fileInvalid } from '../../controller/errors.ts';
 import { type CostLine, fleetCost, isFrugal, sharedCost, sumOf } from '../../deploy/cost/cost.ts';
 import { PRICES, PRICES_AS_OF } from '../../deploy/cost/prices.ts';
 import { readDeployed } from '../../deploy/cost/template.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { WrongUsage } from '../shared/options.ts';
-import { tellInvalid } from '../shared/refusal.ts';
+import { printConfigProblems } from '../shared/refusal.ts';
 import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 
 /**
  * The largest supported fleet: a prober handles 50 members at a time, and has capacity for four such batches
  * (infra/stack/fleets.cjs).
  */
-const NODES_MAX = 200;
+const MEMBERS_MAX = 200;
 
 export interface CostOptions {
   /** The path of the packaged template. */
@@ -26,24 +26,24 @@ export interface CostOptions {
 /** @throws WrongUsage */
 export const cost = (file: string, options: CostOptions, terminal: Terminal): Exit => {
   try {
-    return reckon(file, options, terminal);
+    return printEstimate(file, options, terminal);
   } catch (error) {
     if (!(error instanceof ConfigInvalid)) throw error;
     // As with plain `check`, an invalid file is a negative result and not a usage error.
-    tellInvalid(error, terminal);
+    printConfigProblems(error, terminal);
     return EXIT.unhealthy;
   }
 };
 
-const reckon = (file: string, options: CostOptions, terminal: Terminal): Exit => {
+const printEstimate = (file: string, options: CostOptions, terminal: Terminal): Exit => {
   const { template, region } = options;
   const prices = PRICES[region];
   if (prices === undefined) {
     throw new WrongUsage(`there are prices for ${Object.keys(PRICES).join(' and ')}, not for ${region}`);
   }
   const nodes = Number(options.nodes);
-  if (!/^[1-9][0-9]*$/.test(options.nodes) || nodes > NODES_MAX) {
-    throw new WrongUsage(`--nodes is a number from 1 to ${NODES_MAX}, not ${options.nodes}`);
+  if (!/^[1-9][0-9]*$/.test(options.nodes) || nodes > MEMBERS_MAX) {
+    throw new WrongUsage(`--nodes is a number from 1 to ${MEMBERS_MAX}, not ${options.nodes}`);
   }
   const known = readFleetsFile(file);
   const deployed = readDeployed(template);
@@ -60,12 +60,12 @@ const reckon = (file: string, options: CostOptions, terminal: Terminal): Exit =>
   const shared = sharedCost(deployed, prices);
   const deployment = { lines: shared, usd: sumOf(shared) };
   const usd = deployment.usd + fleets.reduce((sum, fleet) => sum + fleet.usd, 0);
-  const answer = { region, pricesAsOf: PRICES_AS_OF, nodes, fleets, deployment, usd };
-  tellAnswer(answer, terminal, (shown) => costLines(shown, terminal));
+  const estimate = { region, pricesAsOf: PRICES_AS_OF, nodes, fleets, deployment, usd };
+  printResult(estimate, terminal, (shown) => costLines(shown, terminal));
   return EXIT.fine;
 };
 
-interface Answer {
+interface CostEstimate {
   readonly region: string;
   readonly pricesAsOf: string;
   readonly nodes: number;
@@ -84,8 +84,8 @@ interface Answer {
 const CLOUDTRAIL =
   'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.';
 
-const costLines = (answer: Answer, terminal: Terminal): readonly string[] => {
-  const { region, pricesAsOf, nodes, fleets, deployment, usd } = answer;
+const costLines = (estimate: CostEstimate, terminal: Terminal): readonly string[] => {
+  const { region, pricesAsOf, nodes, fleets, deployment, usd } = estimate;
   return [
     `US dollars a month in ${region}, ${nodes} nodes a fleet, list prices of ${pricesAsOf}, no free tier`,
     ...fleets.flatMap((each) => [

@@ -3,7 +3,7 @@ import { type Command, InvalidArgumentError } from 'commander';
 import { ConfigInvalid, QuorateError } from '../../controller/errors.ts';
 import type { Run } from '../operate/action-commands.ts';
 import type { GlobalOptions } from '../shared/options.ts';
-import { refusalOfError, tellRefusal } from '../shared/refusal.ts';
+import { printRefusal, refusalOfError } from '../shared/refusal.ts';
 import type { RemoveOptions } from './deploying.ts';
 
 /** Ignored by git. */
@@ -28,43 +28,43 @@ const readParam = (pair: string, before: readonly string[] = []): readonly strin
   return [...before, pair];
 };
 
-const withPackage = (command: Command): Command =>
+const withPackageOptions = (command: Command): Command =>
   command
     .option('--out <folder>', 'output folder', FOLDER)
     .option('--param <name=value>', 'override a setting, such as subnetA=subnet-...; repeatable', readParam)
     .option('--verbose', 'show the output of the Serverless Framework');
 
-export const addDeploying = (program: Command, run: Run): void => {
+export const addDeployCommands = (program: Command, run: Run): void => {
   const { terminal, setExit, optionsOf, offlineOptionsOf } = run;
-  type Doing = 'packageFleets' | 'deploy' | 'remove';
+  type DeployOperation = 'packageFleets' | 'deploy' | 'remove';
   /**
    * An error message starts with what did not happen. Errors in a file are rethrown, because they report their own
    * location.
    */
-  const begin =
-    (doing: Doing, lead: string) =>
+  const actionFor =
+    (operation: DeployOperation, errorPrefix: string) =>
     async (own: Omit<RemoveOptions, keyof GlobalOptions | 'param'>): Promise<void> => {
       // Imported lazily: loading this module takes longer than most commands run.
       const commands = await import('./deploying.ts');
       try {
-        const options = doing === 'packageFleets' ? offlineOptionsOf() : await optionsOf();
-        setExit(await commands[doing]({ ...options, param: [], ...own }, terminal));
+        const options = operation === 'packageFleets' ? offlineOptionsOf() : await optionsOf();
+        setExit(await commands[operation]({ ...options, param: [], ...own }, terminal));
       } catch (error) {
         if (!(error instanceof QuorateError) || error instanceof ConfigInvalid) throw error;
         const reply = refusalOfError(error);
-        setExit(tellRefusal({ ...reply, message: `${lead}: ${reply.message}` }, terminal, ''));
+        setExit(printRefusal({ ...reply, message: `${errorPrefix}: ${reply.message}` }, terminal, ''));
       }
     };
-  withPackage(program.command('package'))
+  withPackageOptions(program.command('package'))
     .description('build the deployment package, offline and without credentials')
-    .action(begin('packageFleets', 'nothing was packaged'));
-  withPackage(program.command('deploy'))
+    .action(actionFor('packageFleets', 'nothing was packaged'));
+  withPackageOptions(program.command('deploy'))
     .description('package and deploy to AWS; safe to repeat')
     .option('--dry-run', 'show the changes of modes, permissions and resources, and change nothing')
-    .action(begin('deploy', 'nothing was deployed'));
-  withPackage(program.command('remove'))
+    .action(actionFor('deploy', 'nothing was deployed'));
+  withPackageOptions(program.command('remove'))
     .description('remove the deployment; the state table is kept')
     .option('--state', 'also delete the state table and the recordings')
     .option('--yes', 'skip the confirmation')
-    .action(begin('remove', 'not removed'));
+    .action(actionFor('remove', 'not removed'));
 };

@@ -4,9 +4,9 @@ import { refusal } from '../../api/reply.ts';
 import { createFunctionCaller } from '../../aws/lambda/function-call.ts';
 import { openBuckets } from '../../aws/recording/bucket.ts';
 import { isAbsent, readingOf } from '../../aws/sdk/call.ts';
-import { createTableClients, whyNoAws } from '../../aws/sdk/connections.ts';
+import { createTableClients, findCredentialsProblem } from '../../aws/sdk/connections.ts';
 import { deleteTable } from '../../aws/store/state-table.ts';
-import type { Deployment } from '../../config/deploy-field.ts';
+import type { DeployConfig } from '../../config/deploy-field.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { QuorateError } from '../../controller/errors.ts';
@@ -16,17 +16,17 @@ import { framework, type Running } from '../../deploy/framework.ts';
 import { packageService } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
-import { type Status, statusOf } from '../../views/status.ts';
+import { type FleetStatus, statusOf } from '../../views/status.ts';
 import { examineFleets } from '../inspect/doctor.ts';
 import { doctorLines } from '../inspect/doctor-lines.ts';
 import { confirm } from '../operate/send-command.ts';
-import { tellAnswer } from '../shared/answer.ts';
+import { printResult } from '../shared/answer.ts';
 import { CONNECT_MS } from '../shared/deployed.ts';
 import { labelled } from '../shared/layout.ts';
 import { commandLine, type GlobalOptions, openStore, WrongUsage } from '../shared/options.ts';
 import { withProgress } from '../shared/progress.ts';
-import { tellRefusal } from '../shared/refusal.ts';
-import { inTarget } from '../shared/target.ts';
+import { printRefusal } from '../shared/refusal.ts';
+import { targetSuffix } from '../shared/target.ts';
 import { EXIT, type Exit, paint, type Session } from '../shared/terminal.ts';
 import { dryRunLines } from './dry-run-lines.ts';
 import { leftovers, reasonToWait } from './removal.ts';
@@ -44,7 +44,7 @@ export interface RemoveOptions extends PackageOptions {
   readonly yes?: boolean;
 }
 
-const running = ({ out, verbose }: PackageOptions, { signal }: Session): Running => ({
+const frameworkOptions = ({ out, verbose }: PackageOptions, { signal }: Session): Running => ({
   folder: resolve(out),
   isVerbose: verbose === true,
   signal,
@@ -58,7 +58,7 @@ const argumentsOf = ({ stage, region, param }: PackageOptions): readonly string[
 ];
 
 /** The subnets and groups of a fleets file exist only in its own region. @throws WrongUsage */
-const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: Deployment): void => {
+const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: DeployConfig): void => {
   if (region === undefined || region === (deploy.region ?? region)) return;
   throw new WrongUsage(`${fleets} is for region ${deploy.region}, not ${region}: leave out --region`);
 };
@@ -67,7 +67,7 @@ const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: Deployment
 const packaged = async (options: PackageOptions, terminal: Session): Promise<WatchedFleets> => {
   const watched = watchedFleets(options.fleets);
   assertSameRegion(options, watched.deploy);
-  const packaging = { ...running(options, terminal), options: argumentsOf(options) };
+  const packaging = { ...frameworkOptions(options, terminal), options: argumentsOf(options) };
   await withProgress('the package', packageService(watched, packaging), terminal);
   return watched;
 };
@@ -79,7 +79,7 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
   const { out, stage } = options;
   const template = join(out, PLAIN_FOLDER, 'template.json');
   const policy = join(out, DEPLOYER_POLICY);
-  tellAnswer({ ok: true, stage, fleets, folder: out, template, policy }, terminal, () => [
+  printResult({ ok: true, stage, fleets, folder: out, template, policy }, terminal, () => [
     `${paint(terminal, 'green', 'packaged')}  stage ${stage}, ${fleets.join(', ')}: ${out}`,
     `policy    ${policy}: IAM permissions for the deployer (untested on AWS)`,
     `next      ${commandLine('deploy', options)}; or by other means with ${template} (docs/deploy.md)`,
@@ -95,29 +95,29 @@ const TOPIC = /\bPeopleTopic: (arn:\S+)/;
 export const deploy = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
   const clients = createTableClients();
   // Credentials are checked first, so that a user who forgot to sign in does not wait for packaging.
-  const unable = await whyNoAws(clients);
+  const awsProblem = await findCredentialsProblem(clients);
   clients.destroy();
-  if (unable !== null) {
-    return tellRefusal(refusal('unknown', `nothing was deployed: ${unable}`), terminal, '');
+  if (awsProblem !== null) {
+    return printRefusal(refusal('unknown', `nothing was deployed: ${awsProblem}`), terminal, '');
   }
   const watched = await packaged(options, terminal);
   const fleets = fleetsOf(watched);
   const { stage } = options;
   if (options.dryRun === true) {
-    const comparing = compareWithDeployed(argumentsOf(options), running(options, terminal));
+    const comparing = compareWithDeployed(argumentsOf(options), frameworkOptions(options, terminal));
     const changes = await withProgress('CloudFormation', comparing, terminal);
-    tellAnswer({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) => dryRunLines(shown, stage));
+    printResult({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) => dryRunLines(shown, stage));
     return EXIT.fine;
   }
-  const deploying = framework(['deploy', '--verbose', ...argumentsOf(options)], running(options, terminal));
+  const deploying = framework(['deploy', '--verbose', ...argumentsOf(options)], frameworkOptions(options, terminal));
   const output = await withProgress('the deployment', deploying, terminal);
-  const told = async (): Promise<string> =>
-    await framework(['info', '--verbose', ...argumentsOf(options)], running(options, terminal));
-  const topic = (TOPIC.exec(output) ?? TOPIC.exec(await told()))?.[1] ?? null;
+  const readStackInfo = async (): Promise<string> =>
+    await framework(['info', '--verbose', ...argumentsOf(options)], frameworkOptions(options, terminal));
+  const topic = (TOPIC.exec(output) ?? TOPIC.exec(await readStackInfo()))?.[1] ?? null;
   const isStarted = await startControllers(stage, fleets, terminal.nowMs());
   // The deploy has succeeded whatever the checks find, so they do not change the exit code.
   const doctor = await examineFleets(options, fleets, 'deploy', terminal);
-  tellAnswer({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
+  printResult({ ok: true, stage, fleets, topic, doctor }, terminal, (shown) => [
     `${paint(terminal, 'green', 'deployed')}  stage ${stage}, ${fleets.join(', ')}`,
     ...subscriberLines(watched.deploy, topic),
     ...options.param.flatMap((pair) =>
@@ -149,7 +149,7 @@ const startControllers = async (stage: string, fleets: readonly string[], nowMs:
 /** Lambda only has to queue the event. */
 const START_MS = 10_000;
 
-const subscriberLines = ({ email = [] }: Deployment, topic: string | null): readonly string[] => {
+const subscriberLines = ({ email = [] }: DeployConfig, topic: string | null): readonly string[] => {
   if (email.length > 0) {
     return [`people    ${email.join(', ')}: a new address must confirm the email from AWS`];
   }
@@ -162,16 +162,16 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   const name = `quorate-${options.stage}`;
   assertSameRegion(options, readDeployment(options.fleets));
   const before = await readStatuses(options, terminal.nowMs());
-  const [underWay] = before.flatMap(({ status }) => reasonToWait(status, options) ?? []);
-  if (underWay !== undefined) return tellRefusal(refusal('refused', underWay), terminal);
-  const means = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table and the recordings' : ''}`;
-  const where = inTarget(options.target);
-  if (!(await confirm(`remove ${name}${where}`, means, { name, options, terminal }))) {
-    return tellRefusal(refusal('refused', 'not confirmed'), terminal);
+  const [waitReason] = before.flatMap(({ status }) => reasonToWait(status, options) ?? []);
+  if (waitReason !== undefined) return printRefusal(refusal('refused', waitReason), terminal);
+  const consequence = `leaves its fleets unmonitored${options.state === true ? ', and deletes the state table and the recordings' : ''}`;
+  const where = targetSuffix(options.target);
+  if (!(await confirm(`remove ${name}${where}`, consequence, { name, options, terminal }))) {
+    return printRefusal(refusal('refused', 'not confirmed'), terminal);
   }
   // The folder may hold the package of another fleets file, for another region.
   await packaged(options, terminal);
-  const removing = framework(['remove', ...argumentsOf(options)], running(options, terminal));
+  const removing = framework(['remove', ...argumentsOf(options)], frameworkOptions(options, terminal));
   try {
     await withProgress('CloudFormation', removing, terminal);
   } catch (error) {
@@ -184,7 +184,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   const left = (after.ok ? after.value : before).flatMap(({ fleet, status }) => leftovers(fleet, status.state));
   if (options.state === true) await deleteState(table);
   const kept = options.state === true ? null : table;
-  tellAnswer({ ok: true, stage: options.stage, kept, left }, terminal, (shown) => [
+  printResult({ ok: true, stage: options.stage, kept, left }, terminal, (shown) => [
     `${paint(terminal, 'green', 'removed')}  ${name}`,
     ...shown.left.map((line) => `left     ${line}`),
     ...(kept === null
@@ -217,7 +217,7 @@ const deleteState = async (table: string): Promise<void> => {
 const readStatuses = async (
   options: RemoveOptions,
   nowMs: number,
-): Promise<readonly { readonly fleet: Fleet; readonly status: Status }[]> => {
+): Promise<readonly { readonly fleet: Fleet; readonly status: FleetStatus }[]> => {
   const { store, close } = await openStore(options.store, false);
   try {
     const statuses = readFleetsFile(options.fleets).map(async (fleet) => ({

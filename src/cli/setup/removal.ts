@@ -11,14 +11,14 @@ import { operationsOf } from '../../core/operations.ts';
 import { suspensionsOf } from '../../core/remediation/reversible/suspension-records.ts';
 import { quoted } from '../../doctor/fixes.ts';
 import { OPERATION_NAMES } from '../../text/operations.ts';
-import { isStale, type Status } from '../../views/status.ts';
+import { type FleetStatus, isStale } from '../../views/status.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
 
 /**
  * Describes the action to wait for, and how to wait. Returns `null` if no action is in progress that could ever
  * complete.
  */
-export const reasonToWait = (status: Status, options: GlobalOptions): string | null => {
+export const reasonToWait = (status: FleetStatus, options: GlobalOptions): string | null => {
   const { fleet, state, pause } = status;
   const [operation] = state === null ? [] : operationsOf(state);
   if (state === null || operation === undefined) return null;

@@ -6,7 +6,7 @@ import { printable, printableIn, printableJson } from '../../text/printable.ts';
 import type { Terminal } from './terminal.ts';
 
 /** @param linesOf formats the human-readable output; it receives the result with all text sanitised */
-export const tellAnswer = <T>(
+export const printResult = <T>(
   answer: T,
   terminal: Terminal,
   linesOf: (answer: T) => readonly string[] = () => [],
@@ -18,20 +18,20 @@ export const tellAnswer = <T>(
 const ESCAPE = '\u001b';
 /** The escape sequences that `paint` uses. */
 const OUR_COLOURS = `(${ESCAPE}\\[(?:1|2|22|31|32|33|39)m)`;
-const SOMEWHERE = new RegExp(OUR_COLOURS);
+const COLOUR_CODE = new RegExp(OUR_COLOURS);
 /** Matches a line that is coloured as a whole. */
-const AROUND = new RegExp(`^${OUR_COLOURS}(.*)${OUR_COLOURS}$`, 's');
+const COLOURED_LINE = new RegExp(`^${OUR_COLOURS}(.*)${OUR_COLOURS}$`, 's');
 
 /** Wraps a terminal so that each call writes one line, and only Quorate's own colour codes pass through unsanitised. */
-export const guarded = (terminal: Terminal): Terminal => ({
+export const sanitisedTerminal = (terminal: Terminal): Terminal => ({
   ...terminal,
   out: (line) => {
-    const parts = terminal.colours ? line.split(SOMEWHERE) : [line];
+    const parts = terminal.colours ? line.split(COLOUR_CODE) : [line];
     terminal.out(parts.map((part, index) => (index % 2 === 1 ? part : printable(part))).join(''));
   },
   // Errors quote external text verbatim, so a colour code in the middle of an error is never Quorate's own.
   error: (line) => {
-    const [, open = '', text = line, close = ''] = AROUND.exec(line) ?? [];
+    const [, open = '', text = line, close = ''] = COLOURED_LINE.exec(line) ?? [];
     terminal.error(terminal.colours ? `${open}${printable(text)}${close}` : printable(line));
   },
 });

@@ -3,7 +3,7 @@
  * responses.
  */
 import * as v from 'valibot';
-import { CommandReply, Refusal, refusal } from '../../api/reply.ts';
+import { ApiRefusal, CommandReply, refusal } from '../../api/reply.ts';
 import { type Backend, deployed } from './deployed.ts';
 import { local } from './local.ts';
 import type { GlobalOptions } from './options.ts';
@@ -18,29 +18,29 @@ export interface BackendOptions extends GlobalOptions {
 export const openBackend = async (options: BackendOptions, terminal: Terminal): Promise<Backend> => {
   const isLocal = options.local === true;
   const { ask, order, close } = isLocal ? await local(options, terminal) : await deployed(options.stage);
-  const asked = isLocal ? 'AWS and the members' : `the functions of stage ${options.stage}`;
+  const waitingFor = isLocal ? 'AWS and the members' : `the functions of stage ${options.stage}`;
   return {
-    ask: async (query) => await withProgress(asked, ask(query), terminal),
-    order: async (command, context) => await withProgress(asked, order(command, context), terminal),
+    ask: async (query) => await withProgress(waitingFor, ask(query), terminal),
+    order: async (command, context) => await withProgress(waitingFor, order(command, context), terminal),
     close,
   };
 };
 
-const NONSENSE = 'unexpected response: does the deployed version differ from this CLI?';
+const UNEXPECTED_RESPONSE = 'unexpected response: does the deployed version differ from this CLI?';
 
 /**
  * Extracts the report from a response, or returns a refusal. The response is validated, because the function may be of
  * another version.
  */
-export const reportIn = <T>(
+export const parseReport = <T>(
   reply: unknown,
   schema: v.GenericSchema<unknown, T>,
-): { readonly ok: true; readonly report: T } | Refusal => {
-  const parsed = v.safeParse(v.union([Refusal, v.object({ ok: v.literal(true), report: schema })]), reply);
-  return parsed.success ? parsed.output : refusal('unknown', NONSENSE);
+): { readonly ok: true; readonly report: T } | ApiRefusal => {
+  const parsed = v.safeParse(v.union([ApiRefusal, v.object({ ok: v.literal(true), report: schema })]), reply);
+  return parsed.success ? parsed.output : refusal('unknown', UNEXPECTED_RESPONSE);
 };
 
-export const commandReplyIn = (reply: unknown): CommandReply => {
+export const parseCommandReply = (reply: unknown): CommandReply => {
   const parsed = v.safeParse(CommandReply, reply);
-  return parsed.success ? parsed.output : refusal('unknown', NONSENSE);
+  return parsed.success ? parsed.output : refusal('unknown', UNEXPECTED_RESPONSE);
 };

@@ -3,18 +3,18 @@
  * exception.
  */
 
-import type { Command } from '../../api/command.ts';
+import type { CommandRequest } from '../../api/command.ts';
 import type { DecideContext } from '../../api/decide.ts';
 import type { Query } from '../../api/query.ts';
-import { type Refusal, refusal } from '../../api/reply.ts';
-import { CallFailed, isAbsent, isKeptOut } from '../../aws/sdk/call.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
+import { CallFailed, isAbsent, isCredentialsError } from '../../aws/sdk/call.ts';
 import { isLate, notDeployed } from '../../aws/sdk/failure.ts';
 import { QuorateError } from '../../controller/errors.ts';
 
 export interface Backend {
   readonly ask: (query: Query) => Promise<unknown>;
   /** @param context used only when this machine executes the command; a function has its own */
-  readonly order: (command: Command, context: Omit<DecideContext, 'id'>) => Promise<unknown>;
+  readonly order: (command: CommandRequest, context: Omit<DecideContext, 'id'>) => Promise<unknown>;
   readonly close: () => void;
 }
 
@@ -24,32 +24,32 @@ export const CONNECT_MS = 5_000;
  * A slow probe round takes 13 s. A command takes 25 s plus the action then in progress (serverless.yml). Both may have
  * a cold start.
  */
-const ANSWER_MS = { look: 20_000, order: 45_000 } as const;
+const RESPONSE_TIMEOUT_MS = { look: 20_000, order: 45_000 } as const;
 
 /** @param stage of `quorate-STAGE-query` and `quorate-STAGE-command` */
 export const deployed = async (stage: string): Promise<Backend> => {
   // Imported lazily: loading takes half a second, which would slow down other commands.
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
   const callers = {
-    look: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.look }),
-    order: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: ANSWER_MS.order }),
+    look: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: RESPONSE_TIMEOUT_MS.look }),
+    order: createFunctionCaller({ connectMs: CONNECT_MS, answerMs: RESPONSE_TIMEOUT_MS.order }),
   };
-  const [query, orders] = [`quorate-${stage}-query`, `quorate-${stage}-command`];
+  const [query, commandFunction] = [`quorate-${stage}-query`, `quorate-${stage}-command`];
   return {
-    ask: async (asked) => {
+    ask: async (request) => {
       try {
-        return await callers.look.invoke(query, asked);
+        return await callers.look.invoke(query, request);
       } catch (error) {
-        const told = await unreached(query, error);
-        const remedy = isSilent(error) ? ': try again; npx --no-install quorate status works without Lambda' : '';
-        return { ...told, message: `${told.message}${remedy}` };
+        const refused = await invocationRefusal(query, error);
+        const remedy = isTimeout(error) ? ': try again; npx --no-install quorate status works without Lambda' : '';
+        return { ...refused, message: `${refused.message}${remedy}` };
       }
     },
     order: async (command) => {
       try {
-        return await callers[command.kind === 'notify' ? 'look' : 'order'].invoke(orders, command);
+        return await callers[command.kind === 'notify' ? 'look' : 'order'].invoke(commandFunction, command);
       } catch (error) {
-        return unordered(await unreached(orders, error), error, command);
+        return withCommandOutcome(await invocationRefusal(commandFunction, error), error, command);
       }
     },
     close: () => {
@@ -59,17 +59,17 @@ export const deployed = async (stage: string): Promise<Backend> => {
 };
 
 /** @throws any error that indicates a bug */
-export const unreached = async (name: string, error: unknown): Promise<Refusal> => {
+export const invocationRefusal = async (name: string, error: unknown): Promise<ApiRefusal> => {
   if (!(error instanceof QuorateError)) throw error;
   const { message } = error;
   if (isAbsent(error)) return refusal('unknown', notDeployed(`function ${name}`));
-  if (isSilent(error)) return refusal('unknown', `function ${name} gave no answer in time`);
+  if (isTimeout(error)) return refusal('unknown', `function ${name} gave no answer in time`);
   if (isThrottled(error)) {
     const busy = `function ${name} is throttled: try again; if that lasts, its reserved concurrency is used up or 0`;
     return (await refusalIfDisabled(name)) ?? refusal('unknown', busy);
   }
   if (!(error instanceof CallFailed)) return refusal('unknown', message);
-  return refusal('unknown', isKeptOut(error) ? message : `${name}: ${message}`);
+  return refusal('unknown', isCredentialsError(error) ? message : `${name}: ${message}`);
 };
 
 export const isThrottled = (error: unknown): boolean =>
@@ -79,26 +79,26 @@ export const isThrottled = (error: unknown): boolean =>
  * Lambda throttles a disabled function in the same way as a busy one. Returns `null` unless the function is known to be
  * disabled.
  */
-export const refusalIfDisabled = async (name: string): Promise<Refusal | null> => {
+export const refusalIfDisabled = async (name: string): Promise<ApiRefusal | null> => {
   const { readFunctionState } = await import('../../aws/lambda/concurrency.ts');
   const message = `function ${name} has a reserved concurrency of 0, which switches it off. Turn it on: aws lambda delete-function-concurrency --function-name ${name}`;
   return (await readFunctionState(name)) === 'disabled' ? refusal('unknown', message) : null;
 };
 
-const isSilent = (error: unknown): boolean => error instanceof CallFailed && isLate(error.failure);
+const isTimeout = (error: unknown): boolean => error instanceof CallFailed && isLate(error.failure);
 
 /** Describes the outcome of a command that received no response. */
-const unordered = (told: Refusal, error: unknown, command: Command): Refusal => {
-  const { message } = told;
+const withCommandOutcome = (refused: ApiRefusal, error: unknown, command: CommandRequest): ApiRefusal => {
+  const { message } = refused;
   const isCertain = error instanceof CallFailed && error.failure.kind !== 'lost';
   if (command.kind === 'notify') {
     const how = isCertain ? `nobody was told: ${message}` : `${message}; it may have been sent`;
-    return { ...told, message: how, ...(isCertain && { statesOutcome: true }) };
+    return { ...refused, message: how, ...(isCertain && { statesOutcome: true }) };
   }
   return isCertain
-    ? { ...told, message: `nothing was begun: ${message}`, statesOutcome: true }
+    ? { ...refused, message: `nothing was begun: ${message}`, statesOutcome: true }
     : {
-        ...told,
+        ...refused,
         message: `${message}; the command may have been accepted: retry with --request-id ${command.requestId}`,
       };
 };

@@ -4,11 +4,11 @@
  */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
-import { carryOut } from '../../api/command.ts';
+import { handleCommand } from '../../api/command.ts';
 import { answerQuery } from '../../api/query.ts';
 import type { AwsClients } from '../../aws/sdk/clients.ts';
 import type { Fleet } from '../../config/fleet.ts';
-import type { Target } from '../../config/target.ts';
+import type { DeploymentTarget } from '../../config/target.ts';
 import type { Deps, StateStore } from '../../controller/ports.ts';
 import type { Log } from '../../system/log.ts';
 import type { Backend } from './deployed.ts';
@@ -27,7 +27,7 @@ interface LocalParts {
   /** The deployment's session replication function. It reports its progress in `table`. */
   readonly courier: string;
   readonly table: string;
-  readonly target?: Target;
+  readonly target?: DeploymentTarget;
 }
 
 /** Session replication runs in the VPC, even for local commands. A local state store holds no replication rows. */
@@ -72,7 +72,7 @@ export const local = async (options: GlobalOptions, terminal: Terminal): Promise
   const watchable = [{ name, policy, sessions, deps }];
   return {
     ask: async (query) => await answerQuery(query, watchable),
-    order: async (command, context) => await carryOut(command, watchable, { ...context, id: watcherId() }),
+    order: async (command, context) => await handleCommand(command, watchable, { ...context, id: watcherId() }),
     close: () => {
       close();
       clients.destroy();
@@ -83,9 +83,9 @@ export const local = async (options: GlobalOptions, terminal: Terminal): Promise
 /** Prints each local tick's message, unless it repeats the previous one. */
 const progress = ({ error }: Terminal): Log => {
   let last = '';
-  const tell = (message: string): void => {
+  const printIfChanged = (message: string): void => {
     if (message !== last) error(message);
     last = message;
   };
-  return { info: tell, warn: tell };
+  return { info: printIfChanged, warn: printIfChanged };
 };

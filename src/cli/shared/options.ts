@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import type { Fleet } from '../../config/fleet.ts';
 import { readFleetsFile } from '../../config/read-fleets.ts';
-import type { Target } from '../../config/target.ts';
+import type { DeploymentTarget } from '../../config/target.ts';
 import { ConfigInvalid, StateUnreadable, StoreUnavailable } from '../../controller/errors.ts';
 import type { StateStore } from '../../controller/ports.ts';
 import { createFileStore } from '../../system/file-store.ts';
@@ -34,7 +34,7 @@ export interface GlobalOptions extends GivenOptions {
    * The deployment that the credentials resolve to. `null` if the command uses a local state store or does not call
    * AWS.
    */
-  readonly target: Target | null;
+  readonly target: DeploymentTarget | null;
 }
 
 export const DEFAULT_FLEETS = 'fleets.yml';
@@ -87,7 +87,7 @@ export const recordingsFolder = ({ store }: Pick<GlobalOptions, 'store'>): strin
   store.startsWith('file:') ? `${store.slice('file:'.length)}.recordings` : '.quorate-recordings';
 
 /** Returns the error that prevents reading a fleet's row, or `null` if the row is readable. */
-export const troubleWith = async ({ store }: Pick<OpenStore, 'store'>, fleet: string): Promise<Error | null> => {
+export const storeReadError = async ({ store }: Pick<OpenStore, 'store'>, fleet: string): Promise<Error | null> => {
   try {
     await store.load(fleet);
     return null;

@@ -8,19 +8,19 @@ const EVERY_MS = 10_000;
 /** Prints to stderr what the command is waiting for, once the wait gets long. Prints nothing with `--json`. */
 export const withProgress = async <T>(
   what: string,
-  answer: Promise<T>,
+  pending: Promise<T>,
   terminal: Pick<Terminal, 'error' | 'isJson'>,
 ): Promise<T> => {
-  if (terminal.isJson === true) return await answer;
+  if (terminal.isJson === true) return await pending;
   let waitedMs = FIRST_MS;
-  const tell = (): void => {
+  const printProgress = (): void => {
     terminal.error(`waiting for ${what}, ${span(waitedMs)} so far`);
     waitedMs += EVERY_MS;
-    timer = setTimeout(tell, EVERY_MS);
+    timer = setTimeout(printProgress, EVERY_MS);
   };
-  let timer = setTimeout(tell, FIRST_MS);
+  let timer = setTimeout(printProgress, FIRST_MS);
   try {
-    return await answer;
+    return await pending;
   } finally {
     clearTimeout(timer);
   }

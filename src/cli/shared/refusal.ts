@@ -1,7 +1,7 @@
 /** Prints a refused request, and returns its exit code. */
 
-import { type Refusal, refusal } from '../../api/reply.ts';
-import { byHand } from '../../aws/sdk/failure.ts';
+import { type ApiRefusal, refusal } from '../../api/reply.ts';
+import { forManualRetry } from '../../aws/sdk/failure.ts';
 import {
   type ConfigInvalid,
   problemLine,
@@ -9,27 +9,27 @@ import {
   StateUnreadable,
   StoreUnavailable,
 } from '../../controller/errors.ts';
-import { tellAnswer } from './answer.ts';
+import { printResult } from './answer.ts';
 import { AccountUnconfirmed } from './target.ts';
 import { EXIT, type Exit, type Terminal } from './terminal.ts';
 
 const EXITS = { wrong: EXIT.usage, refused: EXIT.unhealthy, unknown: EXIT.unknown } as const;
-const WORDS = { wrong: 'wrong', refused: 'refused', unknown: 'cannot tell' } as const;
+const PREFIXES = { wrong: 'wrong', refused: 'refused', unknown: 'cannot tell' } as const;
 
 /** @param prefix printed before the message; in JSON the field `why` takes its place */
-export const tellRefusal = (
-  { statesOutcome, ...reply }: Refusal,
+export const printRefusal = (
+  { statesOutcome, ...reply }: ApiRefusal,
   terminal: Terminal,
-  lead = statesOutcome === true ? '' : `${WORDS[reply.why]}: `,
+  prefix = statesOutcome === true ? '' : `${PREFIXES[reply.why]}: `,
 ): Exit => {
-  const message = byHand(reply.message);
-  if (terminal.isJson === true) tellAnswer({ ...reply, message }, terminal);
-  else terminal.error(`${lead}${message}`);
+  const message = forManualRetry(reply.message);
+  if (terminal.isJson === true) printResult({ ...reply, message }, terminal);
+  else terminal.error(`${prefix}${message}`);
   return EXITS[reply.why];
 };
 
 /** An error that leaves the result unknown maps to exit code 3. */
-export const refusalOfError = (error: QuorateError): Refusal =>
+export const refusalOfError = (error: QuorateError): ApiRefusal =>
   refusal(
     [StoreUnavailable, StateUnreadable, AccountUnconfirmed].some((kind) => error instanceof kind)
       ? 'unknown'
@@ -38,9 +38,9 @@ export const refusalOfError = (error: QuorateError): Refusal =>
   );
 
 /** Prints the problems of an invalid file. JSON output includes each problem's file, line and field. */
-export const tellInvalid = ({ message, problems }: ConfigInvalid, terminal: Terminal): void => {
+export const printConfigProblems = ({ message, problems }: ConfigInvalid, terminal: Terminal): void => {
   if (terminal.isJson === true) {
-    tellAnswer({ ...refusal('wrong', message), problems }, terminal);
+    printResult({ ...refusal('wrong', message), problems }, terminal);
     return;
   }
   for (const problem of problems) terminal.error(problemLine(problem));

@@ -5,9 +5,9 @@
 import { existsSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { misnamed, readFleetsText } from '../../config/fleets-text.ts';
-import { type Place, readPlace } from '../../config/read-place.ts';
+import { type DeploymentSelector, readDeploymentSelector } from '../../config/read-place.ts';
 import { followAwsCli } from '../../config/settings.ts';
-import { describeTarget, type Target } from '../../config/target.ts';
+import { type DeploymentTarget, describeTarget } from '../../config/target.ts';
 import { ConfigInvalid, QuorateError } from '../../controller/errors.ts';
 import { DEFAULT_FLEETS, type GivenOptions, type GlobalOptions, WrongUsage } from './options.ts';
 
@@ -54,12 +54,12 @@ export const resolveOptions = (given: GivenOptions): GlobalOptions => {
   const isPinned = given.stage !== undefined && given.region !== undefined;
   // Throws the usual error for a missing file.
   if (given.fleets !== undefined && !existsSync(fleets)) readFleetsText(fleets);
-  const place = placeOf(fleets, isPinned);
-  const stage = given.stage ?? place?.stage ?? 'prod';
-  const region = given.region ?? place?.region;
+  const location = readDeployLocation(fleets, isPinned);
+  const stage = given.stage ?? location?.stage ?? 'prod';
+  const region = given.region ?? location?.region;
   followAwsCli(given.profile, undefined, region);
-  const isOfFile = place !== null && stage === (place.stage ?? 'prod') && region === (place.region ?? region);
-  const account = accountIn(given) ?? (isOfFile ? place.account : undefined);
+  const isOfFile = location !== null && stage === (location.stage ?? 'prod') && region === (location.region ?? region);
+  const account = accountIn(given) ?? (isOfFile ? location.account : undefined);
   return {
     ...given,
     fleets,
@@ -83,10 +83,10 @@ const accountIn = ({ account }: GivenOptions): string | undefined => {
  * Returns `null` if there is no file, or if the file is invalid and the command does not depend on it.
  * @throws ConfigInvalid
  */
-const placeOf = (file: string, isPinned: boolean): Place | null => {
+const readDeployLocation = (file: string, isPinned: boolean): DeploymentSelector | null => {
   if (!existsSync(file) && misnamed(file) === undefined) return null;
   try {
-    return readPlace(file);
+    return readDeploymentSelector(file);
   } catch (error) {
     if (!(error instanceof ConfigInvalid)) throw error;
     if (isPinned) return null;
@@ -99,7 +99,7 @@ const placeOf = (file: string, isPinned: boolean): Place | null => {
  * STS responds in about 100 ms, but an SSO sign-in or a credential helper runs first. A pause must not wait long for
  * either.
  */
-const IDENTITY_MS = { pause: 1_500, other: 10_000 } as const;
+const IDENTITY_TIMEOUT_MS = { pause: 1_500, other: 10_000 } as const;
 
 /**
  * Queries AWS for the account and region that the command targets.
@@ -109,15 +109,15 @@ const IDENTITY_MS = { pause: 1_500, other: 10_000 } as const;
 export const identifyTarget = async (
   options: Pick<GlobalOptions, 'given' | 'fleets' | 'stage' | 'store' | 'account'>,
   { isStoreOnly = false, isPause = false }: Access = {},
-): Promise<Target | null> => {
+): Promise<DeploymentTarget | null> => {
   const { given, fleets, stage } = options;
   const expected = options.account === ANY_ACCOUNT ? undefined : options.account;
   const isLocal = options.store.startsWith('file:');
   if (isLocal && (isStoreOnly || expected === undefined)) return null;
   const { readIdentity } = await import('../../aws/sdk/identity.ts');
-  const isPatient = expected !== undefined && !isPause;
-  const { account, region, error } = await readIdentity(IDENTITY_MS[isPatient ? 'other' : 'pause']);
-  if (isPatient && error !== undefined) {
+  const mustConfirmAccount = expected !== undefined && !isPause;
+  const { account, region, error } = await readIdentity(IDENTITY_TIMEOUT_MS[mustConfirmAccount ? 'other' : 'pause']);
+  if (mustConfirmAccount && error !== undefined) {
     throw new AccountUnconfirmed(
       `the credentials may not be for account ${expected}, so nothing was done; --account ${ANY_ACCOUNT} skips this check. ${error}`,
     );
@@ -138,4 +138,5 @@ export const assertAccount = async (given: GivenOptions): Promise<void> => {
 };
 
 /** For the end of a sentence: ` (account ..., region ..., stage ...)`. */
-export const inTarget = (target: Target | null): string => (target === null ? '' : ` (${describeTarget(target)})`);
+export const targetSuffix = (target: DeploymentTarget | null): string =>
+  target === null ? '' : ` (${describeTarget(target)})`;

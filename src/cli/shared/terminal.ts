@@ -2,7 +2,7 @@
 import { createInterface } from 'node:readline/promises';
 import { styleText } from 'node:util';
 import { isCi } from '../../config/settings.ts';
-import type { Verdict } from '../../views/verdict.ts';
+import type { ReportVerdict } from '../../views/verdict.ts';
 
 export const EXIT = {
   fine: 0,
@@ -14,7 +14,7 @@ export const EXIT = {
 } as const;
 export type Exit = (typeof EXIT)[keyof typeof EXIT];
 
-export const exitOf = (verdict: Verdict): Exit => EXIT[verdict];
+export const exitOf = (verdict: ReportVerdict): Exit => EXIT[verdict];
 
 export interface Terminal {
   readonly out: (line: string) => void;

@@ -51,12 +51,12 @@ const pairsIn = (part: unknown, depth: number): readonly Pair[] => {
  *
  * @param triggers JSON text with `triggeringAlarms`, or SNS's list of children
  */
-export const alarmsIn = (configuration: unknown, triggers: unknown): readonly string[] => {
+export const childAlarmsIn = (configuration: unknown, triggers: unknown): readonly string[] => {
   const parsed = typeof triggers === 'string' ? parseJson(triggers) : triggers;
-  const guilty = pairsIn(parsed, DEPTH_MAX)
+  const triggering = pairsIn(parsed, DEPTH_MAX)
     .filter(([name]) => name.toLowerCase() === 'arn')
     .map(([, arn]) => nameOf(arn));
-  return guilty.length > 0 ? guilty : rulesIn(configuration).flatMap(alarmsOfRule);
+  return triggering.length > 0 ? triggering : rulesIn(configuration).flatMap(alarmsOfRule);
 };
 
 const rulesIn = (configuration: unknown): readonly string[] =>

@@ -8,10 +8,10 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { quoted } from '../../text/printable.ts';
-import { alarmsIn, dimensionsIn } from './dimensions.ts';
+import { childAlarmsIn, dimensionsIn } from './dimensions.ts';
 
 /** Names in the event that may identify a fleet. They are hints: the decision comes from a fresh observation. */
-export interface Signs {
+export interface FleetHints {
   /** The values of the dimension `Fleet`. */
   readonly fleets: readonly string[];
   /** The values of the dimension `AutoScalingGroupName`. */
@@ -31,10 +31,10 @@ export interface WakeUp {
   /** Every account and region that the event names. */
   readonly accounts: readonly string[];
   readonly regions: readonly string[];
-  readonly signs: Signs;
+  readonly signs: FleetHints;
 }
 
-const Words = v.pipe(v.string(), v.maxLength(2_048));
+const BoundedText = v.pipe(v.string(), v.maxLength(2_048));
 
 /** `2026-11-23T10:01:08.431+0000` or `...Z`: alarms write the offset without a colon. */
 const Time = v.pipe(
@@ -55,12 +55,12 @@ const AlarmArn = v.pipe(
 /** EventBridge always sets the account; a test event may not. */
 const Account = v.optional(v.string());
 
-const given = (name: string | undefined): readonly string[] => (name === undefined ? [] : [name]);
+const listIfDefined = (name: string | undefined): readonly string[] => (name === undefined ? [] : [name]);
 
 /** A direct alarm action and an EventBridge event share this structure. */
 const AlarmData = v.object({
-  alarmName: Words,
-  state: v.object({ value: Words, timestamp: Time, reasonData: v.optional(v.unknown()) }),
+  alarmName: BoundedText,
+  state: v.object({ value: BoundedText, timestamp: Time, reasonData: v.optional(v.unknown()) }),
   configuration: v.optional(v.unknown()),
   alarmContributor: v.optional(v.unknown()),
 });
@@ -71,17 +71,17 @@ const alarmOf = (
   regions: readonly string[],
 ): WakeUp => ({
   what: `alarm ${quoted(alarmName)}`,
-  quiet: quietState(state.value),
+  quiet: ignoreReasonForState(state.value),
   atMs: state.timestamp,
   accounts,
   regions,
   signs: {
     ...dimensionsIn([configuration, alarmContributor]),
-    alarms: [alarmName, ...alarmsIn(configuration, state.reasonData)],
+    alarms: [alarmName, ...childAlarmsIn(configuration, state.reasonData)],
   },
 });
 
-const quietState = (state: string): string | null =>
+const ignoreReasonForState = (state: string): string | null =>
   state === 'ALARM' ? null : `its state is ${quoted(state)}, and only ALARM wakes`;
 
 /** The payload of an alarm that invokes Lambda directly as its action. */
@@ -98,7 +98,7 @@ const DirectAlarm = v.pipe(
   ),
 );
 
-const BusAlarm = v.pipe(
+const EventBridgeAlarm = v.pipe(
   v.object({
     source: v.literal('aws.cloudwatch'),
     'detail-type': v.literal('CloudWatch Alarm State Change'),
@@ -108,17 +108,17 @@ const BusAlarm = v.pipe(
     detail: AlarmData,
   }),
   v.transform(({ account, region, resources: [arn], detail }) =>
-    alarmOf(detail, [...given(account), arn.account], [region, arn.region]),
+    alarmOf(detail, [...listIfDefined(account), arn.account], [region, arn.region]),
   ),
 );
 
 /** An alarm as SNS sends it: the same fields under other names, and the region as a display name, which is not used. */
-const TopicAlarm = v.pipe(
+const SnsAlarm = v.pipe(
   v.object({
-    AlarmName: Words,
+    AlarmName: BoundedText,
     AlarmArn: v.optional(AlarmArn),
     AWSAccountId: v.string(),
-    NewStateValue: Words,
+    NewStateValue: BoundedText,
     StateChangeTime: Time,
     Trigger: v.optional(v.unknown()),
     AlarmRule: v.optional(v.unknown()),
@@ -128,19 +128,19 @@ const TopicAlarm = v.pipe(
   v.transform(
     ({ AlarmName, AlarmArn: arn, AWSAccountId, NewStateValue, StateChangeTime, ...more }): WakeUp => ({
       what: `alarm ${quoted(AlarmName)}`,
-      quiet: quietState(NewStateValue),
+      quiet: ignoreReasonForState(NewStateValue),
       atMs: StateChangeTime,
-      accounts: [AWSAccountId, ...given(arn?.account)],
-      regions: given(arn?.region),
+      accounts: [AWSAccountId, ...listIfDefined(arn?.account)],
+      regions: listIfDefined(arn?.region),
       signs: {
         ...dimensionsIn([more.Trigger, more.AlarmContributorAttributes]),
-        alarms: [AlarmName, ...alarmsIn(more, more.TriggeringChildren)],
+        alarms: [AlarmName, ...childAlarmsIn(more, more.TriggeringChildren)],
       },
     }),
   ),
 );
 
-const Notice = v.pipe(
+const Ec2Notification = v.pipe(
   v.object({
     source: v.literal('aws.ec2'),
     'detail-type': v.picklist([
@@ -153,33 +153,33 @@ const Notice = v.pipe(
     time: Time,
     detail: v.object({
       'instance-id': v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/)),
-      state: v.optional(Words, ''),
+      state: v.optional(BoundedText, ''),
     }),
   }),
   v.transform(({ 'detail-type': type, account, region, time, detail }): WakeUp => {
     const { 'instance-id': instanceId, state } = detail;
     return {
       what: [type, instanceId, quoted(state)].join(' ').trim(),
-      quiet: COMING.includes(state) ? 'an instance that comes is no trouble' : null,
+      quiet: STARTING_STATES.includes(state) ? 'an instance that comes is no trouble' : null,
       atMs: time,
-      accounts: given(account),
+      accounts: listIfDefined(account),
       regions: [region],
       signs: { fleets: [], groups: [], instanceIds: [instanceId], alarms: [] },
     };
   }),
 );
 
-const COMING: readonly string[] = ['pending', 'running'];
+const STARTING_STATES: readonly string[] = ['pending', 'running'];
 
-const Message = v.pipe(v.string(), v.transform(parseJson), v.union([TopicAlarm, BusAlarm, Notice]));
+const SnsMessage = v.pipe(v.string(), v.transform(parseJson), v.union([SnsAlarm, EventBridgeAlarm, Ec2Notification]));
 
 /** Lambda receives one SNS record at a time. An alarm only uses topics in its own region. */
-const Topic = v.pipe(
+const SnsEvent = v.pipe(
   v.object({
     Records: v.strictTuple([
       v.object({
         EventSource: v.literal('aws:sns'),
-        Sns: v.object({ TopicArn: v.string(), Message }),
+        Sns: v.object({ TopicArn: v.string(), Message: SnsMessage }),
       }),
     ]),
   }),
@@ -189,11 +189,11 @@ const Topic = v.pipe(
   }),
 );
 
-const Any = v.union([DirectAlarm, BusAlarm, Notice, Topic]);
+const WakeUpEvent = v.union([DirectAlarm, EventBridgeAlarm, Ec2Notification, SnsEvent]);
 
 /** @returns an error message if the event has none of the known formats */
 export const readWakeUp = (event: unknown): Fallible<WakeUp> => {
-  const parsed = v.safeParse(Any, event);
+  const parsed = v.safeParse(WakeUpEvent, event);
   return parsed.success
     ? { ok: true, value: parsed.output }
     : { ok: false, error: 'neither a CloudWatch alarm nor a notice of EC2 that is known here' };

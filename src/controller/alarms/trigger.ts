@@ -7,18 +7,18 @@ import { activeGroupState, type State } from '../../core/model/state.ts';
 import { StateUnreadable, StoreUnavailable } from '../errors.ts';
 import { loadRow, type Watchable } from '../evaluate-once.ts';
 import { isLive } from '../lease.ts';
-import { runLoop, type Watched } from '../loop.ts';
+import { type LoopResult, runLoop } from '../loop.ts';
 import type { Clock } from '../ports.ts';
-import { readWakeUp, type Signs, type WakeUp } from './payloads.ts';
+import { type FleetHints, readWakeUp, type WakeUp } from './payloads.ts';
 
-interface Alarmable extends Watchable {
+interface AlarmableFleet extends Watchable {
   /** Auto Scaling group. */
   readonly group: string;
   readonly standby: { readonly group: string } | null;
 }
 
 interface WakeContext {
-  readonly fleets: readonly Alarmable[];
+  readonly fleets: readonly AlarmableFleet[];
   readonly clock: Clock;
   /** Where this function runs. Alarms of other accounts and regions are refused. */
   readonly account: string;
@@ -33,12 +33,12 @@ interface WakeContext {
   readonly tell: (sentence: string) => void;
 }
 
-interface Woken {
+interface WakeResult {
   readonly answer: 'refused' | 'ignored' | 'woken';
   /** A human-readable reason, with the affected fleets. */
   readonly sentence: string;
   /** For each fleet: how the loop ended, or why it was not started. */
-  readonly fleets: Readonly<Record<string, Watched | string>>;
+  readonly fleets: Readonly<Record<string, LoopResult | string>>;
 }
 
 /**
@@ -50,8 +50,8 @@ const STALE_MS = 120_000;
  * Never rejects because of an alarm's content, since an error would only make Lambda retry. An unrelated alarm is
  * logged.
  */
-export const wake = async (event: unknown, context: WakeContext): Promise<Woken> => {
-  const end = (answer: Woken['answer'], sentence: string): Woken => {
+export const wake = async (event: unknown, context: WakeContext): Promise<WakeResult> => {
+  const end = (answer: WakeResult['answer'], sentence: string): WakeResult => {
     context.tell(`${answer}: ${sentence}`);
     return { answer, sentence, fleets: {} };
   };
@@ -66,13 +66,13 @@ export const wake = async (event: unknown, context: WakeContext): Promise<Woken>
   if ('unknown' in found) return end('refused', `${what}: ${found.unknown}`);
   const names = found.fleets.map(({ name }) => name).join(' and ');
   context.tell(`woken: ${what} is about ${names}`);
-  const ends = await Promise.all(
+  const loopResults = await Promise.all(
     found.fleets.map(async (fleet) => [fleet.name, await watchUnlessWatched(fleet, context)]),
   );
   return {
     answer: 'woken',
     sentence: `${what} is about ${names}`,
-    fleets: Object.fromEntries(ends),
+    fleets: Object.fromEntries(loopResults),
   };
 };
 
@@ -87,16 +87,16 @@ const refusalForAge = ({ atMs }: WakeUp, nowMs: number): string | null => {
   return ageMs < -STALE_MS ? 'its time is in the future: is a clock wrong?' : null;
 };
 
-type Found = { readonly fleets: readonly Alarmable[] } | { readonly unknown: string };
+type FleetMatch = { readonly fleets: readonly AlarmableFleet[] } | { readonly unknown: string };
 
-const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found> => {
+const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<FleetMatch> => {
   const named = fleetsNamed(signs, context.fleets, context.prefix);
   const others = context.fleets.filter((fleet) => !named.includes(fleet));
   // An alarm that names a fleet must not depend on the rows of the others.
-  const asked = named.length > 0 ? { ...signs, groups: [] } : signs;
-  const knowing = await fleetsThatKnow(asked, others);
-  if (!knowing.ok) return { unknown: `it cannot be told which fleet it is about: ${knowing.error}` };
-  const fleets = [...named, ...knowing.value];
+  const hints = named.length > 0 ? { ...signs, groups: [] } : signs;
+  const matching = await fleetsMatchingState(hints, others);
+  if (!matching.ok) return { unknown: `it cannot be told which fleet it is about: ${matching.error}` };
+  const fleets = [...named, ...matching.value];
   if (fleets.length > 0) return { fleets };
   const known = context.fleets.map(({ name }) => name).join(', ');
   return {
@@ -105,24 +105,27 @@ const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<Found>
 };
 
 /** Searches the state rows, which is cheap: an account may send notifications about hundreds of unrelated instances. */
-const fleetsThatKnow = async (
-  { instanceIds, groups }: Signs,
-  fleets: readonly Alarmable[],
-): Promise<Fallible<readonly Alarmable[]>> => {
+const fleetsMatchingState = async (
+  { instanceIds, groups }: FleetHints,
+  fleets: readonly AlarmableFleet[],
+): Promise<Fallible<readonly AlarmableFleet[]>> => {
   if (instanceIds.length === 0 && groups.length === 0) return { ok: true, value: [] };
-  const knows = (state: State): boolean =>
+  const matchesState = (state: State): boolean =>
     instanceIds.some((id) => activeGroupState(state).nodes[id] !== undefined) ||
     groups.some((group) => group === state.following?.group);
   try {
     const rows = await Promise.all(fleets.map(async (fleet) => ({ fleet, row: await loadRow(fleet) })));
-    const knowing = rows.filter(({ row: { state } }) => state !== null && knows(state));
-    return { ok: true, value: knowing.map(({ fleet }) => fleet) };
+    const matching = rows.filter(({ row: { state } }) => state !== null && matchesState(state));
+    return { ok: true, value: matching.map(({ fleet }) => fleet) };
   } catch (error) {
     return { ok: false, error: storeError(error) };
   }
 };
 
-const watchUnlessWatched = async (fleet: Alarmable, { id, untilMs, clock }: WakeContext): Promise<Watched | string> => {
+const watchUnlessWatched = async (
+  fleet: AlarmableFleet,
+  { id, untilMs, clock }: WakeContext,
+): Promise<LoopResult | string> => {
   try {
     const { lease } = await loadRow(fleet);
     if (isLive(lease, clock.nowMs())) return `already watching: ${lease.holder}`;
@@ -150,10 +153,10 @@ const storeError = (error: unknown): string => {
 
 /** @param prefix the prefix of the deployment's resource names, for example `quorate-prod` */
 const fleetsNamed = (
-  { fleets, groups, alarms }: Signs,
-  known: readonly Alarmable[],
+  { fleets, groups, alarms }: FleetHints,
+  known: readonly AlarmableFleet[],
   prefix: string,
-): readonly Alarmable[] => {
+): readonly AlarmableFleet[] => {
   const byAlarm = alarms.map((alarm) => fleetOfAlarm(alarm, known, prefix));
   return known.filter(
     ({ name, group, standby }) =>
@@ -168,7 +171,7 @@ const fleetsNamed = (
  * The longest matching name wins: `quorate-prod-api-1-silent` refers to `api-1` if that fleet exists, otherwise to
  * `api`.
  */
-const fleetOfAlarm = (alarm: string, known: readonly Alarmable[], prefix: string): string | null => {
+const fleetOfAlarm = (alarm: string, known: readonly AlarmableFleet[], prefix: string): string | null => {
   const [longest] = known
     .map(({ name }) => name)
     .filter((name) => `${alarm}-`.startsWith(`${prefix}-${name}-`))

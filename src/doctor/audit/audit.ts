@@ -1,16 +1,16 @@
 /** Evaluates the facts read about one fleet and builds the audit report. */
-import type { Verdict } from '../../views/verdict.ts';
-import { type Cost, type Finding, type Judgement, judge } from './evaluate.ts';
-import type { Facts } from './facts.ts';
+import type { ReportVerdict } from '../../views/verdict.ts';
+import { type AuditEvaluation, type AuditFinding, type Cost, evaluateSettings } from './evaluate.ts';
+import type { AuditFacts } from './facts.ts';
 import type { Unread } from './part.ts';
 import { recommendationsOf, toleranceFindings } from './remedies.ts';
 import { settingsOf } from './settings.ts';
 
-export interface AuditReport extends Judgement {
+export interface AuditReport extends AuditEvaluation {
   readonly fleet: string;
-  readonly verdict: Verdict;
+  readonly verdict: ReportVerdict;
   /** Options worth turning on. They do not change the verdict. */
-  readonly recommendations: readonly Finding[];
+  readonly recommendations: readonly AuditFinding[];
   readonly unread: readonly Unread[];
   /**
    * If the group could not be read, no fact is specific to this fleet, and the findings and worst cases are
@@ -19,9 +19,9 @@ export interface AuditReport extends Judgement {
   readonly isGroupRead: boolean;
 }
 
-export const auditOf = (facts: Facts): AuditReport => {
+export const auditOf = (facts: AuditFacts): AuditReport => {
   const { unread, ...settings } = settingsOf(facts);
-  const { cases, findings: others } = judge(settings);
+  const { cases, findings: others } = evaluateSettings(settings);
   const findings = [...toleranceFindings(facts), ...others];
   const isGroupRead = facts.group.ok;
   const withoutFindings = !isGroupRead || hasGaps(unread) ? 'unknown' : 'fine';
@@ -41,7 +41,10 @@ export const auditOf = (facts: Facts): AuditReport => {
 export const hasGaps = (unread: readonly Unread[]): boolean => unread.some(({ isYetToCome }) => isYetToCome !== true);
 
 /** @param span formats a duration in ms */
-export const costWords = ({ seconds, until, sessions, effect, when }: Cost, span: (ms: number) => string): string => {
+export const describeCost = (
+  { seconds, until, sessions, effect, when }: Cost,
+  span: (ms: number) => string,
+): string => {
   if (effect !== undefined) return `when ${when}, ${effect}`;
   if (sessions !== undefined) return `${Math.round(sessions * 100)} % of the sessions when ${when}`;
   const longer = seconds == null ? null : span(seconds * 1000);

@@ -8,12 +8,12 @@ import { activeGroupState } from '../../core/model/state.ts';
 import type { Silences } from '../../core/model/stored/restart.ts';
 import { canaryCaveat } from '../../views/caveats.ts';
 import { isStale, statusOf } from '../../views/status.ts';
-import type { ControllerFacts, Sources } from './facts.ts';
+import type { AuditSources, ControllerFacts } from './facts.ts';
 
 const ABSENT: ControllerFacts = { isDeployed: false, idleFor: null, isMute: false, bootsS: [] };
 
 /** @throws QuorateError */
-export const readController = async (sources: Sources, signal: AbortSignal): Promise<ControllerFacts> => {
+export const readController = async (sources: AuditSources, signal: AbortSignal): Promise<ControllerFacts> => {
   const { fleet, store, nowMs } = sources;
   let row: Row;
   try {
@@ -22,23 +22,23 @@ export const readController = async (sources: Sources, signal: AbortSignal): Pro
     if (isAbsent(error)) return ABSENT;
     throw error;
   }
-  const told = statusOf(fleet.name, row, nowMs);
+  const status = statusOf(fleet.name, row, nowMs);
   const [pause] = pausesInForce(row.pause, nowMs);
-  const off = await readSwitchedOff(sources, signal);
+  const off = await readDisabledFunctions(sources, signal);
   const idle = [
     ...(pause === undefined ? [] : [`it is paused by ${pause.by}: ${pause.reason}`]),
     ...off.map((name) => `the function ${name} has a reserved concurrency of 0`),
-    ...(isStale(told) ? ['no function has looked at the fleet for minutes'] : []),
+    ...(isStale(status) ? ['no function has looked at the fleet for minutes'] : []),
   ];
-  const silences = told.state?.silences;
-  const side = told.state === null ? null : activeGroupState(told.state);
+  const silences = status.state?.silences;
+  const groupState = status.state === null ? null : activeGroupState(status.state);
   return {
     isDeployed: true,
-    ...(told.state?.summary !== undefined && { mode: told.state.summary.mode }),
+    ...(status.state?.summary !== undefined && { mode: status.state.summary.mode }),
     idleFor: idle[0] ?? null,
-    isMute: side !== null && canaryCaveat(side) !== null,
-    bootsS: (side?.boots ?? []).map((ms) => ms / 1000),
-    ...(silences !== undefined && !isStale(told) && { silences: summaryOf(silences, nowMs) }),
+    isMute: groupState !== null && canaryCaveat(groupState) !== null,
+    bootsS: (groupState?.boots ?? []).map((ms) => ms / 1000),
+    ...(silences !== undefined && !isStale(status) && { silences: summaryOf(silences, nowMs) }),
   };
 };
 
@@ -50,8 +50,11 @@ const summaryOf = ({ watchedSinceMs, longest }: Silences, nowMs: number) => ({
 /** The audit's worst cases assume that these run. Doctor checks the whole stack. */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];
 
-const readSwitchedOff = async ({ clients, stage }: Sources, signal: AbortSignal): Promise<readonly string[]> => {
-  const asked = FUNCTIONS.map(async (part) => {
+const readDisabledFunctions = async (
+  { clients, stage }: AuditSources,
+  signal: AbortSignal,
+): Promise<readonly string[]> => {
+  const reads = FUNCTIONS.map(async (part) => {
     const name = `quorate-${stage}-${part}`;
     try {
       return (await readConcurrency(clients.once.lambda, name, signal)) === 0 ? [name] : [];
@@ -61,5 +64,5 @@ const readSwitchedOff = async ({ clients, stage }: Sources, signal: AbortSignal)
       throw error;
     }
   });
-  return (await Promise.all(asked)).flat();
+  return (await Promise.all(reads)).flat();
 };

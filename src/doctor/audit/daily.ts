@@ -3,25 +3,25 @@ import * as v from 'valibot';
 import type { Advice } from '../../controller/ports.ts';
 import { seconds } from '../../core/seconds.ts';
 import { parseJson } from '../../text/parse-json.ts';
-import { type AuditReport, auditOf, costWords, hasGaps } from './audit.ts';
-import type { Finding } from './evaluate.ts';
-import type { Sources } from './facts.ts';
+import { type AuditReport, auditOf, describeCost, hasGaps } from './audit.ts';
+import type { AuditFinding } from './evaluate.ts';
+import type { AuditSources } from './facts.ts';
 import { readFacts } from './read.ts';
 
 /** Names of the findings that were already notified. */
-const Known = v.array(v.string());
+const NotifiedFindings = v.array(v.string());
 
 /**
  * @param advise notifies the operators
  * @returns a summary for the log
  * @throws QuorateError when the notification fails
  */
-export const auditDaily = async (sources: Sources, advise: (advice: Advice) => Promise<void>): Promise<string> => {
+export const auditDaily = async (sources: AuditSources, advise: (advice: Advice) => Promise<void>): Promise<string> => {
   const { name } = sources.fleet;
   const report = auditOf(await readFacts(sources));
   if (!report.isGroupRead) return `${name}: the group could not be read`;
   const { notes } = sources.store;
-  const known = await knownOf(sources);
+  const known = await readNotifiedFindings(sources);
   const all = [...report.findings, ...report.recommendations];
   const fresh = all.filter((finding) => !known.includes(finding.name));
   if (fresh.length > 0) await advise(adviceOf(report, fresh));
@@ -32,19 +32,19 @@ export const auditDaily = async (sources: Sources, advise: (advice: Advice) => P
   return `${name}: ${all.length} findings, ${fresh.length} of them new`;
 };
 
-const knownOf = async ({ store, fleet }: Sources): Promise<readonly string[]> => {
-  const known = v.safeParse(Known, parseJson((await store.notes?.read(fleet.name, 'audit')) ?? ''));
+const readNotifiedFindings = async ({ store, fleet }: AuditSources): Promise<readonly string[]> => {
+  const known = v.safeParse(NotifiedFindings, parseJson((await store.notes?.read(fleet.name, 'audit')) ?? ''));
   return known.success ? known.output : [];
 };
 
-const adviceOf = ({ fleet }: AuditReport, fresh: readonly Finding[]): Advice => {
+const adviceOf = ({ fleet }: AuditReport, fresh: readonly AuditFinding[]): Advice => {
   const settings = fresh.length === 1 ? 'a setting costs' : `${fresh.length} settings cost`;
   return {
     subject: `${fleet}: ${settings} seconds or sessions`,
-    lines: fresh.map(wordsOf),
+    lines: fresh.map(describeFinding),
     command: 'audit',
   };
 };
 
-const wordsOf = ({ name, read, costs, remedy, flags }: Finding): string =>
-  `${name}: ${read}. Cost: ${costs.map((cost) => costWords(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.`;
+const describeFinding = ({ name, read, costs, remedy, flags }: AuditFinding): string =>
+  `${name}: ${read}. Cost: ${costs.map((cost) => describeCost(cost, seconds)).join('; ')}. You: ${remedy}${flags.length > 0 ? ` (${flags.join(' ')})` : ''}.`;

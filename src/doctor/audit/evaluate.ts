@@ -3,8 +3,8 @@
  * setting is fixed.
  */
 
-import { RULES, type Rule, withRemedy } from './findings.ts';
-import type { Names, Told } from './part.ts';
+import { type AuditRule, RULES, withRemedy } from './findings.ts';
+import type { RemedyNames, SettingDescriptions } from './part.ts';
 import type { RecoverySettings } from './recovery-settings.ts';
 import { lossesOf } from './sessions.ts';
 import { FAULTS, type Fault, type WorstCase, withoutQuorate, worstCase } from './worst-cases.ts';
@@ -21,7 +21,7 @@ export interface Cost {
   readonly when: string;
 }
 
-export interface Finding {
+export interface AuditFinding {
   readonly name: string;
   /** `high`: costly now; `medium`: costly whenever Quorate cannot act; `low`: costs only some seconds. */
   readonly severity: 'high' | 'medium' | 'low';
@@ -41,19 +41,19 @@ export interface Case extends WorstCase {
   readonly aloneS: number | null;
 }
 
-export interface Judgement {
+export interface AuditEvaluation {
   readonly cases: readonly Case[];
   /** Sorted worst first, so that the first fix helps most. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly AuditFinding[];
 }
 
 const FAULT_NAMES = Object.keys(FAULTS).filter((name): name is Fault => name in FAULTS);
 /** A smaller gain does not justify a change. */
-const LEAST_S = 5;
-const MUCH_S = 30;
-const ALONE = ' while Quorate cannot act';
+const MIN_COST_S = 5;
+const SIGNIFICANT_COST_S = 30;
+const WITHOUT_QUORATE_SUFFIX = ' while Quorate cannot act';
 
-export const judge = ({ chain, told, names }: Subject): Judgement => {
+export const evaluateSettings = ({ chain, told, names }: AuditInput): AuditEvaluation => {
   let best = chain;
   for (const rule of RULES) best = withRemedy(rule, best);
   return {
@@ -68,18 +68,18 @@ export const judge = ({ chain, told, names }: Subject): Judgement => {
   };
 };
 
-interface Subject {
+interface AuditInput {
   readonly chain: RecoverySettings;
-  readonly told: Told;
-  readonly names: Names;
+  readonly told: SettingDescriptions;
+  readonly names: RemedyNames;
 }
 
-interface Context extends Subject {
+interface FindingContext extends AuditInput {
   /** The settings with every fix applied. */
   readonly best: RecoverySettings;
 }
 
-const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly Finding[] => {
+const findingOf = (rule: AuditRule, { chain, best, told, names }: FindingContext): readonly AuditFinding[] => {
   const { name, source, of, remedy, commands = () => [], flags = () => [] } = rule;
   const read = told[of];
   const remedied = withRemedy(rule, chain);
@@ -92,13 +92,13 @@ const findingOf = (rule: Rule, { chain, best, told, names }: Context): readonly 
     ...costsOf(withoutQuorate(chain), withoutQuorate(remedied)),
     ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
   ]);
-  const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + ALONE }));
+  const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + WITHOUT_QUORATE_SUFFIX }));
   if (costs.length === 0) return [];
-  const isMuch = costs.some(({ seconds }: Cost) => seconds === undefined || isOver(seconds, MUCH_S));
+  const isSignificant = costs.some(({ seconds }: Cost) => seconds === undefined || isOver(seconds, SIGNIFICANT_COST_S));
   return [
     {
       name,
-      severity: !isMuch ? 'low' : now.length > 0 ? 'high' : 'medium',
+      severity: !isSignificant ? 'low' : now.length > 0 ? 'high' : 'medium',
       read,
       costs,
       remedy: typeof remedy === 'string' ? remedy : remedy(remedied, names),
@@ -137,7 +137,7 @@ const longer = (
 ): readonly Cost[] => {
   if (thenS === null) return [];
   const seconds = nowS === null ? null : nowS - thenS;
-  return isOver(seconds, LEAST_S) ? [{ seconds, until, when }] : [];
+  return isOver(seconds, MIN_COST_S) ? [{ seconds, until, when }] : [];
 };
 
 /** Selects the first indefinite delay, the longest finite delay and the largest session loss. */
@@ -160,7 +160,7 @@ const SEVERITIES = { high: 2, medium: 1, low: 0 } as const;
  * Orders by severity, then indefinite delays, then sessions and seconds. A tenth of the sessions weighs as much as 100
  * s.
  */
-const weightOf = ({ severity, costs }: Finding): number =>
+const weightOf = ({ severity, costs }: AuditFinding): number =>
   costs.reduce(
     (sum, { seconds, sessions = 0 }) => sum + (seconds === null ? 10_000 : (seconds ?? 0)) + 1_000 * sessions,
     SEVERITIES[severity] * 1_000_000,

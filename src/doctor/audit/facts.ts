@@ -7,10 +7,10 @@ import type { Fleet } from '../../config/fleet.ts';
 import type { StateStore } from '../../controller/ports.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import type { Check } from './recovery-settings.ts';
+import type { TargetHealthCheck } from './recovery-settings.ts';
 
 /** Dependencies for reading the facts. */
-export interface Sources {
+export interface AuditSources {
   readonly fleet: Fleet;
   readonly clients: AwsClients;
   readonly store: StateStore;
@@ -19,7 +19,7 @@ export interface Sources {
   readonly nowMs: number;
 }
 
-export interface Facts {
+export interface AuditFacts {
   readonly fleet: Fleet;
   readonly region: string;
   readonly group: Fallible<GroupFacts>;
@@ -59,7 +59,7 @@ export interface HookFacts {
 export interface TargetGroupFacts {
   readonly arn: string;
   readonly name: string;
-  readonly check: Check;
+  readonly check: TargetHealthCheck;
   /** `null`: the health check requests no path. */
   readonly path: string | null;
   readonly deregistrationS: number;

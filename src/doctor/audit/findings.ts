@@ -5,10 +5,10 @@
 
 import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
 import { shellWord } from '../../text/shell-word.ts';
-import type { Names } from './part.ts';
-import type { Check, RecoverySettings } from './recovery-settings.ts';
+import type { RemedyNames } from './part.ts';
+import type { RecoverySettings, TargetHealthCheck } from './recovery-settings.ts';
 
-export interface Rule {
+export interface AuditRule {
   /** The rule's row in docs/audit.md. */
   readonly name: string;
   /** The setting that the rule checks and reports. */
@@ -20,15 +20,15 @@ export interface Rule {
   readonly right?: (chain: RecoverySettings) => Partial<RecoverySettings>;
   /** The cost of a setting that the worst cases do not model. */
   readonly effect?: { readonly effect: string; readonly when: string };
-  readonly remedy: string | ((right: RecoverySettings, names: Names) => string);
+  readonly remedy: string | ((right: RecoverySettings, names: RemedyNames) => string);
   /** JVM flags that apply the fix. */
-  readonly flags?: (names: Names) => readonly string[];
+  readonly flags?: (names: RemedyNames) => readonly string[];
   /** Ready-to-run AWS CLI commands that apply the fix. */
-  readonly commands?: (right: RecoverySettings, names: Names) => readonly string[];
+  readonly commands?: (right: RecoverySettings, names: RemedyNames) => readonly string[];
   readonly source: string;
 }
 
-export const withRemedy = ({ of, right }: Rule, chain: RecoverySettings): RecoverySettings => ({
+export const withRemedy = ({ of, right }: AuditRule, chain: RecoverySettings): RecoverySettings => ({
   ...chain,
   ...(right === undefined ? { [of]: true } : right(chain)),
 });
@@ -43,11 +43,12 @@ const HEARTBEAT_S = 60;
 const DEREGISTRATION_S = 60;
 const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
 /** As docs/tuning.md recommends. */
-const CHECK: Check = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
+const CHECK: TargetHealthCheck = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
 /** The longest that a profile tolerates. */
-const PATIENT = { ...DEFAULT_POLICY, ...PROFILES.careful };
-const slownessOf = ({ intervalS, failures, successes }: Check): number => intervalS * Math.max(failures, successes);
-const quicker = (check: Check): Check => ({
+const MOST_TOLERANT_POLICY = { ...DEFAULT_POLICY, ...PROFILES.careful };
+const slownessOf = ({ intervalS, failures, successes }: TargetHealthCheck): number =>
+  intervalS * Math.max(failures, successes);
+const quicker = (check: TargetHealthCheck): TargetHealthCheck => ({
   intervalS: Math.min(check.intervalS, CHECK.intervalS),
   timeoutS: Math.min(check.timeoutS, CHECK.timeoutS),
   failures: Math.min(check.failures, CHECK.failures),
@@ -61,11 +62,11 @@ const above = (limit: number, values: Readonly<Record<string, number>>): readonl
 const setAttributes = (arn: string, ...attributes: readonly string[]): string =>
   `aws elbv2 modify-target-group-attributes --target-group-arn ${arn} --attributes ${attributes.join(' ')}`;
 
-const scaling = (command: string, { group }: Names, options: string): string =>
+const scaling = (command: string, { group }: RemedyNames, options: string): string =>
   `aws autoscaling ${command} --auto-scaling-group-name ${shellWord(group)} ${options}`;
 
 /** The fix for a Hazelcast property. A JVM flag has no effect if Hazelcast's configuration sets the property. */
-const property = (name: string, value: number | string, caution = ''): Pick<Rule, 'remedy' | 'flags'> => ({
+const property = (name: string, value: number | string, caution = ''): Pick<AuditRule, 'remedy' | 'flags'> => ({
   remedy: (_, { configured }) =>
     (configured.includes(name)
       ? `set ${name} to ${value} in Hazelcast's configuration on every member, and restart them one at a time`
@@ -76,7 +77,7 @@ const property = (name: string, value: number | string, caution = ''): Pick<Rule
 const ONE_BY_ONE =
   'add this to the JVM flags, in the launch template or image too, and restart the members one at a time';
 
-export const RULES: readonly Rule[] = [
+export const RULES: readonly AuditRule[] = [
   {
     name: 'not deployed',
     of: 'isDeployed',
@@ -114,9 +115,9 @@ export const RULES: readonly Rule[] = [
     right: ({ policy }) => ({
       policy: {
         ...policy,
-        tickEveryMs: Math.min(policy.tickEveryMs, PATIENT.tickEveryMs),
-        silenceToleranceMs: Math.min(policy.silenceToleranceMs, PATIENT.silenceToleranceMs),
-        faultToleranceMs: Math.min(policy.faultToleranceMs, PATIENT.faultToleranceMs),
+        tickEveryMs: Math.min(policy.tickEveryMs, MOST_TOLERANT_POLICY.tickEveryMs),
+        silenceToleranceMs: Math.min(policy.silenceToleranceMs, MOST_TOLERANT_POLICY.silenceToleranceMs),
+        faultToleranceMs: Math.min(policy.faultToleranceMs, MOST_TOLERANT_POLICY.faultToleranceMs),
       },
     }),
     remedy:

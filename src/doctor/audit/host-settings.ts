@@ -2,7 +2,7 @@
 import type { Fleet } from '../../config/fleet.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts, MapFacts } from './facts.ts';
-import { flag, listed, type Names, NOTHING, type Part, together, type Unread } from './part.ts';
+import { flag, listed, mergeParts, NOTHING, type RemedyNames, type SettingsPart, type Unread } from './part.ts';
 
 const HEARTBEAT = 'hazelcast.max.no.heartbeat.seconds';
 /** Default heartbeat timeout by version. In 3.x it is either value, depending on the minor version. */
@@ -14,24 +14,24 @@ const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> =
 };
 
 /** @param isMute the members accept no client connections */
-export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): Part => {
+export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: boolean): SettingsPart => {
   const seen = hosts.filter(isRead);
   const failed = hosts.filter(({ failure }) => failure !== null);
   const stops = hosts.map(({ settings }) => secondsOf(settings['TimeoutStopUSec']));
   const stopS = Math.max(0, ...stops.filter((each) => each !== null));
-  const bound = hosts.filter(({ settings }) => settings['refuses'] === 'no');
+  const unableToFence = hosts.filter(({ settings }) => settings['refuses'] === 'no');
   const unitless = hosts.filter((host) => unitProblemOf(host) !== null);
   const [problem = ''] = unitless.map(unitProblemOf);
-  return together(
+  return mergeParts(
     stopS > 0 ? { chain: { stopS }, told: {} } : NOTHING,
     flag('showsProcess', failed, `${namesOf(failed)}: ${failed[0]?.failure ?? ''}`),
-    flag('canRefuse', bound, `neither nft, iptables nor ss -K works on ${namesOf(bound)}`),
+    flag('canRefuse', unableToFence, `neither nft, iptables nor ss -K works on ${namesOf(unableToFence)}`),
     flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
     jvmSettings(seen),
     protection(seen),
     heartbeat(seen, fleet),
-    memberSettings(seen.filter(isTold), fleet),
-    readability(seen.filter(isTold), fleet, isMute),
+    memberSettings(seen.filter(hasConfiguration), fleet),
+    readability(seen.filter(hasConfiguration), fleet, isMute),
     { ...NOTHING, names: { configured: seen.flatMap(({ configured }) => configured) } },
   );
 };
@@ -50,7 +50,7 @@ const unitProblemOf = (host: HostFacts): string | null => {
 };
 
 /** The member's whole configuration was read, so any absent setting has its default. */
-const isTold = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
+const hasConfiguration = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
 
 // ---------------------------------------------------------------------------------------------------- the JVM
 
@@ -67,21 +67,21 @@ const has = (host: HostFacts, ...names: readonly string[]): boolean =>
 
 const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
 
-const jvmSettings = (all: readonly HostFacts[]): Part => {
+const jvmSettings = (all: readonly HostFacts[]): SettingsPart => {
   const hosts = all.filter((host) => !hasOptionsFile(host));
   // PermGen, before Java 8, always has a limit. Later JVMs ignore `MaxPermSize`.
   const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
     java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
-  const free = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
-  const enduring = hosts.filter((host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'));
+  const unlimited = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
+  const withoutExitFlag = hosts.filter((host) => !has(host, ...EXIT_FLAGS, 'OnOutOfMemoryError'));
   const dumps = hosts
     .filter((host) => has(host, 'HeapDumpOnOutOfMemoryError'))
     .map(({ settings }) => heapOf(settings) / DISK_BYTES_PER_S);
   const heapDumpS = Math.round(Math.max(0, ...dumps));
-  return together(
-    { ...NOTHING, names: { ...limitOf(free), ...(hosts.some(knowsNoExit) && { exit: KILL }) } },
-    flag('limitsMetaspace', free, `no MaxMetaspaceSize on ${namesOf(free)}`),
-    flag('endsOutOfMemory', enduring, `no ExitOnOutOfMemoryError on ${namesOf(enduring)}`),
+  return mergeParts(
+    { ...NOTHING, names: { ...limitOf(unlimited), ...(hosts.some(lacksExitFlag) && { exit: KILL }) } },
+    flag('limitsMetaspace', unlimited, `no MaxMetaspaceSize on ${namesOf(unlimited)}`),
+    flag('endsOutOfMemory', withoutExitFlag, `no ExitOnOutOfMemoryError on ${namesOf(withoutExitFlag)}`),
     {
       chain: { heapDumpS },
       told: {
@@ -92,7 +92,7 @@ const jvmSettings = (all: readonly HostFacts[]): Part => {
 };
 
 /** `ExitOnOutOfMemoryError` was added in Java 8u92. An older JVM refuses to start with an unknown flag. */
-const knowsNoExit = ({ settings }: HostFacts): boolean =>
+const lacksExitFlag = ({ settings }: HostFacts): boolean =>
   /^1\.([1-7]\b|8\.0(_(\d|[1-8]\d|9[01]))?$)/.test(settings['java'] ?? '');
 const KILL = "'-XX:OnOutOfMemoryError=kill -9 %p'";
 
@@ -103,7 +103,7 @@ const LEAST_BYTES = 512 * 1024 ** 2;
  * Recommends twice the current usage, rounded up to a step. Never below the default recommendation, because the members
  * may have only just started.
  */
-const limitOf = (hosts: readonly HostFacts[]): Partial<Names> => {
+const limitOf = (hosts: readonly HostFacts[]): Partial<RemedyNames> => {
   const used = Math.max(0, ...hosts.map(({ settings }) => bytesOf(settings['metaspace']) ?? 0));
   if (2 * used <= LEAST_BYTES) return {};
   return { metaspace: `${(Math.ceil((2 * used) / STEP_BYTES) * STEP_BYTES) / 1024 ** 2}m` };
@@ -137,7 +137,7 @@ const secondsOf = (text = ''): number | null => {
 
 // ------------------------------------------------------------------------------------------------- the member
 
-const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): Part => {
+const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): SettingsPart => {
   const known = hosts.flatMap(({ instanceId, settings }) => {
     const set = settings[HEARTBEAT];
     if (set !== undefined && /^\d+$/.test(set)) return [{ instanceId, s: Number(set) }];
@@ -161,7 +161,7 @@ const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): Part => {
  */
 const BY_ZONE = ['ZONE_AWARE', 'PLACEMENT_AWARE', 'SPI', 'CUSTOM'];
 
-const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet): Part => {
+const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet): SettingsPart => {
   if (hosts.length === 0) return NOTHING;
   // Hazelcast's own maps begin with two underscores.
   const maps = hosts.flatMap((host) =>
@@ -173,14 +173,14 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   const least = mapsIn(maps.filter((map) => map.backups === backups));
   const discarding = mapsIn(maps.filter(({ mergePolicy }) => mergePolicy === 'DiscardMergePolicy'));
   const mixed = hosts.filter(({ settings }) => !BY_ZONE.includes(settings['zones'] ?? ''));
-  const hasty = hosts.filter(
+  const ungraceful = hosts.filter(
     ({ settings }) =>
       // 2.x has no shutdown policy, so recommending the flag would only hide the problem.
       member.version !== '2.x' &&
       !hasOwnShutdown(settings) &&
       settings['hazelcast.shutdownhook.policy']?.toUpperCase() !== 'GRACEFUL',
   );
-  return together(
+  return mergeParts(
     least.length === 0
       ? NOTHING
       : {
@@ -189,7 +189,7 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
         },
     flag('mergesWrites', discarding, `merge-policy is DiscardMergePolicy for ${listed(discarding)}`),
     flag('spreadsCopies', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
-    flag('stopsGracefully', hasty, `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(hasty)}`),
+    flag('stopsGracefully', ungraceful, `hazelcast.shutdownhook.policy is not GRACEFUL on ${namesOf(ungraceful)}`),
   );
 };
 
@@ -201,7 +201,7 @@ const hasOwnShutdown = (settings: HostFacts['settings']): boolean =>
 const isMapRead = ({ hasUnreadMaps, maps }: HostFacts, map: string): boolean =>
   !hasUnreadMaps || maps.some(({ name }) => name === map);
 
-const protection = (hosts: readonly HostFacts[]): Part => {
+const protection = (hosts: readonly HostFacts[]): SettingsPart => {
   const [strictest] = hosts
     .flatMap(({ protections }) => protections)
     .toSorted((a, b) => (b.members ?? 0) - (a.members ?? 0));
@@ -232,7 +232,7 @@ const mapsIn = (maps: readonly MapFacts[]): readonly string[] => [...new Set(map
  * Members of 4.x and 5.x accept Quorate as a client. Other versions, and members that reject it, can be read only
  * through their REST API.
  */
-const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): Part => {
+const readability = (hosts: readonly HostFacts[], { member }: Fleet, isMute: boolean): SettingsPart => {
   const isClient = HAS_CLIENTS.includes(member.version) && member.canary !== null && !isMute;
   const closed = isClient ? [] : hosts.filter((host) => isRestOff(host, member));
   return flag('isReadable', closed, `rest-api is off on ${namesOf(closed)}`);
@@ -250,16 +250,16 @@ const isRestOff = (host: HostFacts, { version }: Fleet['member']): boolean => {
 
 const HAS_CLIENTS: readonly Fleet['member']['version'][] = ['4.x', '5.x'];
 
-const UNTOLD =
+const NO_CONFIGURATION_REASON =
   'members before 4.0, and those with a password, TLS or another cluster name, do not tell it, and there is no hazelcast.xml where they run';
 
 /** Lists the hosts that did not respond, and the settings that remain unknown. */
 export const unreadHosts = (
   hosts: readonly HostFacts[],
-  asked: readonly InstanceId[],
+  requested: readonly InstanceId[],
   fleet: Fleet,
 ): readonly Unread[] => {
-  const late = asked.filter((id) => hosts.every(({ instanceId }) => instanceId !== id));
+  const late = requested.filter((id) => hosts.every(({ instanceId }) => instanceId !== id));
   const unread = (what: string, holds: (host: HostFacts) => boolean, why: string): readonly Unread[] => {
     const some = hosts.filter((host) => isRead(host) && holds(host));
     return some.length === 0 ? [] : [{ what: `${what} on ${namesOf(some)}`, why }];
@@ -271,7 +271,7 @@ export const unreadHosts = (
   return [
     ...(late.length === 0 ? [] : [{ what: listed(late), why: 'no answer of the host' }]),
     ...[...missed].map(([why, some]) => ({ what: `the JVM and member on ${namesOf(some)}`, why })),
-    ...unread("Hazelcast's configuration", (host) => !isTold(host), UNTOLD),
+    ...unread("Hazelcast's configuration", (host) => !hasConfiguration(host), NO_CONFIGURATION_REASON),
     ...unread(
       'the backups and merge policy of some maps',
       (host) => fleet.sessions?.maps.some((name) => !isMapRead(host, name)) ?? host.hasUnreadMaps,
@@ -309,7 +309,7 @@ export const unreadHosts = (
     ),
     ...unread(
       'the heart-beat time-out',
-      (host) => isTold(host) && heartbeat([host], fleet) === NOTHING,
+      (host) => hasConfiguration(host) && heartbeat([host], fleet) === NOTHING,
       `its default is 300 s before 3.9 and 60 s since: set ${HEARTBEAT} to 60`,
     ),
   ];

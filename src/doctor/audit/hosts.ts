@@ -1,6 +1,6 @@
 /** Reads the members' configuration from their hosts, with a read-only SSM document. */
 import type { CommandInvocation, SSMClient } from '@aws-sdk/client-ssm';
-import { AnswerUnusable } from '../../aws/inventory/group.ts';
+import { UnusableResponse } from '../../aws/inventory/group.ts';
 import { createOutputReader } from '../../aws/recording/command-output.ts';
 import { slicesOf } from '../../aws/sdk/call.ts';
 import { memberParameters } from '../../aws/ssm/member-parameters.ts';
@@ -10,7 +10,7 @@ import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { HostFacts } from './facts.ts';
 import { isComplete, readHostText } from './host-text.ts';
 
-interface Asked {
+interface ReadHostsOptions {
   readonly member: Fleet['member'];
   readonly stage: string;
 }
@@ -22,10 +22,10 @@ const HOSTS_AT_ONCE = 50;
 export const readHosts = async (
   client: SSMClient,
   ids: readonly InstanceId[],
-  { member, stage }: Asked,
+  { member, stage }: ReadHostsOptions,
 ): Promise<readonly HostFacts[]> => {
-  if (ids.length === 0) throw new AnswerUnusable('no host has an SSM agent that answers');
-  const told = slicesOf(ids, HOSTS_AT_ONCE).map(
+  if (ids.length === 0) throw new UnusableResponse('no host has an SSM agent that answers');
+  const invocations = slicesOf(ids, HOSTS_AT_ONCE).map(
     async (hosts) =>
       await runDocument(client, {
         document: `quorate-${stage}-read-member`,
@@ -36,7 +36,7 @@ export const readHosts = async (
   );
   const hosts: HostFacts[] = [];
   // One host at a time, because SSM throttles GetCommandInvocation.
-  for (const each of (await Promise.all(told)).flat()) {
+  for (const each of (await Promise.all(invocations)).flat()) {
     const output = await wholeOutputOf(client, each);
     if (output !== '') hosts.push(readHostText(each.InstanceId ?? '', output));
   }

@@ -9,7 +9,7 @@ export interface Unread {
 }
 
 /** Names and values for the commands of a fix. */
-export interface Names {
+export interface RemedyNames {
   readonly fleet: string;
   readonly group: string;
   /** The fleet's region. The operator's AWS CLI may default to another. */
@@ -41,32 +41,34 @@ export interface Names {
 }
 
 /** A description of each setting as it was read. A setting without an entry was not read and is not evaluated. */
-export type Told = Partial<Readonly<Record<keyof RecoverySettings, string>>>;
+export type SettingDescriptions = Partial<Readonly<Record<keyof RecoverySettings, string>>>;
 
-export interface Part {
+export interface SettingsPart {
   readonly chain: Partial<RecoverySettings>;
-  readonly told: Told;
-  readonly names?: Partial<Names>;
+  readonly told: SettingDescriptions;
+  readonly names?: Partial<RemedyNames>;
 }
 
-export const NOTHING: Part = { chain: {}, told: {} };
+export const NOTHING: SettingsPart = { chain: {}, told: {} };
 
 /** The names of the boolean settings. */
 type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never }[keyof RecoverySettings];
 
 /** A boolean setting that is `true` unless `against` has entries. */
-export const flag = (name: Flag, against: readonly unknown[], words: string): Part =>
-  against.length === 0 ? { chain: { [name]: true }, told: {} } : { chain: { [name]: false }, told: { [name]: words } };
+export const flag = (name: Flag, against: readonly unknown[], description: string): SettingsPart =>
+  against.length === 0
+    ? { chain: { [name]: true }, told: {} }
+    : { chain: { [name]: false }, told: { [name]: description } };
 
-const MOST = 5;
+const LISTED_MAX = 5;
 
 /** Lists the first few names and counts the rest. */
 export const listed = (names: readonly string[]): string => {
-  const others = names.length - MOST;
-  return `${names.slice(0, MOST).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
+  const others = names.length - LISTED_MAX;
+  return `${names.slice(0, LISTED_MAX).join(', ')}${others > 0 ? ` and ${others} more` : ''}`;
 };
 
-export const together = (...parts: readonly Part[]): Part => ({
+export const mergeParts = (...parts: readonly SettingsPart[]): SettingsPart => ({
   chain: Object.assign({}, ...parts.map(({ chain }) => chain)),
   told: Object.assign({}, ...parts.map(({ told }) => told)),
   names: Object.assign({}, ...parts.map(({ names }) => names)),

@@ -16,24 +16,24 @@ import {
   type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { listAgents } from '../../aws/inventory/agents.ts';
-import { AnswerUnusable, FLEET_TAG, targetGroupArnsOf } from '../../aws/inventory/group.ts';
+import { FLEET_TAG, targetGroupArnsOf, UnusableResponse } from '../../aws/inventory/group.ts';
 import { instancesById } from '../../aws/inventory/instances.ts';
 import { readTargetGroups } from '../../aws/inventory/target-groups.ts';
 import { withNamedGroup } from '../../aws/inventory/traffic-group.ts';
 import { call, pagesOf, within } from '../../aws/sdk/call.ts';
-import { byHand } from '../../aws/sdk/failure.ts';
+import { forManualRetry } from '../../aws/sdk/failure.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readController } from './controller.ts';
-import type { Facts, GroupFacts, HookFacts, Sources, TargetGroupFacts } from './facts.ts';
+import type { AuditFacts, AuditSources, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { readHosts } from './hosts.ts';
 
 /** Deadline for all reads except those from the hosts. */
 const DEADLINE_MS = 15_000;
 
-export const readFacts = async (given: Sources): Promise<Facts> => {
+export const readFacts = async (given: AuditSources): Promise<AuditFacts> => {
   const { clients, stage } = given;
   const { autoScaling, ec2, balancing, ssm } = clients.retried;
   const signal = within(DEADLINE_MS);
@@ -91,16 +91,16 @@ const UNREAD = {
 };
 
 /** Converts a failure to a value, because a denial is useful output: it names the missing IAM permission. */
-const reading = async <T>(answer: Promise<T>): Promise<Fallible<T>> => {
+const reading = async <T>(response: Promise<T>): Promise<Fallible<T>> => {
   try {
-    return { ok: true, value: await answer };
+    return { ok: true, value: await response };
   } catch (error) {
-    if (error instanceof QuorateError) return { ok: false, error: byHand(error.message) };
+    if (error instanceof QuorateError) return { ok: false, error: forManualRetry(error.message) };
     throw error;
   }
 };
 
-const describeGroup = async ({ fleet, clients }: Sources, abortSignal: AbortSignal): Promise<AutoScalingGroup> => {
+const describeGroup = async ({ fleet, clients }: AuditSources, abortSignal: AbortSignal): Promise<AutoScalingGroup> => {
   const client = clients.retried.autoScaling;
   const pages = await pagesOf(
     'autoscaling:DescribeAutoScalingGroups',
@@ -108,7 +108,7 @@ const describeGroup = async ({ fleet, clients }: Sources, abortSignal: AbortSign
   );
   const [found] = pages.flatMap(({ AutoScalingGroups = [] }) => AutoScalingGroups);
   if (found !== undefined) return found;
-  throw new AnswerUnusable(`there is no Auto Scaling group "${fleet.group}" in this account and region`);
+  throw new UnusableResponse(`there is no Auto Scaling group "${fleet.group}" in this account and region`);
 };
 
 const groupOf = (found: AutoScalingGroup): GroupFacts => ({
@@ -158,7 +158,7 @@ const readChecks = async (
   abortSignal: AbortSignal,
 ): Promise<readonly TargetGroupFacts[]> => {
   if (arns.length === 0) {
-    throw new AnswerUnusable('the group has none: Classic Load Balancers are not read');
+    throw new UnusableResponse('the group has none: Classic Load Balancers are not read');
   }
   const groups = await readTargetGroups(client, arns, abortSignal);
   return await Promise.all(

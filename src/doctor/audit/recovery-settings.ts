@@ -66,7 +66,7 @@ export interface RecoverySettings {
   readonly stopS: number;
 
   // The load balancer.
-  readonly check: Check;
+  readonly check: TargetHealthCheck;
   /** The health check's result depends on the whole cluster. */
   readonly asksCluster: boolean;
   readonly deregistrationS: number;
@@ -86,7 +86,7 @@ export interface RecoverySettings {
 }
 
 /** Health checks of a target group. */
-export interface Check {
+export interface TargetHealthCheck {
   readonly intervalS: number;
   readonly timeoutS: number;
   /** Failures in a row until a target is unhealthy. */
@@ -102,7 +102,7 @@ export interface Check {
  * Assumed for settings that were not read. These values cost nothing, so that no finding rests on a guess. The report
  * lists unread settings, and its verdict is then never `fine`.
  */
-export const WELL_SET: RecoverySettings = {
+export const ASSUMED_SETTINGS: RecoverySettings = {
   members: 3,
   zoneMembers: 1,
   surplus: 0,

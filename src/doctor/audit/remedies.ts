@@ -2,8 +2,8 @@
 import { formatDuration } from '../../config/duration.ts';
 import { FAST, PROFILES } from '../../core/policy.ts';
 import { seconds } from '../../core/seconds.ts';
-import type { Finding } from './evaluate.ts';
-import type { Facts } from './facts.ts';
+import type { AuditFinding } from './evaluate.ts';
+import type { AuditFacts } from './facts.ts';
 
 /** Each has a row in docs/audit.md. */
 export const REMEDY_FINDINGS = {
@@ -17,7 +17,7 @@ const QUIET_DAYS = 14;
 const NO_COMMANDS = { commands: [], flags: [] } as const;
 
 /** Reports a tolerance that is shorter than an unresponsive period that ended by itself. */
-export const toleranceFindings = ({ fleet: { policy }, controller }: Facts): readonly Finding[] => {
+export const toleranceFindings = ({ fleet: { policy }, controller }: AuditFacts): readonly AuditFinding[] => {
   const longestMs = (controller.ok ? controller.value.silences?.longestMs : undefined) ?? 0;
   const { silenceToleranceMs, witnessedToleranceMs = Infinity } = policy;
   const toleranceMs = Math.min(silenceToleranceMs, witnessedToleranceMs);
@@ -41,12 +41,12 @@ export const toleranceFindings = ({ fleet: { policy }, controller }: Facts): rea
 };
 
 /** Recommendations are choices, not mistakes, so they do not change the verdict. */
-export const recommendationsOf = (facts: Facts): readonly Finding[] => [
+export const recommendationsOf = (facts: AuditFacts): readonly AuditFinding[] => [
   ...(facts.fleet.policy.restart === true ? [] : [restart(facts)]),
   ...fast(facts),
 ];
 
-const restart = ({ fleet: { member } }: Facts): Finding => ({
+const restart = ({ fleet: { member } }: AuditFacts): AuditFinding => ({
   name: REMEDY_FINDINGS.restart,
   severity: 'low',
   read: 'policy.restart is off',
@@ -56,7 +56,7 @@ const restart = ({ fleet: { member } }: Facts): Finding => ({
   source: 'docs/how-it-works.md, "Drain, restart, replace"',
 });
 
-const fast = ({ fleet: { policy }, controller }: Facts): readonly Finding[] => {
+const fast = ({ fleet: { policy }, controller }: AuditFacts): readonly AuditFinding[] => {
   const { quietMs = 0, longestMs = 0 } = (controller.ok ? controller.value.silences : undefined) ?? {};
   const isAdvisable = quietMs >= QUIET_DAYS * DAY_MS && longestMs <= FAST.witnessedToleranceMs;
   if (!isAdvisable || policy.witnessedToleranceMs !== undefined) return [];

@@ -3,7 +3,7 @@
  * together.
  */
 import type { RecoverySettings } from './recovery-settings.ts';
-import { isAtWork } from './worst-cases.ts';
+import { canQuorateAct } from './worst-cases.ts';
 
 /** The share of entries, spread evenly over `members`, whose copies are all on the `gone` lost members. */
 export const lostShare = (members: number, copies: number, gone: number): number => {
@@ -14,17 +14,17 @@ export const lostShare = (members: number, copies: number, gone: number): number
   return share;
 };
 
-interface Loss {
+interface SessionLoss {
   readonly when: string;
   readonly share: number;
 }
 
-export const lossesOf = (chain: RecoverySettings): readonly Loss[] => {
+export const lossesOf = (chain: RecoverySettings): readonly SessionLoss[] => {
   const { members, backups, zoneMembers, surplus, pooled } = chain;
   const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
   const isSpread = chain.spreadsCopies && zoneMembers < members && backups > 0;
   // Auto Scaling terminates a healthy member along with the unhealthy one, unless Quorate is active and prevents that.
-  const isCulled = chain.asksCluster && chain.believesBalancer && chain.replaces && !isAtWork(chain);
+  const isCulled = chain.asksCluster && chain.believesBalancer && chain.replaces && !canQuorateAct(chain);
   return [
     { when: 'a member is lost', share: lost(1) },
     { when: 'a zone is lost', share: isSpread ? 0 : lost(zoneMembers) },

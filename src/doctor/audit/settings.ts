@@ -4,34 +4,43 @@
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
-import type { ControllerFacts, Facts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
+import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
 import { hostSettings, unreadHosts } from './host-settings.ts';
-import { flag, listed, type Names, NOTHING, type Part, type Told, together, type Unread } from './part.ts';
-import { type RecoverySettings, WELL_SET } from './recovery-settings.ts';
+import {
+  flag,
+  listed,
+  mergeParts,
+  NOTHING,
+  type RemedyNames,
+  type SettingDescriptions,
+  type SettingsPart,
+  type Unread,
+} from './part.ts';
+import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
 
-export interface Settings {
+export interface AuditedSettings {
   readonly chain: RecoverySettings;
-  readonly told: Told;
-  readonly names: Names;
+  readonly told: SettingDescriptions;
+  readonly names: RemedyNames;
   readonly unread: readonly Unread[];
 }
 
-export const settingsOf = (facts: Facts): Settings => {
+export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   const { fleet, group, tags, hooks, pooled, targetGroups, agents, hosts, controller } = facts;
   const ids = group.ok ? group.value.instances.map(({ instanceId }) => instanceId) : [];
-  const parts: Part[] = [fleetSettings(facts)];
+  const parts: SettingsPart[] = [fleetSettings(facts)];
   const unread: Unread[] = [];
-  const take = <T>(what: string, reading: Fallible<T>, read: (value: T) => Part): void => {
+  const take = <T>(what: string, reading: Fallible<T>, read: (value: T) => SettingsPart): void => {
     if (reading.ok) parts.push(read(reading.value));
     // What is found through the group is not listed again when the group itself is unread.
     else if (group.ok || reading === controller) unread.push({ what, why: reading.error });
   };
   if (group.ok) parts.push(groupSettings(group.value, fleet.name));
   else unread.push({ what: 'the Auto Scaling group, and what is found through it', why: group.error });
-  take('the tags of its instances', tags, (bare) => {
-    if (bare.length === 0) return NOTHING;
-    const words = `no tag quorate:fleet=${fleet.name} on ${listed(bare)}`;
-    return { ...flag('isTagged', bare, words), names: { untagged: bare } };
+  take('the tags of its instances', tags, (untaggedIds) => {
+    if (untaggedIds.length === 0) return NOTHING;
+    const description = `no tag quorate:fleet=${fleet.name} on ${listed(untaggedIds)}`;
+    return { ...flag('isTagged', untaggedIds, description), names: { untagged: untaggedIds } };
   });
   take('its lifecycle hooks', hooks, hookSettings);
   take('its warm pool', pooled, (count) => ({
@@ -47,7 +56,7 @@ export const settingsOf = (facts: Facts): Settings => {
   take('hosts, JVMs and members', hosts, (all) => hostSettings(all, fleet, isMute));
   take('Quorate itself', controller, controllerSettings);
   if (hosts.ok) unread.push(...unreadHosts(hosts.value, ids, fleet));
-  const { chain, told, names } = together(...parts);
+  const { chain, told, names } = mergeParts(...parts);
   if (chain.believesBalancer === true && chain.isDeployed === true && chain.bootS === null) {
     unread.push({
       what: 'how long a member takes to start',
@@ -56,14 +65,14 @@ export const settingsOf = (facts: Facts): Settings => {
     });
   }
   return {
-    chain: { ...WELL_SET, ...chain },
+    chain: { ...ASSUMED_SETTINGS, ...chain },
     told,
-    names: { ...NAMELESS, ...names, fleet: fleet.name, group: fleet.group, region: facts.region },
+    names: { ...DEFAULT_NAMES, ...names, fleet: fleet.name, group: fleet.group, region: facts.region },
     unread,
   };
 };
 
-const NAMELESS: Omit<Names, 'fleet' | 'group' | 'region'> = {
+const DEFAULT_NAMES: Omit<RemedyNames, 'fleet' | 'group' | 'region'> = {
   untagged: [],
   suspended: [],
   configured: [],
@@ -77,7 +86,7 @@ const NAMELESS: Omit<Names, 'fleet' | 'group' | 'region'> = {
   ownPage: '/hazelcast/health/node-state',
 };
 
-const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part => {
+const fleetSettings = ({ fleet: { policy, member }, controller }: AuditFacts): SettingsPart => {
   const mode = (controller.ok ? controller.value.mode : undefined) ?? policy.mode;
   const drift = mode === policy.mode ? '' : ` as deployed, and ${policy.mode} in the fleets file`;
   const acts = flag('acts', mode === 'act' ? [] : [mode], `mode is ${mode}${drift}`);
@@ -85,7 +94,7 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part =
   const hasNone = member.version === '3.x';
   const asksPeers = !hasNone && member.version !== '2.x';
   const isOff = member.canary === null && !hasNone;
-  return together(
+  return mergeParts(
     {
       chain: { policy, asksPeers, namesStuck: !hasNone },
       told: {
@@ -99,9 +108,9 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: Facts): Part =
   );
 };
 
-const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerFacts): Part => {
-  const slow = bootsS.toSorted((a, b) => a - b)[Math.ceil(bootsS.length * SLOW) - 1] ?? null;
-  return together(
+const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerFacts): SettingsPart => {
+  const slow = bootsS.toSorted((a, b) => a - b)[Math.ceil(bootsS.length * SLOW_BOOT_QUANTILE) - 1] ?? null;
+  return mergeParts(
     { chain: { bootS: slow }, told: {} },
     flag('isDeployed', isDeployed ? [] : ['none'], 'there is no deployment of this stage'),
     flag('isWatching', idleFor === null ? [] : [idleFor], idleFor ?? ''),
@@ -110,18 +119,18 @@ const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerF
 };
 
 /** The 90th percentile of boot times, as for the startup grace period (core/diagnosis/timers.ts). */
-const SLOW = 0.9;
+const SLOW_BOOT_QUANTILE = 0.9;
 
 /** Without these processes a member is not replaced, or its replacement receives no traffic. */
 const NEEDED = ['Launch', 'Terminate', 'AddToLoadBalancer'];
 
-const groupSettings = (group: GroupFacts, name: string): Part => {
+const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
   const { instances, tag, desired, min, checkTypes, graceS, suspended } = group;
   const zones = Map.groupBy(instances, ({ zone }) => zone);
   const sizes = [...zones.values()].map(({ length }) => length);
   const isProtected = instances.every((each) => each.isProtected);
   const missing = suspended.filter((each) => NEEDED.includes(each));
-  return together(
+  return mergeParts(
     {
       chain: {
         members: instances.length,
@@ -142,7 +151,7 @@ const groupSettings = (group: GroupFacts, name: string): Part => {
 };
 
 /** A hook counts in the worst cases, but is no finding: it may be waiting for a safe cluster, and a shorter timeout would lose data. */
-const hookSettings = (hooks: readonly HookFacts[]): Part => {
+const hookSettings = (hooks: readonly HookFacts[]): SettingsPart => {
   const timeouts = hooks.filter(({ isTermination }) => isTermination).map(({ timeoutS }) => timeoutS);
   return { chain: { hookS: Math.max(0, ...timeouts) }, told: {} };
 };
@@ -150,7 +159,7 @@ const hookSettings = (hooks: readonly HookFacts[]): Part => {
 /** Hazelcast endpoints that wait for other members. */
 const CLUSTER_PAGES = /^\/hazelcast\/health(\/cluster-safe)?\/?$/;
 
-const checkSettings = (groups: readonly TargetGroupFacts[], members: number): Part => {
+const checkSettings = (groups: readonly TargetGroupFacts[], members: number): SettingsPart => {
   // The health check that fails first makes the instance unhealthy.
   const [first] = groups.toSorted((a, b) => lengthOf(a) - lengthOf(b));
   if (first === undefined) return NOTHING;

@@ -4,7 +4,7 @@
  * stages, and the fastest path counts. `test/unit/doctor/audit/worst-cases.test.ts` checks that the totals are within
  * 20% of the lab's measurements.
  */
-import type { Check, RecoverySettings } from './recovery-settings.ts';
+import type { RecoverySettings, TargetHealthCheck } from './recovery-settings.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',
@@ -17,11 +17,11 @@ export const FAULTS = {
 export type Fault = keyof typeof FAULTS;
 
 /** One stage of a recovery path. */
-export interface Stretch {
+export interface RecoveryStage {
   readonly what: string;
   readonly s: number;
 }
-type Way = readonly Stretch[];
+type RecoveryPath = readonly RecoveryStage[];
 
 export interface WorstCase {
   /** Time until a decision is made; `null`: never. */
@@ -31,7 +31,7 @@ export interface WorstCase {
   /** Time until a replacement is healthy, excluding its boot if no boot was observed; `null`: never. */
   readonly wholeS: number | null;
   /** The longest stage before mitigation. */
-  readonly weakest: Stretch | null;
+  readonly weakest: RecoveryStage | null;
 }
 
 /** SSM's delivery time for a command, as measured in the lab (docs/benchmarks.md). */
@@ -42,75 +42,78 @@ const DROPPED_S = 0.4;
  * SSM delivers the query and takes as long to return the result. The host samples for a second, and the next tick is a
  * second later.
  */
-const HOSTS_WORD_S = 2 * DISPATCH_S + 2;
+const HOST_REPORT_S = 2 * DISPATCH_S + 2;
 /** Hazelcast checks heartbeats every 5 s (`hazelcast.heartbeat.interval.seconds`, 3.6 and later). */
-const BEAT_S = 5;
+const HEARTBEAT_INTERVAL_S = 5;
 /** Interval between inventory reads while Quorate waits for the load balancer's confirmation. */
 const REREAD_S = 3;
 /** Time from an instance leaving until Auto Scaling launches the next: hjacobs/kube-aws-autoscaler issue 7. */
 const LAUNCH_S = 12;
 
 /** Longest time until a failing target is marked unhealthy. The target may have just passed a check. */
-const slowest = ({ intervalS, timeoutS, failures }: Check): number => intervalS * failures + timeoutS;
-const lengthOf = (way: Way): number => way.reduce((sum, { s }) => sum + s, 0);
+const slowest = ({ intervalS, timeoutS, failures }: TargetHealthCheck): number => intervalS * failures + timeoutS;
+const lengthOf = (path: RecoveryPath): number => path.reduce((sum, { s }) => sum + s, 0);
 
-const shortest = (ways: readonly (Way | null)[]): Way | null =>
-  ways.reduce((best, way) => (way !== null && (best === null || lengthOf(way) < lengthOf(best)) ? way : best), null);
+const shortest = (paths: readonly (RecoveryPath | null)[]): RecoveryPath | null =>
+  paths.reduce(
+    (best, path) => (path !== null && (best === null || lengthOf(path) < lengthOf(best)) ? path : best),
+    null,
+  );
 
-const stretch = (what: string, s: number): Stretch => ({ what, s });
+const stage = (what: string, s: number): RecoveryStage => ({ what, s });
 
 // Recovery by Quorate
 
 /** The stages until a member's tolerance has ended. */
-const judged = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): Way => {
-  const look = stretch("Quorate's next look", policy.tickEveryMs / 1000);
-  const unanswered = stretch('a probe without an answer', policy.probeDeadlineMs / 1000);
-  const fails = stretch('the tolerance of wrong answers', policy.faultToleranceMs / 1000);
-  if (fault === 'dies' || fault === 'restarts') return [look, fails];
-  if (fault === 'stuck') return [look, unanswered, fails];
-  const silence = stretch('the tolerance of silence', policy.silenceToleranceMs / 1000);
-  const isTold = fault === 'metaspace' && hasAgents && showsProcess && silence.s > HOSTS_WORD_S;
-  return [look, unanswered, isTold ? stretch("its host's word", HOSTS_WORD_S) : silence];
+const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): RecoveryPath => {
+  const nextProbe = stage("Quorate's next look", policy.tickEveryMs / 1000);
+  const unanswered = stage('a probe without an answer', policy.probeDeadlineMs / 1000);
+  const fails = stage('the tolerance of wrong answers', policy.faultToleranceMs / 1000);
+  if (fault === 'dies' || fault === 'restarts') return [nextProbe, fails];
+  if (fault === 'stuck') return [nextProbe, unanswered, fails];
+  const silence = stage('the tolerance of silence', policy.silenceToleranceMs / 1000);
+  const isReportedByHost = fault === 'metaspace' && hasAgents && showsProcess && silence.s > HOST_REPORT_S;
+  return [nextProbe, unanswered, isReportedByHost ? stage("its host's word", HOST_REPORT_S) : silence];
 };
 
 /** Adds the final check to `untilToleranceEnds`. Peers or the load balancer must confirm that a host is unreachable. */
-const decided = (chain: RecoverySettings, fault: Fault): Way => {
-  const own = judged(chain, fault);
-  const told = [
-    stretch("the load balancer's check", slowest(chain.check)),
-    stretch('the next reading of it', REREAD_S),
+const untilDecision = (chain: RecoverySettings, fault: Fault): RecoveryPath => {
+  const own = untilToleranceEnds(chain, fault);
+  const balancerStages = [
+    stage("the load balancer's check", slowest(chain.check)),
+    stage('the next reading of it', REREAD_S),
   ];
   const needsBalancer = fault === 'vanishes' && !(chain.asksPeers && chain.namesStuck);
-  const way = needsBalancer && lengthOf(told) > lengthOf(own) ? told : own;
-  return [...way, stretch('the last look', chain.policy.lastLookDeadlineMs / 1000)];
+  const path = needsBalancer && lengthOf(balancerStages) > lengthOf(own) ? balancerStages : own;
+  return [...path, stage('the last look', chain.policy.lastLookDeadlineMs / 1000)];
 };
 
-export const isAtWork = (chain: RecoverySettings): boolean =>
+export const canQuorateAct = (chain: RecoverySettings): boolean =>
   chain.isDeployed && chain.acts && chain.isTagged && chain.isWatching && chain.isReadable && chain.members > 1;
 
-const byQuorate = (chain: RecoverySettings, fault: Fault): Way | null => {
-  if (!isAtWork(chain) || (fault === 'stuck' && !chain.namesStuck)) return null;
-  if (fault === 'dies' || fault === 'restarts') return judged(chain, fault);
-  const order = [
-    ...decided(chain, fault),
-    stretch('the order to a host', DISPATCH_S),
-    stretch('the other members let go', DROPPED_S),
+const byQuorate = (chain: RecoverySettings, fault: Fault): RecoveryPath | null => {
+  if (!canQuorateAct(chain) || (fault === 'stuck' && !chain.namesStuck)) return null;
+  if (fault === 'dies' || fault === 'restarts') return untilToleranceEnds(chain, fault);
+  const commandStages = [
+    ...untilDecision(chain, fault),
+    stage('the order to a host', DISPATCH_S),
+    stage('the other members let go', DROPPED_S),
   ];
   const canKill = fault !== 'vanishes' && chain.hasAgents && chain.showsProcess;
-  if (canKill) return [...order, stretch('evidence', chain.policy.captureMs / 1000)];
+  if (canKill) return [...commandStages, stage('evidence', chain.policy.captureMs / 1000)];
   // Hosts do not fence a peer in a fleet of two, because that peer is half of the fleet.
-  return chain.hasAgents && chain.canRefuse && chain.members > 2 ? order : null;
+  return chain.hasAgents && chain.canRefuse && chain.members > 2 ? commandStages : null;
 };
 
 // Recovery without Quorate
 
 /** The other members eventually remove a hung member. A member that only fails requests keeps sending heartbeats. */
-const byHazelcast = ({ heartbeatS }: RecoverySettings): Way => [
-  stretch("Hazelcast's heart-beat time-out", heartbeatS),
-  stretch('its next comparison', BEAT_S),
+const byHazelcast = ({ heartbeatS }: RecoverySettings): RecoveryPath => [
+  stage("Hazelcast's heart-beat time-out", heartbeatS),
+  stage('its next comparison', HEARTBEAT_INTERVAL_S),
 ];
 
-const byAutoScaling = (chain: RecoverySettings): Way | null => {
+const byAutoScaling = (chain: RecoverySettings): RecoveryPath | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS } = chain;
   if (!chain.believesBalancer || !chain.replaces) return null;
   const noticed = slowest(check);
@@ -118,11 +121,11 @@ const byAutoScaling = (chain: RecoverySettings): Way | null => {
   const healthyFirst = chain.asksCluster ? members - 1 : 0;
   const each = noticed + deregistrationS + LAUNCH_S + (bootS ?? 0);
   return [
-    stretch("the load balancer's check", noticed),
-    stretch('healthy members that Auto Scaling replaces first', healthyFirst * each),
-    stretch('the deregistration delay', deregistrationS),
-    stretch('the termination hook', hookS),
-    stretch('a service that does not stop', stopS),
+    stage("the load balancer's check", noticed),
+    stage('healthy members that Auto Scaling replaces first', healthyFirst * each),
+    stage('the deregistration delay', deregistrationS),
+    stage('the termination hook', hookS),
+    stage('a service that does not stop', stopS),
   ];
 };
 
@@ -130,14 +133,14 @@ const byAutoScaling = (chain: RecoverySettings): Way | null => {
 const isRestartCutShort = (chain: RecoverySettings): boolean => {
   const { believesBalancer, replaces, bootS, check } = chain;
   if (!believesBalancer || !replaces || bootS === null) return false;
-  return bootS > check.intervalS * check.failures && !isAtWork(chain);
+  return bootS > check.intervalS * check.failures && !canQuorateAct(chain);
 };
 
 /** The load balancer routes the failed member's requests to other members. */
-const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): Way | null =>
-  healthyLeast > members - 1 ? null : [stretch("the load balancer's check", slowest(check))];
+const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): RecoveryPath | null =>
+  healthyLeast > members - 1 ? null : [stage("the load balancer's check", slowest(check))];
 
-const wayOut = (chain: RecoverySettings, fault: Fault): Way | null => {
+const fastestPath = (chain: RecoverySettings, fault: Fault): RecoveryPath | null => {
   switch (fault) {
     case 'dies':
     case 'restarts':
@@ -158,30 +161,30 @@ const wayOut = (chain: RecoverySettings, fault: Fault): Way | null => {
  * Without a Metaspace limit the host runs out of memory and stops responding. With a limit the JVM either exits or
  * fails indefinitely.
  */
-const outOfMetaspace = (chain: RecoverySettings): Way | null => {
-  if (!chain.limitsMetaspace) return wayOut(chain, 'vanishes');
+const outOfMetaspace = (chain: RecoverySettings): RecoveryPath | null => {
+  if (!chain.limitsMetaspace) return fastestPath(chain, 'vanishes');
   const endures = shortest([byQuorate(chain, 'metaspace'), byAutoScaling(chain)]);
   if (!chain.endsOutOfMemory) return endures;
-  const ends = wayOut(chain, 'dies');
-  const dumped = ends && [stretch('the heap dump', chain.heapDumpS), ...ends];
+  const ends = fastestPath(chain, 'dies');
+  const dumped = ends && [stage('the heap dump', chain.heapDumpS), ...ends];
   return chain.heapDumpS > 0 ? shortest([dumped, endures, byHazelcast(chain)]) : ends;
 };
 
 export const worstCase = (chain: RecoverySettings, fault: Fault): WorstCase => {
-  const way = wayOut(chain, fault);
-  if (way === null) return { noticedS: null, relievedS: null, wholeS: null, weakest: null };
-  const relievedS = lengthOf(way);
-  const [first] = way;
+  const path = fastestPath(chain, fault);
+  if (path === null) return { noticedS: null, relievedS: null, wholeS: null, weakest: null };
+  const relievedS = lengthOf(path);
+  const [first] = path;
   const isOurs = byQuorate(chain, fault) !== null;
   return {
-    noticedS: isOurs ? Math.min(relievedS, lengthOf(decided(chain, fault))) : (first?.s ?? 0),
+    noticedS: isOurs ? Math.min(relievedS, lengthOf(untilDecision(chain, fault))) : (first?.s ?? 0),
     relievedS,
-    wholeS: wholeAfter(chain, fault, relievedS),
-    weakest: way.toSorted((a, b) => b.s - a.s)[0] ?? null,
+    wholeS: recoveredAfter(chain, fault, relievedS),
+    weakest: path.toSorted((a, b) => b.s - a.s)[0] ?? null,
   };
 };
 
-const wholeAfter = (chain: RecoverySettings, fault: Fault, relievedS: number): number | null => {
+const recoveredAfter = (chain: RecoverySettings, fault: Fault, relievedS: number): number | null => {
   const { believesBalancer, bootS, graceS, replaces, check, deregistrationS, hookS } = chain;
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
   const isBack = fault === 'restarts' && !isRestartCutShort(chain);

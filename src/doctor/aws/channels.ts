@@ -6,7 +6,7 @@ import { call, pagesOf } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
 
-type Clients = FleetParts['clients'];
+type ChannelClients = FleetParts['clients'];
 
 /** Email addresses, and the protocols of other endpoints, whose URLs may hold a secret. */
 export interface Subscribers {
@@ -15,7 +15,7 @@ export interface Subscribers {
 }
 
 export const readSubscribers = async (
-  { options }: Clients,
+  { options }: ChannelClients,
   TopicArn: string,
   abortSignal: AbortSignal,
 ): Promise<Subscribers> => {
@@ -44,21 +44,21 @@ export interface LastMail {
 
 /** The newest execution of the mail state machine that has ended; `null`: there is none. */
 export const readLastMail = async (
-  { options }: Clients,
+  { options }: ChannelClients,
   stateMachineArn: string,
   abortSignal: AbortSignal,
 ): Promise<LastMail | null> => {
   const client = new SFNClient(options(RETRIED_ATTEMPTS));
   const command = new ListExecutionsCommand({ stateMachineArn, maxResults: 20 });
-  const answer = await call('states:ListExecutions', client.send(command, { abortSignal }));
-  const last = answer.executions?.find(({ status }) => status !== 'RUNNING');
+  const response = await call('states:ListExecutions', client.send(command, { abortSignal }));
+  const last = response.executions?.find(({ status }) => status !== 'RUNNING');
   if (last === undefined) return null;
   const { executionArn = '', status = '', startDate } = last;
   return { arn: executionArn, status, atMs: startDate?.getTime() ?? 0 };
 };
 
 export const countDeadLetters = async (
-  { options }: Clients,
+  { options }: ChannelClients,
   QueueUrl: string,
   abortSignal: AbortSignal,
 ): Promise<number> => {
@@ -66,6 +66,6 @@ export const countDeadLetters = async (
   const client = new SQSClient({ ...options(RETRIED_ATTEMPTS), useQueueUrlAsEndpoint: false });
   const name = 'ApproximateNumberOfMessages';
   const command = new GetQueueAttributesCommand({ QueueUrl, AttributeNames: [name] });
-  const answer = await call('sqs:GetQueueAttributes', client.send(command, { abortSignal }));
-  return Number(answer.Attributes?.[name] ?? 0);
+  const response = await call('sqs:GetQueueAttributes', client.send(command, { abortSignal }));
+  return Number(response.Attributes?.[name] ?? 0);
 };

@@ -1,7 +1,7 @@
 /** Asks the command function for an exercise, which it runs with its own role. */
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import * as v from 'valibot';
-import { AnswerUnusable } from '../../aws/inventory/group.ts';
+import { UnusableResponse } from '../../aws/inventory/group.ts';
 import { call } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { parseJson } from '../../text/parse-json.ts';
@@ -9,7 +9,7 @@ import { quoted } from '../../text/printable.ts';
 import { Check } from '../report.ts';
 import type { ExerciseRequest } from '../request.ts';
 
-const Reply = v.object({ checks: v.array(Check) });
+const ExerciseReply = v.object({ checks: v.array(Check) });
 
 /** The caller's signal ends the wait. */
 const NO_TIMEOUT = 0;
@@ -31,11 +31,11 @@ export const requestExercise = async (
   const requestHandler = { ...shared.requestHandler, requestTimeout: NO_TIMEOUT };
   const client = new LambdaClient({ ...shared, requestHandler });
   const command = new InvokeCommand({ FunctionName, Payload: JSON.stringify(request) });
-  const answer = queue.then(async () => await client.send(command, { abortSignal }));
-  queue = answer.catch(() => null);
-  const { Payload } = await call('lambda:InvokeFunction', answer);
+  const response = queue.then(async () => await client.send(command, { abortSignal }));
+  queue = response.catch(() => null);
+  const { Payload } = await call('lambda:InvokeFunction', response);
   const text = Payload?.transformToString() ?? '';
-  const reply = v.safeParse(Reply, parseJson(text));
-  if (!reply.success) throw new AnswerUnusable(`${FunctionName} failed: ${quoted(text)}`);
+  const reply = v.safeParse(ExerciseReply, parseJson(text));
+  if (!reply.success) throw new UnusableResponse(`${FunctionName} failed: ${quoted(text)}`);
   return reply.output.checks;
 };

@@ -4,7 +4,7 @@ import { call } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { quoted } from '../../text/printable.ts';
 
-type Clients = FleetParts['clients'];
+type LaunchHistoryClients = FleetParts['clients'];
 
 export interface LaunchHook {
   readonly name: string;
@@ -14,13 +14,13 @@ export interface LaunchHook {
 }
 
 export const readLaunchHooks = async (
-  { retried }: Clients,
+  { retried }: LaunchHistoryClients,
   AutoScalingGroupName: string,
   abortSignal: AbortSignal,
 ): Promise<readonly LaunchHook[]> => {
   const command = new DescribeLifecycleHooksCommand({ AutoScalingGroupName });
-  const answer = retried.autoScaling.send(command, { abortSignal });
-  const { LifecycleHooks = [] } = await call('autoscaling:DescribeLifecycleHooks', answer);
+  const response = retried.autoScaling.send(command, { abortSignal });
+  const { LifecycleHooks = [] } = await call('autoscaling:DescribeLifecycleHooks', response);
   return LifecycleHooks.filter(
     ({ LifecycleTransition }) => LifecycleTransition === 'autoscaling:EC2_INSTANCE_LAUNCHING',
   ).map(({ LifecycleHookName = '', HeartbeatTimeout = 0, DefaultResult }) => ({
@@ -36,15 +36,15 @@ const ENDED: readonly string[] = ['Successful', 'Failed', 'Cancelled'];
 
 /** Auto Scaling's reason if the last launch that has ended failed; otherwise `null`. */
 export const readLaunchFailure = async (
-  { retried }: Clients,
+  { retried }: LaunchHistoryClients,
   AutoScalingGroupName: string,
   abortSignal: AbortSignal,
 ): Promise<string | null> => {
   const input = { AutoScalingGroupName, MaxRecords: ACTIVITIES_MAX };
-  const answer = retried.autoScaling.send(new DescribeScalingActivitiesCommand(input), {
+  const response = retried.autoScaling.send(new DescribeScalingActivitiesCommand(input), {
     abortSignal,
   });
-  const { Activities = [] } = await call('autoscaling:DescribeScalingActivities', answer);
+  const { Activities = [] } = await call('autoscaling:DescribeScalingActivities', response);
   // Only the description tells a launch from other activities.
   const last = Activities.find(
     ({ Description = '', StatusCode = '' }) => Description.startsWith('Launching') && ENDED.includes(StatusCode),

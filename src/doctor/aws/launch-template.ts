@@ -10,10 +10,10 @@ import { CallFailed, call } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import type { GroupSetup } from './group-setup.ts';
 
-type Clients = FleetParts['clients'];
+type LaunchTemplateClients = FleetParts['clients'];
 
 /** One launch template version or launch configuration of a group. */
-export interface Launch {
+export interface LaunchSource {
   /** Description for operators. */
   readonly source: string;
   /** `null`: the template version or launch configuration does not exist. */
@@ -38,10 +38,10 @@ export const profileNameOf = (profile: string | undefined): string | undefined =
 
 /** @throws CallFailed */
 export const readLaunches = async (
-  clients: Clients,
+  clients: LaunchTemplateClients,
   { launchTemplates, launchConfiguration }: GroupSetup,
   abortSignal: AbortSignal,
-): Promise<readonly Launch[]> => {
+): Promise<readonly LaunchSource[]> => {
   if (launchConfiguration !== null) {
     const settings = await readConfiguration(clients, launchConfiguration, abortSignal);
     return [{ source: `launch configuration ${launchConfiguration}`, settings }];
@@ -58,7 +58,7 @@ export const readLaunches = async (
 };
 
 const readTemplate = async (
-  { retried }: Clients,
+  { retried }: LaunchTemplateClients,
   { LaunchTemplateId, LaunchTemplateName, Version = '$Default' }: LaunchTemplateSpecification,
   abortSignal: AbortSignal,
 ): Promise<LaunchSettings | undefined> => {
@@ -66,8 +66,8 @@ const readTemplate = async (
     ...(LaunchTemplateId === undefined ? { LaunchTemplateName } : { LaunchTemplateId }),
     Versions: [Version],
   });
-  const answer = retried.ec2.send(command, { abortSignal });
-  const { LaunchTemplateVersions } = await call('ec2:DescribeLaunchTemplateVersions', answer);
+  const response = retried.ec2.send(command, { abortSignal });
+  const { LaunchTemplateVersions } = await call('ec2:DescribeLaunchTemplateVersions', response);
   const data = LaunchTemplateVersions?.[0]?.LaunchTemplateData;
   if (data === undefined) return undefined;
   const primary = data.NetworkInterfaces?.find(({ DeviceIndex = 0 }) => DeviceIndex === 0);
@@ -83,13 +83,13 @@ const readTemplate = async (
 };
 
 const readConfiguration = async (
-  { retried }: Clients,
+  { retried }: LaunchTemplateClients,
   name: string,
   abortSignal: AbortSignal,
 ): Promise<LaunchSettings | null> => {
   const command = new DescribeLaunchConfigurationsCommand({ LaunchConfigurationNames: [name] });
-  const answer = retried.autoScaling.send(command, { abortSignal });
-  const [data] = (await call('autoscaling:DescribeLaunchConfigurations', answer)).LaunchConfigurations ?? [];
+  const response = retried.autoScaling.send(command, { abortSignal });
+  const [data] = (await call('autoscaling:DescribeLaunchConfigurations', response)).LaunchConfigurations ?? [];
   if (data === undefined) return null;
   return {
     image: data.ImageId,
@@ -104,14 +104,14 @@ const readConfiguration = async (
 
 /** Why EC2 would refuse the launch; empty: no reason is known. @throws CallFailed */
 export const findLaunchRefusals = async (
-  clients: Clients,
+  clients: LaunchTemplateClients,
   settings: LaunchSettings,
   signal: AbortSignal,
 ): Promise<readonly string[]> =>
   (await Promise.all([imageRefusals(clients, settings, signal), keyRefusals(clients, settings, signal)])).flat();
 
 const imageRefusals = async (
-  { retried: { ec2 } }: Clients,
+  { retried: { ec2 } }: LaunchTemplateClients,
   { image = '', instanceTypes }: LaunchSettings,
   abortSignal: AbortSignal,
 ): Promise<readonly string[]> => {
@@ -130,21 +130,21 @@ const imageRefusals = async (
 };
 
 const keyRefusals = async (
-  { retried: { ec2 } }: Clients,
+  { retried: { ec2 } }: LaunchTemplateClients,
   { keyName = '' }: LaunchSettings,
   abortSignal: AbortSignal,
 ): Promise<readonly string[]> => {
   if (keyName === '') return [];
-  const answer = ec2.send(new DescribeKeyPairsCommand({ KeyNames: [keyName] }), { abortSignal });
-  const found = await unlessAbsent(call('ec2:DescribeKeyPairs', answer));
+  const response = ec2.send(new DescribeKeyPairsCommand({ KeyNames: [keyName] }), { abortSignal });
+  const found = await unlessAbsent(call('ec2:DescribeKeyPairs', response));
   return found === undefined ? [`its key pair ${keyName} does not exist`] : [];
 };
 
 /** EC2's codes for a template, version, image or key pair that is gone, such as `InvalidAMIID.Unavailable`. */
 const ABSENT = /NotFound|\.Unavailable$/;
 
-const unlessAbsent = async <T>(answer: Promise<T>): Promise<T | undefined> =>
-  await answer.catch((error: unknown) => {
+const unlessAbsent = async <T>(response: Promise<T>): Promise<T | undefined> =>
+  await response.catch((error: unknown) => {
     if (error instanceof CallFailed && ABSENT.test(error.failure.code)) return undefined;
     throw error;
   });

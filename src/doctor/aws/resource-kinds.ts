@@ -19,19 +19,19 @@ export interface LiveProperty {
   readonly restore?: readonly string[];
 }
 
-interface Reading {
+interface ReadContext {
   readonly clients: FleetParts['clients'];
   readonly abortSignal: AbortSignal;
 }
 
 /** @returns `null` if the resource does not exist */
-type Read = (resource: StackResource, reading: Reading) => Promise<readonly LiveProperty[] | null>;
+type ReadLiveResource = (resource: StackResource, reading: ReadContext) => Promise<readonly LiveProperty[] | null>;
 
 /** Properties that have the same name in the template and in the API. */
 const same = (deployed: Properties, now: object, ...names: string[]): readonly LiveProperty[] =>
   names.map((name) => ({ name, deployed: deployed[name], now: field(now, name) }));
 
-const readFunction: Read = async ({ name, properties }, { clients, abortSignal }) => {
+const readFunction: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
   const { lambda } = clients.once;
   const command = new GetFunctionConfigurationCommand({ FunctionName: name });
   const now = await call('lambda:GetFunctionConfiguration', lambda.send(command, { abortSignal }));
@@ -60,7 +60,7 @@ const readFunction: Read = async ({ name, properties }, { clients, abortSignal }
   ];
 };
 
-const readRule: Read = async ({ name, properties }, { clients, abortSignal }) => {
+const readRule: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
   const { events } = clients.retried;
   // The physical id of a rule on another bus than the default one is `BUS|NAME`.
   const Name = name.replace(/.*[|/]/, '');
@@ -83,11 +83,11 @@ const readRule: Read = async ({ name, properties }, { clients, abortSignal }) =>
   ];
 };
 
-const readSchedule: Read = async ({ name, properties }, { clients, abortSignal }) => {
-  const answer = clients.once.scheduler.send(new GetScheduleCommand({ Name: name }), {
+const readSchedule: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
+  const response = clients.once.scheduler.send(new GetScheduleCommand({ Name: name }), {
     abortSignal,
   });
-  const now = await call('scheduler:GetSchedule', answer);
+  const now = await call('scheduler:GetSchedule', response);
   // UpdateSchedule resets whatever it is not given.
   const options = Object.entries({
     name,
@@ -105,10 +105,10 @@ const readSchedule: Read = async ({ name, properties }, { clients, abortSignal }
   }));
 };
 
-const readAlarm: Read = async ({ name, properties }, { clients, abortSignal }) => {
+const readAlarm: ReadLiveResource = async ({ name, properties }, { clients, abortSignal }) => {
   const command = new DescribeAlarmsCommand({ AlarmNames: [name] });
-  const answer = clients.retried.cloudWatch.send(command, { abortSignal });
-  const [now] = (await call('cloudwatch:DescribeAlarms', answer)).MetricAlarms ?? [];
+  const response = clients.retried.cloudWatch.send(command, { abortSignal });
+  const [now] = (await call('cloudwatch:DescribeAlarms', response)).MetricAlarms ?? [];
   if (now === undefined) return null;
   return [
     {
@@ -123,23 +123,23 @@ const readAlarm: Read = async ({ name, properties }, { clients, abortSignal }) =
   ];
 };
 
-const readDocument: Read = async ({ name }, { clients, abortSignal }) => {
+const readDocument: ReadLiveResource = async ({ name }, { clients, abortSignal }) => {
   const command = new DescribeDocumentCommand({ Name: name });
-  const answer = clients.retried.ssm.send(command, { abortSignal });
-  const { Document } = await call('ssm:DescribeDocument', answer);
+  const response = clients.retried.ssm.send(command, { abortSignal });
+  const { Document } = await call('ssm:DescribeDocument', response);
   return [{ name: 'Status', deployed: 'Active', now: Document?.Status }];
 };
 
 /** The API destination is not read, because Slack's address is a secret. EventBridge deactivates it with its connection. */
-const readConnection: Read = async ({ name }, { clients, abortSignal }) => {
+const readConnection: ReadLiveResource = async ({ name }, { clients, abortSignal }) => {
   const command = new DescribeConnectionCommand({ Name: name });
-  const answer = clients.retried.events.send(command, { abortSignal });
-  const { ConnectionState } = await call('events:DescribeConnection', answer);
+  const response = clients.retried.events.send(command, { abortSignal });
+  const { ConnectionState } = await call('events:DescribeConnection', response);
   return [{ name: 'ConnectionState', deployed: 'AUTHORIZED', now: ConnectionState }];
 };
 
 /** infra/stack/doctor-permissions.cjs has the permissions for these. */
-export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: Read }>> = {
+export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: ReadLiveResource }>> = {
   'AWS::Lambda::Function': { noun: 'function', read: readFunction },
   'AWS::Events::Rule': { noun: 'rule', read: readRule },
   'AWS::Scheduler::Schedule': { noun: 'schedule', read: readSchedule },
@@ -151,7 +151,7 @@ export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; re
 const ABSENT: readonly string[] = ['ResourceNotFoundException', 'InvalidDocument'];
 
 /** `null`: the resource does not exist. @throws CallFailed */
-export const readLive: Read = async (resource, reading) => {
+export const readLive: ReadLiveResource = async (resource, reading) => {
   try {
     const kind = RESOURCE_KINDS[resource.type];
     return kind === undefined ? [] : await kind.read(resource, reading);

@@ -16,7 +16,7 @@ import { call, readingOf } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { balancerOf } from '../../config/balancer-arn.ts';
 import type { InstanceRef } from '../../core/model/observed/identity.ts';
-import { readProberPlaces } from './subnets.ts';
+import { readProberPlacements } from './subnets.ts';
 
 type Allows = (peers: readonly SecurityGroup[], port: number, addresses?: readonly string[]) => boolean;
 
@@ -33,7 +33,7 @@ export interface SecurityGroup {
   readonly reachesService: (prefixList: string) => boolean;
 }
 
-export interface Network {
+export interface FleetNetwork {
   readonly probers: readonly SecurityGroup[];
   readonly nodes: readonly SecurityGroup[];
   readonly balancer: readonly SecurityGroup[];
@@ -46,7 +46,7 @@ export const readNetwork = async (
   parts: FleetParts,
   members: readonly InstanceRef[],
   signal: AbortSignal,
-): Promise<Network | null> => {
+): Promise<FleetNetwork | null> => {
   const network = await readingOf(readAll(parts, members, signal));
   return network.ok ? network.value : null;
 };
@@ -55,18 +55,18 @@ const readAll = async (
   parts: FleetParts,
   members: readonly InstanceRef[],
   abortSignal: AbortSignal,
-): Promise<Network> => {
+): Promise<FleetNetwork> => {
   const { ec2 } = parts.clients.retried;
   const ids = members.map(({ instanceId }) => instanceId);
   const { routing } = parts.fleet;
   const balancers = routing?.kind === 'application' ? [balancerOf(routing.arn)] : [];
-  const [places, instances, balancer, prefixLists] = await Promise.all([
-    readProberPlaces(parts, abortSignal),
+  const [placements, instances, balancer, prefixLists] = await Promise.all([
+    readProberPlacements(parts, abortSignal),
     instancesById(ec2, ids, abortSignal),
     readBalancerGroups(parts.clients, balancers, abortSignal),
     readPrefixLists(parts, abortSignal),
   ]);
-  const probers = places[0]?.securityGroups ?? [];
+  const probers = placements[0]?.securityGroups ?? [];
   // Only a security group that every member has opens the port for all of them.
   const [first = [], ...others] = [...instances.values()].map(({ SecurityGroups = [] }) =>
     SecurityGroups.flatMap(({ GroupId }) => GroupId ?? []),
@@ -85,8 +85,8 @@ export const readSecurityGroups = async (
   abortSignal: AbortSignal,
 ): Promise<readonly SecurityGroup[]> => {
   if (Filters.some(({ Values = [] }) => Values.length === 0)) return [];
-  const answer = retried.ec2.send(new DescribeSecurityGroupsCommand({ Filters }), { abortSignal });
-  return ((await call('ec2:DescribeSecurityGroups', answer)).SecurityGroups ?? []).map(groupOf);
+  const response = retried.ec2.send(new DescribeSecurityGroupsCommand({ Filters }), { abortSignal });
+  return ((await call('ec2:DescribeSecurityGroups', response)).SecurityGroups ?? []).map(groupOf);
 };
 
 /** The ids of the load balancers' security groups. @throws CallFailed */
@@ -97,8 +97,8 @@ export const readBalancerGroups = async (
 ): Promise<readonly string[]> => {
   if (arns.length === 0) return [];
   const command = new DescribeLoadBalancersCommand({ LoadBalancerArns: [...arns] });
-  const answer = retried.balancing.send(command, { abortSignal });
-  const { LoadBalancers = [] } = await call('elasticloadbalancing:DescribeLoadBalancers', answer);
+  const response = retried.balancing.send(command, { abortSignal });
+  const { LoadBalancers = [] } = await call('elasticloadbalancing:DescribeLoadBalancers', response);
   return LoadBalancers.flatMap(({ SecurityGroups = [] }) => SecurityGroups);
 };
 
@@ -112,8 +112,8 @@ const readPrefixLists = async (
   const command = new DescribeManagedPrefixListsCommand({
     Filters: [{ Name: 'prefix-list-name', Values }],
   });
-  const answer = clients.retried.ec2.send(command, { abortSignal });
-  const { PrefixLists = [] } = await call('ec2:DescribeManagedPrefixLists', answer);
+  const response = clients.retried.ec2.send(command, { abortSignal });
+  const { PrefixLists = [] } = await call('ec2:DescribeManagedPrefixLists', response);
   return new Map(PrefixLists.map((each) => [each.PrefixListName ?? '', each.PrefixListId ?? '']));
 };
 

@@ -51,17 +51,17 @@ export const simulate = async (
   const denials: Denial[] = [];
   for (const { actions, resources, role: only } of needs) {
     if (resources.length === 0) continue;
-    const asked = (only === undefined ? roles : [only]).map(async (role) => {
+    const simulations = (only === undefined ? roles : [only]).map(async (role) => {
       const command = new SimulatePrincipalPolicyCommand({
         PolicySourceArn: role,
         ActionNames: [...actions],
         ResourceArns: [...resources],
         ContextEntries,
       });
-      const answer = await call('iam:SimulatePrincipalPolicy', client.send(command, { abortSignal }));
-      return (answer.EvaluationResults ?? []).flatMap((result) => denialIn(role, result));
+      const response = await call('iam:SimulatePrincipalPolicy', client.send(command, { abortSignal }));
+      return (response.EvaluationResults ?? []).flatMap((result) => denialIn(role, result));
     });
-    denials.push(...(await Promise.all(asked)).flat());
+    denials.push(...(await Promise.all(simulations)).flat());
   }
   return denials;
 };

@@ -1,7 +1,7 @@
 /** The deployed stack's resources, as CloudFormation has them. Doctor takes its list from here, so a new resource needs no new check. */
 import { CloudFormationClient, GetTemplateCommand, paginateListStackResources } from '@aws-sdk/client-cloudformation';
 import * as v from 'valibot';
-import { AnswerUnusable } from '../../aws/inventory/group.ts';
+import { UnusableResponse } from '../../aws/inventory/group.ts';
 import { call, pagesOf } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
@@ -38,9 +38,9 @@ export const readStack = async (
   ]);
   const summaries = pages.flatMap(({ StackResourceSummaries = [] }) => StackResourceSummaries);
   if (summaries.some(({ ResourceStatus = '' }) => ResourceStatus.endsWith('_IN_PROGRESS')))
-    throw new AnswerUnusable('the stack is being updated: run doctor again afterwards');
+    throw new UnusableResponse('the stack is being updated: run doctor again afterwards');
   const template = v.safeParse(StackTemplate, parseJson(TemplateBody));
-  if (!template.success) throw new AnswerUnusable("the stack's template is not JSON: deploy it as it was packaged");
+  if (!template.success) throw new UnusableResponse("the stack's template is not JSON: deploy it as it was packaged");
   const names = new Map(summaries.map((each) => [each.LogicalResourceId, each.PhysicalResourceId]));
   const resolve = (value: unknown): unknown => {
     if (Array.isArray(value)) return value.map(resolve);

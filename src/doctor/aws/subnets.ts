@@ -22,8 +22,8 @@ export const readSubnets = async (
   const command = new DescribeSubnetsCommand({
     Filters: [{ Name: 'subnet-id', Values: [...ids] }],
   });
-  const answer = await call('ec2:DescribeSubnets', retried.ec2.send(command, { abortSignal }));
-  return (answer.Subnets ?? []).map((each) => ({
+  const response = await call('ec2:DescribeSubnets', retried.ec2.send(command, { abortSignal }));
+  return (response.Subnets ?? []).map((each) => ({
     id: each.SubnetId ?? '',
     vpc: each.VpcId ?? '',
     zone: each.AvailabilityZone ?? '',
@@ -32,21 +32,21 @@ export const readSubnets = async (
   }));
 };
 
-export interface ProberPlace {
+export interface ProberPlacement {
   readonly securityGroups: readonly string[];
   readonly subnets: readonly Subnet[];
 }
 
 /** One entry for each prober. @throws CallFailed */
-export const readProberPlaces = async (
+export const readProberPlacements = async (
   { clients, settings }: FleetParts,
   abortSignal: AbortSignal,
-): Promise<readonly ProberPlace[]> =>
+): Promise<readonly ProberPlacement[]> =>
   await Promise.all(
     settings.probers.map(async (FunctionName) => {
       const command = new GetFunctionConfigurationCommand({ FunctionName });
-      const answer = clients.once.lambda.send(command, { abortSignal });
-      const { VpcConfig } = await call('lambda:GetFunctionConfiguration', answer);
+      const response = clients.once.lambda.send(command, { abortSignal });
+      const { VpcConfig } = await call('lambda:GetFunctionConfiguration', response);
       const subnets = await readSubnets(clients, VpcConfig?.SubnetIds ?? [], abortSignal);
       return { securityGroups: VpcConfig?.SecurityGroupIds ?? [], subnets };
     }),

@@ -1,6 +1,6 @@
 /** Whether instances could be terminated, without terminating them. */
 import { DescribeInstanceAttributeCommand, type EC2Client, TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { done, meant, mutate, type Result } from '../../aws/sdk/action-result.ts';
+import { done, doneIfAlready, mutate, type Result } from '../../aws/sdk/action-result.ts';
 import { call, slicesOf } from '../../aws/sdk/call.ts';
 import type { InstanceId, InstanceRef } from '../../core/model/observed/identity.ts';
 
@@ -17,7 +17,7 @@ export const terminateDryRun = async (
     await client.send(command, { abortSignal });
     return done('allowed');
   });
-  return meant(result, 'DryRunOperation', /./, 'allowed');
+  return doneIfAlready(result, 'DryRunOperation', /./, 'allowed');
 };
 
 /** The controller shares EC2's request rate with this, so large fleets are read in slices. */
@@ -31,8 +31,8 @@ export const findProtected = async (
 ): Promise<readonly InstanceId[]> => {
   const ifProtected = async ({ instanceId }: InstanceRef): Promise<readonly InstanceId[]> => {
     const input = { InstanceId: instanceId, Attribute: 'disableApiTermination' } as const;
-    const answer = client.send(new DescribeInstanceAttributeCommand(input), { abortSignal });
-    const { DisableApiTermination } = await call('ec2:DescribeInstanceAttribute', answer);
+    const response = client.send(new DescribeInstanceAttributeCommand(input), { abortSignal });
+    const { DisableApiTermination } = await call('ec2:DescribeInstanceAttribute', response);
     return DisableApiTermination?.Value === true ? [instanceId] : [];
   };
   const found: InstanceId[] = [];

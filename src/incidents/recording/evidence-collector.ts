@@ -7,7 +7,7 @@ import type { Clock, TickRecord } from '../../controller/ports.ts';
 import { evictionsOf } from '../../core/model/state.ts';
 import { evictionStepOf } from '../../core/model/stored/eviction.ts';
 import { parseEvidence } from './evidence.ts';
-import type { Evidence } from './format.ts';
+import type { EvidenceLine } from './format.ts';
 
 export interface KillCommand {
   readonly commandId: string;
@@ -25,7 +25,7 @@ export interface EvidenceCollector {
 }
 
 /** SSM gives up delivery after 30 s, and the script runs for 30 s at most. */
-const PATIENCE_MS = 60_000;
+const OUTPUT_TIMEOUT_MS = 60_000;
 /** SSM reports a kill about 4 s after it was sent. The invocation has 20 s left when it stops watching. */
 const FINISH_MS = 6_000;
 const POLL_MS = 1_000;
@@ -38,7 +38,7 @@ interface Pending extends KillCommand {
 export const createEvidenceCollector = (
   clock: Clock,
   readOutput: ReadOutput,
-  store: (line: Evidence) => void,
+  store: (line: EvidenceLine) => void,
 ): EvidenceCollector => {
   const pending = new Map<string, Pending>();
   const settled = new Set<string>();
@@ -59,14 +59,14 @@ export const createEvidenceCollector = (
       ...(!evidence && { missing }),
     });
   };
-  const ask = async (command: Pending): Promise<void> => {
+  const fetchOutput = async (command: Pending): Promise<void> => {
     const result = await readOutput(command);
     if ('output' in result) settle(command, result.output);
     else command.waiting = result.waiting;
-    if (clock.nowMs() - command.atMs > PATIENCE_MS) settle(command, null);
+    if (clock.nowMs() - command.atMs > OUTPUT_TIMEOUT_MS) settle(command, null);
   };
   const poll = async (): Promise<void> => {
-    polling ??= Promise.allSettled([...pending.values()].map(ask));
+    polling ??= Promise.allSettled([...pending.values()].map(fetchOutput));
     await polling;
     polling = null;
   };
@@ -101,7 +101,7 @@ const killsIn = ({ before, report }: TickRecord): readonly Omit<Pending, 'waitin
   });
   return [...outcomes.filter(({ kind }) => kind === 'kill'), ...inherited].flatMap(
     ({ commandId, instanceId, startedAtMs: atMs }) =>
-      commandId === null || instanceId === null || report.atMs - atMs > PATIENCE_MS
+      commandId === null || instanceId === null || report.atMs - atMs > OUTPUT_TIMEOUT_MS
         ? []
         : [{ commandId, instanceId, atMs }],
   );

@@ -8,8 +8,8 @@ import * as v from 'valibot';
 export const EVIDENCE_MARK = '--- evidence ---';
 
 const Amount = v.pipe(v.number(), v.finite(), v.minValue(0));
-const Pool = v.object({ usedBytes: Amount, maxBytes: v.nullable(Amount) });
-export type Pool = v.InferOutput<typeof Pool>;
+const MemoryPoolUsage = v.object({ usedBytes: Amount, maxBytes: v.nullable(Amount) });
+export type MemoryPoolUsage = v.InferOutput<typeof MemoryPoolUsage>;
 
 export const HostEvidence = v.object({
   /** The kernel's state letter of the process: `T` is stopped, `D` waits for I/O. */
@@ -18,8 +18,8 @@ export const HostEvidence = v.object({
   swappedBytes: v.optional(Amount),
   uptimeMs: v.optional(Amount),
   /** Committed memory, because the JVM applies the limit to that. PermGen before Java 8. */
-  metaspace: v.optional(Pool),
-  oldGeneration: v.optional(Pool),
+  metaspace: v.optional(MemoryPoolUsage),
+  oldGeneration: v.optional(MemoryPoolUsage),
   fullCollections: v.optional(Amount),
   fullCollectionMs: v.optional(Amount),
   youngCollections: v.optional(Amount),
@@ -54,7 +54,7 @@ export const parseEvidence = (output: string): HostEvidence | null => {
     const value = numbers.get(name);
     return value === undefined ? undefined : Math.round(value * factor);
   };
-  const pool = (used: string, max: string): Pool | undefined => {
+  const pool = (used: string, max: string): MemoryPoolUsage | undefined => {
     const usedBytes = numbers.get(used);
     return usedBytes === undefined ? undefined : { usedBytes, maxBytes: numbers.get(max) || null };
   };

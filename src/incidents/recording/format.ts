@@ -36,7 +36,7 @@ export const Header = v.object({
 });
 export type Header = v.InferOutput<typeof Header>;
 
-const Member = v.object({
+const RecordedMember = v.object({
   instanceId: v.string(),
   address: v.string(),
   /** `blue` or `green`. */
@@ -47,14 +47,14 @@ const Member = v.object({
   isSuspect: v.boolean(),
 });
 
-const Block = v.object({
+const RecordedBlock = v.object({
   rail: v.string(),
   instanceId: v.nullable(v.string()),
   reason: v.string(),
 });
-export type Block = v.InferOutput<typeof Block>;
+export type RecordedBlock = v.InferOutput<typeof RecordedBlock>;
 
-const Outcome = v.object({
+const RecordedOutcome = v.object({
   kind: v.string(),
   reason: v.optional(v.string()),
   rail: v.optional(v.string()),
@@ -75,23 +75,23 @@ const Outcome = v.object({
  * The conclusions of the version that made the recording. Reports show these, so that they never depend on the
  * installed decision code.
  */
-const Verdict = v.object({
+const RecordedVerdict = v.object({
   cluster: v.string(),
   because: v.string(),
   activeGroup: v.string(),
-  members: v.array(Member),
+  members: v.array(RecordedMember),
   /** Instances whose application check failed for every prober. */
   failingChecks: v.array(v.string()),
-  blocks: v.array(Block),
+  blocks: v.array(RecordedBlock),
   sentence: v.string(),
   failoverPhase: v.optional(v.string()),
   incident: v.optional(RecordedIncident),
   /** The notification that the tick sent. */
   notification: v.optional(v.object({ moment: v.string(), topic: v.string() })),
 });
-export type Verdict = v.InferOutput<typeof Verdict>;
+export type RecordedVerdict = v.InferOutput<typeof RecordedVerdict>;
 
-export const Tick = v.object({
+export const RecordedTick = v.object({
   type: v.literal('tick'),
   atMs: Time,
   /** The time of the previous tick according to the state; 0 when there was none. Reveals ticks that were not recorded. */
@@ -102,12 +102,12 @@ export const Tick = v.object({
   state: Verbatim,
   observation: Verbatim,
   plan: Verbatim,
-  outcome: v.nullable(Outcome),
-  verdict: Verdict,
+  outcome: v.nullable(RecordedOutcome),
+  verdict: RecordedVerdict,
 });
-export type Tick = v.InferOutput<typeof Tick>;
+export type RecordedTick = v.InferOutput<typeof RecordedTick>;
 
-export const Evidence = v.object({
+export const EvidenceLine = v.object({
   type: v.literal('evidence'),
   /** The time at which the kill command was sent. */
   atMs: Time,
@@ -117,7 +117,7 @@ export const Evidence = v.object({
   /** Why `evidence` is null. */
   missing: v.optional(v.string()),
 });
-export type Evidence = v.InferOutput<typeof Evidence>;
+export type EvidenceLine = v.InferOutput<typeof EvidenceLine>;
 
 /**
  * The period and incident of the report. `quorate report --format recording` and the lab write this line; the last one
@@ -152,16 +152,16 @@ export const Counts = v.object({
 });
 export type Counts = v.InferOutput<typeof Counts>;
 
-export const Line = v.variant('type', [Header, Tick, Evidence, Scope, Requests, Counts]);
-export type Line = v.InferOutput<typeof Line>;
+export const RecordingLine = v.variant('type', [Header, RecordedTick, EvidenceLine, Scope, Requests, Counts]);
+export type RecordingLine = v.InferOutput<typeof RecordingLine>;
 
-export const textOf = (line: Line): string => `${JSON.stringify(line)}\n`;
+export const textOf = (line: RecordingLine): string => `${JSON.stringify(line)}\n`;
 
 /** Safety rules that block something in a plan of any version: every listed object that names a rule. */
-export const blocksIn = (plan: object): Block[] =>
+export const blocksIn = (plan: object): RecordedBlock[] =>
   Object.values(plan)
     .flatMap((field: unknown): readonly unknown[] => (Array.isArray(field) ? field : []))
     .flatMap((item) => {
-      const parsed = v.safeParse(Block, item);
+      const parsed = v.safeParse(RecordedBlock, item);
       return parsed.success ? [parsed.output] : [];
     });

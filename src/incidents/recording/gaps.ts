@@ -1,5 +1,5 @@
 /** Finds the periods between two recorded ticks about which nothing is known. */
-import type { Tick } from './format.ts';
+import type { RecordedTick } from './format.ts';
 
 export interface Gap {
   readonly fromMs: number;
@@ -8,7 +8,7 @@ export interface Gap {
   readonly reason: 'not recorded' | 'not watched';
 }
 
-export type TickTimes = Pick<Tick, 'atMs' | 'previousAtMs' | 'nextAtMs'>;
+export type TickTimes = Pick<RecordedTick, 'atMs' | 'previousAtMs' | 'nextAtMs'>;
 
 /** A handover or a slow tick takes up to 5 s. The loop itself restarts its timers after 8 s without a tick. */
 export const LATE_MS = 8_000;

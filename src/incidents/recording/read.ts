@@ -8,7 +8,7 @@ import { constants, createGunzip } from 'node:zlib';
 import * as v from 'valibot';
 import { QuorateError } from '../../controller/errors.ts';
 import { parseJson } from '../../text/parse-json.ts';
-import { FORMAT_NAME, FORMAT_VERSION, Line } from './format.ts';
+import { FORMAT_NAME, FORMAT_VERSION, RecordingLine } from './format.ts';
 
 /** The input is not a recording, has a newer format, or is too large. The message is one line and includes the fix. */
 export class RecordingRefused extends QuorateError {
@@ -24,19 +24,19 @@ const LINE_MAX_BYTES = 16 * 1024 ** 2;
 export interface Damage {
   readonly type: 'damage';
 }
-export type Entry = Line | Damage;
+export type RecordingEntry = RecordingLine | Damage;
 
 /** Files or segments, each gzipped or plain. */
-export type Source = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+export type RecordingSource = AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
 
-const KNOWN_TYPES: readonly unknown[] = Line.options.map(({ entries }) => entries.type.literal);
+const KNOWN_TYPES: readonly unknown[] = RecordingLine.options.map(({ entries }) => entries.type.literal);
 const Envelope = v.object({
   type: v.string(),
   format: v.optional(v.unknown()),
   version: v.optional(v.unknown()),
 });
 
-interface ReadOptions {
+interface ReadRecordingOptions {
   readonly maxBytes?: number;
   /** Leaves out what only a replay needs. */
   readonly isForReport?: boolean;
@@ -53,9 +53,9 @@ const withoutLists = (text: string): string => text.replace(MEMBER_LISTS, '$1nul
 
 /** @throws RecordingRefused, and what the source throws. */
 export async function* readRecording(
-  source: Source,
-  { maxBytes = UNPACKED_MAX_BYTES, isForReport = false }: ReadOptions = {},
-): AsyncGenerator<Entry> {
+  source: RecordingSource,
+  { maxBytes = UNPACKED_MAX_BYTES, isForReport = false }: ReadRecordingOptions = {},
+): AsyncGenerator<RecordingEntry> {
   let unpackedBytes = 0;
   const count = (bytes: number): void => {
     unpackedBytes += bytes;
@@ -84,7 +84,7 @@ export async function* readRecording(
 const DAMAGE: Damage = { type: 'damage' };
 
 /** @returns `null` for a line of a type that a later version added. */
-const entryOf = (text: string): Entry | null => {
+const entryOf = (text: string): RecordingEntry | null => {
   const json = parseJson(text);
   if (!v.is(Envelope, json)) return DAMAGE;
   if (json.format === FORMAT_NAME && Number(json.version) > FORMAT_VERSION) {
@@ -93,7 +93,7 @@ const entryOf = (text: string): Entry | null => {
     );
   }
   if (!KNOWN_TYPES.includes(json.type)) return null;
-  const parsed = v.safeParse(Line, json);
+  const parsed = v.safeParse(RecordingLine, json);
   return parsed.success ? parsed.output : DAMAGE;
 };
 

@@ -13,10 +13,10 @@ import type { Clock, Recorder } from '../../controller/ports.ts';
 import type { State } from '../../core/model/state.ts';
 import type { Policy } from '../../core/policy.ts';
 import { createEvidenceCollector, type ReadOutput } from './evidence-collector.ts';
-import { FORMAT_NAME, FORMAT_VERSION, type Header, type Tick, textOf } from './format.ts';
+import { FORMAT_NAME, FORMAT_VERSION, type Header, type RecordedTick, textOf } from './format.ts';
 import { type SegmentWriter, segmentName } from './segments.ts';
 import { tickLine } from './tick-line.ts';
-import { createUploader, type Segment } from './uploader.ts';
+import { createUploader, type RecordingSegment } from './uploader.ts';
 
 export interface RecorderParts {
   readonly fleet: string;
@@ -30,9 +30,9 @@ export interface RecorderParts {
 }
 
 /** Longer than the minute of an invocation, so that a healthy fleet costs one write per invocation. */
-const CALM_SEGMENT_MS = 75_000;
+const HEALTHY_SEGMENT_MS = 75_000;
 /** The most recording time that a crash during an incident can lose. */
-const TROUBLED_SEGMENT_MS = 15_000;
+const INCIDENT_SEGMENT_MS = 15_000;
 /**
  * A healthy segment stays in memory this long: the minute of lead-up, and the longest tolerance before an incident
  * opens.
@@ -103,19 +103,19 @@ export const createRecorder = (parts: RecorderParts): Recorder => {
 
 const uniqueId = (): string => randomUUID().slice(0, 8);
 
-const isTroubled = ({ verdict: { incident, members } }: Tick): boolean =>
+const isTroubled = ({ verdict: { incident, members } }: RecordedTick): boolean =>
   incident?.quietSinceMs === null || members.some(({ isSuspect }) => isSuspect);
 
 /** A notification or a recovery ends the segment, so that a report written right afterwards is complete. */
-const isMilestone = ({ atMs, verdict: { incident, notification } }: Tick): boolean =>
+const isMilestone = ({ atMs, verdict: { incident, notification } }: RecordedTick): boolean =>
   notification !== undefined || incident?.quietSinceMs === atMs;
 
 const createBuffer = (
   { fleet, calmTicks }: RecorderParts,
-  store: (segment: Segment) => void,
-): { add(line: Tick, policy: Policy): void; close(): void } => {
+  store: (segment: RecordingSegment) => void,
+): { add(line: RecordedTick, policy: Policy): void; close(): void } => {
   let open: OpenSegment | null = null;
-  let held: readonly (Segment & { readonly toMs: number })[] = [];
+  let buffered: readonly (RecordingSegment & { readonly toMs: number })[] = [];
   const compressText = (segment: OpenSegment): void => {
     if (segment.text !== '') segment.parts.push(compress(segment.text, { level: GZIP_LEVEL }));
     segment.text = '';
@@ -125,11 +125,11 @@ const createBuffer = (
     compressText(open);
     const { fromMs, toMs, parts, isWanted } = open;
     const segment = { name: segmentName(fleet, open, uniqueId()), parts, toMs };
-    held = [...held.filter((each) => each.toMs >= fromMs - LEAD_UP_MS), segment];
+    buffered = [...buffered.filter((each) => each.toMs >= fromMs - LEAD_UP_MS), segment];
     open = null;
     if (calmTicks === 'lead-up' && !isWanted) return;
-    for (const each of held) store(each);
-    held = [];
+    for (const each of buffered) store(each);
+    buffered = [];
   };
   return {
     close,
@@ -141,7 +141,7 @@ const createBuffer = (
       open.isTroubled ||= isTroubled(line);
       open.isWanted ||= open.isTroubled || line.verdict.incident !== undefined;
       open.text += textOf(line);
-      const lengthMs = open.isTroubled ? TROUBLED_SEGMENT_MS : CALM_SEGMENT_MS;
+      const lengthMs = open.isTroubled ? INCIDENT_SEGMENT_MS : HEALTHY_SEGMENT_MS;
       if (isMilestone(line) || atMs - open.fromMs >= lengthMs) close();
       else if (open.text.length >= COMPRESS_AT_CHARS) compressText(open);
     },

@@ -10,19 +10,19 @@ import { Eviction } from '../../core/model/stored/eviction.ts';
 import { GroupState } from '../../core/model/stored/group.ts';
 import { DEFAULT_POLICY, DEREGISTER_AFTER_MS, FAST, type Policy, PROFILES } from '../../core/policy.ts';
 import { type StepResult, step } from '../../core/step.ts';
-import { type Block, blocksIn, type Header, type Tick } from './format.ts';
+import { blocksIn, type Header, type RecordedBlock, type RecordedTick } from './format.ts';
 import { gapBetween } from './gaps.ts';
-import type { Entry } from './read.ts';
+import type { RecordingEntry } from './read.ts';
 
-export interface Decision {
+export interface TickDecision {
   readonly actions: readonly { readonly kind: string; readonly target: string | null }[];
-  readonly blocks: readonly Block[];
+  readonly blocks: readonly RecordedBlock[];
 }
 
 export interface Difference {
   readonly atMs: number;
-  readonly recorded: Decision;
-  readonly replayed: Decision;
+  readonly recorded: TickDecision;
+  readonly replayed: TickDecision;
   /** The recorded tick in one sentence. */
   readonly situation: string;
   /** When the recording took the first replayed action later on; `null` when it never did, or the replay takes no action. */
@@ -54,11 +54,11 @@ const RecordedState = v.looseObject({
  * @param profile a profile to try instead of the recorded one
  * @throws RecordingRefused
  */
-export const replay = async (entries: AsyncIterable<Entry>, profile?: ProfileName): Promise<Replay> => {
+export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: ProfileName): Promise<Replay> => {
   const counts = { ticks: 0, identical: 0, unreadable: 0, gaps: 0 };
   let header: Header | null = null;
-  let last: Tick | null = null;
-  let carried: State | null = null;
+  let last: RecordedTick | null = null;
+  let replayedState: State | null = null;
   let difference: Difference | null = null;
   for await (const entry of entries) {
     if (entry.type === 'header' && (entry.policy !== undefined || header === null)) header = entry;
@@ -67,7 +67,7 @@ export const replay = async (entries: AsyncIterable<Entry>, profile?: ProfileNam
     counts.ticks += 1;
     if (last !== null && gapBetween(last, entry) !== null) {
       counts.gaps += 1;
-      carried = null;
+      replayedState = null;
     }
     last = entry;
     if (difference !== null) {
@@ -75,8 +75,8 @@ export const replay = async (entries: AsyncIterable<Entry>, profile?: ProfileNam
       continue;
     }
     const policy = { ...DEFAULT_POLICY, ...header?.policy };
-    const stepped = stepOver(profile ? withProfile(policy, profile) : policy, entry, carried);
-    carried = stepped?.state ?? null;
+    const stepped = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
+    replayedState = stepped?.state ?? null;
     if (stepped === null) counts.unreadable += 1;
     else if (isSameDecision(entry.plan, stepped.plan)) counts.identical += 1;
     else difference = differenceAt(entry, stepped);
@@ -98,11 +98,11 @@ const withProfile = (recorded: Policy, profile: ProfileName): Policy => {
 };
 
 /** @returns `null` when the installed version cannot read the tick. */
-const stepOver = (policy: Policy, tick: Tick, carried: State | null): StepResult | null => {
+const stepOver = (policy: Policy, tick: RecordedTick, replayedState: State | null): StepResult | null => {
   try {
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- An observation has no schema; a malformed one throws in `step`.
     const observation = tick.observation as unknown as Observation;
-    return step(policy, stateBefore(tick, carried), observation);
+    return step(policy, stateBefore(tick, replayedState), observation);
   } catch {
     return null;
   }
@@ -113,11 +113,11 @@ const stepOver = (policy: Policy, tick: Tick, carried: State | null): StepResult
  * the fields that it added. Only what the loop changed between two ticks (results of actions, notifications) comes from
  * the recording.
  */
-const stateBefore = (tick: Tick, carried: State | null): State => {
+const stateBefore = (tick: RecordedTick, replayedState: State | null): State => {
   const { state, changed } = withEvictions(tick);
-  if (carried === null || changed === undefined) return v.parse(RecordedState, state);
+  if (replayedState === null || changed === undefined) return v.parse(RecordedState, state);
   const fields = [
-    ...Object.entries(carried).filter(([name]) => !changed.includes(name)),
+    ...Object.entries(replayedState).filter(([name]) => !changed.includes(name)),
     ...Object.entries(state).filter(([name]) => changed.includes(name)),
   ];
   return v.parse(RecordedState, Object.fromEntries(fields));
@@ -126,7 +126,7 @@ const stateBefore = (tick: Tick, carried: State | null): State => {
 const SplitEvictions = v.object({ inFlight: v.nullable(Eviction), finishing: v.array(Eviction) });
 
 /** Older recordings have the evictions in two fields, as the stored row does. */
-const withEvictions = (tick: Tick): Tick => {
+const withEvictions = (tick: RecordedTick): RecordedTick => {
   if ('evictions' in tick.state) return tick;
   const evictions = evictionsFrom(v.parse(SplitEvictions, tick.state));
   const changed = tick.changed?.map((name) => (name in SplitEvictions.entries ? 'evictions' : name));
@@ -146,7 +146,7 @@ const Actions = v.fallback(
 
 const actionsOf = (plan: object): v.InferOutput<typeof Actions> => v.parse(Actions, 'acts' in plan ? plan.acts : []);
 
-const decisionOf = (plan: object): Decision => ({
+const decisionOf = (plan: object): TickDecision => ({
   actions: actionsOf(plan).map(({ kind, target, side }) => ({
     kind,
     target: target?.instanceId ?? side ?? null,
@@ -170,7 +170,7 @@ const isSameDecision = (recorded: object, replayed: object): boolean => {
   );
 };
 
-const differenceAt = (tick: Tick, { plan }: StepResult): Difference => ({
+const differenceAt = (tick: RecordedTick, { plan }: StepResult): Difference => ({
   atMs: tick.atMs,
   recorded: decisionOf(tick.plan),
   replayed: decisionOf(plan),
@@ -178,7 +178,7 @@ const differenceAt = (tick: Tick, { plan }: StepResult): Difference => ({
   recordedLaterAtMs: null,
 });
 
-const withLaterAction = (difference: Difference, tick: Tick): Difference => {
+const withLaterAction = (difference: Difference, tick: RecordedTick): Difference => {
   const [wanted] = difference.replayed.actions;
   const isWanted = (action: unknown): boolean => isDeepStrictEqual(action, wanted);
   const isFirst = difference.recordedLaterAtMs === null && !difference.recorded.actions.some(isWanted);

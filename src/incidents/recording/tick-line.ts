@@ -4,10 +4,10 @@ import type { TickRecord } from '../../controller/ports.ts';
 import { blocksOf } from '../../core/model/actions.ts';
 import { oppositeGroup } from '../../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
-import type { Tick, Verdict } from './format.ts';
+import type { RecordedTick, RecordedVerdict } from './format.ts';
 
 /** @param previous what `step` returned in the previous tick of this invocation */
-export const tickLine = (tick: TickRecord, previous: State | null): Tick => {
+export const tickLine = (tick: TickRecord, previous: State | null): RecordedTick => {
   const { before, observation, stepped, report } = tick;
   const { outcome } = report;
   return {
@@ -30,7 +30,7 @@ const changedFields = (previous: State, next: State): string[] => {
   return [...new Set([...was.keys(), ...is.keys()])].filter((key) => was.get(key) !== is.get(key));
 };
 
-const verdictOf = ({ before, stepped, report }: TickRecord): Verdict => {
+const verdictOf = ({ before, stepped, report }: TickRecord): RecordedVerdict => {
   const { cluster, nodes, incident, message, failover } = report;
   const other = oppositeGroup(before.active);
   const standby = failover === null ? [] : Object.entries(stepped.state.sides[other].nodes);

@@ -1,7 +1,7 @@
 /** Stores finished segments one after the other in the background, and keeps a bounded backlog while storage fails. */
 import type { SegmentWriter } from './segments.ts';
 
-export interface Segment {
+export interface RecordingSegment {
   readonly name: string;
   /** Gzip members, which may still be compressing. */
   readonly parts: readonly Promise<Uint8Array>[];
@@ -9,7 +9,7 @@ export interface Segment {
 
 export interface Uploader {
   /** Queues a segment behind the backlog. Returns at once. */
-  add(segment: Segment): void;
+  add(segment: RecordingSegment): void;
   /** Resolves when every queued segment was stored or an attempt has failed. Never rejects. */
   idle(): Promise<void>;
 }
@@ -18,7 +18,7 @@ export interface Uploader {
 const BACKLOG_MAX = 24;
 
 export const createUploader = (writer: SegmentWriter, onError: (error: unknown) => void): Uploader => {
-  let backlog: readonly Segment[] = [];
+  let backlog: readonly RecordingSegment[] = [];
   let running: Promise<void> | null = null;
   const drain = async (): Promise<void> => {
     try {

@@ -2,19 +2,19 @@
 import * as v from 'valibot';
 import { MINUTE_MS } from '../../core/alerting/balancer-counts.ts';
 import { Counts } from '../recording/format.ts';
-import type { Entry } from '../recording/read.ts';
+import type { RecordingEntry } from '../recording/read.ts';
 import type { Period } from '../recording/segments.ts';
 import type { Figure, Timeline } from './model.ts';
 import { clockTime, count, plural } from './units.ts';
 
 type Minutes = Timeline['counts'];
 
-const Read = v.object({ value: Counts.entries.minutes });
+const CountsReading = v.object({ value: Counts.entries.minutes });
 
-export const countsIn = (entry: Entry): Minutes => {
+export const countsIn = (entry: RecordingEntry): Minutes => {
   if (entry.type === 'counts') return entry.minutes;
   const read = entry.type === 'tick' ? entry.observation['counts'] : null;
-  return v.is(Read, read) ? read.value : [];
+  return v.is(CountsReading, read) ? read.value : [];
 };
 
 /** The minutes that overlap a period, oldest first. Each minute is read several times, and the last reading counts. */

@@ -1,15 +1,15 @@
 /** The probable cause of each affected member's failure. A cause is named only with a measurement behind it; otherwise it is unknown. */
 import type { Affected } from '../../core/model/stored/history.ts';
 import { conditionOf } from '../../text/affected-members.ts';
-import type { HostEvidence, Pool } from '../recording/evidence.ts';
-import type { Cause, Member, MemoryUse, Timeline } from './model.ts';
+import type { HostEvidence, MemoryPoolUsage } from '../recording/evidence.ts';
+import type { Cause, MemoryUse, Timeline, TimelineMember } from './model.ts';
 import { count, duration, plural, poolUse } from './units.ts';
 
-type Finding = Omit<Cause, 'instanceIds'>;
+type CauseFinding = Omit<Cause, 'instanceIds'>;
 
-interface Facts {
+interface MemberFailureFacts {
   readonly affected: Affected;
-  readonly member: Member | undefined;
+  readonly member: TimelineMember | undefined;
   readonly host: HostEvidence | null;
   /** Why there is no host evidence. */
   readonly missing: string;
@@ -31,7 +31,7 @@ export const causesOf = (timeline: Timeline): readonly Cause[] => {
     const records = timeline.evidence.filter((each) => each.instanceId === instanceId);
     const wasKilled = timeline.events.some((event) => event.name === 'kill' && event.instanceId === instanceId);
     const fallback = wasKilled ? 'it is not in the recording' : 'the recording shows no kill';
-    const facts: Facts = {
+    const facts: MemberFailureFacts = {
       affected,
       member: timeline.members.find((each) => each.instanceId === instanceId),
       host: records.find(({ evidence }) => evidence !== null)?.evidence ?? null,
@@ -51,7 +51,7 @@ export const causesOf = (timeline: Timeline): readonly Cause[] => {
 };
 
 /** The most direct evidence comes first: a stopped process explains every other symptom. */
-const findingOf = (facts: Facts): Finding =>
+const findingOf = (facts: MemberFailureFacts): CauseFinding =>
   rehearsal(facts) ??
   stoppedProcess(facts) ??
   exhaustedMetaspace(facts) ??
@@ -62,7 +62,7 @@ const findingOf = (facts: Facts): Finding =>
   fullByMetrics(facts) ??
   unknown(facts);
 
-const rehearsal = ({ affected }: Facts): Finding | null =>
+const rehearsal = ({ affected }: MemberFailureFacts): CauseFinding | null =>
   affected.isRehearsal === true
     ? {
         kind: 'operator',
@@ -71,7 +71,7 @@ const rehearsal = ({ affected }: Facts): Finding | null =>
       }
     : null;
 
-const stoppedProcess = ({ host }: Facts): Finding | null =>
+const stoppedProcess = ({ host }: MemberFailureFacts): CauseFinding | null =>
   host?.processState?.toUpperCase() === 'T'
     ? {
         kind: 'process-stopped',
@@ -80,7 +80,7 @@ const stoppedProcess = ({ host }: Facts): Finding | null =>
       }
     : null;
 
-const isExhausted = (pool: Pool | undefined): pool is Pool =>
+const isExhausted = (pool: MemoryPoolUsage | undefined): pool is MemoryPoolUsage =>
   pool !== undefined && pool.maxBytes !== null && pool.usedBytes >= EXHAUSTED * pool.maxBytes;
 
 const memoryEvidence = (pool: string, host: HostEvidence): readonly string[] => {
@@ -95,7 +95,7 @@ const memoryEvidence = (pool: string, host: HostEvidence): readonly string[] => 
 };
 
 /** A pool can be nearly full in a healthy JVM, so the JVM must also have been collecting because of it. */
-const exhaustedMetaspace = ({ host }: Facts): Finding | null => {
+const exhaustedMetaspace = ({ host }: MemberFailureFacts): CauseFinding | null => {
   if (host === null || !isExhausted(host.metaspace)) return null;
   if (!/Metadata|Permanent|Last ditch/.test(host.lastCollectionCause ?? '')) return null;
   if ((host.fullCollections ?? 0) < COLLECTIONS_MIN) return null;
@@ -107,7 +107,7 @@ const exhaustedMetaspace = ({ host }: Facts): Finding | null => {
 const COLLECTIONS_MIN = 5;
 
 /** A full old generation is normal just before a collection, so repeated full collections must have failed to empty it. */
-const exhaustedHeap = ({ host }: Facts): Finding | null => {
+const exhaustedHeap = ({ host }: MemberFailureFacts): CauseFinding | null => {
   if (host === null || !isExhausted(host.oldGeneration)) return null;
   if ((host.fullCollections ?? 0) < COLLECTIONS_MIN) return null;
   const evidence = memoryEvidence(`Old generation ${poolUse(host.oldGeneration)}`, host);
@@ -128,7 +128,7 @@ export const isIdle = (frames: readonly string[]): boolean => IDLE_FRAME.test(ow
  * One dump cannot distinguish a busy thread from a stuck one, so the canary must have found the member stuck, or the
  * JVM a deadlock.
  */
-const stuckThreads = ({ host, affected, member, missing }: Facts): Finding | null => {
+const stuckThreads = ({ host, affected, member, missing }: MemberFailureFacts): CauseFinding | null => {
   const wasStuck = [affected, ...(member?.statuses ?? [])].some((s) => s.condition === 'Stuck');
   const deadlocks = host?.deadlocks ?? 0;
   const stacks = host?.stacks ?? [];
@@ -153,7 +153,7 @@ const noFrameReason = ({ deadlocks }: HostEvidence): string =>
     ? 'the JVM gave no thread dump before the kill'
     : 'the thread dump shows no busy partition thread';
 
-const impairedInstance = ({ member, affected }: Facts): Finding | null => {
+const impairedInstance = ({ member, affected }: MemberFailureFacts): CauseFinding | null => {
   if (member !== undefined && member.impairments.length > 0) {
     const evidence = member.impairments.map((each) => `EC2 reported ${each}`);
     return { kind: 'instance', title: 'EC2 reported a problem with the instance', evidence };
@@ -167,17 +167,17 @@ const impairedInstance = ({ member, affected }: Facts): Finding | null => {
     : null;
 };
 
-const operatorRequest = ({ affected: { askedBy, condition } }: Facts): Finding | null =>
+const operatorRequest = ({ affected: { askedBy, condition } }: MemberFailureFacts): CauseFinding | null =>
   askedBy !== undefined && ['Healthy', 'Retiring'].includes(condition)
     ? { kind: 'operator', title: 'An operator requested it', evidence: [`Requested by ${askedBy}`] }
     : null;
 
 /** The member's last metrics around the time of its failure. */
-const lastReading = ({ member, affected: { sinceMs } }: Facts): MemoryUse | undefined =>
+const lastReading = ({ member, affected: { sinceMs } }: MemberFailureFacts): MemoryUse | undefined =>
   member?.memory.findLast(({ fromMs, toMs }) => fromMs <= sinceMs + READING_AGE_MS && toMs >= sinceMs - READING_AGE_MS);
 
 /** Without host evidence (shadow mode, a blocked eviction) metrics are the only measurement of the member's memory. */
-const fullByMetrics = (facts: Facts): Finding | null => {
+const fullByMetrics = (facts: MemberFailureFacts): CauseFinding | null => {
   const { host, missing } = facts;
   const reading = lastReading(facts);
   if (host !== null || reading === undefined) return null;
@@ -191,7 +191,7 @@ const fullByMetrics = (facts: Facts): Finding | null => {
   return { kind, title: `${pool} was nearly full`, evidence };
 };
 
-const unknown = (facts: Facts): Finding => {
+const unknown = (facts: MemberFailureFacts): CauseFinding => {
   const { affected, host, missing } = facts;
   const { metaspace = null, heap = null } = lastReading(facts) ?? {};
   const pools = [

@@ -1,7 +1,7 @@
 /** The events of one tick: what changed since the previous tick, and what Quorate did. */
 import * as v from 'valibot';
 import { describeBlock, ruleName } from '../../core/safety/names.ts';
-import type { Block, Tick, Verdict } from '../recording/format.ts';
+import type { RecordedBlock, RecordedTick, RecordedVerdict } from '../recording/format.ts';
 import type { TimelineEvent } from './model.ts';
 import { sentence } from './units.ts';
 
@@ -45,7 +45,7 @@ const NOTIFICATIONS = new Map([
   ['over', 'Sent the closing notification.'],
 ]);
 
-export const eventsOf = (tick: Tick, previous: Verdict | null): readonly TimelineEvent[] => {
+export const eventsOf = (tick: RecordedTick, previous: RecordedVerdict | null): readonly TimelineEvent[] => {
   const { atMs, verdict } = tick;
   const { cluster, because, failoverPhase, notification } = verdict;
   const events: TimelineEvent[] = memberEvents(tick, previous);
@@ -73,9 +73,9 @@ export const eventsOf = (tick: Tick, previous: Verdict | null): readonly Timelin
 /** An action that lost the lease at a handover is repeated by the next tick, so it explains no delay. */
 export const isRuleBlock = ({ type, name }: TimelineEvent): boolean => type === 'block' && name !== 'lease';
 
-const isSameBlock = (a: Block, b: Block): boolean => a.rail === b.rail && a.instanceId === b.instanceId;
+const isSameBlock = (a: RecordedBlock, b: RecordedBlock): boolean => a.rail === b.rail && a.instanceId === b.instanceId;
 
-const blockEvent = (atMs: number, { rail, instanceId, reason }: Block): TimelineEvent => ({
+const blockEvent = (atMs: number, { rail, instanceId, reason }: RecordedBlock): TimelineEvent => ({
   atMs,
   type: 'block',
   name: rail,
@@ -87,7 +87,7 @@ const blockEvent = (atMs: number, { rail, instanceId, reason }: Block): Timeline
 export const labelOf = (status: { condition: string; isSuspect: boolean }): string =>
   status.isSuspect && status.condition === 'Healthy' ? 'Suspect' : status.condition;
 
-const memberEvents = ({ atMs, verdict }: Tick, previous: Verdict | null): TimelineEvent[] => {
+const memberEvents = ({ atMs, verdict }: RecordedTick, previous: RecordedVerdict | null): TimelineEvent[] => {
   const known = new Map(previous?.members.map((each) => [each.instanceId, labelOf(each)]));
   const changed = verdict.members.filter((member) => labelOf(member) !== (known.get(member.instanceId) ?? 'Healthy'));
   return [...Map.groupBy(changed, labelOf)].flatMap(([name, members]): TimelineEvent[] => {
@@ -103,7 +103,7 @@ const memberEvents = ({ atMs, verdict }: Tick, previous: Verdict | null): Timeli
 /** When more members change in the same way in one tick, they share an event. Their lanes still show each. */
 const SEPARATE_EVENTS_MAX = 3;
 
-const outcomeEvents = ({ atMs, plan, outcome }: Tick): readonly TimelineEvent[] => {
+const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly TimelineEvent[] => {
   // A tick that loses the lease at a handover has an outcome too, although it had planned nothing.
   if (outcome === null || plan['kind'] !== 'act') return [];
   if (outcome.outcomes === undefined) {
@@ -127,20 +127,20 @@ const outcomeEvents = ({ atMs, plan, outcome }: Tick): readonly TimelineEvent[] 
 };
 
 const ConditionalKill = v.object({ ifSilentAtMs: v.number() });
-const Asked = v.object({ instanceId: v.string(), commandId: v.string() });
-const Answer = v.object({
+const WitnessedKillRequest = v.object({ instanceId: v.string(), commandId: v.string() });
+const WitnessedKillResult = v.object({
   commandId: v.string(),
   status: v.picklist(['succeeded', 'failed']),
   detail: v.string(),
 });
 
 /** The host's response to a conditional kill, which the host decides on. */
-const witnessEvents = ({ atMs, state, observation }: Tick): readonly TimelineEvent[] => {
-  const asked = state['witnessedKill'];
-  if (!v.is(Asked, asked)) return [];
-  const { instanceId, commandId } = asked;
+const witnessEvents = ({ atMs, state, observation }: RecordedTick): readonly TimelineEvent[] => {
+  const request = state['witnessedKill'];
+  if (!v.is(WitnessedKillRequest, request)) return [];
+  const { instanceId, commandId } = request;
   return [observation['commands']].flat().flatMap((answer): readonly TimelineEvent[] => {
-    if (!v.is(Answer, answer) || answer.commandId !== commandId) return [];
+    if (!v.is(WitnessedKillResult, answer) || answer.commandId !== commandId) return [];
     const event = { atMs, type: 'action', instanceId } as const;
     return answer.status === 'succeeded'
       ? [

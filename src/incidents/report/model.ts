@@ -1,6 +1,6 @@
 /** The data of an incident report, as `quorate report --json` prints it. Times are milliseconds since the epoch. */
 import type { Incident } from '../../core/model/stored/history.ts';
-import type { Block, Counts, Evidence, Requests } from '../recording/format.ts';
+import type { Counts, EvidenceLine, RecordedBlock, Requests } from '../recording/format.ts';
 import type { Gap } from '../recording/gaps.ts';
 import type { Period } from '../recording/segments.ts';
 
@@ -12,7 +12,7 @@ export interface Moment extends Period {
   /** Members that receive traffic, and how many of them fail their application check. */
   readonly members: number;
   readonly failingChecks: number;
-  readonly blocks: readonly Block[];
+  readonly blocks: readonly RecordedBlock[];
   readonly failoverPhase: string | null;
 }
 
@@ -39,7 +39,7 @@ export interface MemoryUse {
   readonly heap: number | null;
 }
 
-export interface Member {
+export interface TimelineMember {
   readonly instanceId: string;
   readonly address: string;
   readonly group: string;
@@ -72,12 +72,12 @@ export interface Timeline extends Period {
   readonly mode: string | null;
   readonly incident: Incident | null;
   readonly moments: readonly Moment[];
-  readonly members: readonly Member[];
+  readonly members: readonly TimelineMember[];
   readonly events: readonly TimelineEvent[];
   readonly gaps: readonly Gap[];
   /** Lines of the recording that were cut off or corrupt. */
   readonly damagedLines: number;
-  readonly evidence: readonly Evidence[];
+  readonly evidence: readonly EvidenceLine[];
   /** The last progress report of session replication in a failover. */
   readonly replication: { readonly moved: number; readonly unreachable: number } | null;
   readonly requests: Omit<Requests, 'type'> | null;
@@ -101,7 +101,7 @@ export interface Figure {
   readonly note: string;
 }
 
-export interface Summary {
+export interface IncidentSummary {
   readonly title: string;
   /** `mitigated`: every unhealthy member is out and the cluster has quorum, but it is not complete yet. */
   readonly status: 'recovered' | 'mitigated' | 'unresolved' | 'no incident';
@@ -118,5 +118,5 @@ export interface Summary {
 }
 
 export interface IncidentReport extends Timeline {
-  readonly summary: Summary;
+  readonly summary: IncidentSummary;
 }

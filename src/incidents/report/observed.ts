@@ -8,7 +8,7 @@ import type { MemoryUse, ProberView, Timeline } from './model.ts';
 const orNull = <Schema extends v.GenericSchema>(schema: Schema) => v.fallback(v.nullable(schema), null);
 const orEmpty = <Schema extends v.GenericSchema>(item: Schema) => v.fallback(v.array(item), []);
 
-interface Told {
+interface RecordedProbeResponse {
   readonly probe: string;
   readonly answer: string;
 }
@@ -16,20 +16,22 @@ interface Told {
 /**
  * Validates in place, because a schema would copy each response, and ten minutes of 20 members have 150,000 of them.
  */
-const isToldList = (value: unknown): boolean =>
+const isResponseList = (value: unknown): boolean =>
   Array.isArray(value) &&
-  value.every((each: Partial<Told> | null) => typeof each?.probe === 'string' && typeof each.answer === 'string');
+  value.every(
+    (each: Partial<RecordedProbeResponse> | null) => typeof each?.probe === 'string' && typeof each.answer === 'string',
+  );
 
-const Pool = orNull(v.object({ usedBytes: v.number(), maxBytes: v.number() }));
-const Finding = v.object({
+const RecordedPool = orNull(v.object({ usedBytes: v.number(), maxBytes: v.number() }));
+const RecordedFinding = v.object({
   judgement: v.object({ says: v.string(), cause: v.optional(v.string()) }),
-  told: v.fallback(v.custom<readonly Told[]>(isToldList), []),
-  memory: orNull(v.object({ value: v.object({ metaspace: Pool, heapAfterGc: Pool }) })),
+  told: v.fallback(v.custom<readonly RecordedProbeResponse[]>(isResponseList), []),
+  memory: orNull(v.object({ value: v.object({ metaspace: RecordedPool, heapAfterGc: RecordedPool }) })),
 });
-const Round = v.object({
+const RecordedRound = v.object({
   observer: v.string(),
   failed: v.optional(v.string()),
-  findings: v.fallback(v.record(v.string(), orNull(Finding)), {}),
+  findings: v.fallback(v.record(v.string(), orNull(RecordedFinding)), {}),
 });
 const Instance = v.object({
   instanceId: v.string(),
@@ -39,7 +41,7 @@ const Instance = v.object({
   impairments: orEmpty(v.object({ kind: v.string(), code: v.string() })),
 });
 const group = {
-  rounds: orEmpty(Round),
+  rounds: orEmpty(RecordedRound),
   inventory: orNull(v.object({ value: v.object({ instances: orEmpty(Instance) }) })),
 };
 const Observation = v.object({
@@ -91,7 +93,7 @@ export const observedIn = (recorded: object): Observed => {
   };
 };
 
-const percentOf = (pool: v.InferOutput<typeof Pool>): number | null =>
+const percentOf = (pool: v.InferOutput<typeof RecordedPool>): number | null =>
   pool !== null && pool.maxBytes > 0 ? Math.round((100 * pool.usedBytes) / pool.maxBytes) : null;
 
 const VERDICTS = new Map([
@@ -100,7 +102,7 @@ const VERDICTS = new Map([
   ['unreached', 'not reached'],
 ]);
 
-const viewOf = (round: v.InferOutput<typeof Round>, instanceId: string): ProberView => {
+const viewOf = (round: v.InferOutput<typeof RecordedRound>, instanceId: string): ProberView => {
   const { observer: prober, failed, findings } = round;
   const finding = Object.hasOwn(findings, instanceId) ? findings[instanceId] : null;
   if (!finding) return { prober, verdict: 'no result', answers: failed ?? 'not probed' };
@@ -108,7 +110,7 @@ const viewOf = (round: v.InferOutput<typeof Round>, instanceId: string): ProberV
   return {
     prober,
     verdict: [VERDICTS.get(says) ?? says, ...(cause === undefined ? [] : [cause])].join(': '),
-    answers: finding.told.map(({ probe, answer }) => `${probe}: ${steady(answer)}`).join(' · '),
+    answers: finding.told.map(({ probe, answer }) => `${probe}: ${withoutVolatileDetails(answer)}`).join(' · '),
   };
 };
 
@@ -116,4 +118,5 @@ const viewOf = (round: v.InferOutput<typeof Round>, instanceId: string): ProberV
  * Drops what differs in every healthy response, so that equal ticks merge: a short latency, and the partition that the
  * canary read.
  */
-const steady = (answer: string): string => answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');
+const withoutVolatileDetails = (answer: string): string =>
+  answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');

@@ -2,22 +2,22 @@
 import type { Affected, Incident } from '../../core/model/stored/history.ts';
 import { conditionOf, isOnlyRestarted } from '../../text/affected-members.ts';
 import { describeData, describeImpact } from '../../text/impact.ts';
-import type { Entry } from '../recording/read.ts';
+import type { RecordingEntry } from '../recording/read.ts';
 import { changesFor } from './advice.ts';
 import { countFigure, countSentences } from './balancer-counts.ts';
 import { causesOf } from './causes.ts';
 import { isRuleBlock, KILL_IF_SILENT } from './events.ts';
-import type { Cause, Figure, IncidentReport, Summary, Timeline, TimelineEvent } from './model.ts';
+import type { Cause, Figure, IncidentReport, IncidentSummary, Timeline, TimelineEvent } from './model.ts';
 import { endOf, timelineOf } from './timeline.ts';
 import { clockTime, count, duration, names, offset, plural, sentence } from './units.ts';
 
 /** @throws RecordingRefused */
-export const reportOf = async (entries: AsyncIterable<Entry>): Promise<IncidentReport> => {
+export const reportOf = async (entries: AsyncIterable<RecordingEntry>): Promise<IncidentReport> => {
   const timeline = await timelineOf(entries);
   return { summary: summaryOf(timeline), ...timeline };
 };
 
-const summaryOf = (timeline: Timeline): Summary => {
+const summaryOf = (timeline: Timeline): IncidentSummary => {
   const { incident, moments } = timeline;
   const causes = causesOf(timeline);
   const shared = {
@@ -53,7 +53,7 @@ const summaryOf = (timeline: Timeline): Summary => {
   };
 };
 
-const openStatusOf = ({ moments }: Timeline, { members }: Incident): Summary['status'] => {
+const openStatusOf = ({ moments }: Timeline, { members }: Incident): IncidentSummary['status'] => {
   const last = moments.at(-1);
   const isServing = last?.failingChecks === 0 && ['Quorate', 'Degraded'].includes(last.cluster);
   const isEveryoneOut = members.length > 0 && members.every(({ fate }) => fate !== 'sick');
@@ -153,7 +153,7 @@ const memberSentence = (group: readonly Affected[], events: readonly TimelineEve
   const endMs = first.fate === 'evicted' ? (kill?.atMs ?? fateAtMs) : fateAtMs;
   const at = `at ${timeOf(endMs, startMs)}`;
   const requested = askedBy ? `, as requested by ${askedBy}` : '';
-  const fates = new Map([
+  const outcomeTexts = new Map([
     ['evicted', `Quorate evicted ${it} ${at}${requested}.`],
     ['recovered', `Recovered ${restart === undefined ? 'without action ' : ''}${at}.`],
     ['taken', `Auto Scaling, an operator or another program removed ${it} ${at}.`],
@@ -161,7 +161,7 @@ const memberSentence = (group: readonly Affected[], events: readonly TimelineEve
   const due =
     dueAtMs === undefined ? '' : ` In act mode Quorate would have evicted ${it} at ${timeOf(dueAtMs, startMs)}.`;
   const who = names(group.map(({ instanceId }) => instanceId));
-  const fate = fates.get(first.fate) ?? 'Still unhealthy when the recording ends.';
+  const fate = outcomeTexts.get(first.fate) ?? 'Still unhealthy when the recording ends.';
   const condition = conditionOf(first);
   // The history dates a member's failure from its first failed probe. Its condition changes only when the tolerance ends.
   const change = events.find(
@@ -207,7 +207,7 @@ const requestTotals = ({ requests }: Timeline): { total: number; failed: number 
   }) ?? null;
 
 /** Below this, a single slow tick explains the time (the same threshold as in `quorate history`). */
-const FELT_MIN_MS = 500;
+const USER_IMPACT_MIN_MS = 500;
 
 /** The start of an incident is the first failed probe, and requests may have failed before that. */
 const earlyFailures = ({ requests, incident }: Timeline): string => {
@@ -224,7 +224,7 @@ const impactOf = (timeline: Timeline): readonly string[] => {
   const lines: string[] = [];
   if (totals !== null) {
     lines.push(`${count(totals.failed)} of ${plural(totals.total, 'request')} failed${earlyFailures(timeline)}.`);
-  } else if (incident !== null && incident.feltMs >= FELT_MIN_MS) {
+  } else if (incident !== null && incident.feltMs >= USER_IMPACT_MIN_MS) {
     lines.push(`Requests failed or waited for up to ${duration(incident.feltMs)}.`);
   } else if (incident !== null) lines.push('The probes saw no effect on requests.');
   if (totals === null) lines.push(...countSentences(timeline));
@@ -254,12 +254,12 @@ const impactOf = (timeline: Timeline): readonly string[] => {
 /** Actions that protect or observe, and do not remediate. */
 const PREPARATORY: readonly string[] = ['suspend', 'unsuspend', 'markHealthy', 'ask', 'keep', KILL_IF_SILENT];
 
-const isRemedy = ({ type, name }: TimelineEvent): boolean => type === 'action' && !PREPARATORY.includes(name);
+const isRemediation = ({ type, name }: TimelineEvent): boolean => type === 'action' && !PREPARATORY.includes(name);
 
 const usersAffected = ({ requests }: Timeline, { feltMs }: Incident): Figure => {
   const label = 'Users affected';
   if (requests === null) {
-    const value = feltMs < FELT_MIN_MS ? 'No' : duration(feltMs);
+    const value = feltMs < USER_IMPACT_MIN_MS ? 'No' : duration(feltMs);
     return { label, value, note: 'as the probers saw it' };
   }
   const seconds = requests.seconds.filter(({ failed }) => failed > 0).length;
@@ -278,7 +278,7 @@ const figuresOf = (timeline: Timeline): readonly Figure[] => {
   }
   const { sinceMs, members } = incident;
   const endedAtMs = endOf(incident);
-  const first = events.find((event) => event.atMs >= sinceMs && isRemedy(event));
+  const first = events.find((event) => event.atMs >= sinceMs && isRemediation(event));
   return [
     usersAffected(timeline, incident),
     failed ?? { label: 'Members affected', value: count(members.length), note: 'past tolerance' },

@@ -1,19 +1,19 @@
 /** Folds a recording into the timeline of a report in one pass. Observations and states are dropped as soon as they are read. */
 import type { Incident } from '../../core/model/stored/history.ts';
-import type { Evidence, Header, Requests, Scope, Tick } from '../recording/format.ts';
+import type { EvidenceLine, Header, RecordedTick, Requests, Scope } from '../recording/format.ts';
 import { type Gap, gapBetween, LATE_MS } from '../recording/gaps.ts';
-import type { Entry } from '../recording/read.ts';
+import type { RecordingEntry } from '../recording/read.ts';
 import type { Period } from '../recording/segments.ts';
 import { countsIn, countsWithin } from './balancer-counts.ts';
 import { eventsOf } from './events.ts';
-import type { Member, Moment, Timeline, TimelineEvent } from './model.ts';
+import type { Moment, Timeline, TimelineEvent, TimelineMember } from './model.ts';
 import { observedIn } from './observed.ts';
 import { duration } from './units.ts';
 
-interface Lane extends Member {
+interface Lane extends TimelineMember {
   readonly impairments: string[];
-  readonly statuses: Member['statuses'][number][];
-  readonly memory: Member['memory'][number][];
+  readonly statuses: TimelineMember['statuses'][number][];
+  readonly memory: TimelineMember['memory'][number][];
 }
 
 interface Draft {
@@ -24,21 +24,21 @@ interface Draft {
   /** The first incident in the recording, as the latest tick described it. */
   incident: Incident | null;
   replication: Timeline['replication'];
-  last: Tick | null;
+  last: RecordedTick | null;
 }
 
 /** @throws RecordingRefused */
-export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timeline> => {
+export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promise<Timeline> => {
   const lists = { moments: [], lanes: new Map(), events: [], gaps: [] };
   const draft: Draft = { ...lists, incident: null, replication: null, last: null };
-  const evidence = new Map<string, Evidence>();
+  const evidence = new Map<string, EvidenceLine>();
   const counts: Timeline['counts'][] = [];
   let header: Header | undefined;
   let scope: Scope | undefined;
   let requests: Requests | undefined;
   let damagedLines = 0;
   // A tick is added only when the next tick is known, which determines its end.
-  let waiting: Tick | null = null;
+  let waiting: RecordedTick | null = null;
   for await (const entry of entries) {
     if (entry.type === 'header' && header?.policy === undefined) header = entry;
     if (entry.type === 'scope') scope = entry;
@@ -89,7 +89,7 @@ export const timelineOf = async (entries: AsyncIterable<Entry>): Promise<Timelin
   };
 };
 
-const addTick = (draft: Draft, tick: Tick, next: Tick | null): void => {
+const addTick = (draft: Draft, tick: RecordedTick, next: RecordedTick | null): void => {
   const { verdict } = tick;
   const gap = next && gapBetween(tick, next);
   if (gap) draft.gaps.push(gap);

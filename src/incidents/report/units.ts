@@ -1,5 +1,5 @@
 /** Numbers and times as reports print them. Reports are shared between time zones, so all times are UTC. */
-import type { Pool } from '../recording/evidence.ts';
+import type { MemoryPoolUsage } from '../recording/evidence.ts';
 
 export const duration = (ms: number): string => {
   const seconds = Math.max(0, ms) / 1_000;
@@ -28,7 +28,7 @@ export const plural = (value: number, noun: string): string => `${count(value)} 
 /** The JVM's flags mean 1024 * 1024 bytes by `m`. Rounding down never shows a pool as fuller than it is. */
 export const megabytes = (bytes: number): string => count(Math.floor(bytes / 1024 ** 2));
 
-export const poolUse = ({ usedBytes, maxBytes }: Pool): string =>
+export const poolUse = ({ usedBytes, maxBytes }: MemoryPoolUsage): string =>
   maxBytes === null ? `${megabytes(usedBytes)} MB, no limit` : `${megabytes(usedBytes)} of ${megabytes(maxBytes)} MB`;
 
 /** Up to three names, or their number. */

@@ -7,27 +7,27 @@
  */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Endpoint } from '../attempt.ts';
-import type { Failure } from '../failure.ts';
+import type { ProbeFailure } from '../failure.ts';
 import { within } from '../within.ts';
-import { createMeasured, type Measured } from './measured.ts';
+import { createMetricsReader, type MigrationMetrics } from './measured.ts';
 import {
-  ASK_STATE,
+  type AuthRejection,
+  type AuthSuccess,
   authenticate,
+  authResultIn,
   errorIn,
-  FOLLOW,
+  GET_CLUSTER_STATE,
   LIST_OBJECTS,
-  type Listed,
-  lackOfMemory,
+  type ListedMember,
   mapsIn,
   membersIn,
+  outOfMemoryDetail,
   ownersIn,
   readIn,
   type Service,
+  SUBSCRIBE_TO_CLUSTER_VIEW,
   serviceIn,
   stateIn,
-  type Unwelcome,
-  type Welcome,
-  welcomeIn,
 } from './messages.ts';
 import { onceAtATime } from './once-at-a-time.ts';
 import { connectPeer, type Peer } from './peer.ts';
@@ -40,7 +40,7 @@ export interface ClientSettings {
 }
 
 /** The result of a read that was sent. */
-export type Outcome =
+export type ReadOutcome =
   /** The member replied with a value, or with any error other than out of memory. */
   | { readonly outcome: 'replied'; readonly tookMs: number }
   | { readonly outcome: 'outOfMemory'; readonly detail: string }
@@ -55,8 +55,8 @@ export type StateReply =
   | { readonly says: 'lost' };
 
 /** The member list and the partition table that a member pushed last. Each is empty until it arrives. */
-export interface Layout {
-  readonly members: readonly Listed[];
+export interface ClusterLayout {
+  readonly members: readonly ListedMember[];
   /** The owner's uuid by partition. */
   readonly owners: ReadonlyMap<number, string>;
   readonly partitionCount: number;
@@ -66,7 +66,7 @@ export interface MemberConnection {
   /** The member's UUID, as it appears in member lists. */
   readonly uuid: string;
   /** Why the connection ended; `null`: it is open. */
-  readonly failure: () => Failure | null;
+  readonly failure: () => ProbeFailure | null;
   /** Never rejects. At most one request is pending: later callers wait for the same response. */
   readonly state: () => Promise<StateReply>;
   /** How long the pending state request has been unanswered. */
@@ -75,25 +75,26 @@ export interface MemberConnection {
    * The latest member list, oldest member first. The list is pushed, so it counts only with a response on the same
    * connection.
    */
-  readonly members: () => Promise<readonly Listed[]>;
+  readonly members: () => Promise<readonly ListedMember[]>;
   /** The member's latest metrics. Never rejects. */
-  readonly measured: () => Promise<Measured | null>;
+  readonly measured: () => Promise<MigrationMetrics | null>;
   /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
   readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
   /** Never rejects. Stays open as long as the member does not answer and the connection lasts. */
-  readonly read: (partition: number) => Promise<Outcome>;
+  readonly read: (partition: number) => Promise<ReadOutcome>;
   /** Like `read`, for any map. */
   readonly serviceOf: (map: string, partition: number) => Promise<Service>;
-  readonly layout: () => Layout;
+  readonly layout: () => ClusterLayout;
   /** The maps that exist on the member. Never rejects. */
   readonly maps: () => Promise<readonly string[]>;
   readonly close: () => void;
 }
 
 /** Why a connection could not be opened. */
-export type ConnectFailure = Failure | { readonly answer: 'unwelcome'; readonly why: Unwelcome };
+export type ConnectFailure = ProbeFailure | { readonly answer: 'unwelcome'; readonly why: AuthRejection };
 
-export const isLine = (opened: MemberConnection | ConnectFailure): opened is MemberConnection => 'read' in opened;
+export const isOpenConnection = (opened: MemberConnection | ConnectFailure): opened is MemberConnection =>
+  'read' in opened;
 
 /**
  * A shorter wait does not count as a timeout, because connecting may use up most of a round. A healthy member replies
@@ -105,7 +106,7 @@ const CONNECT_MS = 3_000;
 /**
  * The member list and partition table arrive within 100 ms of connecting (measured). An unused cluster has no table.
  */
-const PUSHED_MS = 300;
+const PUSH_WAIT_MS = 300;
 
 /** Never rejects. A member that uses TLS closes a plain connection without a response, so TLS is tried next. */
 export const openConnection = async (
@@ -113,9 +114,9 @@ export const openConnection = async (
   endpoint: Endpoint,
 ): Promise<MemberConnection | ConnectFailure> => {
   const plain = await openOver(settings, endpoint, false);
-  if (isLine(plain) || plain.answer !== 'wrong' || plain.cause !== 'closed') return plain;
+  if (isOpenConnection(plain) || plain.answer !== 'wrong' || plain.cause !== 'closed') return plain;
   const secured = await openOver(settings, endpoint, true);
-  return isLine(secured) || secured.answer === 'unwelcome' ? secured : plain;
+  return isOpenConnection(secured) || secured.answer === 'unwelcome' ? secured : plain;
 };
 
 const openOver = async (
@@ -123,13 +124,13 @@ const openOver = async (
   endpoint: Endpoint,
   isSecure: boolean,
 ): Promise<MemberConnection | ConnectFailure> => {
-  const pushed = createPushed();
+  const pushed = createPushedLayout();
   const peer = connectPeer(endpoint, isSecure, pushed.hear);
   const answer = await within(peer.ask(authenticate(cluster)), CONNECT_MS);
-  const welcome = answer === 'late' || answer === null ? null : welcomeIn(answer);
+  const welcome = answer === 'late' || answer === null ? null : authResultIn(answer);
   if (welcome !== null && typeof welcome === 'object') {
-    void peer.ask(FOLLOW);
-    return lineOf(peer, pushed, { ...welcome, map, address: endpoint.address });
+    void peer.ask(SUBSCRIBE_TO_CLUSTER_VIEW);
+    return memberConnectionOf(peer, pushed, { ...welcome, map, address: endpoint.address });
   }
   const failure = peer.failure();
   peer.close();
@@ -139,10 +140,10 @@ const openOver = async (
   return failure ?? { answer: 'wrong', cause: 'status', detail: 'lets no client in yet' };
 };
 
-type Pushed = ReturnType<typeof createPushed>;
+type PushedLayout = ReturnType<typeof createPushedLayout>;
 
-const createPushed = () => {
-  let members: readonly Listed[] = [];
+const createPushedLayout = () => {
+  let members: readonly ListedMember[] = [];
   let owners: ReadonlyMap<number, string> = new Map();
   const listed = Promise.withResolvers<null>();
   const shared = Promise.withResolvers<null>();
@@ -160,35 +161,39 @@ const createPushed = () => {
     },
     latest: () => ({ members, owners }),
     members: async () => {
-      await within(listed.promise, PUSHED_MS);
+      await within(listed.promise, PUSH_WAIT_MS);
       return members;
     },
     owners: async () => {
-      await within(shared.promise, PUSHED_MS);
+      await within(shared.promise, PUSH_WAIT_MS);
       return owners;
     },
   };
 };
 
-type Ends = Welcome & Pick<ClientSettings, 'map'> & { readonly address: Address };
+type ConnectionIdentity = AuthSuccess & Pick<ClientSettings, 'map'> & { readonly address: Address };
 
-const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: Ends): MemberConnection => {
-  let isAwakened = false;
+const memberConnectionOf = (
+  peer: Peer,
+  pushed: PushedLayout,
+  { uuid, partitions, map, address }: ConnectionIdentity,
+): MemberConnection => {
+  let hasTriggeredAssignment = false;
   const state = onceAtATime(async (): Promise<StateReply> => {
-    const answer = await peer.ask(ASK_STATE);
+    const answer = await peer.ask(GET_CLUSTER_STATE);
     if (answer === null) return { says: 'lost' };
     const clusterState = stateIn(answer);
     return clusterState === null ? { says: 'error', error: errorIn(answer) ?? '' } : { says: 'state', clusterState };
   });
-  const read = async (partition: number): Promise<Outcome> => {
+  const read = async (partition: number): Promise<ReadOutcome> => {
     const stop = startStopwatch();
     const answer = await peer.ask(readIn(map, partition));
     const tookMs = stop();
     if (answer === null) return { outcome: 'lost' };
-    const detail = lackOfMemory(errorIn(answer) ?? '');
+    const detail = outOfMemoryDetail(errorIn(answer) ?? '');
     return detail === null ? { outcome: 'replied', tookMs } : { outcome: 'outOfMemory', detail };
   };
-  const nameOf = async (owner: Address): Promise<string | undefined> =>
+  const uuidOfOwner = async (owner: Address): Promise<string | undefined> =>
     owner === address ? uuid : (await pushed.members()).find((each) => each.address.startsWith(`[${owner}]`))?.uuid;
   return {
     uuid,
@@ -196,16 +201,16 @@ const lineOf = (peer: Peer, pushed: Pushed, { uuid, partitions, map, address }: 
     state: state.ask,
     silentMs: state.openMs,
     members: pushed.members,
-    measured: createMeasured(peer, uuid),
+    measured: createMetricsReader(peer, uuid),
     partitionsOf: async (owner) => {
       const owners = await pushed.owners();
       if (owners.size === 0) {
         // The first operation on an unused cluster makes its members assign the partitions.
-        if (!isAwakened) void read(0);
-        isAwakened = true;
+        if (!hasTriggeredAssignment) void read(0);
+        hasTriggeredAssignment = true;
         return [];
       }
-      const name = await nameOf(owner);
+      const name = await uuidOfOwner(owner);
       const owned = [...owners].flatMap(([id, each]) => (each === name ? [id] : []));
       return owned.sort((a, b) => a - b);
     },

@@ -13,15 +13,15 @@ const FLAGS = { whole: 0xc000, last: 0x2000, begin: 0x1000, end: 0x0800, null: 0
 
 /** A message is a list of values. A value is a buffer or a list of values; a null value is an empty buffer. */
 export type Value = Buffer | readonly Value[];
-export type Message = readonly [head: Buffer, ...values: Value[]];
+export type ProtocolMessage = readonly [head: Buffer, ...values: Value[]];
 
 /** Offsets in a message's head. */
 const AT = { type: 0, correlation: 4, partition: 12 };
 /** The offsets at which the fields of a response and of an event begin. */
 export const FIELDS = { answer: 13, event: 16 };
 
-export const typeOf = ([head]: Message): number => head.readInt32LE(AT.type);
-export const correlationOf = ([head]: Message): number => head.readInt32LE(AT.correlation);
+export const typeOf = ([head]: ProtocolMessage): number => head.readInt32LE(AT.type);
+export const correlationOf = ([head]: ProtocolMessage): number => head.readInt32LE(AT.correlation);
 
 export interface Request {
   readonly type: number;
@@ -51,36 +51,36 @@ export const encode = (
   );
 };
 
-interface Frame {
+interface ProtocolFrame {
   readonly flags: number;
   readonly content: Buffer;
 }
 
 const EMPTY = Buffer.alloc(0);
 
-const framesOf = (value: Value): readonly Frame[] => {
+const framesOf = (value: Value): readonly ProtocolFrame[] => {
   if (Buffer.isBuffer(value)) return [{ flags: value.length === 0 ? FLAGS.null : 0, content: value }];
   return [{ flags: FLAGS.begin, content: EMPTY }, ...value.flatMap(framesOf), { flags: FLAGS.end, content: EMPTY }];
 };
 
 /** Why the peer's input is rejected and no longer read. */
-export type Nonsense = 'garbage' | 'tooLarge';
+export type FramingError = 'garbage' | 'tooLarge';
 
 /** @returns a function that takes a received chunk and returns the messages that the chunk completes. */
-export const createReader = (): ((chunk: Buffer) => readonly Message[] | Nonsense) => {
+export const createReader = (): ((chunk: Buffer) => readonly ProtocolMessage[] | FramingError) => {
   let chunks: Buffer[] = [];
   let arrived = 0;
   // Chunks are concatenated only when enough bytes have arrived, so that a peer that sends byte by byte does not cost a
   // copy per byte.
   let needed = HEAD_BYTES;
-  let frames: Frame[] = [];
+  let frames: ProtocolFrame[] = [];
   let bytes = 0;
   return (chunk) => {
     chunks.push(chunk);
     arrived += chunk.length;
     if (arrived < needed) return [];
     let rest = chunks.length === 1 ? chunk : Buffer.concat(chunks, arrived);
-    const messages: Message[] = [];
+    const messages: ProtocolMessage[] = [];
     needed = HEAD_BYTES;
     while (rest.length >= HEAD_BYTES) {
       const length = rest.readInt32LE(0);
@@ -108,7 +108,7 @@ export const createReader = (): ((chunk: Buffer) => readonly Message[] | Nonsens
 };
 
 /** Returns `null` if the message's lists are unbalanced or its head is too short. */
-const messageOf = ([first, ...others]: readonly Frame[]): Message | null => {
+const messageOf = ([first, ...others]: readonly ProtocolFrame[]): ProtocolMessage | null => {
   if (first === undefined || first.content.length < FIELDS.answer) return null;
   const open: Value[][] = [[]];
   for (const { flags, content } of others) {

@@ -5,7 +5,7 @@ import { onceAtATime } from './once-at-a-time.ts';
 import type { Peer } from './peer.ts';
 import { startStopwatch } from './stopwatch.ts';
 
-export interface Measured {
+export interface MigrationMetrics {
   /** Partitions and backups that this member has yet to move or create. `null`: the member does not report them. */
   readonly migrations: number | null;
   /** An upper bound of the measurement's age. */
@@ -19,7 +19,7 @@ const WAITED_FROM_MS = 1_000;
 /** A member with metrics off logs a stack trace at level SEVERE for each request (measured on 4.2 and 5.7). */
 const PAUSE_AFTER_ERROR_MS = 600_000;
 
-interface Answer {
+interface MetricsResponse {
   readonly migrations: number | null;
   readonly isError: boolean;
   /** The earliest time at which the member can have measured. */
@@ -28,21 +28,24 @@ interface Answer {
 }
 
 /** The returned function never rejects. */
-export const createMeasured = (peer: Pick<Peer, 'ask'>, uuid: string): (() => Promise<Measured | null>) => {
+export const createMetricsReader = (
+  peer: Pick<Peer, 'ask'>,
+  uuid: string,
+): (() => Promise<MigrationMetrics | null>) => {
   let next = 0n;
-  let last: Answer | null = null;
+  let last: MetricsResponse | null = null;
   const renewed = onceAtATime(async (): Promise<void> => {
     const askedAtMs = performance.now();
     const stop = startStopwatch();
     const answer = await peer.ask(readMetrics(uuid, next));
     const answeredAtMs = askedAtMs + stop();
-    const told = answer && metricsIn(answer);
+    const metrics = answer && metricsIn(answer);
     const hasWaited = next > 0n && answeredAtMs - askedAtMs >= WAITED_FROM_MS;
     // A member answers only with a measurement that is newer than its previous answer.
     const storedSinceMs = Math.max(askedAtMs - MEASURED_EVERY_MS, last?.answeredAtMs ?? -Infinity);
-    if (told !== null) next = told.next;
+    if (metrics !== null) next = metrics.next;
     last = {
-      migrations: told && metricIn(told.packed, 'partitions', 'migrationQueueSize'),
+      migrations: metrics && metricIn(metrics.packed, 'partitions', 'migrationQueueSize'),
       isError: answer !== null && errorIn(answer) !== null,
       measuredAtMs: hasWaited ? answeredAtMs : storedSinceMs,
       answeredAtMs,

@@ -3,7 +3,7 @@
  * 5.7.
  */
 import { randomUUID } from 'node:crypto';
-import { FIELDS, type Message, type Request, typeOf, type Value } from './frames.ts';
+import { FIELDS, type ProtocolMessage, type Request, typeOf, type Value } from './frames.ts';
 
 const NOTHING = Buffer.alloc(0);
 /** A UUID field is a null flag followed by two 64-bit numbers. */
@@ -39,9 +39,9 @@ export const authenticate = (cluster: string): Request => {
 /**
  * Why a member rejects the client: it has another cluster name or requires a password, or its operators block clients.
  */
-export type Unwelcome = 'credentials' | 'notAllowed';
+export type AuthRejection = 'credentials' | 'notAllowed';
 
-export interface Welcome {
+export interface AuthSuccess {
   /** The member's UUID, as it appears in member lists. */
   readonly uuid: string;
   readonly partitions: number;
@@ -51,7 +51,7 @@ const STATUS = { welcome: 0, notAllowed: 3 };
 const PARTITIONS_MAX = 65_536;
 
 /** @returns `null` if the message is not a valid authentication response */
-export const welcomeIn = (answer: Message): Welcome | Unwelcome | null => {
+export const authResultIn = (answer: ProtocolMessage): AuthSuccess | AuthRejection | null => {
   const [head] = answer;
   if (typeOf(answer) !== 0x00_01_01 || head.length < FIELDS.answer + 2 * UUID_BYTES) return null;
   const status = head.readUInt8(FIELDS.answer);
@@ -63,16 +63,16 @@ export const welcomeIn = (answer: Message): Welcome | Unwelcome | null => {
 };
 
 /** Subscribes to the member list and the partition table. The member pushes both, and every later change. */
-export const FOLLOW: Request = { type: 0x00_03_00 };
+export const SUBSCRIBE_TO_CLUSTER_VIEW: Request = { type: 0x00_03_00 };
 
 /** A member list entry. The address has the format of the member's own JSON: `[10.0.0.1]:5701`. */
-export interface Listed {
+export interface ListedMember {
   readonly address: string;
   readonly uuid: string;
 }
 
 /** Returns `null` for any other type of event. */
-export const membersIn = (event: Message): readonly Listed[] | null => {
+export const membersIn = (event: ProtocolMessage): readonly ListedMember[] | null => {
   if (typeOf(event) !== 0x00_03_02) return null;
   const [, members] = event;
   return listOf(members).map((member) => {
@@ -84,7 +84,7 @@ export const membersIn = (event: Message): readonly Listed[] | null => {
 };
 
 /** Returns the owners by partition, or `null` for any other type of event. */
-export const ownersIn = (event: Message): ReadonlyMap<number, string> | null => {
+export const ownersIn = (event: ProtocolMessage): ReadonlyMap<number, string> | null => {
   if (typeOf(event) !== 0x00_03_03) return null;
   const [, partitions, owners] = event;
   return new Map(
@@ -128,18 +128,18 @@ export const LIST_OBJECTS: Request = { type: 0x00_08_00 };
 const MAP_SERVICE = 'hz:impl:mapService';
 
 /** Returns the names of the maps among the objects, or an empty list for any other type of response. */
-export const mapsIn = (answer: Message): readonly string[] =>
+export const mapsIn = (answer: ProtocolMessage): readonly string[] =>
   (typeOf(answer) === 0x00_08_01 ? listOf(answer[1]) : []).flatMap((object) => {
     const [service, name] = listOf(object);
     return bytesOf(service).toString() === MAP_SERVICE ? [bytesOf(name).toString()] : [];
   });
 
 /** `MC.GetClusterMetadata`: answered from the member's own memory. */
-export const ASK_STATE: Request = { type: 0x20_0e_00 };
+export const GET_CLUSTER_STATE: Request = { type: 0x20_0e_00 };
 const STATES = ['ACTIVE', 'NO_MIGRATION', 'FROZEN', 'PASSIVE', 'IN_TRANSITION'];
 
 /** Returns the cluster state, or `null` for any other type of response. */
-export const stateIn = (answer: Message): string | null =>
+export const stateIn = (answer: ProtocolMessage): string | null =>
   typeOf(answer) === 0x20_0e_01 ? (STATES[answer[0][FIELDS.answer] ?? -1] ?? null) : null;
 
 /**
@@ -157,7 +157,7 @@ export const readMetrics = (uuid: string, from: bigint): Request => {
  * Returns the newest metrics, compressed (`metrics.ts`), and the next sequence number, or `null` for any other type of
  * response.
  */
-export const metricsIn = (answer: Message): { readonly packed: Buffer; readonly next: bigint } | null => {
+export const metricsIn = (answer: ProtocolMessage): { readonly packed: Buffer; readonly next: bigint } | null => {
   const [head, measured] = answer;
   return typeOf(answer) === 0x20_01_01 && head.length >= FIELDS.answer + 8
     ? { packed: bytesOf(listOf(measured).at(-1)), next: head.readBigInt64LE(FIELDS.answer) }
@@ -171,10 +171,10 @@ const ERROR = 0;
 const OUT_OF_MEMORY = /OutOfMemoryError[ -~]{0,100}/;
 
 /** Returns the member's error text with all its causes, or `null` if the response is not an error. */
-export const errorIn = (answer: Message): string | null =>
+export const errorIn = (answer: ProtocolMessage): string | null =>
   typeOf(answer) === ERROR ? textsOf(answer.slice(1)).join(' ') : null;
 
-export const lackOfMemory = (error: string): string | null => OUT_OF_MEMORY.exec(error)?.[0] ?? null;
+export const outOfMemoryDetail = (error: string): string | null => OUT_OF_MEMORY.exec(error)?.[0] ?? null;
 
 const REFUSED = /SplitBrainProtectionException/;
 /** The errors of a read that no owner served. Any other error, such as a missing permission, says nothing about the data. */
@@ -187,7 +187,7 @@ const UNREACHABLE =
  */
 export type Service = 'served' | 'refused' | 'unreachable' | 'unknown';
 
-export const serviceIn = (answer: Message): Service => {
+export const serviceIn = (answer: ProtocolMessage): Service => {
   const error = errorIn(answer);
   if (error === null) return 'served';
   if (REFUSED.test(error)) return 'refused';

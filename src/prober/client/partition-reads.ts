@@ -3,21 +3,21 @@
  */
 import { SLOW_FROM_MS } from '../evaluate/latency.ts';
 import type { Canary } from '../evaluate/responses.ts';
-import { type MemberConnection, type Outcome, PATIENCE_MS } from './connection.ts';
+import { type MemberConnection, PATIENCE_MS, type ReadOutcome } from './connection.ts';
 
-interface Read {
+interface PartitionRead {
   readonly partition: number;
   readonly sentAtMs: number;
   /** Resolves once `outcome` is set. */
   readonly ended: Promise<void>;
-  outcome: Outcome | null;
+  outcome: ReadOutcome | null;
 }
 
 export interface PartitionReads {
   /** An unanswered read stays queued on the member, so a partition that has one is not read again. */
   readonly isWaiting: (partition: number) => boolean;
   /** Resolves with whether the member replied. Never rejects. */
-  readonly send: (line: MemberConnection, partition: number) => Promise<boolean>;
+  readonly send: (connection: MemberConnection, partition: number) => Promise<boolean>;
   /** Resolves when no read is unanswered. */
   readonly allEnded: () => Promise<unknown>;
   /** Drops unanswered reads of partitions that have moved, because those may be waiting for another member. */
@@ -28,15 +28,15 @@ export interface PartitionReads {
 
 export const createPartitionReads = (): PartitionReads => {
   // The reads are kept in the order in which they were sent.
-  let reads: readonly Read[] = [];
+  let reads: readonly PartitionRead[] = [];
   return {
     isWaiting: (partition) => reads.some((read) => read.partition === partition && isOpen(read)),
-    send: async (line, partition) => {
+    send: async (connection, partition) => {
       const follow = async (): Promise<void> => {
-        const outcome = await line.read(partition);
+        const outcome = await connection.read(partition);
         read.outcome = outcome;
       };
-      const read: Read = { partition, sentAtMs: performance.now(), ended: follow(), outcome: null };
+      const read: PartitionRead = { partition, sentAtMs: performance.now(), ended: follow(), outcome: null };
       reads = [...reads, read];
       await read.ended;
       return read.outcome?.outcome !== 'lost';
@@ -53,13 +53,13 @@ export const createPartitionReads = (): PartitionReads => {
   };
 };
 
-const isOpen = ({ outcome }: Read): boolean => outcome === null;
+const isOpen = ({ outcome }: PartitionRead): boolean => outcome === null;
 
 /**
  * The oldest read that is slow or unanswered decides. A busy thread always has some read waiting, but answers the oldest one, and is
  * reported as late. A stuck thread soon holds the oldest read, and late replies of other threads do not hide it.
  */
-const canaryOf = (reads: readonly Read[], nowMs: number): Canary | null => {
+const canaryOf = (reads: readonly PartitionRead[], nowMs: number): Canary | null => {
   for (const { partition, outcome } of reads) {
     if (outcome?.outcome === 'outOfMemory') {
       return { answer: 'outOfMemory', partition, detail: outcome.detail };

@@ -2,14 +2,14 @@
 import { connect, type Socket } from 'node:net';
 import { connect as secure } from 'node:tls';
 import type { Endpoint } from '../attempt.ts';
-import { type Failure, failureOf, wrong } from '../failure.ts';
-import { correlationOf, createReader, encode, type Message, type Request, typeOf } from './frames.ts';
+import { failureOf, type ProbeFailure, wrong } from '../failure.ts';
+import { correlationOf, createReader, encode, type ProtocolMessage, type Request, typeOf } from './frames.ts';
 
 export interface Peer {
   /** Never rejects. `null`: the connection ended before an answer came. */
-  readonly ask: (request: Request) => Promise<Message | null>;
+  readonly ask: (request: Request) => Promise<ProtocolMessage | null>;
   /** Why the connection ended, or `null` while it is open. */
-  readonly failure: () => Failure | null;
+  readonly failure: () => ProbeFailure | null;
   readonly close: () => void;
 }
 
@@ -18,30 +18,34 @@ const HELLO = 'CP2';
 /** How a web server or a proxy responds to `HELLO`. */
 const HTTP = /^HTTP\//;
 
-interface Question {
+interface AwaitedResponse {
   readonly type: number;
-  readonly resolve: (answer: Message | null) => void;
+  readonly resolve: (answer: ProtocolMessage | null) => void;
 }
 
 /** A response has the request's type plus 1. An error has type 0, whatever the request. */
-const isAnswer = (message: Message, { type }: Question): boolean =>
+const isResponseTo = (message: ProtocolMessage, { type }: AwaitedResponse): boolean =>
   typeOf(message) === type + 1 || typeOf(message) === 0;
 
 /**
  * Requests are buffered until the connection is established.
  * @param onEvent receives the events that the member pushes.
  */
-export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear: (event: Message) => void): Peer => {
+export const connectPeer = (
+  { address, port }: Endpoint,
+  isSecure: boolean,
+  onEvent: (event: ProtocolMessage) => void,
+): Peer => {
   const to = { host: address, port };
   // The certificate is not verified: it is issued for a name, and the prober connects by address. Nothing secret is
   // sent.
   const socket: Socket = isSecure ? secure({ ...to, rejectUnauthorized: false }) : connect(to);
-  const open = new Map<number, Question>();
+  const open = new Map<number, AwaitedResponse>();
   const read = createReader();
-  let asked = 0;
+  let lastCorrelationId = 0;
   let isConnected = false;
-  let ended: Failure | null = null;
-  const end = (failure: Failure): void => {
+  let ended: ProbeFailure | null = null;
+  const end = (failure: ProbeFailure): void => {
     if (ended !== null) return;
     ended = failure;
     socket.destroy();
@@ -65,13 +69,13 @@ export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear
       return;
     }
     for (const message of messages) {
-      const question = open.get(correlationOf(message));
+      const awaited = open.get(correlationOf(message));
       // An event carries the correlation ID of the request that subscribed to it, and may arrive before that request's
       // response.
-      if (question === undefined || !isAnswer(message, question)) hear(message);
+      if (awaited === undefined || !isResponseTo(message, awaited)) onEvent(message);
       else {
         open.delete(correlationOf(message));
-        question.resolve(message);
+        awaited.resolve(message);
       }
     }
   });
@@ -79,10 +83,10 @@ export const connectPeer = ({ address, port }: Endpoint, isSecure: boolean, hear
   return {
     ask: async (request) => {
       if (ended !== null) return null;
-      asked += 1;
-      const { promise, resolve } = Promise.withResolvers<Message | null>();
-      open.set(asked, { type: request.type, resolve });
-      socket.write(encode(request, asked));
+      lastCorrelationId += 1;
+      const { promise, resolve } = Promise.withResolvers<ProtocolMessage | null>();
+      open.set(lastCorrelationId, { type: request.type, resolve });
+      socket.write(encode(request, lastCorrelationId));
       return await promise;
     },
     failure: () => ended,

@@ -1,11 +1,11 @@
 /** Sends peer checks to members, each over a connection to that member alone. */
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { CanaryAbsence } from '../evaluate/responses.ts';
-import { type ClientSettings, isLine, type Outcome, openConnection } from './connection.ts';
+import { type ClientSettings, isOpenConnection, openConnection, type ReadOutcome } from './connection.ts';
 import { type ConnectionPool, createPool } from './pool.ts';
 
 /** A peer check: one read of a key that another member owns. */
-export interface ClientQuestion {
+export interface PeerCheckRequest {
   /** The member to connect to. */
   readonly address: Address;
   readonly port: number;
@@ -18,36 +18,36 @@ export interface ClientQuestion {
 }
 
 /** Either a request that was sent and may complete later, or the reason why it could not be sent. */
-export type Asking =
-  | { readonly partition: number; readonly ended: Promise<Outcome> }
+export type SendResult =
+  | { readonly partition: number; readonly ended: Promise<ReadOutcome> }
   | { readonly absent: CanaryAbsence };
 
-export interface Asker {
+export interface Requester {
   /** Never rejects. Takes some seconds at most: connecting has a deadline of its own. */
-  readonly ask: (question: ClientQuestion) => Promise<Asking>;
+  readonly ask: (question: PeerCheckRequest) => Promise<SendResult>;
 }
 
-export const openLines = (settings: ClientSettings): ConnectionPool =>
+export const createConnectionPool = (settings: ClientSettings): ConnectionPool =>
   createPool(
-    async (place) => {
-      const [address = '', port] = place.split(':');
+    async (hostPort) => {
+      const [address = '', port] = hostPort.split(':');
       return await openConnection(settings, { address, port: Number(port) });
     },
     () => performance.now(),
   );
 
-export const createAsker = (lines: ConnectionPool): Asker => ({
+export const createRequester = (pool: ConnectionPool): Requester => ({
   ask: async ({ address, port, owner, partition: wanted, turn }) => {
-    const line = await lines.kept(`${address}:${port}`);
-    if (!isLine(line)) return { absent: 'notConnected' };
-    const owned = await line.partitionsOf(owner);
+    const connection = await pool.kept(`${address}:${port}`);
+    if (!isOpenConnection(connection)) return { absent: 'notConnected' };
+    const owned = await connection.partitionsOf(owner);
     const partition = owned.find((each) => each === wanted) ?? owned[turn % owned.length];
     if (partition === undefined) return { absent: 'noPartition' };
-    const read = async (): Promise<Outcome> => {
-      const outcome = await line.read(partition);
+    const read = async (): Promise<ReadOutcome> => {
+      const outcome = await connection.read(partition);
       // When the cluster drops an unresponsive owner, its backup answers the waiting read. That is no evidence about
       // the owner.
-      return (await line.partitionsOf(owner)).includes(partition) ? outcome : { outcome: 'lost' };
+      return (await connection.partitionsOf(owner)).includes(partition) ? outcome : { outcome: 'lost' };
     };
     return { partition, ended: read() };
   },

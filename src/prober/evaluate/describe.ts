@@ -1,29 +1,29 @@
 /** Describes a member's probes and their results for operators. */
 import type { Memory, Pool, Probe, ProbeResult } from '../../core/model/observed/probes.ts';
-import type { Canary, ClientSight, ProbeResponses } from './responses.ts';
+import type { Canary, ClientResponses, ProbeResponses } from './responses.ts';
 
 /** Returns one entry per probe, in the order of probing. */
-export const toldBy = (sight: ProbeResponses): ProbeResult['told'] => {
-  const { tcp, port, health, view, client, canary, application, memory, safe } = sight;
-  const said = [
+export const describeResponses = (responses: ProbeResponses): ProbeResult['told'] => {
+  const { tcp, port, health, view, client, canary, application, memory, safe } = responses;
+  const standard = [
     {
       probe: 'tcp',
-      answer: wordsOf(tcp, () => (port === undefined ? 'connects' : `connects on port ${port}`)),
+      answer: describeProbe(tcp, () => (port === undefined ? 'connects' : `connects on port ${port}`)),
     },
-    { probe: 'health', answer: wordsOf(health, ({ nodeState }) => nodeState) },
-    { probe: 'view', answer: wordsOf(view, ({ members }) => `lists ${members.length}`) },
-    ...(client === undefined ? [] : [{ probe: 'client', answer: clientWords(client) }]),
-    { probe: 'canary', answer: canaryWords(canary) },
-    { probe: 'application', answer: wordsOf(application, () => 'answers') },
+    { probe: 'health', answer: describeProbe(health, ({ nodeState }) => nodeState) },
+    { probe: 'view', answer: describeProbe(view, ({ members }) => `lists ${members.length}`) },
+    ...(client === undefined ? [] : [{ probe: 'client', answer: describeClient(client) }]),
+    { probe: 'canary', answer: describeCanary(canary) },
+    { probe: 'application', answer: describeProbe(application, () => 'answers') },
   ];
-  const more = [
-    ...(memory === null ? [] : [{ probe: 'memory', answer: wordsOf(memory, memoryWords) }]),
-    ...(safe === null ? [] : [{ probe: 'safe', answer: wordsOf(safe, (yes) => (yes ? 'yes' : 'no')) }]),
+  const optional = [
+    ...(memory === null ? [] : [{ probe: 'memory', answer: describeProbe(memory, describeMemory) }]),
+    ...(safe === null ? [] : [{ probe: 'safe', answer: describeProbe(safe, (yes) => (yes ? 'yes' : 'no')) }]),
   ];
-  return [...said, ...more];
+  return [...standard, ...optional];
 };
 
-const wordsOf = <T>(probe: Probe<T>, good: (value: T) => string): string => {
+const describeProbe = <T>(probe: Probe<T>, good: (value: T) => string): string => {
   const took = `${Math.round(probe.tookMs)} ms`;
   switch (probe.answer) {
     case 'ok':
@@ -43,15 +43,15 @@ const WRONG = {
   tooLarge: 'an answer without end',
 } as const;
 
-const clientWords = ({ health, view, names }: ClientSight): string => {
+const describeClient = ({ health, view, names }: ClientResponses): string => {
   if (health.answer === 'wrong') return health.detail;
-  if (health.answer === 'silent') return wordsOf(health, () => '');
+  if (health.answer === 'silent') return describeProbe(health, () => '');
   const listed = names?.members.length ?? (view.answer === 'ok' ? view.value.members.length : null);
-  const told = listed === null ? `no list: ${wordsOf(view, () => '')}` : `lists ${listed}`;
-  return `${wordsOf(health, ({ nodeState }) => nodeState)}, ${told}`;
+  const listText = listed === null ? `no list: ${describeProbe(view, () => '')}` : `lists ${listed}`;
+  return `${describeProbe(health, ({ nodeState }) => nodeState)}, ${listText}`;
 };
 
-const canaryWords = (canary: Canary): string => {
+const describeCanary = (canary: Canary): string => {
   switch (canary.answer) {
     case 'ok':
       return `partition ${canary.partition} in ${Math.round(canary.tookMs)} ms`;
@@ -71,17 +71,17 @@ const ABSENT = {
   resting: 'waits for an earlier answer',
 } as const;
 
-const memoryWords = ({ metaspace, heapAfterGc }: Memory): string => {
+const describeMemory = ({ metaspace, heapAfterGc }: Memory): string => {
   const pools = [
-    ...(metaspace === null ? [] : [`metaspace ${poolWords(metaspace)}`]),
-    ...(heapAfterGc === null ? [] : [`heap ${poolWords(heapAfterGc)}`]),
+    ...(metaspace === null ? [] : [`metaspace ${describePool(metaspace)}`]),
+    ...(heapAfterGc === null ? [] : [`heap ${describePool(heapAfterGc)}`]),
   ];
   return pools.length === 0 ? 'not told' : pools.join(', ');
 };
 
 const MIB = 1024 * 1024;
 
-const poolWords = ({ usedBytes, maxBytes }: Pool): string =>
+const describePool = ({ usedBytes, maxBytes }: Pool): string =>
   maxBytes === null
     ? `${Math.round(usedBytes / MIB)} MiB`
     : `${Math.round(usedBytes / MIB)} of ${Math.round(maxBytes / MIB)} MiB`;

@@ -29,33 +29,33 @@ const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
  * @param hasWorked whether any process on the instance has ever been healthy
  * @param version selects the advice for an unreadable member
  */
-export const judge = (
-  sight: ProbeResponses,
+export const evaluateHealth = (
+  responses: ProbeResponses,
   answered: Answered,
   hasWorked: boolean,
   version: MemberVersion = '5.x',
 ): ProbeVerdict => {
-  const { tcp, canary, shut } = sight;
+  const { tcp, canary, shut } = responses;
   if (shut?.by === 'peers' || (shut?.by === 'application' && !hasWorked)) {
-    return unread(sight, wrongWords(sight.health) ?? SILENT, shutRemedy(shut));
+    return unreadableVerdict(responses, wrongResponseText(responses.health) ?? SILENT, closedPortRemedy(shut));
   }
-  if ([tcp, sight.health].every(isUnreached)) return { says: 'unreached' };
-  const { health, view } = evidenceIn(sight, answered);
+  if ([tcp, responses.health].every(isUnreached)) return { says: 'unreached' };
+  const { health, view } = evidenceIn(responses, answered);
   const failure =
     (health === null ? null : (failureOf(health) ?? stateFailure(health))) ??
-    (view === null || namesOf(sight) !== undefined ? null : failureOf(view)) ??
+    (view === null || namesOf(responses) !== undefined ? null : failureOf(view)) ??
     canaryFailure(canary);
   if (failure !== null) return failure;
-  const cause = health === null ? wrongWords(sight.health) : null;
-  return cause === null || viewOf(sight).answer === 'ok'
+  const cause = health === null ? wrongResponseText(responses.health) : null;
+  return cause === null || viewOf(responses).answer === 'ok'
     ? { says: 'works' }
-    : unread(sight, cause, remedyOf(sight, SWITCH_ON[version]));
+    : unreadableVerdict(responses, cause, remedyOf(responses, SWITCH_ON[version]));
 };
 
 /**
  * An unreadable member is a probing problem and not the member's fault. A failing application still counts against it.
  */
-const unread = ({ application }: ProbeResponses, cause: string, remedy: string): ProbeVerdict => {
+const unreadableVerdict = ({ application }: ProbeResponses, cause: string, remedy: string): ProbeVerdict => {
   if (application.answer === 'ok') return { says: 'unreadable', cause, remedy };
   const evidence = application.answer === 'silent' ? 'silence' : 'fault';
   const more = `${cause}, and its application fails`;
@@ -75,7 +75,7 @@ const failureOf = (probe: Probe<MemberHealth | View>): Failure | null => {
       return {
         says: 'fails',
         evidence: 'fault',
-        cause: WRONG_WORDS[probe.cause],
+        cause: WRONG_RESPONSE_TEXT[probe.cause],
         ...(probe.cause === 'refused' && { isRefused: true }),
       };
   }
@@ -109,7 +109,7 @@ const canaryFailure = (canary: Canary): Failure | null => {
   }
 };
 
-const WRONG_WORDS = {
+const WRONG_RESPONSE_TEXT = {
   refused: 'refuses connections',
   closed: 'closes connections without an answer',
   status: 'answers with a wrong status',
@@ -117,8 +117,8 @@ const WRONG_WORDS = {
   tooLarge: 'answers without end',
 } as const;
 
-const wrongWords = (probe: Probe<unknown>): string | null =>
-  probe.answer === 'wrong' ? WRONG_WORDS[probe.cause] : null;
+const wrongResponseText = (probe: Probe<unknown>): string | null =>
+  probe.answer === 'wrong' ? WRONG_RESPONSE_TEXT[probe.cause] : null;
 
 /** Tells an operator how to make a member readable that has never responded. The text is appended to the cause. */
 const remedyOf = ({ client }: ProbeResponses, switchOn: string): string =>
@@ -126,7 +126,7 @@ const remedyOf = ({ client }: ProbeResponses, switchOn: string): string =>
     ? ` and never answered before; is HEALTH_CHECK on? If not, ${switchOn}`
     : `, and ${client.health.answer === 'wrong' ? client.health.detail : 'answers no client'}; or ${switchOn}`;
 
-const shutRemedy = ({ port, by }: NonNullable<ProbeResponses['shut']>): string =>
+const closedPortRemedy = ({ port, by }: NonNullable<ProbeResponses['shut']>): string =>
   by === 'peers'
     ? `, and its peers list it on port ${port}: let the probers in on port ${port}`
     : `, and never answered there: let the probers in on port ${port}, or set member.port in the fleets file to its port`;
@@ -143,7 +143,9 @@ const SWITCH_ON = {
 export type MemberVersion = keyof typeof SWITCH_ON;
 
 /** Returns why a member's list is unreadable, or `null` if it is readable or there was no response at all. */
-export const noListWords = (sight: ProbeResponses): string | null => {
-  const view = viewOf(sight);
-  return isUnreadable(view) ? `it ${wrongWords(view)}; is CLUSTER_READ on? It may hold 1,000 members at most` : null;
+export const unreadableListReason = (responses: ProbeResponses): string | null => {
+  const view = viewOf(responses);
+  return isUnreadable(view)
+    ? `it ${wrongResponseText(view)}; is CLUSTER_READ on? It may hold 1,000 members at most`
+    : null;
 };

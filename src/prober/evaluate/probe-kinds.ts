@@ -4,32 +4,32 @@
  * it.
  */
 import type { Answered, Probe, ViewMember } from '../../core/model/observed/probes.ts';
-import type { MemberHealth, Names, ProbeResponses, View } from './responses.ts';
+import type { MemberHealth, MemberUuids, ProbeResponses, View } from './responses.ts';
 
 export const healthOf = ({ health, client }: ProbeResponses): Probe<MemberHealth> => readable(health, client?.health);
 
 export const viewOf = ({ view, client }: ProbeResponses): Probe<View> => readable(view, client?.view);
 
-export const namesOf = (sight: ProbeResponses): Names | undefined =>
-  sight.names ?? (isUnreadable(sight.view) ? sight.client?.names : undefined);
+export const namesOf = (responses: ProbeResponses): MemberUuids | undefined =>
+  responses.names ?? (isUnreadable(responses.view) ? responses.client?.names : undefined);
 
 /** If members are matched by UUID, the list is a valid response whatever addresses it contains. */
-export const withNamedView = (sight: ProbeResponses): ProbeResponses => {
-  const names = namesOf(sight);
-  if (names === undefined) return sight;
+export const withNamedView = (responses: ProbeResponses): ProbeResponses => {
+  const names = namesOf(responses);
+  if (names === undefined) return responses;
   const view: Probe<View> = {
     answer: 'ok',
-    value: { members: namedMembers(viewOf(sight), names) },
-    tookMs: sight.view.tookMs,
+    value: { members: namedMembers(viewOf(responses), names) },
+    tookMs: responses.view.tookMs,
   };
-  const { client } = sight;
-  return client !== undefined && sight.names === undefined
-    ? { ...sight, client: { ...client, view } }
-    : { ...sight, view };
+  const { client } = responses;
+  return client !== undefined && responses.names === undefined
+    ? { ...responses, client: { ...client, view } }
+    : { ...responses, view };
 };
 
 /** A member without a readable address is listed by its UUID. Otherwise it would appear to have left. */
-const namedMembers = (view: Probe<View>, { members, neighbours = [] }: Names): readonly ViewMember[] => {
+const namedMembers = (view: Probe<View>, { members, neighbours = [] }: MemberUuids): readonly ViewMember[] => {
   const given = view.answer === 'ok' ? view.value.members : [];
   const known = new Map(given.map(({ uuid, address }) => [uuid, address]));
   const shared = new Set(neighbours);
@@ -53,10 +53,10 @@ export const evidenceIn = (
   { health, view, client }: ProbeResponses,
   answered: Answered,
 ): { readonly health: Probe<MemberHealth> | null; readonly view: Probe<View> | null } => {
-  const isHeard = answered.client === true && client?.isUnwelcome !== true;
+  const clientCounts = answered.client === true && client?.isUnwelcome !== true;
   return {
-    health: counted(health, answered.health, client?.health, isHeard),
-    view: counted(view, answered.view && !isBeyondUs(view), client?.view, isHeard),
+    health: counted(health, answered.health, client?.health, clientCounts),
+    view: counted(view, answered.view && !exceedsProberLimits(view), client?.view, clientCounts),
   };
 };
 
@@ -64,10 +64,10 @@ const counted = <T>(
   rest: Probe<T>,
   hasAnswered: boolean,
   client: Probe<T> | undefined,
-  isHeard: boolean,
+  clientCounts: boolean,
 ): Probe<T> | null => {
   if (!isUnreadable(rest) || hasAnswered) return rest;
-  return client?.answer === 'ok' || (client !== undefined && isHeard && !isOurs(client)) ? client : null;
+  return client?.answer === 'ok' || (client !== undefined && clientCounts && !isProberProblem(client)) ? client : null;
 };
 
 /** The failure detail for a list that has only host names, and no UUIDs to match them by. */
@@ -80,9 +80,9 @@ export const needsLogin = (probe: Probe<unknown> | null): boolean =>
   probe?.answer === 'wrong' && probe.detail.includes(NEEDS_LOGIN);
 
 /** The limits on a list's size and content are Quorate's own, so a cluster that exceeds them is not unhealthy. */
-const isBeyondUs = (probe: Probe<unknown>): boolean =>
+const exceedsProberLimits = (probe: Probe<unknown>): boolean =>
   probe.answer === 'wrong' && (probe.cause === 'tooLarge' || probe.detail === HOST_NAMES);
 
 /** REST reached the host in the same round, so a failed client connection is the prober's problem. */
-const isOurs = (probe: Probe<unknown>): boolean =>
-  isBeyondUs(probe) || (probe.answer === 'silent' && probe.cause === 'connectTimeout');
+const isProberProblem = (probe: Probe<unknown>): boolean =>
+  exceedsProberLimits(probe) || (probe.answer === 'silent' && probe.cause === 'connectTimeout');

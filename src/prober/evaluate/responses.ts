@@ -13,7 +13,7 @@ import type { DataOf } from '../../core/model/stored/fields.ts';
 export const MEMBERS_MAX = 1_000;
 
 export const Address = v.pipe(v.string(), v.ipv4());
-export const Words = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(300));
+export const DetailText = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(300));
 export const Milliseconds = v.pipe(v.number(), v.finite(), v.minValue(0));
 export const Count = v.pipe(v.number(), v.integer(), v.minValue(0));
 export const Partition = v.pipe(Count, v.maxValue(65_535));
@@ -26,7 +26,7 @@ export const probeOf = <T>(value: v.GenericSchema<unknown, T>) =>
     v.object({
       answer: v.literal('wrong'),
       cause: v.picklist(['refused', 'closed', 'status', 'garbage', 'tooLarge']),
-      detail: Words,
+      detail: DetailText,
       tookMs: Milliseconds,
     }),
     v.object({
@@ -64,16 +64,16 @@ export type View = DataOf<typeof View>;
 /** How a member appears in member lists: a host name, or an address other than its primary EC2 address. */
 export const Host = v.pipe(v.string(), v.regex(/^[\x21-\x7e]{1,253}$/));
 
-const NamesOf = v.pipe(v.array(v.pipe(v.string(), v.uuid())), v.maxLength(MEMBERS_MAX));
+const UuidList = v.pipe(v.array(v.pipe(v.string(), v.uuid())), v.maxLength(MEMBERS_MAX));
 
 /**
  * The UUIDs in a member's list, oldest first, and its own UUID. Used when lists have other addresses than EC2 reports.
  */
-const Names = v.object({
+const MemberUuids = v.object({
   self: v.pipe(v.string(), v.uuid()),
-  members: NamesOf,
+  members: UuidList,
   /** Members that share their address with another member. */
-  neighbours: v.exactOptional(NamesOf),
+  neighbours: v.exactOptional(UuidList),
   /** The host under which the member lists itself. */
   host: v.exactOptional(Host),
   /** Members on another port than the listing member. */
@@ -81,7 +81,7 @@ const Names = v.object({
     v.pipe(v.array(v.object({ host: Host, port: Port, uuid: v.pipe(v.string(), v.uuid()) })), v.maxLength(MEMBERS_MAX)),
   ),
 });
-export type Names = DataOf<typeof Names>;
+export type MemberUuids = DataOf<typeof MemberUuids>;
 
 /**
  * One read of a key that the member itself owns, through its partition threads. This is the only probe that can
@@ -96,7 +96,7 @@ const Canary = v.variant('answer', [
     /** The fastest reply of this round, where several partitions were sampled. `tookMs` is then the slowest. */
     fastestMs: v.exactOptional(Milliseconds),
   }),
-  v.object({ answer: v.literal('outOfMemory'), partition: Partition, detail: Words }),
+  v.object({ answer: v.literal('outOfMemory'), partition: Partition, detail: DetailText }),
   /** The read was sent `forMs` ago and is still unanswered. */
   v.object({
     answer: v.literal('silent'),
@@ -120,44 +120,44 @@ const Canary = v.variant('answer', [
 export type Canary = DataOf<typeof Canary>;
 export type CanaryAbsence = Extract<Canary, { answer: 'none' }>['why'];
 
-const Told = {
+const MembershipFields = {
   health: probeOf(MemberHealth),
   view: probeOf(View),
   /**
    * Present only if `view` cannot be matched by address: the member has a host name, or another address than the probed
    * one.
    */
-  names: v.exactOptional(Names),
+  names: v.exactOptional(MemberUuids),
 };
 
 /**
  * Health and member list as read over the client protocol, which is used when the REST API does not provide them. If
  * `health` is `wrong`, its `detail` holds the remedy.
  */
-const ClientSight = v.object({
-  ...Told,
+const ClientResponses = v.object({
+  ...MembershipFields,
   /** The member responds, but rejects the client. */
   isUnwelcome: v.exactOptional(v.literal(true)),
 });
-export type ClientSight = DataOf<typeof ClientSight>;
+export type ClientResponses = DataOf<typeof ClientResponses>;
 
-const Pool = v.object({
+const MemoryPoolSchema = v.object({
   usedBytes: Count,
   maxBytes: v.nullable(Count),
   hasGarbage: v.exactOptional(v.literal(true)),
 });
 export const Memory = v.object({
-  metaspace: v.nullable(Pool),
-  heapAfterGc: v.nullable(Pool),
-  g1Old: v.exactOptional(Pool),
+  metaspace: v.nullable(MemoryPoolSchema),
+  heapAfterGc: v.nullable(MemoryPoolSchema),
+  g1Old: v.exactOptional(MemoryPoolSchema),
 });
 
 /** One member's responses to one prober in one round. */
 export const ProbeResponses = v.object({
   tcp: probeOf(v.null()),
-  ...Told,
+  ...MembershipFields,
   /** The client probe's result. Present only if `health` or `view` is unreadable (probe-kinds.ts). */
-  client: v.exactOptional(ClientSight),
+  client: v.exactOptional(ClientResponses),
   /** The port on which the member responds, if it differs from the port in the fleets file. */
   port: v.exactOptional(Port),
   /**

@@ -11,83 +11,87 @@ import type {
   ProbeVerdict,
   Round,
 } from '../../core/model/observed/probes.ts';
-import { toldBy } from './describe.ts';
-import { judge, type MemberVersion, noListWords } from './health.ts';
+import { describeResponses } from './describe.ts';
+import { evaluateHealth, type MemberVersion, unreadableListReason } from './health.ts';
 import { latencyFailure, latencyOf } from './latency.ts';
 import { HOST_NAMES, healthOf, namesOf, needsLogin, viewOf, withNamedView } from './probe-kinds.ts';
-import type { Names, ProbeResponses, RawRound, ResponsesByMember } from './responses.ts';
+import type { MemberUuids, ProbeResponses, RawRound, ResponsesByMember } from './responses.ts';
 
-type KnownNodes = Readonly<Record<InstanceId, MemberProbeHistory>>;
+type ProbeHistories = Readonly<Record<InstanceId, MemberProbeHistory>>;
 
 /** @param known each member's probe history; empty for new members, and in a round without stored state */
-export const findingsOf = (
+export const probeResultsOf = (
   sights: ResponsesByMember,
-  known: KnownNodes,
+  known: ProbeHistories,
   version?: MemberVersion,
 ): Readonly<Record<InstanceId, ProbeResult>> =>
   Object.fromEntries(
-    Object.entries(sights).map(([id, sight]) => [id, findingOf(sight, withNamedView(sight), known[id], version)]),
+    Object.entries(sights).map(([id, responses]) => [
+      id,
+      probeResultOf(responses, withNamedView(responses), known[id], version),
+    ]),
   );
 
 /** Returns a round in the form that the core takes, evaluated by its prober or else here by the controller. */
-export const judgedRound = (round: Round | RawRound, known: KnownNodes): Round => {
+export const toEvaluatedRound = (round: Round | RawRound, known: ProbeHistories): Round => {
   if (!('sights' in round)) return round;
   const { sights, ...rest } = round;
-  return { ...rest, findings: findingsOf(sights, known) };
+  return { ...rest, findings: probeResultsOf(sights, known) };
 };
 
 const NOTHING: Answered = { health: false, view: false };
 
 /** @param given the unmodified responses, which are described to operators */
-const findingOf = (
+const probeResultOf = (
   given: ProbeResponses,
-  sight: ProbeResponses,
+  responses: ProbeResponses,
   known: MemberProbeHistory | undefined,
   version: MemberVersion | undefined,
 ): ProbeResult => {
-  const { canary, application, memory, safe, client } = sight;
+  const { canary, application, memory, safe, client } = responses;
   const answered = known?.answered ?? NOTHING;
   // An older controller does not send whether a known member has ever been healthy.
   const hasWorked = known?.hasWorked ?? known !== undefined;
-  const judgement = judge(sight, answered, hasWorked, version);
-  const ifNew = judge(sight, NOTHING, hasWorked, version);
+  const judgement = evaluateHealth(responses, answered, hasWorked, version);
+  const ifNew = evaluateHealth(responses, NOTHING, hasWorked, version);
   const latency = latencyOf(canary);
   const ifStuck = (judgement.says === 'works' ? latencyFailure(latency) : null) ?? judgement;
-  const view = viewOf(sight);
-  const names = namesOf(sight);
+  const view = viewOf(responses);
+  const names = namesOf(responses);
   const isNameless = view.answer === 'wrong' && view.detail === HOST_NAMES;
-  const noList = isNameless ? NAMELESS : noListWords(sight);
-  const work = workIn(sight);
-  const remark = remarkOn(sight, judgement);
-  const health = healthOf(sight);
+  const noList = isNameless ? NAMELESS : unreadableListReason(responses);
+  const work = workIn(responses);
+  const remark = remarkOn(responses, judgement);
+  const health = healthOf(responses);
   return {
     judgement,
     ...(!isSame(ifNew, judgement) && { ifNew }),
     ...(!isSame(ifStuck, judgement) && { ifStuck }),
     answered: {
-      health: sight.health.answer === 'ok',
-      view: sight.view.answer === 'ok',
+      health: responses.health.answer === 'ok',
+      view: responses.view.answer === 'ok',
       ...(client?.health.answer === 'ok' && { client: true }),
-      ...portAnswered(sight, answered),
+      ...portAnswered(responses, answered),
     },
     ...(canary.answer === 'silent' && { again: canary.partition }),
     members: view.answer === 'ok' ? view.value.members : null,
-    ...selfIn(sight, names),
+    ...selfIn(responses, names),
     ...(noList !== null && { noList }),
-    ...(health.answer === 'ok' && !hidesState(sight) && { cluster: { chosen: chosenIn(health.value.clusterState) } }),
+    ...(health.answer === 'ok' &&
+      !hidesState(responses) && { cluster: { chosen: operatorSetState(health.value.clusterState) } }),
     ...(work !== null && { work }),
     ...(latency !== undefined && { latency }),
-    ...(safe !== null && { copies: copiesOf(safe) }),
+    ...(safe !== null && { copies: backupStateOf(safe) }),
     application,
     memory,
     ...(remark !== null && { remark }),
     ...(given.tcp.answer === 'silent' && given.tcp.cause === 'connectTimeout' && { isPortSilent: true }),
-    told: toldBy(given),
+    told: describeResponses(given),
   };
 };
 
 /** If the member's port is closed to the probers, its UUID comes from its peers' lists. */
-const selfIn = ({ shut }: ProbeResponses, names: Names | undefined): Pick<ProbeResult, 'self' | 'listedAs'> => {
+const selfIn = ({ shut }: ProbeResponses, names: MemberUuids | undefined): Pick<ProbeResult, 'self' | 'listedAs'> => {
   const self = names?.self ?? shut?.uuid ?? '';
   return {
     ...(self !== '' && { self }),
@@ -111,17 +115,17 @@ const isSame = (one: ProbeVerdict, other: ProbeVerdict): boolean =>
 
 const causeOf = (judgement: ProbeVerdict): string | null => ('cause' in judgement ? judgement.cause : null);
 
-const copiesOf = (safe: NonNullable<ProbeResponses['safe']>): NonNullable<ProbeResult['copies']> =>
+const backupStateOf = (safe: NonNullable<ProbeResponses['safe']>): NonNullable<ProbeResult['copies']> =>
   safe.answer === 'ok'
     ? { areMade: safe.value, ageMs: safe.tookMs }
     : { areMade: false, ageMs: safe.tookMs, isUntold: true };
 
 /** A missing client connection is no evidence if the member does not respond to the health probe either. */
-const workIn = (sight: ProbeResponses): 'done' | 'barred' | null => {
-  const { canary } = sight;
+const workIn = (responses: ProbeResponses): 'done' | 'barred' | null => {
+  const { canary } = responses;
   if (canary.answer === 'ok') return 'done';
   const isBarred = canary.answer === 'none' && canary.why === 'notConnected';
-  return isBarred && healthOf(sight).answer === 'ok' ? 'barred' : null;
+  return isBarred && healthOf(responses).answer === 'ok' ? 'barred' : null;
 };
 
 /**
@@ -129,13 +133,14 @@ const workIn = (sight: ProbeResponses): 'done' | 'barred' | null => {
  * expected to return, its data waits for it, and a replacement is refused or gets no data. `IN_TRANSITION` is not an
  * operator's choice: it lasts for seconds, and an unhealthy member can prolong it.
  */
-const CHOSEN: readonly string[] = ['FROZEN', 'PASSIVE', 'NO_MIGRATION'];
+const OPERATOR_SET_STATES: readonly string[] = ['FROZEN', 'PASSIVE', 'NO_MIGRATION'];
 
-const chosenIn = (clusterState: string): string | null => (CHOSEN.includes(clusterState) ? clusterState : null);
+const operatorSetState = (clusterState: string): string | null =>
+  OPERATOR_SET_STATES.includes(clusterState) ? clusterState : null;
 
 /** The member responds to a client's cluster state request with an error (client-probe.ts). */
-const hidesState = (sight: ProbeResponses): boolean => {
-  const health = healthOf(sight);
+const hidesState = (responses: ProbeResponses): boolean => {
+  const health = healthOf(responses);
   return health.answer === 'ok' && health.value.clusterState === 'UNKNOWN';
 };
 
@@ -145,10 +150,10 @@ const HIDDEN =
 const BEHIND_LOGIN =
   'but application.path asks for a login, so failing requests go unseen: name a path that needs none';
 
-const remarkOn = (sight: ProbeResponses, { says }: ProbeVerdict): string | null => {
+const remarkOn = (responses: ProbeResponses, { says }: ProbeVerdict): string | null => {
   if (says !== 'works') return null;
-  if (hidesState(sight)) return HIDDEN;
-  if (needsLogin(sight.application)) return BEHIND_LOGIN;
-  if (sight.port !== undefined) return `on port ${sight.port}: that of the fleets file was taken`;
-  return healthOf(sight).answer === 'ok' ? null : 'but its state cannot be read: is HEALTH_CHECK on?';
+  if (hidesState(responses)) return HIDDEN;
+  if (needsLogin(responses.application)) return BEHIND_LOGIN;
+  if (responses.port !== undefined) return `on port ${responses.port}: that of the fleets file was taken`;
+  return healthOf(responses).answer === 'ok' ? null : 'but its state cannot be read: is HEALTH_CHECK on?';
 };

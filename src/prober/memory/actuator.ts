@@ -1,7 +1,7 @@
 /** Spring Boot Actuator returns one gauge per response: `{"measurements":[{"statistic":"VALUE","value":1.2E8}]}`. */
 import * as v from 'valibot';
 import { parseJson } from '../../text/parse-json.ts';
-import type { Verdict } from '../attempt.ts';
+import type { ProbeOutcome } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import { bytesOf, G1_OLD } from './pools.ts';
 
@@ -28,7 +28,7 @@ export const GAUGES = {
 } as const;
 
 /** Returns bytes, or `null` for a gauge that reports no limit. */
-export const readGauge = (body: string): Verdict<number | null> => {
+export const readGauge = (body: string): ProbeOutcome<number | null> => {
   const gauge = v.safeParse(Gauge, parseJson(body), { abortEarly: true });
   const value = gauge.success
     ? gauge.output.measurements.find(({ statistic }) => /^(value|count)$/i.test(statistic))

@@ -5,7 +5,7 @@
 import * as v from 'valibot';
 import type { Memory } from '../../core/model/observed/probes.ts';
 import { parseJson } from '../../text/parse-json.ts';
-import type { Verdict } from '../attempt.ts';
+import type { ProbeOutcome } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import { bytesOf, type Classes, memoryOf, type PoolUsage } from './pools.ts';
 
@@ -14,25 +14,25 @@ export const POOLS = '/read/java.lang:type=MemoryPool,name=*/Usage,CollectionUsa
 
 /** The class counts need a second GET. */
 export const CLASSES = '/read/java.lang:type=ClassLoading/LoadedClassCount,UnloadedClassCount';
-const ClassAnswer = v.object({
+const ClassesResponse = v.object({
   value: v.object({ LoadedClassCount: v.number(), UnloadedClassCount: v.number() }),
 });
 
-export const readClasses = (body: string): Verdict<Classes> => {
-  const parsed = v.safeParse(ClassAnswer, parseJson(body), { abortEarly: true });
+export const readClasses = (body: string): ProbeOutcome<Classes> => {
+  const parsed = v.safeParse(ClassesResponse, parseJson(body), { abortEarly: true });
   if (!parsed.success) return wrong('garbage', 'not an answer of Jolokia about classes');
   const { LoadedClassCount: loaded, UnloadedClassCount: unloaded } = parsed.output.value;
   return { answer: 'ok', value: { loaded, unloaded } };
 };
 
 const Usage = v.nullish(v.object({ used: v.number(), max: v.optional(v.number()) }));
-const Answer = v.object({
+const PoolsResponse = v.object({
   status: v.number(),
   value: v.optional(v.record(v.string(), v.object({ Usage, CollectionUsage: Usage }))),
 });
 
-export const readJolokia = (body: string): Verdict<Memory> => {
-  const parsed = v.safeParse(Answer, parseJson(body), { abortEarly: true });
+export const readJolokia = (body: string): ProbeOutcome<Memory> => {
+  const parsed = v.safeParse(PoolsResponse, parseJson(body), { abortEarly: true });
   if (!parsed.success) return wrong('garbage', 'not an answer of Jolokia about memory pools');
   const { status, value = {} } = parsed.output;
   if (status !== 200) return wrong('status', `Jolokia says ${status}`);
@@ -45,7 +45,7 @@ const NAME = /[:,]name=([^,]+)/;
 
 const poolOf = ([bean, { Usage: now, CollectionUsage: after }]: readonly [
   string,
-  NonNullable<v.InferOutput<typeof Answer>['value']>[string],
+  NonNullable<v.InferOutput<typeof PoolsResponse>['value']>[string],
 ]): readonly PoolUsage[] => {
   const name = NAME.exec(bean)?.[1];
   if (name === undefined) return [];

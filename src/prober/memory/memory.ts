@@ -2,21 +2,21 @@
 import type { Fleet } from '../../config/fleet.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Memory, Probe } from '../../core/model/observed/probes.ts';
-import type { Bounds, Verdict } from '../attempt.ts';
+import type { ProbeLimits, ProbeOutcome } from '../attempt.ts';
 import { wrong } from '../failure.ts';
-import type { Question } from '../http-probe.ts';
-import { askSparingLogins } from '../login-backoff.ts';
+import type { HttpProbeRequest } from '../http-probe.ts';
+import { probeWithLoginBackoff } from '../login-backoff.ts';
 import { GAUGES, readGauge } from './actuator.ts';
 import { CLASSES, POOLS, readClasses, readJolokia } from './jolokia.ts';
 import { poolOf, withClasses } from './pools.ts';
 import { readPrometheus } from './prometheus.ts';
 
-type Source = NonNullable<Fleet['memory']>;
+type MemoryMetricsSource = NonNullable<Fleet['memory']>;
 
 /** A page with every metric of a large application has some 300 KB. */
 const BODY_BYTES_MAX = 1024 * 1024;
 
-const question = <T>(path: string, read: (body: string) => Verdict<T>): Question<T> => ({
+const metricsRequest = <T>(path: string, read: (body: string) => ProbeOutcome<T>): HttpProbeRequest<T> => ({
   method: 'GET',
   path,
   bodyBytesMax: BODY_BYTES_MAX,
@@ -25,31 +25,43 @@ const question = <T>(path: string, read: (body: string) => Verdict<T>): Question
 });
 
 /** Never rejects. */
-export const askMemory = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
+export const probeMemory = async (
+  source: MemoryMetricsSource,
+  address: Address,
+  bounds: ProbeLimits,
+): Promise<Probe<Memory>> => {
   const endpoint = { address, port: source.port };
   switch (source.format) {
     case 'prometheus':
-      return await askSparingLogins(endpoint, bounds, question(source.path, readPrometheus));
+      return await probeWithLoginBackoff(endpoint, bounds, metricsRequest(source.path, readPrometheus));
     case 'jolokia':
-      return await askJolokia(source, address, bounds);
+      return await probeJolokia(source, address, bounds);
     case 'actuator':
-      return await askActuator(source, address, bounds);
+      return await probeActuator(source, address, bounds);
   }
 };
 
 /** Sends several requests in sequence under one shared deadline. */
-const asker = ({ port, path }: Source, address: Address, bounds: Bounds) => {
+const sequentialRequester = ({ port, path }: MemoryMetricsSource, address: Address, bounds: ProbeLimits) => {
   const begunMs = performance.now();
   const tookMs = (): number => Math.round(performance.now() - begunMs);
-  const next = async <T>(name: string, read: (body: string) => Verdict<T>): Promise<Probe<T>> => {
+  const next = async <T>(name: string, read: (body: string) => ProbeOutcome<T>): Promise<Probe<T>> => {
     const deadlineMs = Math.max(1, bounds.deadlineMs - (performance.now() - begunMs));
-    return await askSparingLogins({ address, port }, { ...bounds, deadlineMs }, question(`${path}${name}`, read));
+    return await probeWithLoginBackoff(
+      { address, port },
+      { ...bounds, deadlineMs },
+      metricsRequest(`${path}${name}`, read),
+    );
   };
   return { next, tookMs };
 };
 
-const askJolokia = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
-  const { next, tookMs } = asker(source, address, bounds);
+const probeJolokia = async (
+  source: MemoryMetricsSource,
+  address: Address,
+  bounds: ProbeLimits,
+): Promise<Probe<Memory>> => {
+  const { next, tookMs } = sequentialRequester(source, address, bounds);
   const memory = await next(POOLS, readJolokia);
   if (memory.answer !== 'ok') return memory;
   const classes = await next(CLASSES, readClasses);
@@ -59,8 +71,12 @@ const askJolokia = async (source: Source, address: Address, bounds: Bounds): Pro
 };
 
 /** Only the first gauge is required. The others are omitted if the JVM lacks them. */
-const askActuator = async (source: Source, address: Address, bounds: Bounds): Promise<Probe<Memory>> => {
-  const { next, tookMs } = asker(source, address, bounds);
+const probeActuator = async (
+  source: MemoryMetricsSource,
+  address: Address,
+  bounds: ProbeLimits,
+): Promise<Probe<Memory>> => {
+  const { next, tookMs } = sequentialRequester(source, address, bounds);
   const gauge = async (name: string): Promise<Probe<number | null>> => await next(name, readGauge);
   const used = await gauge(GAUGES.metaspaceUsed);
   if (used.answer !== 'ok') return used;

@@ -16,7 +16,7 @@ const CLASSES = /^(?:Metaspace|(?:PS |CMS |G1 )?Perm Gen)$/;
  * The old generation of the serial, parallel, CMS and G1 collectors. ZGC and Shenandoah have one pool; ZGC has two
  * since Java 21.
  */
-const KEPT = /^(?:Tenured Gen|(?:PS|CMS|G1) Old Gen|ZHeap|ZGC Old Generation|Shenandoah(?: Old Gen)?)$/;
+const OLD_GENERATION = /^(?:Tenured Gen|(?:PS|CMS|G1) Old Gen|ZHeap|ZGC Old Generation|Shenandoah(?: Old Gen)?)$/;
 
 /**
  * Micrometer also samples this pool after young collections that free a large object in the old generation. Measured:
@@ -31,18 +31,18 @@ export const bytesOf = (value: unknown): number | null =>
 /** Returns `null` if the pools include neither class metadata nor the heap. */
 export const memoryOf = (pools: readonly PoolUsage[]): Memory | null => {
   const classes = pools.find(({ name, used }) => CLASSES.test(name) && used !== null);
-  const kept = pools.find(({ name, used }) => KEPT.test(name) && used !== null);
-  if (classes === undefined && kept === undefined) return null;
-  const g1Old = kept?.name === G1_OLD ? poolOf(kept.used, kept.max) : null;
+  const oldGeneration = pools.find(({ name, used }) => OLD_GENERATION.test(name) && used !== null);
+  if (classes === undefined && oldGeneration === undefined) return null;
+  const g1Old = oldGeneration?.name === G1_OLD ? poolOf(oldGeneration.used, oldGeneration.max) : null;
   return {
     metaspace: classes === undefined ? null : poolOf(classes.used, classes.max),
-    heapAfterGc: kept === undefined ? null : keptOf(kept),
+    heapAfterGc: oldGeneration === undefined ? null : heapAfterGcOf(oldGeneration),
     ...(g1Old !== null && { g1Old }),
   };
 };
 
 /** Before the first collection only the current usage is known, which includes garbage. */
-const keptOf = ({ used, usedAfterGc, max }: PoolUsage): Pool | null => {
+const heapAfterGcOf = ({ used, usedAfterGc, max }: PoolUsage): Pool | null => {
   const pool = poolOf(usedAfterGc || used, max);
   return pool === null || usedAfterGc ? pool : { ...pool, hasGarbage: true };
 };
@@ -57,13 +57,13 @@ export interface Classes {
 }
 
 /** A fraction of all classes ever loaded. Every process unloads a few, such as accessors and lambdas. */
-const MANY = 0.05;
+const HIGH_UNLOAD_RATIO = 0.05;
 
 /**
  * Scripts and templates generate and discard classes, which fill Metaspace up to its limit before a collection frees
  * them. Measured: usage repeatedly rose from 31 to 97 %.
  */
 export const withClasses = (memory: Memory, { loaded, unloaded }: Classes): Memory =>
-  memory.metaspace === null || unloaded <= MANY * (loaded + unloaded)
+  memory.metaspace === null || unloaded <= HIGH_UNLOAD_RATIO * (loaded + unloaded)
     ? memory
     : { ...memory, metaspace: { ...memory.metaspace, hasGarbage: true } };

@@ -5,14 +5,14 @@
  * garbage to the heap, so neither value can be derived from them.
  */
 import type { Memory } from '../../core/model/observed/probes.ts';
-import type { Verdict } from '../attempt.ts';
+import type { ProbeOutcome } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import { bytesOf, G1_OLD, memoryOf, type PoolUsage, withClasses } from './pools.ts';
 
-type Told = 'used' | 'max' | 'usedAfterGc';
+type UsageField = 'used' | 'max' | 'usedAfterGc';
 
 /** Micrometer (label `id`), JMX exporter before 1.0 and since (label `pool`), OpenTelemetry (label `jvm_memory_pool_name`). */
-const SAMPLES: ReadonlyMap<string, Told> = new Map([
+const SAMPLES: ReadonlyMap<string, UsageField> = new Map([
   ['jvm_memory_used_bytes', 'used'],
   ['jvm_memory_max_bytes', 'max'],
   ['jvm_memory_pool_bytes_used', 'used'],
@@ -39,8 +39,8 @@ const UNLOADED = /^jvm_class(?:es)?_unloaded(?:_classes)?_total$/;
 const SAMPLE = /^(\w+)(?:\{((?:\w+="(?:[^"\\]|\\.)*",? *)*)\})? +(\S+)/;
 const LABEL = /(\w+)="((?:[^"\\]|\\.)*)"/g;
 
-export const readPrometheus = (page: string): Verdict<Memory> => {
-  const pools = new Map<string, Record<Told, number | null>>();
+export const readPrometheus = (page: string): ProbeOutcome<Memory> => {
+  const pools = new Map<string, Record<UsageField, number | null>>();
   const live = { used: null as number | null, max: null as number | null };
   const classes = { loaded: 0, unloaded: 0 };
   for (const line of page.split('\n')) {
@@ -52,17 +52,17 @@ export const readPrometheus = (page: string): Verdict<Memory> => {
     else if (name === LIVE_DATA_MAX) live.max = value;
     else if (LOADED.test(name)) classes.loaded = value ?? 0;
     else if (UNLOADED.test(name)) classes.unloaded = value ?? 0;
-    const told = SAMPLES.get(name);
+    const reported = SAMPLES.get(name);
     const pool = poolNameOf(labels);
-    if (told === undefined || pool === null) continue;
+    if (reported === undefined || pool === null) continue;
     const usage = pools.get(pool) ?? { used: null, max: null, usedAfterGc: null };
-    usage[told] ??= value;
+    usage[reported] ??= value;
     pools.set(pool, usage);
   }
   const all = [...pools].map(([name, usage]): PoolUsage => ({ name, ...usage }));
-  const told = memoryOf(all);
-  if (told === null) return wrong('garbage', 'tells of no memory pool of a JVM');
-  const memory = withClasses(told, classes);
+  const reported = memoryOf(all);
+  if (reported === null) return wrong('garbage', 'tells of no memory pool of a JVM');
+  const memory = withClasses(reported, classes);
   return { answer: 'ok', value: pools.has(G1_OLD) ? memory : withLiveData(memory, live) };
 };
 

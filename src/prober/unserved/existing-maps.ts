@@ -3,7 +3,7 @@
  * map's configuration and initializes its MapStore, unless a request has done so before (measured on 4.2, 5.0 and 5.7).
  */
 import type { Endpoint } from '../attempt.ts';
-import { type ClientSettings, isLine, type Layout, openConnection } from '../client/connection.ts';
+import { type ClientSettings, type ClusterLayout, isOpenConnection, openConnection } from '../client/connection.ts';
 import { within } from '../within.ts';
 
 /** Each listing opens a connection, which the member logs. */
@@ -12,7 +12,7 @@ const RELIST_MS = 60_000;
 const DEADLINE_MS = 3_000;
 
 /** Returns the maps that are known to exist. A listing runs in the background, and counts from the next call on. */
-export type ExistingMaps = (member: Endpoint, layout: Layout) => readonly string[];
+export type ExistingMaps = (member: Endpoint, layout: ClusterLayout) => readonly string[];
 
 export const createExistingMaps = (settings: ClientSettings, named: readonly string[]): ExistingMaps => {
   let cluster = { found: new Set<string>(), listedAtMs: -Infinity };
@@ -21,10 +21,10 @@ export const createExistingMaps = (settings: ClientSettings, named: readonly str
   // An oversized list closes its connection, so the listing must not use the connection that the member's health
   // depends on.
   const list = async (member: Endpoint, found: Set<string>): Promise<void> => {
-    const line = await openConnection(settings, member);
-    if (!isLine(line)) return;
-    const maps = await within(line.maps(), DEADLINE_MS);
-    line.close();
+    const connection = await openConnection(settings, member);
+    if (!isOpenConnection(connection)) return;
+    const maps = await within(connection.maps(), DEADLINE_MS);
+    connection.close();
     if (maps === 'late') return;
     for (const map of named) if (maps.includes(map)) found.add(map);
   };

@@ -13,7 +13,7 @@ export interface PortionReads {
   /** A read is unanswered or has failed, and none was served since. */
   readonly isSuspect: () => boolean;
   /** Reads the next partitions in turn. Resolves when those reads have ended, and never rejects. */
-  readonly send: (line: MemberConnection, portion: Portion) => Promise<unknown>;
+  readonly send: (connection: MemberConnection, portion: Portion) => Promise<unknown>;
   /** Once true, this stays true until a read is served, so that the result is steady from round to round. */
   readonly isUnserved: () => boolean;
 }
@@ -45,22 +45,22 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
       isConfirmed = false;
     }
   };
-  const read = async (line: MemberConnection, map: string, partition: number): Promise<void> => {
+  const read = async (connection: MemberConnection, map: string, partition: number): Promise<void> => {
     const sentAtMs = nowMs();
     // A timeout is no evidence about the map: it indicates a fault of the partition's owner.
     if (!isOfMap) silentSinceMs ??= sentAtMs;
     waiting.add(partition);
-    const service = await line.serviceOf(map, partition);
-    if (line !== current) return;
+    const service = await connection.serviceOf(map, partition);
+    if (connection !== current) return;
     waiting.delete(partition);
     note(service, sentAtMs);
   };
   return {
     isSuspect: () => isConfirmed || silentSinceMs !== null || failedSinceMs !== null,
-    send: async (line, { map, partitions }) => {
-      if (line !== current) {
+    send: async (connection, { map, partitions }) => {
+      if (connection !== current) {
         // The previously used member may itself be the cause of the timeout.
-        current = line;
+        current = connection;
         waiting = new Set();
         silentSinceMs = null;
       }
@@ -68,7 +68,7 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
       const start = turn % Math.max(1, idle.length);
       const sample = [...idle.slice(start), ...idle.slice(0, start)].slice(0, READS[cause]);
       turn += sample.length;
-      return await Promise.all(sample.map(async (partition) => await read(line, map, partition)));
+      return await Promise.all(sample.map(async (partition) => await read(connection, map, partition)));
     },
     isUnserved: () => {
       isConfirmed ||= silentSinceMs !== null && nowMs() - silentSinceMs >= CONFIRM_MS;

@@ -1,7 +1,7 @@
 /** Divides a cluster's data into the portions that the group's canaries do not cover. Pure. */
 import * as v from 'valibot';
 import type { UnservedData } from '../../core/model/observed/probes.ts';
-import type { Layout } from '../client/connection.ts';
+import type { ClusterLayout } from '../client/connection.ts';
 import { Host, MEMBERS_MAX } from '../evaluate/responses.ts';
 
 /** Data that is served or unserved as a whole. */
@@ -28,7 +28,7 @@ export interface GroupNames {
  * has no owner (measured on 4.2 and 5.7), so those are the partitions whose last known owner is no longer listed.
  */
 export const uncoveredPartitions = (
-  { members, owners, partitionCount }: Layout,
+  { members, owners, partitionCount }: ClusterLayout,
   group: GroupNames,
   canaryMap: string,
 ): readonly Portion[] => {
@@ -55,7 +55,7 @@ const hostOf = (address: string): string => address.slice(1, address.lastIndexOf
  * member that is asked, or on any partition if that member owns none.
  */
 export const mapPortion = (
-  { owners }: Layout,
+  { owners }: ClusterLayout,
   memberUuid: string,
   { map, name }: { readonly map: string; readonly name: string },
 ): Portion => {

@@ -6,7 +6,7 @@ import type { Fleet } from '../../config/fleet.ts';
 import type { ProbeRequest } from '../../controller/ports.ts';
 import type { UnservedData } from '../../core/model/observed/probes.ts';
 import type { Endpoint } from '../attempt.ts';
-import { type ClientSettings, isLine } from '../client/connection.ts';
+import { type ClientSettings, isOpenConnection } from '../client/connection.ts';
 import type { ConnectionPool } from '../client/pool.ts';
 import { healthOf, namesOf } from '../evaluate/probe-kinds.ts';
 import type { ProbeResponses, ResponsesByMember } from '../evaluate/responses.ts';
@@ -21,7 +21,7 @@ export interface ProbedGroup extends Pick<ProbeRequest, 'nodes' | 'known'> {
 }
 
 /** Never rejects. `undefined`: the data is served, or no member can be asked. */
-export type AskUnserved = (group: ProbedGroup) => Promise<UnservedData | undefined>;
+export type UnservedProbe = (group: ProbedGroup) => Promise<UnservedData | undefined>;
 
 /** Portions that are read in each round, in addition to the suspect ones. */
 const SAMPLE = 4;
@@ -29,10 +29,10 @@ const SAMPLE = 4;
 const WAIT_MS = 100;
 
 export const createUnserved = (
-  lines: ConnectionPool,
+  pool: ConnectionPool,
   settings: ClientSettings,
   { member, sessions }: Pick<Fleet, 'member' | 'sessions'>,
-): AskUnserved => {
+): UnservedProbe => {
   const existingMaps = createExistingMaps(settings, sessions?.maps ?? []);
   let readsByKey: ReadonlyMap<string, PortionReads> = new Map();
   let turn = 0;
@@ -40,11 +40,11 @@ export const createUnserved = (
     readsByKey.get(key) ?? createPortionReads(cause, () => performance.now());
 
   return async (group) => {
-    const via = memberToAsk(group, member.port);
+    const via = memberToReadThrough(group, member.port);
     if (via === undefined) return undefined;
-    const line = await within(lines.kept(`${via.address}:${via.port}`), WAIT_MS);
-    if (line === 'late' || !isLine(line)) return undefined;
-    const layout = line.layout();
+    const connection = await within(pool.kept(`${via.address}:${via.port}`), WAIT_MS);
+    if (connection === 'late' || !isOpenConnection(connection)) return undefined;
+    const layout = connection.layout();
     if (layout.members.length === 0) return undefined;
     // If the fleets file names no maps, the canary's map represents the maps that use the configuration `default`.
     const maps =
@@ -53,13 +53,13 @@ export const createUnserved = (
         : existingMaps(via, layout).map((map) => ({ map, name: map }));
     const portions = [
       ...uncoveredPartitions(layout, namesOfGroup(group), settings.map),
-      ...maps.map((map) => mapPortion(layout, line.uuid, map)),
+      ...maps.map((map) => mapPortion(layout, connection.uuid, map)),
     ].map((portion) => ({ portion, reads: readsOf(portion) }));
     readsByKey = new Map(portions.map(({ portion, reads }) => [portion.key, reads]));
 
     const due = portions.filter(({ reads }, at) => (at + turn) % portions.length < SAMPLE || reads.isSuspect());
     turn += SAMPLE;
-    const sent = due.map(async ({ portion, reads }) => await reads.send(line, portion));
+    const sent = due.map(async ({ portion, reads }) => await reads.send(connection, portion));
     await within(Promise.all(sent), WAIT_MS);
     return sumOf(portions.flatMap(({ portion, reads }) => (reads.isUnserved() ? [portion] : [])));
   };
@@ -69,14 +69,14 @@ export const createUnserved = (
  * The first healthy member of the largest cluster. A member that has not joined yet, or was split off, is not
  * representative.
  */
-const memberToAsk = ({ nodes, sights }: ProbedGroup, usualPort: number): Endpoint | undefined =>
+const memberToReadThrough = ({ nodes, sights }: ProbedGroup, configuredPort: number): Endpoint | undefined =>
   nodes
     .flatMap(({ instanceId, address }) => {
-      const sight = sights[instanceId];
-      if (sight === undefined || !canForwardReads(sight)) return [];
-      const health = healthOf(sight);
+      const responses = sights[instanceId];
+      if (responses === undefined || !canForwardReads(responses)) return [];
+      const health = healthOf(responses);
       if (health.answer !== 'ok') return [];
-      return [{ address, port: sight.port ?? usualPort, size: health.value.clusterSize }];
+      return [{ address, port: responses.port ?? configuredPort, size: health.value.clusterSize }];
     })
     .toSorted((a, b) => b.size - a.size)[0];
 
@@ -90,5 +90,5 @@ const canForwardReads = ({ canary }: ProbeResponses): boolean =>
  */
 const namesOfGroup = ({ nodes, sights, known = {} }: ProbedGroup): GroupNames => ({
   hosts: new Set(nodes.flatMap(({ instanceId, address }) => [address, known[instanceId]?.listedAs ?? address])),
-  uuids: new Set(Object.values(sights).flatMap((sight) => namesOf(sight)?.self ?? [])),
+  uuids: new Set(Object.values(sights).flatMap((responses) => namesOf(responses)?.self ?? [])),
 });

@@ -1,5 +1,5 @@
 /** Source and target by the fleets file. The request names nodes and sides, never ports, cluster names or networks (I12). */
-import { type Fleet, fleetOn, noSuchSide } from '../../config/fleet.ts';
+import { describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { networksOf } from '../../prober/networks.ts';
 import type { CarryRequest, End } from '../replication/event.ts';
@@ -37,7 +37,7 @@ export const vaultEndpointOf = (
 
 export const sideOf = (fleet: Fleet, { side, nodes }: End): Fallible<Side> => {
   const there = fleetOn(fleet, side);
-  if (there === null) return { ok: false, error: noSuchSide(fleet, side) };
+  if (there === null) return { ok: false, error: describeMissingGroup(fleet, side) };
   const addresses = nodes.map(({ address }) => address).filter(networksOf(fleet));
   if (addresses.length === 0) {
     return { ok: false, error: `no node of ${side} is in the networks of fleet "${fleet.name}"` };

@@ -11,25 +11,25 @@ import { AutoScalingClient, DescribeAutoScalingGroupsCommand } from '@aws-sdk/cl
 import { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { GetCommandInvocationCommand, SendCommandCommand, SSMClient } from '@aws-sdk/client-ssm';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { carryOut } from '../../../lab/aws/cli-commands.ts';
+import { executeAwsCommand } from '../../../lab/aws/cli-commands.ts';
 import { run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
-import type { Finding } from '../../../src/doctor/audit/evaluate.ts';
+import type { AuditFinding } from '../../../src/doctor/audit/evaluate.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
+import { endRegion, type RegionSettings, startRegion, userEnvironment } from './region.ts';
 
 const QUORATE = resolve('bin/quorate.js');
 const PATIENCE = { timeout: 60_000, interval: 500 };
 /** Long enough for Quorate to have probed the fleet again. */
-const LOOKED_MS = 5_000;
+const NEXT_PROBE_MS = 5_000;
 
 describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real region', () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-audit-'));
   const fleets = join(folder, 'fleets.yml');
   const environment = userEnvironment();
   let region: ChildProcess | undefined;
-  let told: Told = {};
+  let told: RegionSettings = {};
 
   beforeAll(async () => {
     ({ region, told } = await startRegion('--untuned'));
@@ -74,14 +74,14 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
       const asked = { CommandId: sent.Command?.CommandId, InstanceId };
       const restarted = async () => (await ssm.send(new GetCommandInvocationCommand(asked))).Status;
       await expect.poll(restarted, PATIENCE).toBe('Success');
-      await sleep(LOOKED_MS);
+      await sleep(NEXT_PROBE_MS);
       await expect.poll(isFine, PATIENCE).toBe(0);
     }
   };
 
-  const follow = async (findings: readonly Finding[]): Promise<void> => {
+  const follow = async (findings: readonly AuditFinding[]): Promise<void> => {
     for (const command of findings.flatMap(({ commands }) => commands)) {
-      await carryOut(command, clients());
+      await executeAwsCommand(command, clients());
     }
     const flags = [...new Set(findings.flatMap((finding) => finding.flags))];
     if (flags.length > 0) await restartWith(flags);

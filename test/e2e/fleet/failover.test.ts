@@ -5,25 +5,25 @@
 import { mkdir, mkdtemp, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
-import type { MoveResult } from '../../../lab/checks/failover.ts';
+import type { FailoverResult } from '../../../lab/checks/failover.ts';
 import { enter } from '../../../lab/sandbox/enter.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { prepare } from '../../../lab/setup/prepare.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 
-const move = async (): Promise<MoveResult> => {
+const move = async (): Promise<FailoverResult> => {
   await prepare();
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, 'check-move-'));
   const result = join(logs, 'result.json');
   const exitCode = await enter(join(PATHS.lab, 'checks/failover.ts'), [logs, result]);
   if (exitCode !== 0) throw new Error(`the check ended with ${exitCode}; see ${logs}`);
-  return JSON.parse(await readFile(result, 'utf8')) as MoveResult;
+  return JSON.parse(await readFile(result, 'utf8')) as FailoverResult;
 };
 
 describe.skipIf(!isThorough || missingTools().length > 0)('a manual switchover', () => {
-  let found: MoveResult;
+  let found: FailoverResult;
   beforeAll(async () => {
     found = await move();
   }, 600_000);

@@ -16,7 +16,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { mustRun, run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, startRegion, type Told, userEnvironment } from './region.ts';
+import { endRegion, type RegionSettings, startRegion, userEnvironment } from './region.ts';
 import { sameAsSourceCases } from './same-as-source.ts';
 
 const STEP_MS = 240_000;
@@ -24,7 +24,7 @@ const STEP_MS = 240_000;
  * Time to detect, remediate and boot another instance on a busy machine. Each poll starts npm and a second Node
  * process.
  */
-const CURED = { timeout: 120_000, interval: 3_000 };
+const REMEDIATION_POLL = { timeout: 120_000, interval: 3_000 };
 /** Shorter than the tolerance. */
 const HICCUP_MS = 6_000;
 
@@ -101,7 +101,7 @@ describe(`The package from ${source}`, () => {
 
 describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own', () => {
   let region: ChildProcess;
-  let told: Told;
+  let told: RegionSettings;
 
   beforeAll(async () => {
     ({ region, told } = await startRegion());
@@ -142,20 +142,20 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
   };
 
   /** hung-member.test.ts shows the same in `npm test`, without the installation. */
-  const cures = async (isFine: () => Promise<number | null>): Promise<void> => {
+  const expectRemediation = async (isFine: () => Promise<number | null>): Promise<void> => {
     const before = await serving();
     const victim = memberOf(region);
     process.kill(victim, 'SIGSTOP');
     await sleep(HICCUP_MS);
     process.kill(victim, 'SIGCONT');
     await sleep(HICCUP_MS);
-    await expect.poll(isFine, CURED).toBe(0);
+    await expect.poll(isFine, REMEDIATION_POLL).toBe(0);
     expect(await serving()).toEqual(before);
 
     process.kill(victim, 'SIGSTOP');
-    await expect.poll(() => existsSync(`/proc/${victim}`), CURED).toBe(false);
+    await expect.poll(() => existsSync(`/proc/${victim}`), REMEDIATION_POLL).toBe(false);
     // `init` turns the restart on, so the same instances serve again.
-    await expect.poll(isFine, CURED).toBe(0);
+    await expect.poll(isFine, REMEDIATION_POLL).toBe(0);
     expect(await serving()).toEqual(before);
     expect((await quorate('report')).output).toContain('The process was suspended');
     expect(await quorate('replay', 'latest')).toEqual(fine);
@@ -179,13 +179,13 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
       expect(await quorate('package')).toEqual(fine);
       expect(await quorate('deploy')).toEqual(fine);
       const isFine = async () => (await quorate('status')).exitCode;
-      await expect.poll(isFine, CURED).toBe(0);
+      await expect.poll(isFine, REMEDIATION_POLL).toBe(0);
 
-      if (isThorough) await cures(isFine);
+      if (isThorough) await expectRemediation(isFine);
 
       // Refused until the restart has ended.
       const removed = async () => (await quorate('remove', '--state', '--yes')).exitCode;
-      await expect.poll(removed, CURED).toBe(0);
+      await expect.poll(removed, REMEDIATION_POLL).toBe(0);
       expect((await quorate('status')).exitCode).toBe(3);
     },
     2 * STEP_MS,

@@ -5,9 +5,11 @@ import { delimiter, dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 
 /** The environment and network settings that the lab prints once its cluster has formed. */
-export type Told = Readonly<Record<string, string>>;
+export type RegionSettings = Readonly<Record<string, string>>;
 
-export const startRegion = async (...options: readonly string[]): Promise<{ region: ChildProcess; told: Told }> => {
+export const startRegion = async (
+  ...options: readonly string[]
+): Promise<{ region: ChildProcess; told: RegionSettings }> => {
   const lab = [process.execPath, 'lab/cli/main.ts', 'cloud', '--port', '0', ...options];
   // The lab ends with this process, however that ends. It is stopped as a process group, as by Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {

@@ -1,7 +1,7 @@
 /** The check whether backups are in sync, at startup and after a join. For `npm run test:versions`. */
 import { describe, expect, it } from 'vitest';
 import { eventually, type Member } from './cluster.ts';
-import { healthOf, sightOf } from './observer.ts';
+import { healthOf, memberResponsesOf } from './observer.ts';
 import { RELEASES, type Release, withElements, withoutRest } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
 import { SOON_MS, type Stage, setStage } from './stage.ts';
@@ -12,7 +12,7 @@ const NET = 120;
 
 const askBackups = async ({ observer, all }: Stage) => {
   const seen = await observer().see(all(), { safety: true });
-  return all().map((member) => sightOf(seen, member).safe);
+  return all().map((member) => memberResponsesOf(seen, member).safe);
 };
 
 const severeIn = (member: Member): readonly string[] => member.log().match(/^SEVERE.*/gm) ?? [];

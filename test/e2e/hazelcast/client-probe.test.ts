@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { expectPartialStall } from './cases/stuck.ts';
 import { eventually, type Member } from './cluster.ts';
-import { canaryOf, crossingOf, sightOf } from './observer.ts';
+import { canaryOf, crossingOf, memberResponsesOf } from './observer.ts';
 import { RELEASES, withElements, withoutRest, withPartitionThreads } from './releases.ts';
 import { chosenWithClient, isMissing } from './selection.ts';
 import { SOON_MS, setStage } from './stage.ts';
@@ -25,7 +25,7 @@ const STORE_ON_DEFAULT = `
 const releases = chosenWithClient(['5.7.0']);
 
 /** The state and member count that the client reads, such as `ACTIVE 3`, or the failure. */
-const toldBy = ({ health, client }: ProbeResponses): string => {
+const clientSummaryOf = ({ health, client }: ProbeResponses): string => {
   if (client === undefined) return health.answer === 'ok' ? 'by REST' : health.answer;
   const { health: state, view } = client;
   if (state.answer !== 'ok' || view.answer !== 'ok') return `client ${state.answer}`;
@@ -40,12 +40,12 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
 
   const see = async (members: readonly Member[], safety = false) => {
     const seen = await observer().see(all(), { safety });
-    return members.map((member) => sightOf(seen, member));
+    return members.map((member) => memberResponsesOf(seen, member));
   };
   const until = async (members: readonly Member[], words: string): Promise<void> => {
     let told: readonly string[] = [];
     await eventually(SOON_MS, words, async () => {
-      told = (await see(members)).map(toldBy);
+      told = (await see(members)).map(clientSummaryOf);
       return told.every((each) => each === words);
     }).catch((error: unknown) => {
       throw new Error(`${String(error)}, but ${told.join()}`);
@@ -74,8 +74,12 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     const seen = await observer().see(all(), { crossings, safety: true });
     second().resume();
 
-    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(['ACTIVE 3', 'silent', 'ACTIVE 3']);
-    expect([first(), third()].map((member) => sightOf(seen, member).safe?.answer)).toEqual(['ok', 'ok']);
+    expect(all().map((member) => clientSummaryOf(memberResponsesOf(seen, member)))).toEqual([
+      'ACTIVE 3',
+      'silent',
+      'ACTIVE 3',
+    ]);
+    expect([first(), third()].map((member) => memberResponsesOf(seen, member).safe?.answer)).toEqual(['ok', 'ok']);
     expect(seen.crossings[0]?.answer).toBe('silent');
     await until(all(), 'ACTIVE 3');
   });
@@ -95,9 +99,11 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
   it('has its stuck member identified by the canary alone', async () => {
     await third().tell('stick', 'stuck');
     const seen = await observer().see(all());
-    expect(all().map((member) => toldBy(sightOf(seen, member)))).toEqual(all().map(() => 'ACTIVE 3'));
+    expect(all().map((member) => clientSummaryOf(memberResponsesOf(seen, member)))).toEqual(
+      all().map(() => 'ACTIVE 3'),
+    );
     expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
-    expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
+    expect(memberResponsesOf(seen, third()).canary).not.toHaveProperty('fastestMs');
   });
 
   it('drops a member that is killed from its lists, and its host refuses', async () => {

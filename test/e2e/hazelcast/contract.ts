@@ -7,7 +7,7 @@ import { clientCases } from './cases/client.ts';
 import { healthyCases } from './cases/healthy.ts';
 import { hungCases } from './cases/hung.ts';
 import { killedCases } from './cases/killed.ts';
-import { observerCases } from './cases/observers.ts';
+import { proberCases } from './cases/observers.ts';
 import { notNamed, stuckByClient, stuckByRest } from './cases/stuck.ts';
 import { RELEASES, type Release } from './releases.ts';
 import { type Stage, setStage } from './stage.ts';
@@ -24,7 +24,7 @@ export const describeRelease = (release: Release, net: number): void => {
     const stage = setStage(release, net);
     healthyCases(stage);
     if (stage.hasClient) clientCases(stage);
-    if (release === RELEASES.at(-1)) observerCases(stage);
+    if (release === RELEASES.at(-1)) proberCases(stage);
     hungCases(stage);
     STUCK[release.line](stage);
     killedCases(stage);

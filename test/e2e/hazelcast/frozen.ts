@@ -7,14 +7,14 @@ import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 const LOOKER = fileURLToPath(new URL('./prober-process.ts', import.meta.url));
 const LOOK_MS = 30_000;
 
-export interface FrozenObserver {
+export interface FreezableProber {
   /** Runs one round, and returns the canary results of all members in order. */
   readonly look: () => Promise<string>;
   readonly freeze: (ms: number) => Promise<void>;
   readonly stop: () => void;
 }
 
-export const startFrozen = async (version: string, members: readonly InstanceRef[]): Promise<FrozenObserver> => {
+export const startFrozen = async (version: string, members: readonly InstanceRef[]): Promise<FreezableProber> => {
   const targets = members.map(({ instanceId, address }) => ({ instanceId, address }));
   const args = [LOOKER, version, JSON.stringify(targets)];
   // The child exits when its standard input closes, which happens when this process ends.

@@ -4,36 +4,40 @@ import type { Fleet } from '../../../src/config/fleet.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
-import { witnessesOf } from '../../../src/prober/connections.ts';
+import { connectionsOf } from '../../../src/prober/connections.ts';
 import type { Canary, ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { type ProbeReply, readReply } from '../../../src/prober/protocol.ts';
 import { probeRound } from '../../../src/prober/round.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
 /** Long enough for a healthy member on a busy machine, short enough to wait for an unresponsive one. */
 export const DEADLINE_MS = 2_000;
 
-type Seen = Extract<ProbeReply, { sighted: boolean }>;
+type SightedReply = Extract<ProbeReply, { sighted: boolean }>;
 
-export interface Observer {
+export interface ClusterProber {
   readonly fleet: Fleet;
   /**
    * Runs one round over these members. @throws Error when the prober was blind, or the controller would reject its
    * reply.
    */
-  see(members: readonly InstanceRef[], questions?: Partial<ExtraProbes>, known?: ProbeRequest['known']): Promise<Seen>;
+  see(
+    members: readonly InstanceRef[],
+    questions?: Partial<ExtraProbes>,
+    known?: ProbeRequest['known'],
+  ): Promise<SightedReply>;
   close(): void;
 }
 
 /** @param application the port that users call; `null`: there is none */
-export const createObserver = (
+export const createClusterProber = (
   { line, maps }: Release,
   cluster = CLUSTER,
   application: number | null = null,
   port = PORT,
-): Observer => {
+): ClusterProber => {
   const fleet = fleetAt(port, {
     member: {
       port,
@@ -55,7 +59,7 @@ export const createObserver = (
       if ('failed' in reply) throw new Error(reply.failed);
       return reply;
     },
-    close: () => witnessesOf(fleet).close(),
+    close: () => connectionsOf(fleet).close(),
   };
 };
 
@@ -69,30 +73,30 @@ export const requestOf = (
   nodes: members.map(({ instanceId, address }) => ({ instanceId, address })),
   balancerAddresses: [],
   probeDeadlineMs: DEADLINE_MS,
-  questions: { ...NO_QUESTIONS, ...questions },
+  questions: { ...NO_EXTRA_PROBES, ...questions },
 });
 
-export const sightOf = ({ sights }: Seen, { instanceId }: InstanceRef): ProbeResponses => {
+export const memberResponsesOf = ({ sights }: SightedReply, { instanceId }: InstanceRef): ProbeResponses => {
   const sight = sights[instanceId];
   if (sight === undefined) throw new Error(`no sight of ${instanceId}`);
   return sight;
 };
 
 /** `ok`, `silent/answerTimeout`, `wrong/refused`, ... */
-export const healthOf = (seen: Seen, member: InstanceRef): string => {
-  const { health } = sightOf(seen, member);
+export const healthOf = (seen: SightedReply, member: InstanceRef): string => {
+  const { health } = memberResponsesOf(seen, member);
   return health.answer === 'ok' ? 'ok' : `${health.answer}/${health.cause}`;
 };
 
 /** The addresses that the member lists, or why it lists none. */
-export const viewOf = (seen: Seen, member: InstanceRef): readonly string[] => {
-  const { view } = sightOf(seen, member);
+export const viewOf = (seen: SightedReply, member: InstanceRef): readonly string[] => {
+  const { view } = memberResponsesOf(seen, member);
   return view.answer === 'ok' ? view.value.members.map(({ address }) => address) : [`${view.answer}/${view.cause}`];
 };
 
 /** `ok`, `silent`, `none/off`, ... */
-export const canaryOf = (seen: Seen, member: InstanceRef): string => {
-  const { canary } = sightOf(seen, member);
+export const canaryOf = (seen: SightedReply, member: InstanceRef): string => {
+  const { canary } = memberResponsesOf(seen, member);
   return canary.answer === 'none' ? `none/${canary.why}` : canary.answer;
 };
 

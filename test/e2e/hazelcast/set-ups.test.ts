@@ -63,7 +63,7 @@ const within = async (
 };
 
 /** The cluster is healthy for a while; then one member hangs and is killed. @returns the decisions made meanwhile */
-const isCured = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
+const expectRemediation = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
   const well = await watcher.watch(40);
   expect(actsIn(well)).toEqual([]);
   expect(well.at(-1)?.cluster.condition).toBe('Quorate');
@@ -80,15 +80,17 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     ['with a lite member', lite, PORT, 0],
     ['whose clients have a port of their own', advanced, CLIENT_PORT, 1],
   ])('%s is quorate, and is remediated', async (_name, release, port, nth) => {
-    await within(release, { net: NET + nth, port }, isCured);
+    await within(release, { net: NET + nth, port }, expectRemediation);
   });
 
   it('that accepts only TLS is quorate, and is remediated', async ({ skip }) => {
     const certificate = makeCertificate();
     if (certificate === null) return skip('openssl makes no certificate here');
     await within(newest, { net: NET + 2, port: TLS_PORT }, async (watcher, cluster) => {
-      const doors = await Promise.all(cluster.members.map(async ({ address }) => await openDoor(address, certificate)));
-      await isCured(watcher, cluster).finally(() => {
+      const doors = await Promise.all(
+        cluster.members.map(async ({ address }) => await startTlsProxy(address, certificate)),
+      );
+      await expectRemediation(watcher, cluster).finally(() => {
         for (const door of doors) door.close();
       });
     });
@@ -120,7 +122,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       const addresses = cluster.members.map(({ address }) => address);
       const config = newest.config(third.address, addresses);
       await third.startAgain(config.replace('auto-increment="false"', 'auto-increment="true"'));
-      const steps = await isCured(watcher, cluster);
+      const steps = await expectRemediation(watcher, cluster);
       holder.destroy();
       // A refused connection would have half the tolerance.
       const evidence = steps.flatMap(({ nodes }) => nodes[2]?.suspicion?.evidence ?? []);
@@ -163,7 +165,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
 });
 
 /** Puts a TLS-only port, like that of an Enterprise member, in front of the member's own port. */
-const openDoor = async (address: string, certificate: SecureContextOptions): Promise<Server> => {
+const startTlsProxy = async (address: string, certificate: SecureContextOptions): Promise<Server> => {
   const server = createServer(certificate, (outer) => {
     const inner = connect(PORT, address);
     const end = (): void => {

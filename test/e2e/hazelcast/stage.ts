@@ -1,7 +1,7 @@
 /** The fixture that the cases of one release share: three members and one prober. */
 import { afterAll, beforeAll } from 'vitest';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
-import { canaryOf, createObserver, type Observer } from './observer.ts';
+import { type ClusterProber, canaryOf, createClusterProber } from './observer.ts';
 import type { Release } from './releases.ts';
 
 /** A member that returns or leaves is detected at once, but the machine may be busy. */
@@ -12,7 +12,7 @@ export interface Stage {
   /** Whether the canary uses the Hazelcast client. 2.x uses REST, and 3.x has no canary. */
   readonly hasClient: boolean;
   readonly hasCanary: boolean;
-  readonly observer: () => Observer;
+  readonly observer: () => ClusterProber;
   readonly all: () => readonly Member[];
   readonly addresses: () => readonly string[];
   /** Any of the three members, not necessarily the oldest. */
@@ -26,10 +26,10 @@ export interface Stage {
 /** Call this inside a `describe`. @param net second octet of the members' addresses. */
 export const setStage = (release: Release, net: number): Stage => {
   let cluster: Cluster | null = null;
-  let observer: Observer | null = null;
+  let observer: ClusterProber | null = null;
   beforeAll(async () => {
     cluster = await startCluster(release, net);
-    observer = createObserver(release);
+    observer = createClusterProber(release);
   });
   afterAll(async () => {
     observer?.close();

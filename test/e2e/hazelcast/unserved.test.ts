@@ -2,9 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { UnservedData } from '../../../src/core/model/observed/probes.ts';
-import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
-import { createObserver, type Observer } from './observer.ts';
+import { type ClusterProber, createClusterProber } from './observer.ts';
 import { RELEASES, type Release, withElements, withoutRest } from './releases.ts';
 import { chosen, chosenWithClient, isMissing } from './selection.ts';
 import { SOON_MS, setStage } from './stage.ts';
@@ -20,7 +20,7 @@ type Result = UnservedData | undefined;
 
 /** The distinct results of all rounds during `work`, and for STEADY_MS after it. */
 const resultsOf = async (
-  observer: Observer,
+  observer: ClusterProber,
   group: readonly Member[],
   work: Promise<unknown> = Promise.resolve(),
 ): Promise<readonly Result[]> => {
@@ -37,14 +37,14 @@ const resultsOf = async (
 };
 
 const untilCause = async (
-  observer: Observer,
+  observer: ClusterProber,
   group: readonly Member[],
   cause: UnservedData['cause'] | undefined,
 ): Promise<void> =>
   await eventually(SOON_MS, `the cause is ${cause}`, async () => (await observer.see(group)).unserved?.cause === cause);
 
-const judgementsOf = async (observer: Observer, group: readonly Member[]): Promise<string[]> =>
-  Object.values(findingsOf((await observer.see(group)).sights, {})).map(({ judgement }) => judgement.says);
+const judgementsOf = async (observer: ClusterProber, group: readonly Member[]): Promise<string[]> =>
+  Object.values(probeResultsOf((await observer.see(group)).sights, {})).map(({ judgement }) => judgement.says);
 
 const withLiteFirst = (release: Release): Release => ({
   ...release,
@@ -68,7 +68,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
     });
 
     it("has a hung owner's share unserved in every round, unless that owner is in the group", async () => {
-      const inGroup = createObserver(release);
+      const inGroup = createClusterProber(release);
       third().hang();
       await untilCause(observer(), [first()], 'outsideOwner');
       expect(await resultsOf(observer(), [first()])).toEqual([
@@ -94,7 +94,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
 
     it('has all data unserved without data members, also for a prober that starts then', async () => {
       await Promise.all([second().kill(), third().kill()]);
-      const late = createObserver(release);
+      const late = createClusterProber(release);
       for (const each of [observer(), late]) {
         await untilCause(each, [first()], 'noOwner');
         expect(await resultsOf(each, [first()])).toEqual([{ cause: 'noOwner', share: 1, names: [] }]);
@@ -130,13 +130,13 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
   (plain) => {
     const release = withElements(withoutRest(plain), PROTECTION);
     const { observer, all, addresses, first, third } = setStage(release, NET.protected + RELEASES.indexOf(plain));
-    const named = createObserver({ ...release, maps: ['sessions', 'never-created'] });
+    const named = createClusterProber({ ...release, maps: ['sessions', 'never-created'] });
     afterAll(() => named.close());
     const storeCalls = (member: Member): readonly string[] => member.output().match(/store: .*/g) ?? [];
 
     it('refuses nothing with three, and no MapStore is called', async () => {
       await eventually(SOON_MS, 'all have joined', async () =>
-        Object.values(findingsOf((await observer().see(all())).sights, {})).every(
+        Object.values(probeResultsOf((await observer().see(all())).sights, {})).every(
           ({ members }) => members?.length === 3,
         ),
       );
@@ -168,7 +168,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
     });
 
     it('initializes the MapStore of a named map that was created but never used, and loads nothing', async () => {
-      const early = createObserver({ ...release, maps: ['unused'] });
+      const early = createClusterProber({ ...release, maps: ['unused'] });
       const { length } = storeCalls(first());
       await untilCause(early, all(), 'refused');
       early.close();
@@ -201,7 +201,7 @@ describe.skipIf(isMissing).each(chosen([]).filter(({ line }) => line === '3.x'))
       cluster.members[2]?.hang();
       const { sights, unserved } = await watcher.observer.see(cluster.members);
       await watcher.close();
-      const findings = Object.values(findingsOf(sights, {}));
+      const findings = Object.values(probeResultsOf(sights, {}));
       expect(findings.map(({ judgement }) => judgement.says)).toEqual(['unreadable', 'unreadable', 'fails']);
       expect(findings.map(({ application }) => application.answer)).toEqual(['ok', 'ok', 'ok']);
       expect(unserved).toBeUndefined();

@@ -17,7 +17,7 @@ import * as w from '../../support/core/world.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 import type { Member } from './cluster.ts';
-import { createObserver, type Observer } from './observer.ts';
+import { type ClusterProber, createClusterProber } from './observer.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
 /** All actions are enabled. The startup grace is a minute, because these members boot in seconds. */
@@ -31,7 +31,7 @@ export interface Watcher {
   /** Runs that many rounds, a second apart. @returns the decision of each round */
   watch(looks: number): Promise<readonly StepResult[]>;
   /** The prober that the watcher uses. */
-  readonly observer: Observer;
+  readonly observer: ClusterProber;
   /**
    * Moves the same members to instances with other ids, as after a deploy. The load balancer finds the first one
    * unhealthy.
@@ -41,7 +41,7 @@ export interface Watcher {
 }
 
 /** The member settings of the fleets file. */
-interface Said {
+interface MemberSettings {
   readonly cluster?: string;
   readonly port?: number;
 }
@@ -50,9 +50,9 @@ interface Said {
 export const startWatcher = async (
   release: Release,
   members: readonly Member[],
-  { cluster = CLUSTER, port = PORT }: Said = {},
+  { cluster = CLUSTER, port = PORT }: MemberSettings = {},
 ): Promise<Watcher> => {
-  const observer = createObserver(release, cluster, APPLICATION_PORT, port);
+  const observer = createClusterProber(release, cluster, APPLICATION_PORT, port);
   const servers = await Promise.all(members.map(async ({ address }) => await serve(address)));
   let nowMs = w.T0;
   let state = INITIAL_STATE;

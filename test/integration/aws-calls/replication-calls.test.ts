@@ -1,7 +1,7 @@
 /** How the controller speaks with a courier: it starts one, reads its word, and says up to which job it shall end. */
 import { afterEach, describe, expect, it } from 'vitest';
 import { createActuator } from '../../../src/aws/actions/actuator.ts';
-import { createMoveReader } from '../../../src/aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../../../src/aws/actions/failover-reader.ts';
 import type { GroupAction } from '../../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
 import { readCourierRequest } from '../../../src/sessions/replication/event.ts';
@@ -9,10 +9,10 @@ import { type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/l
 import { useWire } from '../../support/aws/use-wire.ts';
 import { SETTINGS } from '../../support/aws/wire-fleet.ts';
 import { json, jsonError, type WireAnswer } from '../../support/aws/wire-server.ts';
-import { sideAnswers, TWO_SIDES } from '../../support/aws/wire-standby.ts';
+import { BLUE_GREEN_FLEET, blueGreenAnswers } from '../../support/aws/wire-standby.ts';
 
 const { clients, inputsOf, answer } = useWire(() => ({
-  ...sideAnswers(),
+  ...blueGreenAnswers(),
   GetItem: json({}),
   UpdateItem: json({}),
 }));
@@ -28,7 +28,7 @@ afterEach(async () => {
 const perform = async (act: GroupAction, given = settings) => {
   const known = clients();
   const once = { ...known.once, ...(endpoint === null ? {} : { lambda: endpoint.client }) };
-  const parts = { fleet: TWO_SIDES, settings: given, clients: { ...known, once }, clock };
+  const parts = { fleet: BLUE_GREEN_FLEET, settings: given, clients: { ...known, once }, clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(2_000));
 };
 
@@ -99,7 +99,7 @@ describe('the vault', () => {
   });
 
   it('is told by a row of its own', async () => {
-    const reader = createMoveReader({ fleet: TWO_SIDES, settings, clients: clients(), clock });
+    const reader = createFailoverReader({ fleet: BLUE_GREEN_FLEET, settings, clients: clients(), clock });
     const word = { takenAtMs: 5, entries: 3, bytes: 900, tookMs: 40, error: null };
     answer({ GetItem: json({ Item: { word: { S: JSON.stringify(word) } } }) });
     expect(await reader?.vault(AbortSignal.timeout(2_000))).toEqual({ ok: true, value: word });
@@ -148,9 +148,9 @@ describe('the word of the courier', () => {
     conflicts: 1,
     detail: 'keeps both sides level',
   };
-  const read = async (sessions = TWO_SIDES.sessions) => {
-    const fleet = { ...TWO_SIDES, sessions };
-    const reader = createMoveReader({ fleet, settings, clients: clients(), clock });
+  const read = async (sessions = BLUE_GREEN_FLEET.sessions) => {
+    const fleet = { ...BLUE_GREEN_FLEET, sessions };
+    const reader = createFailoverReader({ fleet, settings, clients: clients(), clock });
     return await reader?.courier(AbortSignal.timeout(10_000));
   };
   const said = (text: string): WireAnswer => json({ Item: { word: { S: text } } });

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createReporter } from '../../../src/aws/telemetry/reporter.ts';
 import type { TickReport } from '../../../src/controller/ports.ts';
-import { ENDED, HELD, QUIET, STARTING } from '../../support/aws/reports.ts';
+import { BLOCKED, ENDED, QUIET, STARTING } from '../../support/aws/reports.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { FLEET, SETTINGS } from '../../support/aws/wire-fleet.ts';
 import { json, jsonError, type WireAnswer } from '../../support/aws/wire-server.ts';
@@ -114,7 +114,7 @@ describe('the reporter', () => {
   it('sends what others wrote in a form that mails can show', async () => {
     const reason = 'paused by ops: Überlast\u001b[2J\ndone';
     const holds = [{ rail: 'I5' as const, instanceId: null, reason, untilMs: null }];
-    await ticks([{ ...HELD, plan: { kind: 'hold', holds, nextCheckAtMs: 0 } }], 0);
+    await ticks([{ ...BLOCKED, plan: { kind: 'hold', holds, nextCheckAtMs: 0 } }], 0);
 
     const details = entriesSent()
       .flat()
@@ -187,7 +187,7 @@ describe('the reporter', () => {
   });
 
   it('sends metrics at once on change, with what was counted since', async () => {
-    await ticks([QUIET, HELD, HELD, STARTING], 1_000);
+    await ticks([QUIET, BLOCKED, BLOCKED, STARTING], 1_000);
     expect(inputsOf('PutMetricData')).toHaveLength(2);
     expect(metricsSent(1)).toMatchObject({
       Holds: 2,
@@ -208,7 +208,7 @@ describe('the reporter', () => {
     };
     answer({ PutEvents: jsonError('AccessDeniedException', 'no'), PutMetricData: 'loseReply' });
     await tell(STARTING, 0);
-    await tell(HELD, 11_000);
+    await tell(BLOCKED, 11_000);
     expect(warnings()).toEqual(['events cannot be sent', 'metrics cannot be sent']);
     answer({ PutEvents: accepted(10), PutMetricData: json({}) });
     await tell(ENDED, 22_000);
@@ -255,13 +255,13 @@ describe('the reporter', () => {
   });
 
   it('tells a hold again that it told long ago: another invocation may have ended it', async () => {
-    await ticks([HELD, HELD], 31_000);
+    await ticks([BLOCKED, BLOCKED], 31_000);
     expect(sentEvents().flat()).toEqual(['ActHeld', 'ActHeld']);
   });
 
   it('tells no hold that another invocation has told, as the row says', async () => {
-    const holds = HELD.plan.kind === 'hold' ? HELD.plan.holds : [];
-    await ticks([{ ...HELD, heldBefore: holds }], 0);
+    const holds = BLOCKED.plan.kind === 'hold' ? BLOCKED.plan.holds : [];
+    await ticks([{ ...BLOCKED, heldBefore: holds }], 0);
     expect(sentEvents().flat()).toEqual([]);
   });
 

@@ -1,11 +1,11 @@
 /** From a fleet that nobody has tuned to an audit that finds nothing: each remedy as it is printed, at the lab's AWS. */
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { carryOut } from '../../../lab/aws/cli-commands.ts';
+import { executeAwsCommand } from '../../../lab/aws/cli-commands.ts';
 import { createWorld, GROUP } from '../../../lab/aws/world/world.ts';
 import { createClients } from '../../../src/aws/sdk/clients.ts';
 import { auditOf } from '../../../src/doctor/audit/audit.ts';
 import { readFacts } from '../../../src/doctor/audit/read.ts';
-import { GOOD_HOST, WELL } from '../../support/audit/fleet.ts';
+import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { awsEnvironment } from '../../support/aws/listen.ts';
 import { quorate, T0, withHere } from '../../support/core/world.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
@@ -76,7 +76,7 @@ it.skipIf(skipWithoutMoto)(
   async () => {
     const store = new MemoryStore();
     store.put('api', { state: withHere(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });
-    const fleet = { ...WELL.fleet, name: 'api', group: GROUP };
+    const fleet = { ...GOOD_FACTS.fleet, name: 'api', group: GROUP };
     for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) {
       process.env[name] = value;
     }
@@ -96,7 +96,7 @@ it.skipIf(skipWithoutMoto)(
       ].toSorted(),
     );
     for (const { name, commands } of first) {
-      for (const command of commands) await carryOut(command, clientsOf(bench));
+      for (const command of commands) await executeAwsCommand(command, clientsOf(bench));
       host = BY_HAND[name]?.(host) ?? host;
     }
 

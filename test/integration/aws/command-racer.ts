@@ -3,14 +3,14 @@
  * JSON; AWS from the environment. The last line of its output is the reply.
  */
 import { randomUUID } from 'node:crypto';
-import { carryOut } from '../../../src/api/command.ts';
+import { handleCommand } from '../../../src/api/command.ts';
 import { createClients } from '../../../src/aws/sdk/clients.ts';
-import type { Fleet, Settings } from '../../../src/config/fleet.ts';
-import { ladderDeps } from '../../support/eviction/deps.ts';
+import type { Fleet, RuntimeSettings } from '../../../src/config/fleet.ts';
+import { evictionDeps } from '../../support/eviction/deps.ts';
 
 const { fleet, settings, command } = JSON.parse(process.argv[2] ?? '') as {
   fleet: Fleet;
-  settings: Settings;
+  settings: RuntimeSettings;
   command: unknown;
 };
 
@@ -18,7 +18,7 @@ const { fleet, settings, command } = JSON.parse(process.argv[2] ?? '') as {
 const DECIDE_MS = 60_000;
 const clients = createClients();
 const { name, policy } = fleet;
-const fleets = [{ name, policy, sessions: null, deps: ladderDeps(fleet, settings, clients) }];
+const fleets = [{ name, policy, sessions: null, deps: evictionDeps(fleet, settings, clients) }];
 const context = { id: randomUUID(), untilMs: Date.now() + DECIDE_MS };
-console.log(JSON.stringify(await carryOut(command, fleets, context)));
+console.log(JSON.stringify(await handleCommand(command, fleets, context)));
 clients.destroy();

@@ -8,7 +8,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { CommandReply } from '../../../src/api/reply.ts';
 import { createDynamoStore } from '../../../src/aws/store/dynamo-store.ts';
 import type { Row } from '../../../src/controller/ports.ts';
-import { type Ladder, startLadder, type Watch } from '../../support/eviction/fixture.ts';
+import { type EvictionBench, startEvictionBench, type Watch } from '../../support/eviction/fixture.ts';
 import { bundled } from '../../support/region/bundled.ts';
 import { clientsOf, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
@@ -16,11 +16,11 @@ const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScali
 const run = promisify(execFile);
 
 describe.skipIf(skipWithoutMoto)('orders that race on the real wire', () => {
-  let ladder: Ladder;
+  let ladder: EvictionBench;
   let watch: Watch;
 
   beforeAll(async () => {
-    ladder = await startLadder();
+    ladder = await startEvictionBench();
   });
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail') console.log(watch.sentences.join('\n'), watch.commands());

@@ -3,7 +3,7 @@ import { createServer, type Server } from 'node:http';
 import { CreateRuleCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { ListSubscriptionsCommand, UnsubscribeCommand } from '@aws-sdk/client-sns';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { surplusRights } from '../../../lab/measure/unused-permissions.ts';
+import { unusedPermissions } from '../../../lab/measure/unused-permissions.ts';
 import { PLAN, ZONES } from '../../../lab/run/interfaces.ts';
 import { clientsOf, type Site } from '../../../lab/scenarios/mistake.ts';
 import { failuresIn, IN_AWS, playRound } from '../../../lab/scenarios/mistakes.ts';
@@ -177,7 +177,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const own = (names: readonly string[]) => names.filter((name) => /^(doctor|stack)\//.test(name));
     const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
 
-    const surplus = surplusRights([played], NOT_HERE);
+    const surplus = unusedPermissions([played], NOT_HERE);
 
     expect(surplus).toEqual([]);
   });

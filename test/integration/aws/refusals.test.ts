@@ -6,7 +6,7 @@ import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { JournalEntry } from '../../../lab/aws/gateway/journal.ts';
 import { isDenial } from '../../../lab/aws/iam/denial.ts';
-import { surplusRights } from '../../../lab/measure/unused-permissions.ts';
+import { unusedPermissions } from '../../../lab/measure/unused-permissions.ts';
 import { isDaily } from '../../../lab/scenarios/evidence.ts';
 import { PREFIX } from '../../support/region/packaged-fixture.ts';
 import { type PackagedFleet, startPackagedFleet } from '../../support/region/packaged-fleet.ts';
@@ -204,6 +204,6 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     const granted = judged(rights.granted());
 
     expect(journal.find().filter(({ code }) => isDenial(code))).toEqual([]);
-    expect(surplusRights([{ rights: { granted, used: judged(rights.used()) } }], NOT_HERE)).toEqual([]);
+    expect(unusedPermissions([{ rights: { granted, used: judged(rights.used()) } }], NOT_HERE)).toEqual([]);
   });
 });

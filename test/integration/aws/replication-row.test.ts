@@ -4,8 +4,8 @@ import { CreateTableCommand, DynamoDBClient, GetItemCommand, UpdateItemCommand }
 import dynalite from 'dynalite';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
-import { createCourierJournal } from '../../../src/aws/store/replication-journal.ts';
-import { createCourierRow } from '../../../src/aws/store/replication-row.ts';
+import { createReplicationJournal } from '../../../src/aws/store/replication-journal.ts';
+import { createReplicationRow } from '../../../src/aws/store/replication-row.ts';
 import type { CourierRow, Standing } from '../../../src/sessions/replication/ports.ts';
 import { awsEnvironment, listen } from '../../support/aws/listen.ts';
 import { createFaultyProxy, type FaultyProxy } from '../../support/region/faulty-proxy.ts';
@@ -59,7 +59,7 @@ interface Bench {
 const benchOf = (): Bench => {
   fleets += 1;
   const fleet = `fleet-${fleets}`;
-  return { fleet, row: createCourierRow({ table: TABLE, fleet, clients }) };
+  return { fleet, row: createReplicationRow({ table: TABLE, fleet, clients }) };
 };
 
 /** As the controller does it. */
@@ -171,13 +171,13 @@ describe("a courier's journal", () => {
   it('gives back what was written, keeps segments and jobs apart, and expires', async () => {
     const { fleet } = benchOf();
     const parts = { table: TABLE, fleet, clients };
-    const journal = createCourierJournal(parts, 3, () => 1_000_000);
+    const journal = createReplicationJournal(parts, 3, () => 1_000_000);
     const lines = Buffer.alloc(380 * 1024, 7);
     expect(await journal.append('one', 0, lines)).toEqual(ok(null));
     expect(await journal.read('one', 0)).toEqual(ok(lines));
     expect(await journal.read('one', 1)).toEqual(ok(null));
     expect(await journal.read('two', 0)).toEqual(ok(null));
-    expect(await createCourierJournal(parts, 4, () => 0).read('one', 0)).toEqual(ok(null));
+    expect(await createReplicationJournal(parts, 4, () => 0).read('one', 0)).toEqual(ok(null));
     const key = { pk: { S: `courier#${fleet}#3#one#0` } };
     const { Item } = await direct.send(new GetItemCommand({ TableName: TABLE, Key: key }));
     expect(Item?.['ttl']?.N).toBe('87400');

@@ -17,7 +17,7 @@ import { createRawCalls, type RawCalls } from '../../../lab/aws/gateway/raw-call
 import { createWorld, GROUP, STANDBY, type World } from '../../../lab/aws/world/world.ts';
 import { createOtherRule } from '../../../lab/aws/world/world-balancing.ts';
 import { createActuator } from '../../../src/aws/actions/actuator.ts';
-import { createMoveReader } from '../../../src/aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../../../src/aws/actions/failover-reader.ts';
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
 import type { Fleet, FleetRouting } from '../../../src/config/fleet.ts';
 import type { Routing } from '../../../src/core/model/observed/failover.ts';
@@ -78,7 +78,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
     routing,
   });
   const read = async (fleet: Fleet): Promise<Routing | string> => {
-    const reader = createMoveReader({ fleet, settings: SETTINGS, clients, clock });
+    const reader = createFailoverReader({ fleet, settings: SETTINGS, clients, clock });
     const reading = await reader!.routing(AbortSignal.timeout(10_000));
     return reading.ok ? reading.value : reading.error;
   };

@@ -5,7 +5,7 @@ import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
 import dynalite from 'dynalite';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
-import { createKeeperRow, readVaultReport } from '../../../src/aws/store/snapshot-row.ts';
+import { createSnapshotRow, readSnapshotReport } from '../../../src/aws/store/snapshot-row.ts';
 import { awsEnvironment, listen } from '../../support/aws/listen.ts';
 
 const TABLE = 'quorate-vault';
@@ -39,8 +39,8 @@ afterAll(async () => {
 
 const benchOf = (fleet: string) => {
   const table = { table: TABLE, fleet, clients };
-  const read = async () => await readVaultReport(table, AbortSignal.timeout(5_000));
-  return { row: createKeeperRow(table), read };
+  const read = async () => await readSnapshotReport(table, AbortSignal.timeout(5_000));
+  return { row: createSnapshotRow(table), read };
 };
 
 describe('the row of a vault', () => {
@@ -69,7 +69,7 @@ describe('the row of a vault', () => {
   it('of a table that is not there is an error', async () => {
     const table = { table: 'nowhere', fleet: 'one', clients };
     const { signal } = new AbortController();
-    expect(await readVaultReport(table, signal)).toMatchObject({ ok: false });
-    expect(await createKeeperRow(table).claim('first', 1, 2)).toMatchObject({ ok: false });
+    expect(await readSnapshotReport(table, signal)).toMatchObject({ ok: false });
+    expect(await createSnapshotRow(table).claim('first', 1, 2)).toMatchObject({ ok: false });
   });
 });

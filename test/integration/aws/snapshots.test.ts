@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createVault } from '../../../src/aws/store/snapshot-bucket.ts';
+import { createSnapshotBucket } from '../../../src/aws/store/snapshot-bucket.ts';
 import type { CheckContext } from '../../../src/doctor/context.ts';
 import { checkSessions } from '../../../src/doctor/sessions.ts';
 import { listen } from '../../support/aws/listen.ts';
@@ -49,7 +49,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
       credentials: { accessKeyId, secretAccessKey: 'x' },
       maxAttempts: 1,
     });
-  const vaultOf = (client: S3Client, fleet = 'api', place = PLACE) => createVault(client, fleet, place);
+  const vaultOf = (client: S3Client, fleet = 'api', place = PLACE) => createSnapshotBucket(client, fleet, place);
 
   beforeAll(async () => {
     bench = await startBench();

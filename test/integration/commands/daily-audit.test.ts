@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import type { Advice } from '../../../src/controller/ports.ts';
 import { auditDaily } from '../../../src/doctor/audit/daily.ts';
 import { attributes, goodAudit, groupWith, outputOf } from '../../support/audit/answers.ts';
-import { GOOD_HOST, WELL } from '../../support/audit/fleet.ts';
+import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { xmlError } from '../../support/aws/wire-server.ts';
 import { quorate, T0 } from '../../support/core/world.ts';
@@ -15,13 +15,13 @@ describe('the audit of every day', () => {
   let store: MemoryStore;
   beforeEach(() => {
     store = new MemoryStore();
-    store.put(WELL.fleet.name, { state: quorate() });
+    store.put(GOOD_FACTS.fleet.name, { state: quorate() });
   });
 
   /** @returns what people are told */
   const audit = async (): Promise<readonly Advice[]> => {
     const told: Advice[] = [];
-    const { fleet } = WELL;
+    const { fleet } = GOOD_FACTS;
     const sources = { fleet, clients: clients(), store, stage: 'prod', nowMs: T0 };
     await auditDaily(sources, async (advice) => {
       told.push(advice);
@@ -39,7 +39,7 @@ describe('the audit of every day', () => {
     const withSilence = (daysAgo: number): void => {
       const longest = [{ instanceId: 'i-1', endedAtMs: T0 - daysAgo * 86_400_000, lastedMs: 900 }];
       const silences = { watchedSinceMs: 0, longest, recent: [] };
-      store.put(WELL.fleet.name, { state: { ...quorate(), silences } });
+      store.put(GOOD_FACTS.fleet.name, { state: { ...quorate(), silences } });
     };
     withSilence(13);
     expect(await audit()).toEqual([]);
@@ -52,7 +52,7 @@ describe('the audit of every day', () => {
     answer({ ListCommandInvocations: slowHeartbeat });
     expect(await audit()).toEqual([
       {
-        subject: `${WELL.fleet.name}: a setting costs seconds or sessions`,
+        subject: `${GOOD_FACTS.fleet.name}: a setting costs seconds or sessions`,
         lines: [
           expect.stringMatching(
             /^heart-beat time-out: .* is 300 on .*\. Cost: 240 s more of failed calls when a member hangs .*You: set /,

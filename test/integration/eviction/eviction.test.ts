@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { JournalEntry } from '../../../lab/aws/gateway/journal.ts';
-import { type Ladder, POLICY, startLadder, type Watch } from '../../support/eviction/fixture.ts';
+import { type EvictionBench, POLICY, startEvictionBench, type Watch } from '../../support/eviction/fixture.ts';
 import { clientsOf, endLease, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
 const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
@@ -13,11 +13,11 @@ const callOf = (action: string) => ({
 });
 
 describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
-  let ladder: Ladder;
+  let ladder: EvictionBench;
   let watch: Watch;
 
   beforeAll(async () => {
-    ladder = await startLadder();
+    ladder = await startEvictionBench();
   });
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail') console.log(watch.sentences.join('\n'), watch.commands());
@@ -25,7 +25,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
   });
   afterAll(async () => await ladder?.close());
 
-  const begin = async (...change: Parameters<Ladder['watch']>): Promise<void> => {
+  const begin = async (...change: Parameters<EvictionBench['watch']>): Promise<void> => {
     watch = await ladder.watch(...change);
     await watch.untilSaid(/^Quorate: 3 of 3/);
   };

@@ -6,17 +6,17 @@ import { localObserver } from '../../../src/prober/local-prober.ts';
 import { instance, inventoryOf, POLICY, T0 } from '../../support/core/world.ts';
 import type { Observation } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import {
+  type ConnectionHandler,
   drips,
   fleetAt,
   floods,
   healthy,
-  type Manners,
-  type Node,
-  Nodes,
+  type MockMember,
+  MockMembers,
   recorded,
-  says,
+  respondsWith,
 } from '../../support/members/members.ts';
 
 /** The addresses that the recorded members list. */
@@ -26,11 +26,11 @@ const NUMBERS = [1, 2, 3];
 const PROBE_DEADLINE_MS = 2_000;
 
 describe('a node that answers nonsense', () => {
-  const nodes = new Nodes();
+  const nodes = new MockMembers();
   afterEach(async () => await nodes.stop());
 
   /** Three nodes on loopback addresses; the third changes its manners. */
-  const start = async (): Promise<{ third: Node; turn: (manners: Manners) => void }> => {
+  const start = async (): Promise<{ third: MockMember; turn: (manners: ConnectionHandler) => void }> => {
     let manners = healthy;
     const first = await nodes.start(healthy, { address: addressOf(1) });
     await nodes.start(healthy, { address: addressOf(2), port: first.port });
@@ -55,7 +55,7 @@ describe('a node that answers nonsense', () => {
       nodes: inventory.instances,
       balancerAddresses: [],
       probeDeadlineMs: PROBE_DEADLINE_MS,
-      questions: NO_QUESTIONS,
+      questions: NO_EXTRA_PROBES,
     };
     const rounds = ['probe-a', 'probe-b'].map(
       async (name) => await localObserver(name, fleet).look(request, AbortSignal.timeout(20_000)),
@@ -98,12 +98,12 @@ describe('a node that answers nonsense', () => {
   const third = ({ nodes: judged }: StepResult) => judged.find(({ instanceId }) => instanceId === 'i-3');
 
   const HEAD = 'HTTP/1.1 200 OK\r\n';
-  it.each<[string, Manners, { afterS: number; because: RegExp }]>([
-    ['garbage', says(`${HEAD}Content-Length: 5\r\n\r\nhello`), { afterS: 5, because: /answers garbage/ }],
-    ['another protocol', says('SSH-2.0-OpenSSH_9.6\r\n\r\n'), { afterS: 5, because: /answers garbage/ }],
+  it.each<[string, ConnectionHandler, { afterS: number; because: RegExp }]>([
+    ['garbage', respondsWith(`${HEAD}Content-Length: 5\r\n\r\nhello`), { afterS: 5, because: /answers garbage/ }],
+    ['another protocol', respondsWith('SSH-2.0-OpenSSH_9.6\r\n\r\n'), { afterS: 5, because: /answers garbage/ }],
     [
       'a redirect',
-      says('HTTP/1.1 302 Found\r\nLocation: http://127.77.0.1/\r\nContent-Length: 0\r\n\r\n'),
+      respondsWith('HTTP/1.1 302 Found\r\nLocation: http://127.77.0.1/\r\nContent-Length: 0\r\n\r\n'),
       { afterS: 5, because: /wrong status/ },
     ],
     ['a head without end', floods(HEAD, `X-Padding: ${'x'.repeat(1_000)}\r\n`), { afterS: 5, because: /without end/ }],
@@ -134,14 +134,14 @@ describe('a node that answers nonsense', () => {
 
   it('is Unknown and left alone when it never answered well: it may be no fault', async () => {
     const { third: node, turn } = await start();
-    turn(says('SSH-2.0-OpenSSH_9.6\r\n\r\n'));
+    turn(respondsWith('SSH-2.0-OpenSSH_9.6\r\n\r\n'));
     const steps = await watch(node.port, [0, 30]);
     expect(third(steps.at(-1)!)).toMatchObject({ condition: 'Unknown' });
     expect(steps.every(({ plan }) => plan.kind !== 'act')).toBe(true);
   });
 
   /** All is well with it, but for its list of members. */
-  const lists = (...members: readonly object[]): Manners => {
+  const lists = (...members: readonly object[]): ConnectionHandler => {
     const body = JSON.stringify({ members });
     return (socket, head) => {
       if (!head.startsWith('GET /hazelcast/rest/cluster ')) healthy(socket, head);
@@ -155,7 +155,7 @@ describe('a node that answers nonsense', () => {
   const STRANGER = member(addressOf(9), '00000000-250e-47a9-b77a-2796a16f53a2');
   const crowd = Array.from({ length: 10_000 }, (_, n) => member(`10.0.${n >> 8}.${n & 255}`, OWN));
   const huge = 'A'.repeat(10_000);
-  it.each<[string, Manners, { condition: string; because: RegExp; acts: boolean }]>([
+  it.each<[string, ConnectionHandler, { condition: string; because: RegExp; acts: boolean }]>([
     [
       'lists others than the core',
       lists(member(addressOf(3), OWN), STRANGER),

@@ -1,6 +1,6 @@
 /** A move reads the world each second, and AWS counts the calls of a whole account: 40 at once and 10 a second to load balancing. */
 import { expect, it } from 'vitest';
-import { createMoveReader } from '../../../src/aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../../../src/aws/actions/failover-reader.ts';
 import { createInventory } from '../../../src/aws/inventory/inventory.ts';
 import { balancerOf } from '../../../src/config/balancer-arn.ts';
 import { InventoryCache } from '../../../src/controller/inventory-cache.ts';
@@ -10,17 +10,17 @@ import type { State } from '../../../src/core/model/state.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { BLUE, GREEN, goodAnswers, SETTINGS } from '../../support/aws/wire-fleet.ts';
 import {
+  BLUE_GREEN_FLEET,
+  blueGreenAnswers,
   groupsXml,
   LISTENER,
   listenersXml,
   rulesXml,
-  sideAnswers,
-  TWO_SIDES,
   targetGroupXml,
 } from '../../support/aws/wire-standby.ts';
 import { stateWith } from '../../support/region/states.ts';
 
-const { clients, wire, answer } = useWire(() => ({ ...goodAnswers(), ...sideAnswers() }));
+const { clients, wire, answer } = useWire(() => ({ ...goodAnswers(), ...blueGreenAnswers() }));
 const BALANCING = /^Describe(Rules|Listeners|Tags|TargetGroups|TargetHealth)$/;
 const admin = (arn: string) => arn.replace('targetgroup/', 'targetgroup/admin-');
 const INNER = LISTENER.replace('/app/web/', '/app/inner/');
@@ -38,11 +38,11 @@ it('30 ticks of a move take half of that at most', async () => {
   });
   let nowMs = 1_000_000;
   const clock = { nowMs: () => nowMs, sleep: async () => {} };
-  const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
+  const parts = { fleet: BLUE_GREEN_FLEET, settings: SETTINGS, clients: clients(), clock };
   const deps = {
     clock,
     inventory: createInventory(parts),
-    move: createMoveReader(parts),
+    move: createFailoverReader(parts),
     observers: [],
     actuator: { commandResults: async () => [] },
   } as unknown as Deps;
@@ -54,7 +54,7 @@ it('30 ticks of a move take half of that at most', async () => {
     active: 'blue',
     failover: { ...failover, phase: 'verify' },
   } as State;
-  const { policy } = TWO_SIDES;
+  const { policy } = BLUE_GREEN_FLEET;
   const cache = new InventoryCache();
   for (let tick = 0; tick < 30; tick += 1) {
     const context = { fleet: 'shop', policy, deps, dueAtMs: nowMs, pause: null, orders: [], cache };

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { type ConnectFailure, isLine, type MemberConnection } from '../../../src/prober/client/connection.ts';
-import { createPool, type Place } from '../../../src/prober/client/pool.ts';
-import type { Failure } from '../../../src/prober/failure.ts';
+import { type ConnectFailure, isOpenConnection, type MemberConnection } from '../../../src/prober/client/connection.ts';
+import { createPool, type HostPort } from '../../../src/prober/client/pool.ts';
+import type { ProbeFailure } from '../../../src/prober/failure.ts';
 
 const ADDRESS = '10.0.0.1:5701';
 const UNWELCOME: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
-const HUNG_UP: Failure = { answer: 'wrong', cause: 'closed', detail: '' };
+const HUNG_UP: ProbeFailure = { answer: 'wrong', cause: 'closed', detail: '' };
 
 /** Opens lines that the test can break, and tells what became of them. */
 const stage = () => {
   const opened: { readonly address: string; isOpen: boolean; isClosed: boolean }[] = [];
   const state = { refusal: null as ConnectFailure | null, nowMs: 0 };
-  const open = async (address: Place): Promise<MemberConnection | ConnectFailure> => {
+  const open = async (address: HostPort): Promise<MemberConnection | ConnectFailure> => {
     await Promise.resolve();
     if (state.refusal !== null) return state.refusal;
     const record = { address, isOpen: true, isClosed: false };
@@ -35,7 +35,7 @@ const stage = () => {
     };
   };
   const attempts = { count: 0 };
-  const counting = async (address: Place): Promise<MemberConnection | ConnectFailure> => {
+  const counting = async (address: HostPort): Promise<MemberConnection | ConnectFailure> => {
     attempts.count += 1;
     return await open(address);
   };
@@ -47,7 +47,7 @@ describe('the line that is kept', () => {
   it('is opened once, also for two that ask at the same time', async () => {
     const { lines, opened } = stage();
     const [first, second] = await Promise.all([lines.kept(ADDRESS), lines.kept(ADDRESS)]);
-    expect(isLine(first)).toBe(true);
+    expect(isOpenConnection(first)).toBe(true);
     expect(second).toBe(first);
     expect(await lines.kept(ADDRESS)).toBe(first);
     expect(opened).toHaveLength(1);
@@ -96,7 +96,7 @@ describe('the line that is kept', () => {
     expect(tries.slice(0, begin.length)).toEqual(begin);
     state.refusal = null;
     state.nowMs = 123_000;
-    expect(isLine(await lines.kept(ADDRESS))).toBe(true);
+    expect(isOpenConnection(await lines.kept(ADDRESS))).toBe(true);
   });
 });
 

@@ -5,10 +5,10 @@ import { createServer, type Socket } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterEach, describe, expect, it } from 'vitest';
-import { openLines } from '../../../src/prober/client/requester.ts';
-import { askClient } from '../../../src/prober/client-probe.ts';
+import { createConnectionPool } from '../../../src/prober/client/requester.ts';
+import { probeAsClient } from '../../../src/prober/client-probe.ts';
 import { probeRound } from '../../../src/prober/round.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt, healthy, recorded } from '../../support/members/members.ts';
 
 type Peer = (socket: Socket) => void;
@@ -43,9 +43,9 @@ const start = async (peer: Peer): Promise<number> => {
 
 /** What a client is told, twice: the first failure is remembered for some time. */
 const hear = async (port: number) => {
-  const lines = openLines({ cluster: 'dev', map: 'm' });
+  const lines = createConnectionPool({ cluster: 'dev', map: 'm' });
   endings.push(async () => await Promise.resolve(lines.close()));
-  const ask = async () => await askClient(lines, { address: '127.0.0.1', port }, PATIENT_MS);
+  const ask = async () => await probeAsClient(lines, { address: '127.0.0.1', port }, PATIENT_MS);
   const [first, second] = [await ask(), await ask()];
   expect({ ...second.client.health, tookMs: 0 }).toEqual({ ...first.client.health, tookMs: 0 });
   return first.client;
@@ -118,7 +118,7 @@ describe('a peer that is no member', () => {
       nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
       balancerAddresses: [],
       probeDeadlineMs: 2_000,
-      questions: NO_QUESTIONS,
+      questions: NO_EXTRA_PROBES,
     };
     const reply = await probeRound(fleet, request, new AbortController().signal);
     expect(reply).toMatchObject({

@@ -5,15 +5,15 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Fleet } from '../../../src/config/fleet.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { ExtraProbes } from '../../../src/core/model/observed/probes.ts';
-import { witnessesOf } from '../../../src/prober/connections.ts';
+import { connectionsOf } from '../../../src/prober/connections.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { readReply } from '../../../src/prober/protocol.ts';
 import { probeRound } from '../../../src/prober/round.ts';
 import { listen } from '../../support/aws/listen.ts';
 import { makeCertificate } from '../../support/members/certificate.ts';
-import { createMember, type Told } from '../../support/members/client-member.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { createMember, type MemberBehavior } from '../../support/members/client-member.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
 
 const endings: (() => void)[] = [];
@@ -24,14 +24,17 @@ afterEach(() => {
 const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).padStart(12, '0')}`;
 const SELF = { host: '127.0.0.1', uuid: uuidOf(1) };
 const OTHERS = [2, 3].map((n) => ({ host: `10.0.0.${n}`, uuid: uuidOf(n) }));
-const WELL: Told = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
+const WELL: MemberBehavior = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
 
 /**
  * A member whose REST API is off.
  * @param certificate it speaks TLS alone
  * @returns its fleet, and what it was asked by REST
  */
-const start = async (told: Told, certificate?: SecureContextOptions): Promise<{ fleet: Fleet; asked: string[] }> => {
+const start = async (
+  told: MemberBehavior,
+  certificate?: SecureContextOptions,
+): Promise<{ fleet: Fleet; asked: string[] }> => {
   const sockets = new Set<Socket>();
   const asked: string[] = [];
   const speakAsMember = createMember(told);
@@ -49,7 +52,7 @@ const start = async (told: Told, certificate?: SecureContextOptions): Promise<{ 
   const plain = fleetAt(port, { application: null });
   const fleet = { ...plain, member: { ...plain.member, canary: 'm' } };
   endings.push(() => {
-    witnessesOf(fleet).close();
+    connectionsOf(fleet).close();
     for (const socket of sockets) socket.destroy();
     server.close();
   });
@@ -68,7 +71,7 @@ const see = async (
     nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
     balancerAddresses: [],
     probeDeadlineMs: 5_000,
-    questions: { ...NO_QUESTIONS, ...questions },
+    questions: { ...NO_EXTRA_PROBES, ...questions },
     ...(known && { known }),
   };
   const reply = readReply(JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))));
@@ -127,12 +130,12 @@ describe('a member whose REST API is off', () => {
     const { fleet, asked } = await start(WELL);
     const port = fleet.member.port - 1;
     const moved = { ...fleet, member: { ...fleet.member, port } };
-    endings.push(() => witnessesOf(moved).close());
+    endings.push(() => connectionsOf(moved).close());
     let known: ProbeRequest['known'];
     for (let turn = 0; turn < 5; turn += 1) {
       const sight = await see(moved, { turn }, known);
       expect(sight).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });
-      const { answered } = findingsOf({ 'i-1': sight }, known ?? {})['i-1']!;
+      const { answered } = probeResultsOf({ 'i-1': sight }, known ?? {})['i-1']!;
       known = { 'i-1': { answered: { ...answered, port: port + 1 }, processMs: null } };
     }
     expect(asked).toHaveLength(2);

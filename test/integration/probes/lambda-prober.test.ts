@@ -4,7 +4,7 @@ import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { type Invocation, type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/lambda-endpoint.ts';
 import type { Round } from '../../support/members/evaluated.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 
 const SIGHT: ProbeResponses = {
   tcp: { answer: 'ok', value: null, tookMs: 1 },
@@ -29,7 +29,7 @@ const requestOf = (count: number, more: Partial<ProbeRequest> = {}): ProbeReques
   })),
   balancerAddresses: ['10.0.9.1'],
   probeDeadlineMs: 1_000,
-  questions: NO_QUESTIONS,
+  questions: NO_EXTRA_PROBES,
   ...more,
 });
 
@@ -73,7 +73,7 @@ describe('an observer behind Lambda', () => {
       nodes: [{ instanceId: 'i-0', address: '10.0.0.1' }],
       balancerAddresses: ['10.0.9.1'],
       probeDeadlineMs: 1_000,
-      questions: NO_QUESTIONS,
+      questions: NO_EXTRA_PROBES,
     });
   });
 

@@ -3,8 +3,8 @@ import { once } from 'node:events';
 import { createServer, type OutgoingHttpHeaders, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { askSparingLogins } from '../../../src/prober/login-backoff.ts';
-import { applicationQuestion, sightOf } from '../../../src/prober/probe-instance.ts';
+import { probeWithLoginBackoff } from '../../../src/prober/login-backoff.ts';
+import { applicationRequest, probeInstance } from '../../../src/prober/probe-instance.ts';
 import { fleetAt } from '../../support/members/members.ts';
 
 const SPRING = { location: 'http://shop/login', 'set-cookie': 'SESSION=abc; HttpOnly' };
@@ -35,7 +35,7 @@ const probe = async (isUrgent = false) => {
   const bounds = { deadlineMs: 20_000, signal: new AbortController().signal, isUrgent };
   // The back-off outlives a test, and a port may be used again.
   const path = `/${encodeURIComponent(expect.getState().currentTestName ?? '')}`;
-  return await askSparingLogins({ address: '127.0.0.1', port }, bounds, applicationQuestion(path));
+  return await probeWithLoginBackoff({ address: '127.0.0.1', port }, bounds, applicationRequest(path));
 };
 
 const probeFor = async (seconds: number): Promise<void> => {
@@ -64,7 +64,7 @@ it('spares both the health path and the metrics path in the rounds of a prober',
     memory: { format: 'prometheus', port, path: '/metrics' },
   });
   const bounds = { deadlineMs: 20_000, signal: new AbortController().signal };
-  for (let round = 0; round < 8; round += 1) await sightOf(fleet, '127.0.0.1', bounds);
+  for (let round = 0; round < 8; round += 1) await probeInstance(fleet, '127.0.0.1', bounds);
   expect(requests).toBe(2);
 });
 

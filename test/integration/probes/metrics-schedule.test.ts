@@ -6,10 +6,10 @@ import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { MemberState } from '../../../src/core/model/stored/group.ts';
 import { localObserver } from '../../../src/prober/local-prober.ts';
 import * as w from '../../support/core/world.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
-import { fleetAt, healthy, Nodes } from '../../support/members/members.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
+import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 afterEach(async () => await nodes.stop());
 
 const TICK_MS = 5_000;
@@ -33,7 +33,7 @@ const fetchesFor = async (change: Partial<MemberState>, isSingleLook = false) =>
   for (; nowMs < START_MS + 120_000; nowMs += TICK_MS) {
     const rounds = await cache.look(context, 'blue', [{ instanceId: 'i-1', address: '127.0.0.1' }], {
       probeDeadlineMs: 5_000,
-      questions: NO_QUESTIONS,
+      questions: NO_EXTRA_PROBES,
       before,
     });
     for (const round of rounds) {

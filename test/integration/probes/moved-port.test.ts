@@ -3,12 +3,12 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { MemberProbeHistory } from '../../../src/core/model/observed/probes.ts';
 import type { ResponsesByMember } from '../../../src/prober/evaluate/responses.ts';
-import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { probeRound } from '../../../src/prober/round.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
-import { fleetAt, healthy, type Manners, Nodes } from '../../support/members/members.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
+import { type ConnectionHandler, fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 afterEach(async () => {
   await nodes.stop();
 });
@@ -19,7 +19,7 @@ const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).
 
 /** A member that works, and lists itself and the second one on these ports. */
 const listing =
-  (own: number, other: number, [first, second]: readonly [string, string] = [FIRST, SECOND]): Manners =>
+  (own: number, other: number, [first, second]: readonly [string, string] = [FIRST, SECOND]): ConnectionHandler =>
   (socket, head) => {
     if (!head.startsWith('GET /hazelcast/rest/cluster')) return healthy(socket, head);
     const members = [
@@ -46,7 +46,7 @@ const see = async (port: number, more: More = {}): Promise<ResponsesByMember> =>
     ],
     balancerAddresses: [],
     probeDeadlineMs: deadlineMs,
-    questions: NO_QUESTIONS,
+    questions: NO_EXTRA_PROBES,
     ...(known && { known }),
   };
   const fleet = fleetAt(port, { application: { port: application, path: '/check' } });
@@ -84,7 +84,7 @@ describe.each([
     const sights = await see(port, { known: { 'i-1': known(first), 'i-2': known(second) } });
     const shut = { port: port + 1, by: 'peers', uuid: uuidOf(2) };
     expect(sights['i-2']?.shut).toEqual(shut);
-    const { 'i-1': told, 'i-2': moved } = findingsOf(sights, {});
+    const { 'i-1': told, 'i-2': moved } = probeResultsOf(sights, {});
     expect([told?.listedAs, moved?.self]).toEqual([first, uuidOf(2)]);
   });
 
@@ -103,7 +103,7 @@ it('tells that a member may be there that refuses us, where its application answ
   expect(sights['i-1']).not.toHaveProperty('shut');
 });
 
-describe.each<[string, Manners]>([
+describe.each<[string, ConnectionHandler]>([
   ['closes connections', (socket) => void socket.destroy()],
   ['says nothing', () => undefined],
 ])('where what has the usual port %s', (_name, manners) => {
@@ -124,7 +124,7 @@ describe.each<[string, Manners]>([
 describe('a member that was found on the next port', () => {
   const knownFrom = (sights: ResponsesByMember): Record<string, MemberProbeHistory> =>
     Object.fromEntries(
-      Object.entries(findingsOf(sights, {})).map(([id, { answered }]) => [id, { answered, processMs: null }]),
+      Object.entries(probeResultsOf(sights, {})).map(([id, { answered }]) => [id, { answered, processMs: null }]),
     );
 
   it('may answer slowly, is asked there from then on, and its silence is silence', async () => {
@@ -150,7 +150,7 @@ describe('a member that was found on the next port', () => {
     };
     const sights = await see(port, { known });
     expect(sights['i-2']).toMatchObject({ health: { answer: 'ok' } });
-    expect(findingsOf(sights, known)['i-2']?.answered.port).toBe(0);
+    expect(probeResultsOf(sights, known)['i-2']?.answered.port).toBe(0);
   });
 
   it('is asked on no port where none of the fleet can be', async () => {

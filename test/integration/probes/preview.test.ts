@@ -8,9 +8,9 @@ import { readRequest } from '../../../src/prober/protocol.ts';
 import { type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/lambda-endpoint.ts';
 import { listen } from '../../support/aws/listen.ts';
 import { makeCertificate } from '../../support/members/certificate.ts';
-import { fleetAt, Nodes } from '../../support/members/members.ts';
+import { fleetAt, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 let endpoint: LambdaEndpoint | null = null;
 afterEach(async () => {
   await nodes.stop();

@@ -9,15 +9,15 @@ import { putFleets } from '../../../src/deploy/watched-fleets.ts';
 import { readReply } from '../../../src/prober/protocol.ts';
 import { type Bundle, bundle } from '../../../tools/bundle.ts';
 import { lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
-import { fleetAt, floods, healthy, type Node, Nodes } from '../../support/members/members.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
+import { fleetAt, floods, healthy, type MockMember, MockMembers } from '../../support/members/members.ts';
 
 type Handler = (event: unknown) => Promise<unknown>;
 
-const nodes = new Nodes();
-const perTest = new Nodes();
+const nodes = new MockMembers();
+const perTest = new MockMembers();
 let folder = '';
-let node: Node;
+let node: MockMember;
 let handler: Handler;
 let built: Bundle;
 
@@ -43,7 +43,7 @@ const request = (more: object = {}) => ({
   nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
   balancerAddresses: [],
   probeDeadlineMs: 5_000,
-  questions: NO_QUESTIONS,
+  questions: NO_EXTRA_PROBES,
   ...more,
 });
 

@@ -3,22 +3,22 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Probe } from '../../../src/core/model/observed/probes.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { failureOf } from '../../../src/prober/failure.ts';
-import { sightOf } from '../../../src/prober/probe-instance.ts';
+import { probeInstance } from '../../../src/prober/probe-instance.ts';
 import { listen } from '../../support/aws/listen.ts';
 import { makeCertificate } from '../../support/members/certificate.ts';
 import {
+  type ConnectionHandler,
   drips,
   fleetAt,
   floods,
   healthy,
-  type Manners,
-  type Node,
-  Nodes,
+  type MockMember,
+  MockMembers,
   recorded,
-  says,
+  respondsWith,
 } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 afterEach(async () => {
   await nodes.stop();
 });
@@ -28,8 +28,8 @@ const PATIENT_MS = 10_000;
 /** For nodes that are silent by design. */
 const SHORT_MS = 300;
 
-const sight = async (node: Node, deadlineMs = PATIENT_MS): Promise<ProbeResponses> =>
-  await sightOf(fleetAt(node.port), node.address, {
+const sight = async (node: MockMember, deadlineMs = PATIENT_MS): Promise<ProbeResponses> =>
+  await probeInstance(fleetAt(node.port), node.address, {
     deadlineMs,
     signal: new AbortController().signal,
   });
@@ -88,7 +88,7 @@ describe('the probes of a healthy 5.7 member', () => {
     );
     expect((await sight(node)).application.answer).toBe('ok');
     const before = node.requests.length;
-    const seen = await sightOf(fleetAt(node.port, { application: null }), node.address, {
+    const seen = await probeInstance(fleetAt(node.port, { application: null }), node.address, {
       deadlineMs: PATIENT_MS,
       signal: new AbortController().signal,
     });
@@ -98,7 +98,7 @@ describe('the probes of a healthy 5.7 member', () => {
 });
 
 describe('a sick node', () => {
-  const hostile: Record<string, { manners: Manners; expected: Partial<ReturnType<typeof all>> }> = {
+  const hostile: Record<string, { manners: ConnectionHandler; expected: Partial<ReturnType<typeof all>> }> = {
     'closes without an answer, as with REST off': {
       manners: (socket) => socket.end(),
       expected: all('wrong/closed'),
@@ -122,20 +122,20 @@ describe('a sick node', () => {
       expected: { view: 'wrong/closed', application: 'wrong/closed' },
     },
     'speaks another protocol': {
-      manners: says('SSH-2.0-OpenSSH_9.2\r\n'),
+      manners: respondsWith('SSH-2.0-OpenSSH_9.2\r\n'),
       expected: all('wrong/garbage'),
     },
     'sends random bytes': {
-      manners: says(Buffer.from(Array.from({ length: 4096 }, (_, i) => (i * 197 + 13) % 256))),
+      manners: respondsWith(Buffer.from(Array.from({ length: 4096 }, (_, i) => (i * 197 + 13) % 256))),
       expected: all('wrong/garbage'),
     },
     'floods with bytes': { manners: floods('', MEGABYTE), expected: all('wrong/garbage') },
     'answers 500': {
-      manners: says('HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n'),
+      manners: respondsWith('HTTP/1.1 500 Internal Server Error\r\nContent-Length: 0\r\n\r\n'),
       expected: all('wrong/status'),
     },
     'answers as a real member does to an unknown method': {
-      manners: says(recorded('head-ready')),
+      manners: respondsWith(recorded('head-ready')),
       expected: all('wrong/status'),
     },
     'answers 100 Continue for ever': {
@@ -143,7 +143,7 @@ describe('a sick node', () => {
       expected: all('wrong/status'),
     },
     'switches protocols': {
-      manners: says('HTTP/1.1 101 Switching\r\nUpgrade: tea\r\nConnection: Upgrade\r\n\r\n'),
+      manners: respondsWith('HTTP/1.1 101 Switching\r\nUpgrade: tea\r\nConnection: Upgrade\r\n\r\n'),
       expected: all('wrong/status'),
     },
     'sends endless headers': {
@@ -167,7 +167,7 @@ describe('a sick node', () => {
       expected: { view: 'wrong/tooLarge', application: 'wrong/tooLarge' },
     },
     'packs its body': {
-      manners: says(`${HEAD}Content-Encoding: gzip\r\nContent-Length: 4\r\n\r\n\x1f\x8b\x08\x00`),
+      manners: respondsWith(`${HEAD}Content-Encoding: gzip\r\nContent-Length: 4\r\n\r\n\x1f\x8b\x08\x00`),
       expected: { view: 'wrong/garbage' },
     },
     'answers 200 to everything, but is no member': {
@@ -175,7 +175,7 @@ describe('a sick node', () => {
       expected: { health: 'wrong/garbage', view: 'wrong/garbage', application: 'ok' },
     },
     'claims to be two things at once': {
-      manners: says(
+      manners: respondsWith(
         recorded('head-health-1').toString().replace('\r\n\r\n', '\r\nHazelcast-NodeState: STARTING\r\n\r\n'),
       ),
       expected: { health: 'wrong/garbage' },
@@ -197,7 +197,7 @@ describe('a sick node', () => {
   it('that redirects is asked no second time and sends us nowhere', async () => {
     const elsewhere = await nodes.start(healthy);
     const node = await nodes.start(
-      says(`HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:${elsewhere.port}/\r\nContent-Length: 0\r\n\r\n`),
+      respondsWith(`HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:${elsewhere.port}/\r\nContent-Length: 0\r\n\r\n`),
     );
     expect(briefly(await sight(node))).toEqual(all('wrong/status'));
     expect(elsewhere.requests).toEqual([]);
@@ -221,7 +221,7 @@ describe('a sick node', () => {
     const ask = async (more: object): Promise<string> => {
       const fleet = fleetAt(port, { application: { port, path: '/check', ...more } });
       const bounds = { deadlineMs: PATIENT_MS, signal: new AbortController().signal };
-      return brief((await sightOf(fleet, '127.0.0.1', bounds)).application);
+      return brief((await probeInstance(fleet, '127.0.0.1', bounds)).application);
     };
     expect(await ask({ https: true })).toBe('ok');
     expect(await ask({})).toMatch(/^wrong/);
@@ -266,7 +266,7 @@ describe('a sick node', () => {
   it('is left at once when the round is broken off', async () => {
     const node = await nodes.start(() => undefined);
     const round = new AbortController();
-    const seen = sightOf(fleetAt(node.port), node.address, {
+    const seen = probeInstance(fleetAt(node.port), node.address, {
       deadlineMs: 2 ** 30,
       signal: round.signal,
     });

@@ -2,11 +2,11 @@ import { afterEach, describe, expect, it } from 'vitest';
 import type { Memory, Probe } from '../../../src/core/model/observed/probes.ts';
 import { readGauge } from '../../../src/prober/memory/actuator.ts';
 import { readJolokia } from '../../../src/prober/memory/jolokia.ts';
-import { askMemory } from '../../../src/prober/memory/memory.ts';
+import { probeMemory } from '../../../src/prober/memory/memory.ts';
 import { readPrometheus } from '../../../src/prober/memory/prometheus.ts';
-import { drips, type Manners, Nodes, says } from '../../support/members/members.ts';
+import { type ConnectionHandler, drips, MockMembers, respondsWith } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 afterEach(async () => {
   await nodes.stop();
 });
@@ -204,17 +204,17 @@ describe('a node that is asked for its memory', () => {
   const http = (body: string, status = '200 OK'): string =>
     `HTTP/1.1 ${status}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
   const ask = async (
-    manners: Manners,
+    manners: ConnectionHandler,
     format: 'prometheus' | 'actuator' | 'jolokia',
     deadlineMs = PATIENT_MS,
   ): Promise<{ memory: Probe<Memory>; requests: readonly string[] }> => {
     const node = await nodes.start(manners);
     const source = { port: node.port, path: '/m', format };
     const bounds = { deadlineMs, signal: new AbortController().signal };
-    return { memory: await askMemory(source, node.address, bounds), requests: node.requests };
+    return { memory: await probeMemory(source, node.address, bounds), requests: node.requests };
   };
   const gauges =
-    (values: Readonly<Record<string, number>>): Manners =>
+    (values: Readonly<Record<string, number>>): ConnectionHandler =>
     (socket, head) => {
       const name = Object.keys(values).find((each) => head.includes(`/m/${each}`));
       const measurements = [{ statistic: 'VALUE', value: values[name ?? ''] }];
@@ -222,9 +222,9 @@ describe('a node that is asked for its memory', () => {
     };
 
   it('gets one GET for Prometheus text, and one for Jolokia', async () => {
-    const text = await ask(says(http('jvm_memory_used_bytes{id="Metaspace"} 5')), 'prometheus');
+    const text = await ask(respondsWith(http('jvm_memory_used_bytes{id="Metaspace"} 5')), 'prometheus');
     expect(text).toMatchObject({ memory: pools(pool(5)), requests: ['GET /m'] });
-    const jolokia = await ask(says(http('{"status":403}')), 'jolokia');
+    const jolokia = await ask(respondsWith(http('{"status":403}')), 'jolokia');
     expect(jolokia).toMatchObject({
       memory: { answer: 'wrong', cause: 'status' },
       requests: ['GET /m/read/java.lang:type=MemoryPool,name=*/Usage,CollectionUsage'],
@@ -280,7 +280,7 @@ describe('a node that is asked for its memory', () => {
   });
 
   it('that sends without end, or byte by byte, costs a limit or the deadline', async () => {
-    const big = await ask(says(http('x'.repeat(2 * 1024 * 1024))), 'prometheus');
+    const big = await ask(respondsWith(http('x'.repeat(2 * 1024 * 1024))), 'prometheus');
     expect(big.memory).toMatchObject({ answer: 'wrong', cause: 'tooLarge' });
     const slow = await ask(drips(http('x'.repeat(4_000))), 'actuator', 300);
     expect(slow.memory).toMatchObject({ answer: 'silent', cause: 'answerTimeout' });

@@ -4,10 +4,10 @@ import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import { localObserver } from '../../../src/prober/local-prober.ts';
 import type { ProbeReply } from '../../../src/prober/protocol.ts';
 import { clampDeadline, probeRound } from '../../../src/prober/round.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
-import { fleetAt, healthy, Nodes } from '../../support/members/members.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
+import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 afterEach(async () => {
   await nodes.stop();
 });
@@ -23,7 +23,7 @@ const requestOf = (addresses: readonly string[], more: Partial<ProbeRequest> = {
   nodes: addresses.map((address, index) => ({ instanceId: `i-${index}`, address })),
   balancerAddresses: [],
   probeDeadlineMs: 5_000,
-  questions: NO_QUESTIONS,
+  questions: NO_EXTRA_PROBES,
   ...more,
 });
 

@@ -4,17 +4,17 @@ import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { MemberProbeHistory } from '../../../src/core/model/observed/probes.ts';
 import type { ResponsesByMember } from '../../../src/prober/evaluate/responses.ts';
-import { findingsOf, judgedRound } from '../../../src/prober/evaluate/results.ts';
+import { probeResultsOf, toEvaluatedRound } from '../../../src/prober/evaluate/results.ts';
 import { evaluatedRound } from '../../../src/prober/evaluated-round.ts';
 import { REFUSED, readReply, readRequest } from '../../../src/prober/protocol.ts';
-import { packedReply, readJudged } from '../../../src/prober/protocol-results.ts';
+import { packedReply, readEvaluatedReply } from '../../../src/prober/protocol-results.ts';
 import { hasFirstVersion, wireOfFirstVersion } from '../../simulation/failover/first-version.ts';
 import { type LambdaEndpoint, lambdaEndpoint } from '../../support/aws/lambda-endpoint.ts';
 import * as w from '../../support/core/world.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
-import { fleetAt, healthy, Nodes } from '../../support/members/members.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
+import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 let endpoint: LambdaEndpoint | null = null;
 afterEach(async () => {
   await endpoint?.stop();
@@ -56,16 +56,16 @@ const requestOf = (ids: readonly string[], address = '10.0.0.1'): ProbeRequest =
   nodes: ids.map((instanceId) => ({ instanceId, address })),
   balancerAddresses: [],
   probeDeadlineMs: 1_000,
-  questions: NO_QUESTIONS,
+  questions: NO_EXTRA_PROBES,
   known: KNOWN,
 });
 
 describe('findings', () => {
-  const findings = findingsOf(SIGHTS, KNOWN);
+  const findings = probeResultsOf(SIGHTS, KNOWN);
   const sent = packedReply({ ...REST, findings });
 
   it('arrive as they were sent, and equal lists travel once', () => {
-    expect(readJudged(JSON.parse(JSON.stringify(sent)))).toEqual({
+    expect(readEvaluatedReply(JSON.parse(JSON.stringify(sent)))).toEqual({
       ok: true,
       value: { ...REST, findings },
     });
@@ -73,7 +73,7 @@ describe('findings', () => {
   });
 
   it('are refused when they name a list that is not there', () => {
-    expect(readJudged({ ...sent, lists: [] })).toMatchObject({ ok: false });
+    expect(readEvaluatedReply({ ...sent, lists: [] })).toMatchObject({ ok: false });
   });
 });
 
@@ -86,13 +86,13 @@ const startProber = async (isOld: () => boolean) => {
     const read = isOld() ? (first?.readRequest ?? readRequest)(request) : readRequest(request);
     if (!read.ok) returns({ failed: `${REFUSED}: ${read.error}` });
     else if (isOld()) returns({ ...REST, sights: SIGHTS });
-    else if ('known' in request) returns(packedReply({ ...REST, findings: findingsOf(SIGHTS, KNOWN) }));
+    else if ('known' in request) returns(packedReply({ ...REST, findings: probeResultsOf(SIGHTS, KNOWN) }));
     else returns({ ...REST, sights: SIGHTS, judges: true });
   });
   const observer = lambdaProber('probe-a', endpoint.client);
   const look = async () => {
     const round = await observer.look(requestOf(Object.keys(SIGHTS)), new AbortController().signal);
-    return { isRaw: 'sights' in round, round: judgedRound(round, KNOWN) };
+    return { isRaw: 'sights' in round, round: toEvaluatedRound(round, KNOWN) };
   };
   return { asked, look };
 };
@@ -101,7 +101,7 @@ const EXPECTED = {
   observer: 'probe-a',
   sighted: true,
   crossings: [],
-  findings: findingsOf(SIGHTS, KNOWN),
+  findings: probeResultsOf(SIGHTS, KNOWN),
 };
 
 describe('a controller', () => {
@@ -137,12 +137,12 @@ describe('unserved data', () => {
     endpoint = await lambdaEndpoint(({ request, returns }) => returns(replyTo(request)));
     const ids = Array.from({ length: count }, (_, n) => `i-${n}`);
     const observer = lambdaProber('probe-a', endpoint.client);
-    return judgedRound(await observer.look(requestOf(ids), new AbortController().signal), KNOWN);
+    return toEvaluatedRound(await observer.look(requestOf(ids), new AbortController().signal), KNOWN);
   };
 
   it.each([
     ['raw', { ...raw, unserved }],
-    ['judged', packedReply({ ...REST, unserved, findings: findingsOf(SIGHTS, KNOWN) })],
+    ['judged', packedReply({ ...REST, unserved, findings: probeResultsOf(SIGHTS, KNOWN) })],
   ])('of a %s round reaches the core unchanged', async (_kind, reply) => {
     expect(await roundOf(9, () => reply)).toEqual({ ...EXPECTED, unserved });
   });
@@ -188,7 +188,7 @@ describe('a prober', () => {
     const { address, port } = await nodes.start(healthy);
     const { signal } = new AbortController();
     const reply = await evaluatedRound(fleetAt(port), requestOf(['i-1'], address), signal);
-    expect(readJudged(JSON.parse(JSON.stringify(reply)))).toMatchObject({
+    expect(readEvaluatedReply(JSON.parse(JSON.stringify(reply)))).toMatchObject({
       ok: true,
       value: { findings: { 'i-1': { judgement: { says: 'works' }, cluster: { chosen: null } } } },
     });

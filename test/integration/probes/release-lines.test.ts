@@ -4,11 +4,18 @@ import type { Fleet, HazelcastLine } from '../../../src/config/fleet.ts';
 import type { CanaryBounds } from '../../../src/prober/canary.ts';
 import { HOST_NAMES } from '../../../src/prober/evaluate/probe-kinds.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import { sightOf } from '../../../src/prober/probe-instance.ts';
-import type { Extras } from '../../../src/prober/probe-member.ts';
-import { fleetAt, healthy, type Manners, type Node, Nodes, recorded } from '../../support/members/members.ts';
+import { probeInstance } from '../../../src/prober/probe-instance.ts';
+import type { MemberProbeOptions } from '../../../src/prober/probe-member.ts';
+import {
+  type ConnectionHandler,
+  fleetAt,
+  healthy,
+  type MockMember,
+  MockMembers,
+  recorded,
+} from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 afterEach(async () => {
   await nodes.stop();
 });
@@ -18,15 +25,15 @@ const SHORT_MS = 300;
 const NO_CANARY = { answer: 'none', why: 'off' } as const;
 
 const see = async (
-  node: Node,
+  node: MockMember,
   version: HazelcastLine,
   { deadlineMs = PATIENT_MS, ...more }: { readonly deadlineMs?: number } & Partial<Fleet> = {},
-  extras: Partial<Extras> = {},
+  extras: Partial<MemberProbeOptions> = {},
 ): Promise<ProbeResponses> => {
   const plain = fleetAt(node.port, { application: null, ...more });
   const fleet = { ...plain, member: { ...plain.member, version } };
   const bounds = { deadlineMs, signal: new AbortController().signal };
-  return await sightOf(fleet, node.address, bounds, {
+  return await probeInstance(fleet, node.address, bounds, {
     canary: async () => await Promise.resolve(NO_CANARY),
     client: null,
     safety: false,
@@ -48,7 +55,7 @@ const OLD_VIEW = {
   },
 };
 const answers =
-  (list: string): Manners =>
+  (list: string): ConnectionHandler =>
   (socket, head) => {
     if (head.startsWith('HEAD /hazelcast/health')) socket.end(recorded('head-health-1'));
     else if (head.startsWith('GET /hazelcast/rest/cluster')) socket.end(http(list));
@@ -137,7 +144,7 @@ describe('a member of 3.x', () => {
 
 describe('cluster-safe', () => {
   const says =
-    (answer: string): Manners =>
+    (answer: string): ConnectionHandler =>
     (socket, head) =>
       head.startsWith('GET /hazelcast/health/cluster-safe ') ? socket.end(answer) : healthy(socket, head);
 
@@ -153,7 +160,7 @@ describe('cluster-safe', () => {
 
   it('of 3.12 is told as later, of earlier ones not at all', async () => {
     const list =
-      (answer: string): Manners =>
+      (answer: string): ConnectionHandler =>
       (socket, head) =>
         head.includes('cluster-safe') ? socket.end(answer) : answers(OLD_LIST)(socket, head);
     const safe = async (answer: string): Promise<unknown> =>
@@ -241,7 +248,7 @@ describe('a member whose queues are clogged by reads of ours', () => {
 describe('the canary of a sight', () => {
   it('has what the health left of the deadline, and is told how the health was', async () => {
     const asked: CanaryBounds[] = [];
-    const canary: Extras['canary'] = async (bounds) => {
+    const canary: MemberProbeOptions['canary'] = async (bounds) => {
       asked.push(bounds);
       return await Promise.resolve({ answer: 'ok', partition: 3, tookMs: 1 });
     };

@@ -2,17 +2,17 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import type { Canary } from '../../../src/prober/evaluate/responses.ts';
-import { type AskRestCanary, createRestCanary, type RestCanary } from '../../../src/prober/rest-canary.ts';
-import { type Node, Nodes } from '../../support/members/members.ts';
+import { createRestCanary, type RestCanary, type RestCanaryProbe } from '../../../src/prober/rest-canary.ts';
+import { type MockMember, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new Nodes();
+const nodes = new MockMembers();
 const COUNT = 3;
 /** Longer than a busy machine needs for an answer, short enough to wait for those that hang. */
 const DEADLINE_MS = 150;
 /** While nothing hangs, a long deadline costs no time and keeps a loaded machine from failing the test. */
 const PATIENT_MS = 4_000;
 
-let servers: Node[];
+let servers: MockMember[];
 let ownerOf: (key: number) => number;
 /** Nodes whose only working thread is stuck: neither calls through them nor reads of their keys are answered. */
 let stuck: Set<number>;
@@ -20,7 +20,7 @@ let stuck: Set<number>;
 let closing: Set<number>;
 /** Answers that were not given yet. */
 let held: (() => void)[];
-let canary: AskRestCanary;
+let canary: RestCanaryProbe;
 let isClogged: RestCanary['isClogged'];
 
 beforeEach(async () => {

@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { findBrowser } from '../../../lab/setup/tools.ts';
-import { pageOf } from '../../../src/cli/incidents/report.ts';
+import { renderHtmlReport } from '../../../src/cli/incidents/report.ts';
 import { readRecording } from '../../../src/incidents/recording/read.ts';
 import { reportOf } from '../../../src/incidents/report/summary.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -40,7 +40,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
 
   const open = async (name: string, bytes: Uint8Array): Promise<void> => {
     const file = join(folder, `${name}.html`);
-    writeFileSync(file, await pageOf(await reportOf(readRecording([bytes]))));
+    writeFileSync(file, await renderHtmlReport(await reportOf(readRecording([bytes]))));
     noise = [];
     await view(DESKTOP);
     await page.goto(pathToFileURL(file).href);

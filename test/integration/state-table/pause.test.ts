@@ -6,7 +6,7 @@ import dynalite from 'dynalite';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
 import { printedCommand, updateItemByHand } from '../../../lab/aws/cli-commands.ts';
 import { pausesInForce } from '../../../src/api/pause-list.ts';
-import { answerPause } from '../../../src/api/pauses.ts';
+import { handlePauseRequest } from '../../../src/api/pauses.ts';
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
 import { createDynamoStore } from '../../../src/aws/store/dynamo-store.ts';
 import { run } from '../../../src/cli/program.ts';
@@ -99,7 +99,7 @@ describe('pauses', () => {
     const replies = await Promise.all(
       people.map(
         async (by, n) =>
-          await answerPause(
+          await handlePauseRequest(
             { kind: 'pause', fleet: 'api', by, reason: 'why', requestId: `${n}`, untilMs: null },
             async () => await Promise.resolve(['api']),
             parts,

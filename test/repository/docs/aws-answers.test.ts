@@ -11,10 +11,10 @@ const rows = readFileSync('src/aws/README.md', 'utf8')
   .slice(2);
 
 /** Experimental routing types, which the table omits. */
-const ASIDE = /(classic-routing|record-routing|route-53)\.ts$/;
+const EXPERIMENTAL = /(classic-routing|record-routing|route-53)\.ts$/;
 
 const called = globSync('src/**/*.ts')
-  .filter((file) => !ASIDE.test(file))
+  .filter((file) => !EXPERIMENTAL.test(file))
   .flatMap((file) => {
     const text = readFileSync(file, 'utf8');
     const imported = [...text.matchAll(/import \{([^}]+)\} from '@aws-sdk\/client-/g)];
@@ -23,9 +23,9 @@ const called = globSync('src/**/*.ts')
   .map(([, listing, command]) => listing ?? command ?? '');
 
 it('has a row for each call', () => {
-  const told = new Set(rows.flatMap(([, call = '']) => call.match(/\b[A-Z]\w+/g) ?? []));
+  const documented = new Set(rows.flatMap(([, call = '']) => call.match(/\b[A-Z]\w+/g) ?? []));
   expect(new Set(called).size).toBeGreaterThan(40);
-  expect([...new Set(called)].filter((call) => !told.has(call))).toEqual([]);
+  expect([...new Set(called)].filter((call) => !documented.has(call))).toEqual([]);
 });
 
 it('names an existing test in each row', () => {

@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../../src/cli/inspect/status-lines.ts';
 import { statusOf } from '../../../src/views/status.ts';
 import { POLICY, play, quorate, type Scene, T0 } from '../../support/core/world.ts';
-import { HUNG, LOST, obeys, toldOf } from '../../support/messages.ts';
+import { appliesActions, HUNG, LOST, messagesFor } from '../../support/messages.ts';
 
 const RUNBOOK = 'docs/runbook.md';
 const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 0, ask: null };
@@ -33,7 +33,7 @@ const expectShown = (file: string, name: string, text: string): void => {
 };
 
 describe('the messages', () => {
-  const expectSent = (name: string, told: Awaited<ReturnType<typeof toldOf>>): void =>
+  const expectSent = (name: string, told: Awaited<ReturnType<typeof messagesFor>>): void =>
     expectShown(
       'docs/notifications.md',
       name,
@@ -43,11 +43,11 @@ describe('the messages', () => {
     );
 
   it('of an eviction are shown', async () => {
-    expectSent('eviction', await toldOf({ scene: HUNG, onAct: obeys }));
+    expectSent('eviction', await messagesFor({ scene: HUNG, onAct: appliesActions }));
   });
 
   it('of a lost quorum are shown by their page', async () => {
-    const told = await toldOf({ scene: LOST, policy: { failover: 'tell' }, minutes: 2 });
+    const told = await messagesFor({ scene: LOST, policy: { failover: 'tell' }, minutes: 2 });
     const pages = told.filter(({ subject }) => subject.includes('needs you'));
 
     expect(pages).toHaveLength(1);

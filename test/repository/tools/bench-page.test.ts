@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
 import { pageOf } from '../../../tools/bench/page.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
-import { cured, MACHINE, report, untouched } from './results.ts';
+import { MACHINE, remediated, report, untouched } from './results.ts';
 
 /** The rows whose first cell is `name`, each keyed by column heading. */
 const rows = (page: string, name: string): readonly Record<string, string>[] => {
@@ -19,7 +19,7 @@ const row = (page: string, name: string): Record<string, string> => rows(page, n
 
 describe('a scenario outside the table', () => {
   it('shows medians with their range', () => {
-    const runs = report([cured(13_000), cured(15_500), cured(14_000)]);
+    const runs = report([remediated(13_000), remediated(15_500), remediated(14_000)]);
     expect(row(pageOf(runs), 'hung-member')).toMatchObject({
       runs: '3',
       mitigated: '14.0 s (13.0-15.5)',
@@ -31,16 +31,16 @@ describe('a scenario outside the table', () => {
   });
 
   it.each<[string, readonly ScenarioResult[], string]>([
-    ['late at the median', [cured(13_000), cured(16_100), cured(17_000)], '16.1 s (13.0-17.0)'],
+    ['late at the median', [remediated(13_000), remediated(16_100), remediated(17_000)], '16.1 s (13.0-17.0)'],
     [
       'never in two of three',
-      [cured(13_000), cured(0, { mitigatedAtMs: null }), cured(0, { mitigatedAtMs: null })],
+      [remediated(13_000), remediated(0, { mitigatedAtMs: null }), remediated(0, { mitigatedAtMs: null })],
       'never (13.0-never)',
     ],
-    ['a member wrongly killed', [cured(13_000, { wronglyKilled: 1 })], '13.0 s'],
-    ['a session lost', [cured(13_000, { sessions: { ...cured(0).sessions, kept: 56, lost: 1 } })], '13.0 s'],
-    ['not whole again', [cured(13_000, { recoveredAtMs: null })], '13.0 s'],
-    ['whole too late', [cured(13_000, { recoveredAtMs: 66_000 })], '13.0 s'],
+    ['a member wrongly killed', [remediated(13_000, { wronglyKilled: 1 })], '13.0 s'],
+    ['a session lost', [remediated(13_000, { sessions: { ...remediated(0).sessions, kept: 56, lost: 1 } })], '13.0 s'],
+    ['not whole again', [remediated(13_000, { recoveredAtMs: null })], '13.0 s'],
+    ['whole too late', [remediated(13_000, { recoveredAtMs: 66_000 })], '13.0 s'],
   ])('is not met: %s', (_, results, mitigated) => {
     const page = pageOf(report(results));
     expect(row(page, 'hung-member')['mitigated']).toBe(mitigated);
@@ -49,7 +49,7 @@ describe('a scenario outside the table', () => {
   });
 
   it('has two more seconds where the peers must fence the victim', () => {
-    const slow = cured(17_900, { scenario: 'host-vanishes' });
+    const slow = remediated(17_900, { scenario: 'host-vanishes' });
     expect(row(pageOf(report([slow])), 'host-vanishes')).toMatchObject({
       'goal met': 'yes',
     });
@@ -66,7 +66,7 @@ describe('a scenario outside the table', () => {
   });
 
   it('counts a run without a result against the goal, and names it', () => {
-    const whole = report([untouched(), cured(13_000), cured(13_000)]);
+    const whole = report([untouched(), remediated(13_000), remediated(13_000)]);
     const broken = report([], {
       sessions: whole.sessions.map((session) => ({
         ...session,
@@ -84,10 +84,10 @@ describe('a scenario outside the table', () => {
   });
 
   it('gives the eager profile a row and a goal of its own', () => {
-    const eager = [9_000, 10_100, 9_500].map((ms) => cured(ms, { profile: 'eager', toleranceMs: 4_000 }));
-    const page = pageOf(report([cured(13_000), ...eager]));
+    const eager = [9_000, 10_100, 9_500].map((ms) => remediated(ms, { profile: 'eager', toleranceMs: 4_000 }));
+    const page = pageOf(report([remediated(13_000), ...eager]));
     expect(rows(page, 'hung-member').map((each) => each['mitigated'])).toEqual(['13.0 s', '9.5 s (9.0-10.1)']);
-    const late = report([cured(13_000), cured(10_100, { profile: 'eager', toleranceMs: 4_000 })]);
+    const late = report([remediated(13_000), remediated(10_100, { profile: 'eager', toleranceMs: 4_000 })]);
     expect(unmet(late)).toEqual(['hung-member (eager)']);
   });
 });
@@ -97,21 +97,21 @@ describe('a lost quorum', () => {
     ['yes', 72_000],
     ['**no**', 72_001],
   ])('reports whether recovery met the goal, excluding the boot time: %s', (met, recoveredAtMs) => {
-    const page = pageOf(report([cured(30_000, { scenario: 'quorum-loss', recoveredAtMs })]));
+    const page = pageOf(report([remediated(30_000, { scenario: 'quorum-loss', recoveredAtMs })]));
     expect(row(page, 'quorum-loss')).toMatchObject({ 'goal met': met });
   });
 });
 
 it('counts every forced logout, also where no copy of the session was left', () => {
-  const sessions = { ...cured(0).sessions, before: 54, kept: 0, lost: 0 };
-  const page = pageOf(report([cured(43_000, { scenario: 'rebuild', sessions, forcedLogouts: 54 })]));
+  const sessions = { ...remediated(0).sessions, before: 54, kept: 0, lost: 0 };
+  const page = pageOf(report([remediated(43_000, { scenario: 'rebuild', sessions, forcedLogouts: 54 })]));
 
   expect(row(page, 'rebuild')).toMatchObject({ 'forced logouts': '54' });
 });
 
 describe('scenarios without a goal', () => {
   it('are judged by their expectations, not by the time', () => {
-    const slow = cured(80_000, { scenario: 'late-ssm' });
+    const slow = remediated(80_000, { scenario: 'late-ssm' });
     expect(row(pageOf(report([slow])), 'late-ssm')).toMatchObject({
       mitigated: '80.0 s',
       'goal met': 'yes',
@@ -124,7 +124,7 @@ describe('scenarios without a goal', () => {
 
   it('count actions where none is allowed', () => {
     const act = { tMs: 30_000, kind: 'kill', target: 'i-1', outcome: 'done' };
-    const meddled = report([cured(0, { scenario: 'severed-link', acts: [act] })]);
+    const meddled = report([remediated(0, { scenario: 'severed-link', acts: [act] })]);
     expect(row(pageOf(meddled), 'severed-link')).toMatchObject({
       'goal met': '**no**',
     });
@@ -134,7 +134,7 @@ describe('scenarios without a goal', () => {
 describe('the rest of the page', () => {
   it('shows peak memory, import time, and commands that were timed', () => {
     const using = (peakMb: number) => ({
-      ...cured(13_000),
+      ...remediated(13_000),
       functions: { watcher: { peakMb, limitMb: 192 } },
     });
     const heavy = report([using(160), using(110)], {

@@ -7,13 +7,13 @@ import { readOptions } from '../../../tools/bench/options.ts';
 import { missingOf, planRuns, SECTIONS } from '../../../tools/bench/plan.ts';
 import { publish, readPublished } from '../../../tools/bench/published.ts';
 import { merge, readReport, runsOf, writeReport } from '../../../tools/bench/report.ts';
-import { cured, MACHINE, report, untouched } from './results.ts';
+import { MACHINE, remediated, report, untouched } from './results.ts';
 
 const file = (): string => join(mkdtempSync(join(tmpdir(), 'bench-')), 'report.json');
 
 describe('the report', () => {
   it('survives a round trip through its file', async () => {
-    const written = report([untouched(), cured(13_000)]);
+    const written = report([untouched(), remediated(13_000)]);
     const path = file();
     await writeReport(path, written);
     expect(await readReport(path)).toEqual(written);
@@ -21,7 +21,7 @@ describe('the report', () => {
 
   it('is refused when it contains an invalid result', async () => {
     const path = file();
-    await writeReport(path, report([{ ...cured(13_000), toleranceMs: -1 }]));
+    await writeReport(path, report([{ ...remediated(13_000), toleranceMs: -1 }]));
     await expect(readReport(path)).rejects.toThrow(/not a scenario result:\ntoleranceMs/);
   });
 });
@@ -33,7 +33,7 @@ describe('a published partial benchmark', () => {
       mkdirSync(join(checkout, folder), { recursive: true });
     }
     for (const scenario of ['island', 'ghost']) {
-      const part = report([cured(9_000, { scenario })]);
+      const part = report([remediated(9_000, { scenario })]);
       await publish(checkout, merge(await readPublished(checkout), part));
     }
     const page = readFileSync(join(checkout, 'docs/benchmarks.md'), 'utf8');
@@ -43,10 +43,10 @@ describe('a published partial benchmark', () => {
 
 describe('merging', () => {
   const later = { ...MACHINE, date: '2026-11-24T09:00:00.000Z', commit: 'def5678' };
-  const first = report([untouched(), cured(13_000), cured(14_000)], {
+  const first = report([untouched(), remediated(13_000), remediated(14_000)], {
     commands: [{ command: 'npm start', goalMs: 1, wallMs: 1, exitCode: 0 }],
   });
-  const again = report([cured(12_000), cured(9_000, { profile: 'eager' })]);
+  const again = report([remediated(12_000), remediated(9_000, { profile: 'eager' })]);
   const second = {
     ...again,
     sessions: again.sessions.map((session) => ({ ...session, machine: later })),
@@ -84,7 +84,7 @@ describe('merging', () => {
 });
 
 describe('the plan', () => {
-  const told = (options: Parameters<typeof planRuns>[0]): readonly string[] =>
+  const describeRuns = (options: Parameters<typeof planRuns>[0]): readonly string[] =>
     planRuns(options).map(
       ({ scenario, controller, profile, seed, offCapMs }) =>
         `${scenario} ${controller} ${profile} ${seed} ${offCapMs / 1_000}`,
@@ -92,7 +92,7 @@ describe('the plan', () => {
 
   it('plays a scenario with a goal once with each seed, a variant and a disturbed one once', () => {
     const only = ['no-ssm', 'one-of-two', 'late-ssm'];
-    expect(told({ runs: 2, only, sections: [], controllers: [] })).toEqual([
+    expect(describeRuns({ runs: 2, only, sections: [], controllers: [] })).toEqual([
       'one-of-two on balanced 1 0',
       'no-ssm on balanced 1 0',
       'no-ssm on balanced 2 0',
@@ -101,7 +101,7 @@ describe('the plan', () => {
   });
 
   it('plays what teams have today for six minutes each, and the run without a controller as long', () => {
-    const runs = told({
+    const runs = describeRuns({
       runs: 1,
       only: ['hung-member'],
       sections: ['goal', 'baselines'],
@@ -116,7 +116,7 @@ describe('the plan', () => {
   });
 
   it("waits longer than the incident's heartbeat timeout when there is no controller", () => {
-    expect(told({ runs: 1, only: ['the-incident'], sections: [], controllers: [] })).toEqual([
+    expect(describeRuns({ runs: 1, only: ['the-incident'], sections: [], controllers: [] })).toEqual([
       'the-incident on balanced 1 0',
       'the-incident off balanced 1 360',
       'the-incident aws-only balanced 1 360',
@@ -126,13 +126,13 @@ describe('the plan', () => {
 
   it('plays what is asked for by name, also where the page needs no such run', () => {
     const off = { runs: 2, only: ['no-ssm'], sections: [], controllers: ['off' as const] };
-    expect(told(off)).toEqual(['no-ssm off balanced 1 360']);
+    expect(describeRuns(off)).toEqual(['no-ssm off balanced 1 360']);
   });
 
   it('skips runs that already have a result for the same watch duration', () => {
     const chosen = { runs: 2, only: ['hung-member'], controllers: ['off', 'on'] } as const;
     const plan = planRuns({ ...chosen, sections: ['goal'] });
-    const played = runsOf(report([untouched(), cured(13_000), cured(13_000)])).map((run) =>
+    const played = runsOf(report([untouched(), remediated(13_000), remediated(13_000)])).map((run) =>
       run.seed === 2 ? { ...run, result: null } : run,
     );
     expect(missingOf(plan, played).map(({ controller, seed }) => [controller, seed])).toEqual([

@@ -12,13 +12,13 @@ import { labOptionsOf } from '../../../tools/bench/runs.ts';
 import type { Impact } from '../../../tools/bench/table/cells.ts';
 import { chartOf } from '../../../tools/bench/table/chart.ts';
 import { unmet } from '../../../tools/bench/verdict.ts';
-import { cured, MACHINE, report } from './results.ts';
+import { MACHINE, remediated, report } from './results.ts';
 
 const PLAN = planRuns(readOptions([]));
 
 const played = (run: PlannedRun, impact: Partial<Impact>): PlayedRun => ({
   ...run,
-  result: cured(0, {
+  result: remediated(0, {
     impact: { outageMs: 0, failed: 1_234, loggedOut: 0, lockedOut: 0, ...impact },
   }),
   why: null,

@@ -8,7 +8,7 @@ const FAULT_AT_MS = 20_000;
  * A successful run with Quorate.
  * @param mitigatedMs the time from the fault to mitigation
  */
-export const cured = (mitigatedMs: number, other: Partial<ScenarioResult> = {}): ScenarioResult => ({
+export const remediated = (mitigatedMs: number, other: Partial<ScenarioResult> = {}): ScenarioResult => ({
   scenario: 'hung-member',
   controller: 'on',
   profile: 'balanced',
@@ -44,7 +44,7 @@ export const cured = (mitigatedMs: number, other: Partial<ScenarioResult> = {}):
 
 /** A run without Quorate that never recovered. */
 export const untouched = (other: Partial<ScenarioResult> = {}): ScenarioResult =>
-  cured(0, {
+  remediated(0, {
     controller: 'off',
     evictedAtMs: null,
     mitigatedAtMs: null,

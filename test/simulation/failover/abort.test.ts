@@ -5,8 +5,8 @@ import { T0 } from '../../support/core/world.ts';
 import type { Balancer } from './balancer.ts';
 import type { Played, Script } from './drive.ts';
 import { ended } from './messages.ts';
-import { asks, onceIn, onceThere, ordered, play, strike, undoneFor } from './play.ts';
-import type { TwoSides } from './two-groups.ts';
+import { asks, onceIn, onceSwitched, ordered, play, rollbackReasons, strike } from './play.ts';
+import type { TwoGroups } from './two-groups.ts';
 
 const BACK = { active: 'blue', serving: 3, left: [] };
 
@@ -30,7 +30,7 @@ describe('before the traffic switch', () => {
     ['verify', { isMute: true }],
   ])('keeps traffic on the active group when aborted in %s', async (phase, story) => {
     const played = await abortedIn(phase, story);
-    expect(undoneFor(played)).toEqual(['aborted by ana: a test']);
+    expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
     expect(played.world.acts.some(({ act }) => act.kind === 'switch')).toBe(false);
     expect(ended(played)).toEqual(BACK);
   });
@@ -40,7 +40,7 @@ describe('before the traffic switch', () => {
     ['restore', strike(3, 'dead'), { vault: { everyMs: 60_000, maxAgeMs: 600_000 } }],
   ])('does not retry an emergency failover for a while after an abort in %s', async (phase, happens, policy = {}) => {
     const played = await abortedIn(phase, { happens, policy, untilMs: T0 + 5 * 60_000 });
-    expect(undoneFor(played)).toEqual(['aborted by ana: a test']);
+    expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
     expect(played.state).toMatchObject({ active: 'blue', failover: null });
     expect(played.state.failoverAfterMs).toBeGreaterThan(played.world.nowMs);
   });
@@ -63,7 +63,7 @@ it('fails over to the standby when quorum is lost right after an aborted switcho
 });
 
 /** The load balancer accepts the switch but does not apply it. @returns the function that really switches traffic */
-const withoutSwitch = ({ balancer }: TwoSides): Balancer['lead'] => {
+const withoutSwitch = ({ balancer }: TwoGroups): Balancer['lead'] => {
   const lead = balancer.lead.bind(balancer);
   balancer.lead = (routing, nowMs) => (routing.side === 'green' ? 'done' : lead(routing, nowMs));
   return lead;
@@ -87,7 +87,7 @@ describe('after the traffic switch', () => {
     const played = await play({
       happens: (world, store) => {
         ordered(world, store);
-        onceThere(world, () => {
+        onceSwitched(world, () => {
           // The controller cannot know yet that traffic has switched.
           world.hidesRoutingUntilMs = world.nowMs + 60_000;
           world.at(world.nowMs + afterMs, () => {
@@ -96,7 +96,7 @@ describe('after the traffic switch', () => {
         });
       },
     });
-    expect(undoneFor(played)).toContain('aborted by ana: a test');
+    expect(rollbackReasons(played)).toContain('aborted by ana: a test');
     expect(played.state.orders[1]).toMatchObject({ kind: 'abort', status: 'done' });
     expect(carriesOf(played)).toEqual(['green', 'blue']);
     expect(ended(played)).toEqual(BACK);
@@ -145,7 +145,7 @@ describe('after the traffic switch', () => {
         });
       },
     });
-    expect(undoneFor(played)).toEqual(['aborted by ana: a test']);
+    expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
     expect(carriesOf(played)).toEqual(['green']);
     expect(ended(played)).toEqual(BACK);
   });

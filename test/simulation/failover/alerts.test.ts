@@ -1,12 +1,12 @@
 /** Alerts for failovers that fail, lose sessions or are reverted from outside. */
 import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
-import { toldIn } from '../../support/messages.ts';
+import { messagesIn } from '../../support/messages.ts';
 import { drive, type Script } from './drive.ts';
 import { asks, MINUTE_MS, ordered, strike } from './play.ts';
 
 const toldOf = async (minutes: number, script: Omit<Script, 'untilMs'>) =>
-  toldIn((await drive({ untilMs: T0 + minutes * MINUTE_MS, ...script })).reports);
+  messagesIn((await drive({ untilMs: T0 + minutes * MINUTE_MS, ...script })).reports);
 
 it('a planned switchover pages nobody and reports no loss', async () => {
   const told = await toldOf(4, { happens: ordered });

@@ -7,7 +7,7 @@ import { T0 } from '../../support/core/world.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import type { Played, Script } from './drive.ts';
 import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, strike } from './play.ts';
-import type { Member, TwoSides } from './two-groups.ts';
+import type { Member, TwoGroups } from './two-groups.ts';
 
 const NO_STANDBY = { standby: false, sessions: false };
 
@@ -23,12 +23,12 @@ const destroyed = ({ world }: Played, size = 3): readonly number[] =>
 const timesOf = ({ world }: Played, kind: string): readonly number[] =>
   world.acts.filter(({ act }) => act.kind === kind).map(({ atMs }) => atMs - FAULT_MS);
 
-const becomes = (world: TwoSides, afterS: number, process: Member['process'], ...ns: number[]): void =>
+const becomes = (world: TwoGroups, afterS: number, process: Member['process'], ...ns: number[]): void =>
   world.at(FAULT_MS + afterS * 1_000, () => {
     for (const member of world.members) if (ns.includes(member.n)) member.process = process;
   });
 
-const retires = (world: TwoSides, store: MemoryStore): void => {
+const retires = (world: TwoGroups, store: MemoryStore): void => {
   const order = {
     id: 'retire',
     kind: 'replace',
@@ -41,7 +41,7 @@ const retires = (world: TwoSides, store: MemoryStore): void => {
 };
 
 describe('15 minutes under health checks of type ELB', () => {
-  const databaseDown = (world: TwoSides): void =>
+  const databaseDown = (world: TwoGroups): void =>
     world.at(FAULT_MS, () => {
       world.isDatabaseDown = true;
     });
@@ -74,7 +74,7 @@ describe('15 minutes under health checks of type ELB', () => {
 
 describe('a stalled cluster with a standby', () => {
   it('is left alone when the stall ends within 5 min', async () => {
-    const happens = (world: TwoSides): void => {
+    const happens = (world: TwoGroups): void => {
       strike(3, 'stalled')(world);
       becomes(world, 60, 'good', 1, 2, 3);
     };
@@ -113,7 +113,7 @@ describe('a stalled cluster with a standby', () => {
 });
 
 describe('a failover that ends under health checks of type ELB hands no member to Auto Scaling', () => {
-  it.each<[string, (world: TwoSides) => void]>([
+  it.each<[string, (world: TwoGroups) => void]>([
     ['stalls', (world) => becomes(world, 0, 'stalled', 1, 2, 3)],
     ['loses its database', (world) => Object.assign(world, { isDatabaseDown: true })],
   ])('when it is rolled back, and the old group %s meanwhile', async (_, fault) => {
@@ -196,7 +196,7 @@ it("an operator's failover rebuilds a stalled cluster", async () => {
 });
 
 it('a rebuild replaces the members that hang, and spares the one that is stalled', async () => {
-  const happens = (world: TwoSides): void => {
+  const happens = (world: TwoGroups): void => {
     becomes(world, 0, 'hung', 1, 2);
     becomes(world, 0, 'stalled', 3);
   };
@@ -206,7 +206,7 @@ it('a rebuild replaces the members that hang, and spares the one that is stalled
 describe('hosts that reboot', () => {
   const reboots =
     (...ns: number[]) =>
-    (world: TwoSides): void => {
+    (world: TwoGroups): void => {
       becomes(world, 0, 'starting', ...ns);
       becomes(world, 3, 'rebooting', ...ns);
       becomes(world, 60, 'starting', ...ns);
@@ -225,7 +225,7 @@ describe('hosts that reboot', () => {
   });
 
   it('get it too when their ports were never seen closed', async () => {
-    const happens = (world: TwoSides): void => {
+    const happens = (world: TwoGroups): void => {
       becomes(world, 0, 'rebooting', 1, 2, 3);
       becomes(world, 90, 'good', 1, 2, 3);
     };
@@ -233,7 +233,7 @@ describe('hosts that reboot', () => {
   });
 
   it('are not given up because the last member pauses for 2 s', async () => {
-    const happens = (world: TwoSides): void => {
+    const happens = (world: TwoGroups): void => {
       becomes(world, 0, 'rebooting', 2, 3);
       becomes(world, 50, 'hung', 1);
       becomes(world, 52, 'good', 1);

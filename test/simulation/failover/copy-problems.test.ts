@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import { announcements } from '../../../src/aws/telemetry/announcements.ts';
 import type { Played, Script } from './drive.ts';
-import { FAULT_MS, MINUTE_MS, onceThere, ordered, play, strike, undoneFor } from './play.ts';
+import { FAULT_MS, MINUTE_MS, onceSwitched, ordered, play, rollbackReasons, strike } from './play.ts';
 
 const NAMED = { name: 'sessions', size: 0, isNamed: true };
 const WRONG_NAME = {
@@ -36,7 +36,7 @@ describe('a planned switchover', () => {
     ['conflicts', { conflicts: 20 }, /20 could not be updated/],
   ])('is rolled back for %s', async (_, counts, reason) => {
     const played = await play({ happens: ordered, counts });
-    expect(undoneFor(played)).toEqual([expect.stringMatching(reason)]);
+    expect(rollbackReasons(played)).toEqual([expect.stringMatching(reason)]);
     expect(actedAtMs(played, 'switch')).toBe(Infinity);
     // The standby is not at fault, so an automatic failover may use it at once.
     expect(played.state).toMatchObject({ active: 'blue', failover: null, standbyAfterMs: 0 });
@@ -68,7 +68,7 @@ describe('a planned switchover', () => {
       counts,
       happens: (world, store) => {
         ordered(world, store);
-        onceThere(world, () => Object.assign(counts, { conflicts: 3 }));
+        onceSwitched(world, () => Object.assign(counts, { conflicts: 3 }));
       },
     });
     expect([played.state.active, played.state.retained]).toEqual(['green', undefined]);

@@ -13,13 +13,13 @@ import { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { REFUSAL } from './balancer.ts';
 import type { Story } from './story.ts';
-import { TwoSides } from './two-groups.ts';
+import { TwoGroups } from './two-groups.ts';
 
 export interface Script extends Story {
   readonly untilMs: number;
   readonly policy?: Partial<typeof POLICY>;
   /** Schedules the faults and operator commands. */
-  readonly happens: (world: TwoSides, store: MemoryStore) => void;
+  readonly happens: (world: TwoGroups, store: MemoryStore) => void;
   /** Ends the story as soon as the failover is over and the fleet is healthy. */
   readonly isBrief?: boolean;
   /**
@@ -37,7 +37,7 @@ export interface Script extends Story {
 type Watch = typeof runLoop;
 
 export interface Played {
-  readonly world: TwoSides;
+  readonly world: TwoGroups;
   readonly state: State;
   readonly reports: readonly TickReport[];
   /**
@@ -58,7 +58,7 @@ const LOOK_MS = 10;
 export const drive = async (script: Script): Promise<Played> => await inSimulatedTime(async () => await play(script));
 
 const play = async (script: Script): Promise<Played> => {
-  const world = new TwoSides(script);
+  const world = new TwoGroups(script);
   const store = new MemoryStore();
   const reports: TickReport[] = [];
   let calls = 0;
@@ -126,7 +126,7 @@ const play = async (script: Script): Promise<Played> => {
   return { world, state: store.row('api').state!, reports, moments, isHandedOver };
 };
 
-const momentOf = ({ acts }: TwoSides, store: MemoryStore): string => {
+const momentOf = ({ acts }: TwoGroups, store: MemoryStore): string => {
   const { state } = store.row('api');
   const words = JSON.stringify([state?.failover, state && inFlightOf(state)], (_key, value: unknown) =>
     typeof value === 'number' ? 0 : value,
@@ -139,7 +139,7 @@ interface Means {
   readonly write: <T>(what: () => Promise<T>) => Promise<T>;
 }
 
-const depsOf = (world: TwoSides, store: MemoryStore, { tell, write }: Means): Deps => ({
+const depsOf = (world: TwoGroups, store: MemoryStore, { tell, write }: Means): Deps => ({
   clock: {
     nowMs: () => world.nowMs,
     sleep: async (ms) => {

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import { idOf, POLICY, T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, play, strike, undoneFor } from './play.ts';
+import { asks, FAULT_MS, MINUTE_MS, play, rollbackReasons, strike } from './play.ts';
 
 describe('when two of three hang', () => {
   it('fails over to the standby with the sessions, and reverts all temporary changes', async () => {
@@ -89,7 +89,7 @@ describe('when two of three hang', () => {
         });
       },
     });
-    expect(undoneFor(played)).toEqual(['the old cluster has recovered']);
+    expect(rollbackReasons(played)).toEqual(['the old cluster has recovered']);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 
@@ -146,7 +146,7 @@ describe('when all are gone', () => {
   ])('is rebuilt in place when the standby is no help: %s', async (_name, story, why) => {
     const untilMs = T0 + 25 * MINUTE_MS;
     const played = await play({ happens: strike(3, 'dead'), untilMs, ...story });
-    expect(undoneFor(played)).toEqual([expect.stringMatching(why)]);
+    expect(rollbackReasons(played)).toEqual([expect.stringMatching(why)]);
     expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
@@ -165,7 +165,7 @@ describe('once the switch was requested', () => {
         world.at(FAULT_MS, hide);
       },
     });
-    expect(undoneFor(played)).toEqual([]);
+    expect(rollbackReasons(played)).toEqual([]);
     expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
   });
 });

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
-import { asks, MINUTE_MS, ordered, play, undoneFor } from './play.ts';
+import { asks, MINUTE_MS, ordered, play, rollbackReasons } from './play.ts';
 
 /** The policy of docs/cost.md. */
 const policy = {
@@ -41,7 +41,7 @@ it.each<[string, Script['happens']]>([
       });
     },
   });
-  expect(undoneFor(played)).toEqual([]);
+  expect(rollbackReasons(played)).toEqual([]);
   expect(ended(played)).toEqual({ active: 'green', serving: 3, left: [] });
 });
 

@@ -9,9 +9,9 @@ import { addressOf, idOf, T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { asks, FAULT_MS, play } from './play.ts';
-import type { Member, TwoSides } from './two-groups.ts';
+import type { Member, TwoGroups } from './two-groups.ts';
 
-const nth = ({ members }: TwoSides, n: number): Member => members.find((each) => each.n === n)!;
+const nth = ({ members }: TwoGroups, n: number): Member => members.find((each) => each.n === n)!;
 
 describe('an eviction that a failover takes over', () => {
   const playOrdered = async (script: Pick<Script, 'happens'>) =>

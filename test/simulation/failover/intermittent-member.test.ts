@@ -7,12 +7,12 @@ import { T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
 import { ended } from './messages.ts';
 import { FAULT_MS, MINUTE_MS, play } from './play.ts';
-import type { TwoSides } from './two-groups.ts';
+import type { TwoGroups } from './two-groups.ts';
 
 /** One member hangs. Another alternates between hanging and responding, until it is killed or `untilMs`. */
 const struck =
   (hungMs: number, wellMs: number, untilMs = Infinity) =>
-  (world: TwoSides): void => {
+  (world: TwoGroups): void => {
     const turn = (): void => {
       const [, fickle] = world.members;
       if (fickle === undefined || fickle.process === 'dead') return;
@@ -58,7 +58,7 @@ describe('a quorum that depends on an intermittent member', () => {
 describe('an old group that recovers at the last moment', () => {
   /** All three members hang; `count` of them recover right after the last probe round before the switch. */
   const healedLate = async (count: number, policy: NonNullable<Script['policy']>) => {
-    const hang = (world: TwoSides): void => {
+    const hang = (world: TwoGroups): void => {
       world.at(FAULT_MS, () => {
         for (const each of world.staying('blue')) each.process = 'hung';
       });

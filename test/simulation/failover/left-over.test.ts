@@ -7,11 +7,11 @@ import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/world.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { ended } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, undoneFor } from './play.ts';
-import { GOING_MS, type Member, type TwoSides } from './two-groups.ts';
+import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, rollbackReasons } from './play.ts';
+import { GOING_MS, type Member, type TwoGroups } from './two-groups.ts';
 
 /** The members of the standby group in launch order. Members launched together form one batch. */
-const generationsOf = ({ members }: TwoSides): readonly (readonly Member[])[] => {
+const launchBatchesOf = ({ members }: TwoGroups): readonly (readonly Member[])[] => {
   const green = members.filter(({ side }) => side === 'green');
   return [...new Set(green.map(({ launchedAtMs }) => launchedAtMs))].map((atMs) =>
     green.filter(({ launchedAtMs }) => launchedAtMs === atMs),
@@ -19,8 +19,8 @@ const generationsOf = ({ members }: TwoSides): readonly (readonly Member[])[] =>
 };
 
 /** No member of the second batch was launched before all members of the first were gone. */
-const neverMet = (world: TwoSides): boolean => {
-  const [first = [], second = []] = generationsOf(world);
+const neverMet = (world: TwoGroups): boolean => {
+  const [first = [], second = []] = launchBatchesOf(world);
   const goneAtMs = Math.max(...first.map(({ terminatedAtMs }) => terminatedAtMs));
   return second.every(({ launchedAtMs }) => launchedAtMs >= goneAtMs);
 };
@@ -49,7 +49,7 @@ it.each<FailoverPhase>(['form', 'level'])(
         });
       },
     });
-    const [first = []] = generationsOf(world);
+    const [first = []] = launchBatchesOf(world);
     const askedAtMs = played.state.orders.find(({ id }) => id === 'move-2')!.atMs;
     expect(askedAtMs).toBeGreaterThan(0);
     expect(first).toHaveLength(3);
@@ -72,7 +72,7 @@ it('reports an instance that takes too long to leave', async () => {
     },
   });
   expect(GOING_MS).toBeGreaterThan(10_000);
-  expect(undoneFor({ world, ...played })).toEqual([
+  expect(rollbackReasons({ world, ...played })).toEqual([
     '0 of 3 instances run after 10 s: i-4 from an earlier failover has not terminated yet',
   ]);
 });
@@ -94,14 +94,14 @@ it.each([
   expect(state).toMatchObject({ active: 'blue', failover: null });
   expect(world.groups.green).toMatchObject({ min: 2, desired: 3, suspended: [] });
   expect(world.staying('green')).toHaveLength(3);
-  const [first = [], second = []] = generationsOf(world);
+  const [first = [], second = []] = launchBatchesOf(world);
   expect(first).toHaveLength(3);
   expect(second).toHaveLength(count);
   expect(neverMet(world)).toBe(true);
 });
 
 describe('with scale-in protection', () => {
-  const onceMoved = (there: TwoSides, store: MemoryStore, happen: () => void): void => {
+  const onceMoved = (there: TwoGroups, store: MemoryStore, happen: () => void): void => {
     const { state } = store.row('api');
     if (state?.active === 'green' && state.failover === null) happen();
     else there.at(there.nowMs + 500, () => onceMoved(there, store, happen));

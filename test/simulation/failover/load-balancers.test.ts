@@ -3,11 +3,11 @@ import { describe, expect, it } from 'vitest';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import type { VerificationObstacle } from '../../../src/core/model/observed/failover.ts';
 import { idOf, T0 } from '../../support/core/world.ts';
-import { toldIn } from '../../support/messages.ts';
+import { messagesIn } from '../../support/messages.ts';
 import { type Balancer, REFUSAL } from './balancer.ts';
 import type { Played, Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, onceThere, ordered, play, strike, undoneFor } from './play.ts';
+import { asks, FAULT_MS, MINUTE_MS, onceIn, onceSwitched, ordered, play, rollbackReasons, strike } from './play.ts';
 
 type SetUp = Partial<Pick<Balancer, 'status' | 'refuses' | 'cutOff'>> & {
   readonly obstacle?: VerificationObstacle;
@@ -60,7 +60,7 @@ describe('direct verification', () => {
   });
 
   it('pages nobody', async () => {
-    const told = toldIn((await behind(NO_RULE, ordered, { isBrief: false, untilMs: T0 + 4 * MINUTE_MS })).reports);
+    const told = messagesIn((await behind(NO_RULE, ordered, { isBrief: false, untilMs: T0 + 4 * MINUTE_MS })).reports);
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'over']);
   });
 
@@ -84,7 +84,7 @@ describe('direct verification', () => {
     ['nodes that fail', NO_RULE, { isMute: true }, /only 0 of 3 nodes .* pass the application/],
   ])('does not excuse %s, and the rollback names it', async (_, setUp, story, reason) => {
     const played = await behind(setUp, ordered, story);
-    expect(undoneFor(played)).toEqual([expect.stringMatching(reason)]);
+    expect(rollbackReasons(played)).toEqual([expect.stringMatching(reason)]);
     expect(actsOf(played, 'switch')).toEqual([]);
     expect(ended(played)).toEqual(STAYED);
   });
@@ -121,7 +121,7 @@ describe('new targets that are unhealthy after the switch', () => {
     expect(retired?.atMs).toBeGreaterThanOrEqual(LATER_MS);
     const [block] = played.reports.flatMap(({ plan }) => blocksOf(plan));
     expect(block).toMatchObject({ rail: 'I10', reason: expect.stringMatching(/quorate abort/) });
-    const page = toldIn(played.reports).find(({ subject }) => subject.includes('needs you'));
+    const page = messagesIn(played.reports).find(({ subject }) => subject.includes('needs you'));
     expect(page?.text).toContain('too few targets of the new group are healthy');
     const switchedAfterMs = (actsOf(played, 'switch')[0]?.atMs ?? 0) - T0;
     expect(page?.afterMs).toBeLessThan(switchedAfterMs + MINUTE_MS);
@@ -145,7 +145,7 @@ describe('a change that AWS refuses', () => {
     const played = await behind({ refuses }, ordered);
     const [first, ...retries] = actsOf(played, refuses);
     expect(retries).toEqual([]);
-    expect(undoneFor(played)).toEqual([`${what}: ${REFUSAL}`]);
+    expect(rollbackReasons(played)).toEqual([`${what}: ${REFUSAL}`]);
     const undone = played.reports.find(({ failover }) => failover?.phase === 'undo');
     expect(undone?.atMs).toBeLessThan((first?.atMs ?? 0) + 5_000);
     expect(ended(played)).toEqual(STAYED);
@@ -188,7 +188,7 @@ describe('the members that a failover kills', () => {
       policy: { drainMs: MINUTE_MS },
       happens: (world, store) => {
         twoHang(world);
-        onceThere(world, () => {
+        onceSwitched(world, () => {
           for (const member of world.staying('blue')) member.process = 'good';
         });
         onceIn('drain', { world, store }, () => world.at(world.nowMs + 30_000, () => asks(world, store, 'abort')));

@@ -5,7 +5,7 @@ import { type FailoverPhase, reasonToUndo } from '../../../src/core/model/stored
 import { T0 } from '../../support/core/world.ts';
 import type { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { drive, type Played, type Script } from './drive.ts';
-import type { Member, TwoSides } from './two-groups.ts';
+import type { Member, TwoGroups } from './two-groups.ts';
 
 export const MINUTE_MS = 60_000;
 export const FAULT_MS = T0 + 30_000;
@@ -13,13 +13,13 @@ export const FAULT_MS = T0 + 30_000;
 /** Makes the last members of the old group hang or die. */
 export const strike =
   (count: number, process: Member['process']) =>
-  (world: TwoSides): void => {
+  (world: TwoGroups): void => {
     world.at(FAULT_MS, () => {
       for (const member of world.staying('blue').slice(-count)) member.process = process;
     });
   };
 
-export const asks = (world: TwoSides, store: MemoryStore, kind: OperatorCommand['kind'], id: string = kind): void => {
+export const asks = (world: TwoGroups, store: MemoryStore, kind: OperatorCommand['kind'], id: string = kind): void => {
   const { orders } = store.row('api');
   const about = { id, kind, instanceId: null, by: 'ana', reason: 'a test' } as const;
   store.put('api', { orders: [...orders, { ...about, atMs: world.nowMs }] });
@@ -28,7 +28,7 @@ export const asks = (world: TwoSides, store: MemoryStore, kind: OperatorCommand[
 /** Runs the callback as soon as the failover is in that phase. */
 export const onceIn = (
   phase: FailoverPhase,
-  { world, store }: { readonly world: TwoSides; readonly store: MemoryStore },
+  { world, store }: { readonly world: TwoGroups; readonly store: MemoryStore },
   happen: () => void,
 ): void => {
   const look = (): void => {
@@ -39,14 +39,14 @@ export const onceIn = (
 };
 
 /** Schedules a planned switchover. */
-export const ordered = (world: TwoSides, store: MemoryStore): void => {
+export const ordered = (world: TwoGroups, store: MemoryStore): void => {
   world.at(FAULT_MS, () => {
     asks(world, store, 'move');
   });
 };
 
 /** Runs the callback as soon as traffic is on the new group. */
-export const onceThere = (world: TwoSides, happen: () => void): void => {
+export const onceSwitched = (world: TwoGroups, happen: () => void): void => {
   const look = (): void => {
     if (world.balancer.routing.side === 'green') happen();
     else world.at(world.nowMs + 50, look);
@@ -66,6 +66,6 @@ export const play = async (script: Partial<Script>): Promise<Played> =>
   });
 
 /** The reasons for all rollbacks. */
-export const undoneFor = ({ reports }: Played): readonly string[] => [
+export const rollbackReasons = ({ reports }: Played): readonly string[] => [
   ...new Set(reports.flatMap(({ failover }) => (failover && reasonToUndo(failover)) ?? [])),
 ];

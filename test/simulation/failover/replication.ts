@@ -2,7 +2,7 @@
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
 import type { Story } from './story.ts';
 
-export interface SentCourier {
+export interface ReplicationWorker {
   readonly job: number;
   readonly isRestoring: boolean;
   readonly startedAtMs: number;
@@ -12,8 +12,8 @@ export interface SentCourier {
 
 const COPY_MS = 6_000;
 
-export const wordOf = (
-  { job, isRestoring, startedAtMs, endAtMs, diedAtMs }: SentCourier,
+export const workerReportOf = (
+  { job, isRestoring, startedAtMs, endAtMs, diedAtMs }: ReplicationWorker,
   { vault = 'whole', unreachable = 0, counts, courierFails = false }: Story,
   nowMs: number,
 ): ReplicationReport => {

@@ -4,7 +4,7 @@ import { RETAINED_GROUP } from '../../../src/core/model/observed/commands.ts';
 import { T0 } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
 import { phasesOf } from './messages.ts';
-import { MINUTE_MS, onceIn, ordered, play, strike, undoneFor } from './play.ts';
+import { MINUTE_MS, onceIn, ordered, play, rollbackReasons, strike } from './play.ts';
 
 const untilMs = T0 + 25 * MINUTE_MS;
 
@@ -53,7 +53,7 @@ it('a rollback behind a maintenance page leaves the standby, and the fleet is re
       });
     },
   });
-  expect(undoneFor(played).at(-1)).toMatch(/green is left as it is: .* not route all traffic/);
+  expect(rollbackReasons(played).at(-1)).toMatch(/green is left as it is: .* not route all traffic/);
   expect(played.world.groups.green.desired).toBe(3);
   expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
 });

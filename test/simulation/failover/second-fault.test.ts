@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { activeGroupState, withGroupState } from '../../../src/core/model/state.ts';
 import { idOf, POLICY, T0 } from '../../support/core/world.ts';
 import { ended } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, play, strike, undoneFor } from './play.ts';
+import { asks, FAULT_MS, MINUTE_MS, onceIn, play, rollbackReasons, strike } from './play.ts';
 import { COPIES_MS } from './two-groups.ts';
 
 it('never lets a standby join the old cluster', async () => {
   const untilMs = T0 + 25 * MINUTE_MS;
   const played = await play({ happens: strike(2, 'hung'), joinsOld: true, untilMs });
-  expect(undoneFor(played)).toEqual([
+  expect(rollbackReasons(played)).toEqual([
     expect.stringMatching(/^the standby joined the old cluster .* another cluster name/),
   ]);
   expect(played.world.acts.some(({ act }) => act.kind === 'switch')).toBe(false);
@@ -61,7 +61,7 @@ it('reports what a silent replication worker lacks, and rolls a planned switchov
   });
   const told = played.reports.map(({ sentence }) => sentence);
   expect(told.join('\n')).toMatch(/session replication has not reported for 30 s: .* gateway endpoint for DynamoDB/);
-  expect(undoneFor({ world, ...played })).toEqual([expect.stringMatching(/^the sessions were not copied/)]);
+  expect(rollbackReasons({ world, ...played })).toEqual([expect.stringMatching(/^the sessions were not copied/)]);
   expect(ended({ world, ...played })).toEqual({ active: 'blue', serving: 3, left: [] });
 });
 
@@ -141,7 +141,7 @@ it("gives the standby the boot time that it needs, regardless of the old group's
       });
     },
   });
-  expect(undoneFor({ world, ...played })).toEqual([]);
+  expect(rollbackReasons({ world, ...played })).toEqual([]);
   expect(ended({ world, ...played })).toEqual({ active: 'green', serving: 3, left: [] });
   const { boots } = activeGroupState(played.state);
   expect(boots).toHaveLength(3);
@@ -177,7 +177,7 @@ it('stops a replication worker that has not started yet', async () => {
       world.at(FAULT_MS, abort);
     },
   });
-  expect(undoneFor(played)).toEqual(['aborted by ana: a test']);
+  expect(rollbackReasons(played)).toEqual(['aborted by ana: a test']);
   expect(played.world.acts.some(({ act }) => act.kind === 'endCarry')).toBe(true);
   expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
 });
@@ -202,7 +202,7 @@ it('stops a silent replication worker, although its successor was refused', asyn
       there.at(FAULT_MS, hush);
     },
   });
-  expect(undoneFor({ world, ...played })).toEqual(['aborted by ana: a test']);
+  expect(rollbackReasons({ world, ...played })).toEqual(['aborted by ana: a test']);
   expect(world.acts.some(({ act }) => act.kind === 'endCarry')).toBe(true);
   expect(played.state.failover).toBeNull();
 });

@@ -33,7 +33,7 @@ const timesOf = ({ world }: Played, kind: Action['kind']): readonly number[] =>
   world.acts.filter(({ act }) => act.kind === kind).map(({ atMs }) => atMs);
 
 /** What the failover reported at its start and at its end. */
-const toldBy = ({ reports }: Played): { expected: string; because: string } => {
+const reportedBy = ({ reports }: Played): { expected: string; because: string } => {
   const told = reports.flatMap(({ failover }) => failover ?? []);
   return { expected: told[0]?.expected ?? '', because: told.at(-1)?.because ?? '' };
 };
@@ -81,7 +81,7 @@ describe('a fleet with snapshots', () => {
     expect(phasesOf(played)).toEqual(path);
     expect(timesOf(played, 'restore')).toHaveLength(1);
     expect(timesOf(played, 'carry')).toEqual([]);
-    const { expected, because } = toldBy(played);
+    const { expected, because } = reportedBy(played);
     expect(expected).toMatch(
       /^writes since the latest snapshot, which is [\d.]+ s old; users who logged out since then are logged in again$/,
     );
@@ -144,7 +144,7 @@ describe('a fleet with snapshots', () => {
     ['unreadable', /snapshot: 0 sessions restored, it is unreadable/, 20_000],
   ] as const)('continues without a snapshot that is %s, and reports it', async (vault, told, withinMs) => {
     const played = await play({ vault });
-    expect(toldBy(played).because).toMatch(told);
+    expect(reportedBy(played).because).toMatch(told);
     const inRestore = played.reports.filter(({ failover }) => failover?.phase === 'restore');
     const tookMs = (inRestore.at(-1)?.atMs ?? 0) - (inRestore[0]?.atMs ?? 0);
     expect(tookMs).toBeLessThan(withinMs);
@@ -157,7 +157,7 @@ describe('a fleet with snapshots', () => {
       world.word = () => null;
     };
     const played = await play({ happens });
-    expect(toldBy(played).because).toContain('the snapshot was not restored in time');
+    expect(reportedBy(played).because).toContain('the snapshot was not restored in time');
     const { active, serving } = ended(played);
     expect({ active, serving }).toEqual({ active: 'green', serving: 3 });
   });
@@ -168,7 +168,7 @@ describe('a fleet with snapshots', () => {
       const word = { takenAtMs: T0 - 20 * MINUTE_MS, entries: 9, bytes: 9, tookMs: 1, error: null };
       Object.defineProperty(world, 'vault', { get: () => word, set: () => {} });
     };
-    const { expected } = toldBy(await play({ happens }));
+    const { expected } = reportedBy(await play({ happens }));
     expect(expected).toMatch(/^every session: .*latest snapshot is [\d.]+ min old: more than the 10 min/);
   });
 
@@ -190,6 +190,6 @@ describe('a fleet without snapshots', () => {
     expect(DEFAULT_POLICY.vault).toBeNull();
     expect([...timesOf(played, 'keep'), ...timesOf(played, 'restore')]).toEqual([]);
     expect(phasesOf(played)).not.toContain('restore');
-    expect(toldBy(played).expected).toBe('every session: no member that holds one is left');
+    expect(reportedBy(played).expected).toBe('every session: no member that holds one is left');
   });
 });

@@ -4,7 +4,7 @@ import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { T0 } from '../../support/core/world.ts';
 import type { Played, Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
-import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, strike, undoneFor } from './play.ts';
+import { asks, FAULT_MS, MINUTE_MS, onceIn, ordered, play, rollbackReasons, strike } from './play.ts';
 
 const hiddenIn = async (
   phase: FailoverPhase,
@@ -31,7 +31,9 @@ const rebuiltAtMs = ({ reports }: Played): number =>
 describe('a standby that is deleted', () => {
   it.each(['launch', 'form'] as const)('in %s is given up, and the fleet is rebuilt', async (phase) => {
     const played = await hiddenIn(phase, 'deleted');
-    expect(undoneFor(played).at(-1)).toMatch(/; what was changed on green is left as it is: there is no such group$/);
+    expect(rollbackReasons(played).at(-1)).toMatch(
+      /; what was changed on green is left as it is: there is no such group$/,
+    );
     expect(phasesOf(played).slice(-3)).toEqual(['replace', 'form', 'settle']);
     expect(rebuiltAtMs(played) - FAULT_MS).toBeLessThan(9 * MINUTE_MS);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
@@ -55,7 +57,7 @@ describe('a standby that is deleted', () => {
 describe('a standby that cannot be read', () => {
   it('is rolled back at its launch deadline, and abandoned after 15 min', async () => {
     const played = await hiddenIn('launch', 'unreadable');
-    expect(undoneFor(played)[0]).toBe('the standby cannot be read: throttled');
+    expect(rollbackReasons(played)[0]).toBe('the standby cannot be read: throttled');
     const tookMs = rebuiltAtMs(played) - FAULT_MS;
     expect(tookMs).toBeGreaterThan(20 * MINUTE_MS);
     expect(tookMs).toBeLessThan(25 * MINUTE_MS);
@@ -75,7 +77,7 @@ describe('a standby that cannot be read', () => {
         });
       },
     });
-    expect(undoneFor(played)).toEqual(['the standby cannot be read: throttled']);
+    expect(rollbackReasons(played)).toEqual(['the standby cannot be read: throttled']);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });

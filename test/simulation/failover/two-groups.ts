@@ -12,7 +12,7 @@ import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../../support/core/world.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { Balancer } from './balancer.ts';
-import { type SentCourier, wordOf } from './replication.ts';
+import { type ReplicationWorker, workerReportOf } from './replication.ts';
 import type { Story } from './story.ts';
 
 export interface Member {
@@ -54,7 +54,7 @@ const HEALTH_CHECK_GRACE_MS = 60_000;
 /** From the request to remove a member until the others have re-replicated its data. */
 export const COPIES_MS = 12_000;
 
-export class TwoSides {
+export class TwoGroups {
   nowMs = w.T0;
   readonly members: Member[] = [];
   readonly groups: Record<GroupColor, Group> = {
@@ -66,7 +66,7 @@ export class TwoSides {
   isDatabaseDown = false;
   /** The routing cannot be read until this time. */
   hidesRoutingUntilMs = 0;
-  courier: SentCourier | null = null;
+  courier: ReplicationWorker | null = null;
   vault: SnapshotReport | null = null;
   /** Why the `hidden` group cannot be read. */
   hides: 'no' | 'unreadable' | 'deleted' = 'no';
@@ -275,7 +275,7 @@ export class TwoSides {
 
   word(): ReplicationReport | null {
     const isThere = this.courier !== null && this.nowMs >= this.courier.startedAtMs;
-    return this.courier === null || !isThere ? null : wordOf(this.courier, this.#story, this.nowMs);
+    return this.courier === null || !isThere ? null : workerReportOf(this.courier, this.#story, this.nowMs);
   }
 
   /** Whether a verification request through the load balancer succeeds. */

@@ -4,7 +4,7 @@ import type { FailoverPhase } from '../../../src/core/model/stored/failover.ts';
 import { idOf, POLICY } from '../../support/core/world.ts';
 import type { Script } from './drive.ts';
 import { ended, phasesOf } from './messages.ts';
-import { FAULT_MS, MINUTE_MS, onceIn, onceThere, ordered, play, strike, undoneFor } from './play.ts';
+import { FAULT_MS, MINUTE_MS, onceIn, onceSwitched, ordered, play, rollbackReasons, strike } from './play.ts';
 
 describe('while the old group drains', () => {
   const hangs = async () =>
@@ -13,7 +13,7 @@ describe('while the old group drains', () => {
       policy: { drainMs: 2 * MINUTE_MS },
       happens: (world) => {
         strike(2, 'hung')(world);
-        onceThere(world, () => {
+        onceSwitched(world, () => {
           world.staying('green')[0]!.process = 'hung';
           // The replication worker dies at the same moment.
           world.courier!.diedAtMs = world.nowMs;
@@ -63,7 +63,9 @@ describe('a planned switchover of a healthy cluster', () => {
     ['verify', { isMute: true }],
   ])('is cancelled in %s when a member fails, which is evicted at once', async (phase, story) => {
     const played = await falls(1, 'hung', { ...story, phase });
-    expect(undoneFor(played)).toEqual(['i-3 is Zombie and is evicted first: try again when the cluster has recovered']);
+    expect(rollbackReasons(played)).toEqual([
+      'i-3 is Zombie and is evicted first: try again when the cluster has recovered',
+    ]);
     const { acts } = played.world;
     const killed = acts.flatMap(({ act }) => (act.kind === 'kill' ? [act.target.instanceId] : []));
     expect(killed).toEqual([idOf(3)]);
@@ -75,7 +77,7 @@ describe('a planned switchover of a healthy cluster', () => {
 
   it('becomes an emergency failover when quorum is lost', async () => {
     const played = await falls(2, 'hung', { phase: 'copy', unreachable: 5 });
-    expect(undoneFor(played)).toEqual([]);
+    expect(rollbackReasons(played)).toEqual([]);
     expect(phasesOf(played)).toContain('isolate');
     expect(played.reports.map(({ sentence }) => sentence).join()).toMatch(
       /asked for by ana: a test; since then QuorumLost: /,
@@ -97,7 +99,7 @@ describe('a planned switchover of a healthy cluster', () => {
 
   it('leaves no session behind that cannot be read', async () => {
     const played = await play({ happens: ordered, unreachable: 5 });
-    expect(undoneFor(played)).toEqual(['session replication did not catch up in time']);
+    expect(rollbackReasons(played)).toEqual(['session replication did not catch up in time']);
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });

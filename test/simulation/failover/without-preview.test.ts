@@ -4,8 +4,8 @@ import type { OperatorCommand } from '../../../src/core/model/observed/commands.
 import { T0 } from '../../support/core/world.ts';
 import { drive, type Played, type Script } from './drive.ts';
 import { ended } from './messages.ts';
-import { undoneFor } from './play.ts';
-import type { TwoSides } from './two-groups.ts';
+import { rollbackReasons } from './play.ts';
+import type { TwoGroups } from './two-groups.ts';
 
 const MINUTE_MS = 60_000;
 const MOVE: OperatorCommand = {
@@ -17,7 +17,10 @@ const MOVE: OperatorCommand = {
   atMs: T0 + 30_000,
 };
 
-const planned = async (story: Partial<Script>, happens: (world: TwoSides) => void = () => undefined): Promise<Played> =>
+const planned = async (
+  story: Partial<Script>,
+  happens: (world: TwoGroups) => void = () => undefined,
+): Promise<Played> =>
   await drive({
     untilMs: T0 + 15 * MINUTE_MS,
     policy: { verifyBy: 'nodes' },
@@ -39,14 +42,14 @@ describe('a new group that is verified directly at its members', () => {
 
   it('gets no traffic when they respond with errors', async () => {
     const played = await planned({ isMute: true });
-    expect(undoneFor(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
+    expect(rollbackReasons(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
     expect(kindsOf(played)).not.toContain('switch');
     expect(ended(played)).toEqual({ active: 'blue', serving: 3, left: [] });
   });
 });
 
 describe('a switch in two steps', () => {
-  const halfway = (world: TwoSides, then: () => void): void => {
+  const halfway = (world: TwoGroups, then: () => void): void => {
     const look = (): void => {
       if (world.balancer.routing.isHalf === true) then();
       else world.at(world.nowMs + 100, look);
@@ -67,7 +70,7 @@ describe('a switch in two steps', () => {
         for (const member of world.staying('green')) member.process = 'hung';
       }),
     );
-    expect(undoneFor(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
+    expect(rollbackReasons(played)).toEqual(['only 0 of 3 nodes of the new group pass the application check']);
     expect(played.world.acts.filter(({ act }) => act.kind === 'switch').at(-1)?.act).toEqual({
       kind: 'switch',
       side: 'blue',

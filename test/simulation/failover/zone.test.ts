@@ -8,7 +8,7 @@ import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
 import * as w from '../../support/core/world.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { FAULT_MS, MINUTE_MS, play } from './play.ts';
-import type { TwoSides } from './two-groups.ts';
+import type { TwoGroups } from './two-groups.ts';
 
 const HERE = w.idOf(1);
 
@@ -16,7 +16,7 @@ const HERE = w.idOf(1);
  * Shows the fleet as the second prober sees it from the first member's zone. The load balancer checks from there as
  * well.
  */
-const cutOff = (world: TwoSides, isBlind: boolean): void => {
+const cutOff = (world: TwoGroups, isBlind: boolean): void => {
   const round = world.round.bind(world);
   const inventory = world.inventory.bind(world);
   world.round = (observer, ids): Round => {

@@ -5,7 +5,7 @@ import type { TickReport } from '../../../src/controller/ports.ts';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import { advisoryOf } from '../../../src/views/advisory.ts';
 import { statusVerdict } from '../../../src/views/status-report.ts';
-import { HELD } from '../../support/aws/reports.ts';
+import { BLOCKED } from '../../support/aws/reports.ts';
 import {
   HEALTHY_THREE,
   hung,
@@ -18,7 +18,17 @@ import {
   works,
 } from '../../support/core/world.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
-import { HUNG, heals, LOST, obeys, REPLACED, reportsOf, type Script, toldIn, toldOf } from '../../support/messages.ts';
+import {
+  appliesActions,
+  HUNG,
+  heals,
+  LOST,
+  messagesFor,
+  messagesIn,
+  REPLACED,
+  reportsOf,
+  type Script,
+} from '../../support/messages.ts';
 
 const becomes =
   (scene: Scene) =>
@@ -74,7 +84,7 @@ describe('a cluster that loses quorum', () => {
       minutes: 4,
       later: { 3: becomes({ sights: members(4, 5, 6) }) },
     });
-    const [notice, page, closing, ...more] = toldIn(reports);
+    const [notice, page, closing, ...more] = messagesIn(reports);
 
     expect(notice).toMatchObject({ moment: 'begun' });
     expect(page).toMatchObject({ moment: 'person' });
@@ -90,7 +100,7 @@ describe('a cluster that loses quorum', () => {
 
   it('says that some sessions are gone when two of three were relaunched', async () => {
     const { sights, instances } = booting(0.3, 4, 5);
-    const told = await toldOf({
+    const told = await messagesFor({
       scene: { sights: { 1: works(1), ...sights }, instances: [instance(1), ...instances] },
       minutes: 4,
       later: { 3: becomes({ sights: members(1, 4, 5) }) },
@@ -103,7 +113,7 @@ describe('a cluster that loses quorum', () => {
   });
 
   it('pages when every process is new in the next tick', async () => {
-    const told = await toldOf({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
+    const told = await messagesFor({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
 
     expect(told[0]?.subject).toBe('api needs you: all sessions were lost');
   });
@@ -111,7 +121,7 @@ describe('a cluster that loses quorum', () => {
   it('only notifies of that after a minute without a tick, in which a deployment may have handed over', async () => {
     const policy = { tickEveryMs: 60_000, suspectTickEveryMs: 60_000, blindGapMs: 90_000 };
     const later = { 2.5: becomes({ sights: members(4, 5, 6) }) };
-    const told = await toldOf({ scene: HEALTHY_THREE, policy, later, minutes: 9 });
+    const told = await messagesFor({ scene: HEALTHY_THREE, policy, later, minutes: 9 });
 
     expect(told.map(({ moment, subject }) => [moment, subject])).toEqual([
       ['begun', expect.stringContaining('session loss is unknown')],
@@ -120,13 +130,13 @@ describe('a cluster that loses quorum', () => {
   });
 
   it('reports no loss when the same processes return', async () => {
-    const told = await toldOf({ scene: LOST, minutes: 3, later: { 2: heals } });
+    const told = await messagesFor({ scene: LOST, minutes: 3, later: { 2: heals } });
 
     expect(told.at(-1)?.text).toContain('Data: no session loss expected');
   });
 
   it('pages in time although Quorate is busy suspending health checks', async () => {
-    const told = await toldOf({
+    const told = await messagesFor({
       scene: { ...LOST, inventory: { isCheckedByBalancer: true } },
       minutes: 2,
     });
@@ -137,7 +147,7 @@ describe('a cluster that loses quorum', () => {
   });
 
   it('pages for a split brain', async () => {
-    const told = await toldOf({
+    const told = await messagesFor({
       scene: { sights: { 1: works(1), 2: works(2), 3: works(3) } },
       minutes: 2,
     });
@@ -156,7 +166,7 @@ describe('impact without a loss of quorum', () => {
       scene: three(works(1, 2, 3), { target: 'unused' }),
       minutes: 2,
     });
-    const told = toldIn(reports);
+    const told = messagesIn(reports);
 
     expect(told.map(({ subject }) => subject)).toEqual(['api needs you: no listener forwards to the active group']);
     expect(told[0]?.afterMs).toBeLessThan(30_000);
@@ -166,7 +176,7 @@ describe('impact without a loss of quorum', () => {
 
   it('names a listed member outside the group when requests fail', async () => {
     const scene = three({ ...works(1, 2, 3, 4), application: NO_ANSWER });
-    const told = await toldOf({ scene, minutes: 2 });
+    const told = await messagesFor({ scene, minutes: 2 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.afterMs).toBeLessThan(30_000);
@@ -175,7 +185,7 @@ describe('impact without a loss of quorum', () => {
 
   it('notifies when requests fail on two members, and pages if they still get traffic', async () => {
     const failing = { ...works(1, 2, 3), application: NO_ANSWER };
-    const told = await toldOf({
+    const told = await messagesFor({
       scene: { sights: { 1: works(1, 2, 3), 2: failing, 3: failing } },
       minutes: 2,
     });
@@ -192,7 +202,7 @@ describe('impact without a loss of quorum', () => {
         [(s + 4) / 60, becomes(scene)],
       ]),
     );
-    const told = await toldOf({ scene, later, minutes: 1 });
+    const told = await messagesFor({ scene, later, minutes: 1 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
   });
@@ -202,7 +212,7 @@ describe('impact without a loss of quorum', () => {
       fleet.outcomes = { kill: 'failed', fence: 'failed', replace: 'failed', terminate: 'failed' };
       return () => undefined;
     };
-    const told = await toldOf({ scene: HUNG, onAct, minutes: 2 });
+    const told = await messagesFor({ scene: HUNG, onAct, minutes: 2 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.afterMs).toBeLessThan(45_000);
@@ -214,7 +224,7 @@ describe('impact without a loss of quorum', () => {
       sights: { 1: works(1, 2, 3), 2: works(1, 2, 3) },
       inventory: { desired: 3, departed: ['i-3'] },
     };
-    const told = await toldOf({ scene, minutes: 2 });
+    const told = await messagesFor({ scene, minutes: 2 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.subject).toContain('i-3');
@@ -222,11 +232,11 @@ describe('impact without a loss of quorum', () => {
 
   it('does not close an eviction while backups stay out of sync, and pages', async () => {
     const unsafe = { ...works(1, 2, 4), safe: { answer: 'ok', value: false, tookMs: 1 } } as const;
-    const onAct: typeof obeys = (fleet) => (act) => {
-      obeys(fleet)(act);
+    const onAct: typeof appliesActions = (fleet) => (act) => {
+      appliesActions(fleet)(act);
       if (act.kind === 'replace') fleet.scene = { sights: { 1: unsafe, 2: unsafe, 4: unsafe } };
     };
-    const told = await toldOf({ scene: HUNG, onAct, minutes: 6 });
+    const told = await messagesFor({ scene: HUNG, onAct, minutes: 6 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.subject).toContain('backups are not in sync');
@@ -241,15 +251,15 @@ describe('impact without a loss of quorum', () => {
       later: { 2: heals },
     });
 
-    expect(toldIn(reports).map(({ moment }) => moment)).toEqual(['begun', 'over']);
+    expect(messagesIn(reports).map(({ moment }) => moment)).toEqual(['begun', 'over']);
     expect(reports.at(-1)?.incident).toMatchObject({ impacts: ['blind'], feltMs: 0 });
   });
 
   it('sets off the alarm `blind` while the table cannot be written', () => {
     const holds = [{ rail: 'I6', instanceId: null, reason: 'throttled', untilMs: null }] as const;
 
-    expect(heartbeatOf(HELD)).toBe(1);
-    expect(heartbeatOf({ ...HELD, plan: { kind: 'hold', holds, nextCheckAtMs: 0 } })).toBe(0);
+    expect(heartbeatOf(BLOCKED)).toBe(1);
+    expect(heartbeatOf({ ...BLOCKED, plan: { kind: 'hold', holds, nextCheckAtMs: 0 } })).toBe(0);
   });
 });
 
@@ -262,10 +272,10 @@ describe('failed launches', () => {
       sights: { ...members(1, 2, 3), ...sights },
       instances: [...[1, 2, 3].map((n) => instance(n)), ...instances],
     };
-    const onAct: typeof obeys = (fleet) => (act) => {
+    const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'replace') fleet.scene = { ...HEALTHY_THREE, inventory: { desired: 4 } };
     };
-    const told = await toldOf({ scene, policy, onAct, minutes: 4 });
+    const told = await messagesFor({ scene, policy, onAct, minutes: 4 });
 
     expect(told.map(({ subject }) => subject)).toEqual(['api: new instances fail to start']);
   });
@@ -274,7 +284,7 @@ describe('failed launches', () => {
     ['never come up', booting(2, 4, 5, 6)],
     ['are never launched', { sights: {}, inventory: { desired: 3 } }],
   ])('page after a start from size 0, when instances %s', async (_, scene) => {
-    const told = await toldOf({ scene: EMPTY, policy, minutes: 5, later: { 2: becomes(scene) } });
+    const told = await messagesFor({ scene: EMPTY, policy, minutes: 5, later: { 2: becomes(scene) } });
 
     expect(told.map(({ subject }) => subject)).toEqual(['api needs you: new instances fail to start']);
   });
@@ -290,7 +300,7 @@ describe('no message is sent', () => {
       inventory: { desired: 2 },
     };
 
-    expect(await toldOf({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } })).toEqual([]);
+    expect(await messagesFor({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } })).toEqual([]);
   });
 
   it('for a group that is sized 0 overnight, and no alarm either', async () => {
@@ -307,14 +317,14 @@ describe('no message is sent', () => {
     const reports = await reportsOf({ scene, minutes: 10, later });
     const night = reports.filter(({ atMs }) => atMs < T0 + 7 * 60_000 && atMs > T0 + 60_000);
 
-    expect(toldIn(reports)).toEqual([]);
+    expect(messagesIn(reports)).toEqual([]);
     expect([...new Set(night.map(heartbeatOf))]).toEqual([1]);
   });
 });
 
 it('status is fine once an evicted member only drains', async () => {
   const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
-  const onAct: typeof obeys = (fleet) => (act) => {
+  const onAct: typeof appliesActions = (fleet) => (act) => {
     if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
     if (act.kind === 'replace') {
       const instances = [...[1, 2, 4].map((n) => instance(n)), going];
@@ -331,7 +341,7 @@ it('status is fine once an evicted member only drains', async () => {
 describe('a pause', () => {
   const pausedUntil = async (untilMs: number | null) => {
     const pause = { by: 'ana@desk', reason: 'deploy', atMs: T0, untilMs };
-    return await toldOf({
+    return await messagesFor({
       scene: HEALTHY_THREE,
       policy: { tickEveryMs: 60_000, blindGapMs: 90_000 },
       minutes: 40,

@@ -13,9 +13,18 @@ import {
   zombie,
 } from '../../support/core/world.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
-import { HUNG, heals, LOST, obeys, REPLACED, reportsOf, type Told, toldOf } from '../../support/messages.ts';
+import {
+  appliesActions,
+  HUNG,
+  heals,
+  LOST,
+  messagesFor,
+  REPLACED,
+  reportsOf,
+  type SentMessage,
+} from '../../support/messages.ts';
 
-const moments = (told: readonly Told[]) => told.map(({ moment }) => moment);
+const moments = (told: readonly SentMessage[]) => told.map(({ moment }) => moment);
 const MINUTE_MS = 60_000;
 const replaced: typeof heals = (fleet) => {
   fleet.scene = REPLACED;
@@ -23,7 +32,7 @@ const replaced: typeof heals = (fleet) => {
 
 describe('operators are notified', () => {
   it('of an eviction twice: when it begins, and when the replacement has joined', async () => {
-    const told = await toldOf({ scene: HUNG, onAct: obeys });
+    const told = await messagesFor({ scene: HUNG, onAct: appliesActions });
 
     expect(moments(told)).toEqual(['begun', 'over']);
     expect(told[0]?.afterMs).toBeLessThan(15_000);
@@ -33,7 +42,7 @@ describe('operators are notified', () => {
 
   it('of the end when the history records it, even if an instance still drains', async () => {
     const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
-    const onAct: typeof obeys = (fleet) => (act) => {
+    const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
       if (act.kind === 'replace') {
         const sights = { ...REPLACED.sights, 3: killed };
@@ -49,7 +58,7 @@ describe('operators are notified', () => {
     });
     expect(over?.incident).toMatchObject({ quietSinceMs: expect.any(Number), endedMs: null });
     // The status agrees with the notification.
-    expect((await toldOf({ scene: HUNG, onAct }))[1]?.text).toContain(
+    expect((await messagesFor({ scene: HUNG, onAct }))[1]?.text).toContain(
       'Still: i-3 (10.0.0.3) is leaving the group (Terminating, running).',
     );
   });
@@ -58,7 +67,7 @@ describe('operators are notified', () => {
     const order = { id: 'order-1', kind: 'evict', instanceId: 'i-3', by: 'ana@desk' } as const;
     const asks = ({ store }: FakeFleet): void =>
       store.put('api', { orders: [{ ...order, reason: 'odd', atMs: T0 + MINUTE_MS }] });
-    const told = await toldOf({ scene: HEALTHY_THREE, onAct: obeys, later: { 1: asks } });
+    const told = await messagesFor({ scene: HEALTHY_THREE, onAct: appliesActions, later: { 1: asks } });
 
     expect(moments(told)).toEqual(['begun', 'over']);
     expect(told[0]?.subject).toBe('api: evicting i-3');
@@ -67,7 +76,7 @@ describe('operators are notified', () => {
 
   it('of a quorum loss that needs them once, and again every 15 minutes', async () => {
     const policy = { failover: 'tell', tickEveryMs: 5_000, suspectTickEveryMs: 5_000 } as const;
-    const told = await toldOf({ scene: LOST, policy, minutes: 40, later: { 36: heals } });
+    const told = await messagesFor({ scene: LOST, policy, minutes: 40, later: { 36: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'reminder', 'reminder', 'over']);
     const [, first = 0, second = 0, third = 0] = told.map(({ afterMs }) => afterMs);
@@ -79,7 +88,7 @@ describe('operators are notified', () => {
 
   it('in shadow mode of the member that would have been evicted, with one page when it stays', async () => {
     const policy = { mode: 'shadow' } as const;
-    const told = await toldOf({ scene: HUNG, policy, minutes: 30, later: { 25: heals } });
+    const told = await messagesFor({ scene: HUNG, policy, minutes: 30, later: { 25: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told.map(({ subject }) => subject)).toEqual([
@@ -94,21 +103,21 @@ describe('operators are notified', () => {
     const pause = { by: 'ana@desk', reason: 'looking', atMs: T0, untilMs: null };
     const policy = { mode: 'shadow' } as const;
     const pauses = (fleet: FakeFleet): void => fleet.store.put('api', { pause });
-    const told = await toldOf({ scene: HUNG, policy, minutes: 4, later: { 1: pauses } });
+    const told = await messagesFor({ scene: HUNG, policy, minutes: 4, later: { 1: pauses } });
 
     expect(moments(told)).toEqual(['begun', 'person']);
   });
 
   it('in shadow mode of a quorum loss once', async () => {
     const policy = { mode: 'shadow', failover: 'tell' } as const;
-    const told = await toldOf({ scene: LOST, policy, minutes: 30 });
+    const told = await messagesFor({ scene: LOST, policy, minutes: 30 });
 
     expect(moments(told)).toEqual(['begun', 'person']);
   });
 
   it('of a safety rule that blocks an eviction, with what they can do', async () => {
     const scene = { ...HUNG, inventory: { groupTagged: false } };
-    const told = await toldOf({ scene, minutes: 10 });
+    const told = await messagesFor({ scene, minutes: 10 });
     const reports = await reportsOf({ scene, minutes: 10 });
 
     expect(moments(told)).toEqual(['begun', 'person']);
@@ -124,7 +133,7 @@ describe('operators are notified', () => {
       fleet.scene = { sights: { ...REPLACED.sights, 1: hung } };
     };
     const policy = { fleetKillsMax: 1 };
-    const told = await toldOf({ scene: HUNG, onAct: obeys, policy, later: { 3: hangs } });
+    const told = await messagesFor({ scene: HUNG, onAct: appliesActions, policy, later: { 3: hangs } });
 
     expect(moments(told)).toEqual(['begun', 'over', 'begun', 'person']);
     expect(told[3]?.text).toMatch(/rate limit \(I9\): 1 kill in the last 60 min: .* is reached, 5\d min more\./);
@@ -133,12 +142,12 @@ describe('operators are notified', () => {
 
   it('of no recovery while requests fail everywhere', async () => {
     const application = zombie.application;
-    const onAct: typeof obeys = (fleet) => (act) => {
-      obeys(fleet)(act);
+    const onAct: typeof appliesActions = (fleet) => (act) => {
+      appliesActions(fleet)(act);
       const failing = { ...works(1, 2, 4), application };
       if (act.kind === 'replace') fleet.scene = { sights: { 1: failing, 2: failing, 4: failing } };
     };
-    const told = await toldOf({ scene: HUNG, onAct, later: { 3: replaced } });
+    const told = await messagesFor({ scene: HUNG, onAct, later: { 3: replaced } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told[1]?.subject).toBe('api needs you: requests are failing, but all members are healthy');
@@ -150,7 +159,7 @@ describe('operators are notified', () => {
       instances: [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' })),
       inventory: { isCheckedByBalancer: true },
     };
-    const told = await toldOf({ scene, minutes: 7 });
+    const told = await messagesFor({ scene, minutes: 7 });
 
     expect(told.map(({ subject }) => subject).join()).toContain('resumed Auto Scaling health checks');
   });
@@ -159,7 +168,7 @@ describe('operators are notified', () => {
     const cut: typeof heals = (fleet) => {
       fleet.scene = ways([2, 3], [3, 2]);
     };
-    const told = await toldOf({
+    const told = await messagesFor({
       scene: HEALTHY_THREE,
       minutes: 6,
       later: { 0.7: cut, 4: heals },
@@ -175,7 +184,7 @@ describe('operators are notified', () => {
   it('of a member that others took out of the group, and that the rest waits for', async () => {
     const instances = [1, 2, 3].map((n) => instance(n, n === 3 ? { lifecycle: 'Standby' } : {}));
     const scene = { ...HUNG, instances, inventory: { desired: 2 } };
-    const told = await toldOf({ scene, later: { 3: heals } });
+    const told = await messagesFor({ scene, later: { 3: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told[1]?.text).toContain('You: npx --no-install quorate evict --fleet api i-3 --reason "..."');
@@ -183,11 +192,11 @@ describe('operators are notified', () => {
 
   it('of a member that never comes back, after ten minutes', async () => {
     const gone = { sights: { 1: works(1, 2), 2: works(1, 2) }, inventory: { desired: 3 } };
-    const onAct: typeof obeys = (fleet) => (act) => {
+    const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
       if (act.kind === 'replace') fleet.scene = gone;
     };
-    const told = await toldOf({ scene: HUNG, onAct, minutes: 40 });
+    const told = await messagesFor({ scene: HUNG, onAct, minutes: 40 });
 
     expect(moments(told)).toEqual(['begun', 'person']);
     expect(told[1]?.subject).toBe('api needs you: a member is missing');
@@ -198,7 +207,7 @@ describe('operators are notified', () => {
     const failing = { ...works(1, 2, 3), application };
     const scene = { sights: { 1: failing, 2: failing, 3: failing } };
     const reports = await reportsOf({ scene, later: { 3: heals } });
-    const told = await toldOf({ scene, later: { 3: heals } });
+    const told = await messagesFor({ scene, later: { 3: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told[1]?.text).toContain('the application fails on i-1, i-2, i-3, although every member is healthy.');
@@ -210,7 +219,7 @@ describe('operators are notified', () => {
     const unserved = { ...works(1, 2, 3), application: zombie.application };
     const sights = { 1: works(1, 2, 3), 2: unserved, 3: unserved };
     const instances = [1, 2, 3].map((n) => instance(n, { target: n === 1 ? 'healthy' : 'unhealthy' }));
-    const told = await toldOf({ scene: { sights, instances }, minutes: 32, later: { 30: heals } });
+    const told = await messagesFor({ scene: { sights, instances }, minutes: 32, later: { 30: heals } });
 
     expect(moments(told)).toEqual(['begun', 'person', 'over']);
     expect(told[1]?.subject).toBe('api needs you: the application fails on i-2, i-3');
@@ -220,7 +229,7 @@ describe('operators are notified', () => {
   it('when the load balancer finds no member healthy', async () => {
     const instances = [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' }));
     const sights = { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: works(1, 2, 3) };
-    const told = await toldOf({ scene: { sights, instances }, minutes: 6 });
+    const told = await messagesFor({ scene: { sights, instances }, minutes: 6 });
 
     expect(told.map(({ text }) => text.split('\n')[1])).toEqual([
       'Why: the load balancer reports no healthy target, although every member is healthy.',
@@ -229,10 +238,10 @@ describe('operators are notified', () => {
 });
 
 it('nothing is reported for a member that is silent for five seconds', async () => {
-  expect(await toldOf({ scene: HUNG, later: { 0.42: heals } })).toEqual([]);
+  expect(await messagesFor({ scene: HUNG, later: { 0.42: heals } })).toEqual([]);
   const hangs = (fleet: FakeFleet): void => {
     fleet.scene = HUNG;
   };
   const old = { scene: HEALTHY_THREE, later: { 12: hangs, 12.08: heals }, minutes: 14 };
-  expect(await toldOf(old)).toEqual([]);
+  expect(await messagesFor(old)).toEqual([]);
 });

@@ -15,7 +15,7 @@ import {
   works,
 } from '../../support/core/world.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
-import { HUNG, heals, type obeys, reportsOf, toldIn, toldOf } from '../../support/messages.ts';
+import { type appliesActions, HUNG, heals, messagesFor, messagesIn, reportsOf } from '../../support/messages.ts';
 
 type Sight = Scene['sights'][number];
 
@@ -43,7 +43,7 @@ describe('the outage clock', () => {
       [26, HEALTHY_THREE],
       ...waves.flatMap((s) => [[s, HUNG] as const, [s + 6, HEALTHY_THREE] as const]),
     ]);
-    const told = await toldOf({ scene: HUNG, later, minutes: 5 });
+    const told = await messagesFor({ scene: HUNG, later, minutes: 5 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person', 'over']);
     expect(told[0]?.afterMs).toBeLessThan(40_000);
@@ -53,10 +53,10 @@ describe('the outage clock', () => {
   it('goes on after an eviction when split-brain protection refuses the rest', async () => {
     const refused = { share: 1, cause: 'refused', names: ['sessions'] } as const;
     const two = { sights: { 1: works(1, 2), 2: works(1, 2), 3: killed } };
-    const onAct: typeof obeys = (fleet) => (act) => {
+    const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = withUnserved(two, refused);
     };
-    const told = await toldOf({ scene: HUNG, onAct, minutes: 2 });
+    const told = await messagesFor({ scene: HUNG, onAct, minutes: 2 });
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.afterMs).toBeLessThan(40_000);
@@ -73,7 +73,7 @@ describe('the outage clock', () => {
       later: { 0: becomes({ sights: all }) },
       minutes: 2,
     });
-    const told = toldIn(reports);
+    const told = messagesIn(reports);
 
     expect(reports.flatMap(({ cluster: { core } }) => core)).toEqual([]);
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
@@ -95,7 +95,7 @@ describe('the outage clock', () => {
       [22, upTo(2)],
       [24, upTo(3)],
     ]);
-    const told = await toldOf({ scene: upTo(1), later, minutes: 3 });
+    const told = await messagesFor({ scene: upTo(1), later, minutes: 3 });
 
     expect(told.filter(({ moment }) => moment === 'person')).toHaveLength(1);
     expect(told.map(({ text }) => text).join()).not.toContain('are served');
@@ -108,7 +108,7 @@ describe('the outage clock', () => {
       [60, short],
       [150, { ...short, sights: { 1: failing.sights[1]!, 2: failing.sights[2]! } }],
     ]);
-    const told = await toldOf({ scene: failing, later, minutes: 4 });
+    const told = await messagesFor({ scene: failing, later, minutes: 4 });
 
     expect(told.filter(({ moment }) => moment === 'person')).toHaveLength(2);
   });
@@ -136,7 +136,7 @@ it('a terminated member that stays listed for seconds is fenced without a messag
 
   expect(reports.some(({ inFlight }) => inFlight?.condition === 'Ghost')).toBe(true);
   expect(reports.map(({ sentence }) => sentence).join()).not.toContain('outside the group');
-  expect(toldIn(reports)).toEqual([]);
+  expect(messagesIn(reports)).toEqual([]);
 });
 
 describe('members that leave', () => {
@@ -167,7 +167,7 @@ describe('members that leave', () => {
     ['together', inSync, 0],
     ['while backups are known to be out of sync', outOfSync, 30],
   ])('%s page with the estimated share', async (_, sight, apartS) => {
-    const [page] = toldIn(await scaleIn(sight, apartS));
+    const [page] = messagesIn(await scaleIn(sight, apartS));
 
     expect(page?.subject).toBe('api needs you: some sessions were probably lost');
     expect(page?.text).toContain('about 10 % with one backup, because 2 of 5 members left');
@@ -176,20 +176,20 @@ describe('members that leave', () => {
   it('one after the other with backups in sync lose nothing', async () => {
     const reports = await scaleIn(inSync, 30);
 
-    expect(toldIn(reports)).toEqual([]);
+    expect(messagesIn(reports)).toEqual([]);
     expect(reports.map(({ sentence }) => sentence).join()).not.toContain('not checked');
   });
 
   it('one after the other with unreadable backups are recorded as not checked, without a message', async () => {
     const reports = await scaleIn(works, 30);
 
-    expect(toldIn(reports)).toEqual([]);
+    expect(messagesIn(reports)).toEqual([]);
     expect(reports.at(-1)?.sentence).toContain('data not checked: 2 members have left');
   });
 });
 
 it('"no loss" is said only when it is known', async () => {
-  const told = await toldOf({ scene: HUNG, later: { 1: heals }, policy: { mode: 'shadow' } });
+  const told = await messagesFor({ scene: HUNG, later: { 1: heals }, policy: { mode: 'shadow' } });
 
   expect(told.at(-1)?.text).toContain('Data: no session loss expected');
   expect(describeData({})).toContain('not recorded');

@@ -7,7 +7,7 @@ import { advisoryOf } from '../../../src/views/advisory.ts';
 import { writeMessage } from '../../../src/views/message.ts';
 import { hung, inSync, instance, killed, NO_ANSWER, POLICY, type Scene, T0, works } from '../../support/core/world.ts';
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
-import { HUNG, LOST, obeys, reportsOf, type Script, toldIn, toldOf } from '../../support/messages.ts';
+import { appliesActions, HUNG, LOST, messagesFor, messagesIn, reportsOf, type Script } from '../../support/messages.ts';
 
 type Sight = Scene['sights'][number];
 
@@ -73,7 +73,7 @@ describe('a page', () => {
   it.each(['act', 'tell'] as const)(
     'for a stalled cluster points at a shared dependency (failover: %s)',
     async (failover) => {
-      const told = await toldOf({ scene: ALL_WAIT, policy: { failover }, minutes: 2 });
+      const told = await messagesFor({ scene: ALL_WAIT, policy: { failover }, minutes: 2 });
 
       expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
       expect(told[1]?.afterMs).toBeLessThan(30_000);
@@ -85,7 +85,7 @@ describe('a page', () => {
   );
 
   it('names the partition when the fault follows the data', async () => {
-    const page = (await toldOf(POISON)).at(-1);
+    const page = (await messagesFor(POISON)).at(-1);
 
     expect(page?.moment).toBe('person');
     expect(page?.subject).toContain('I14');
@@ -100,7 +100,7 @@ describe('a page', () => {
     const onAct: Script['onAct'] = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = { sights: { 1: answering(2, 1, 2), 2: blocked, 3: killed } };
     };
-    const told = await toldOf({ scene: POISON.scene, onAct, minutes: 2 });
+    const told = await messagesFor({ scene: POISON.scene, onAct, minutes: 2 });
     const pages = told.filter(({ moment }) => moment === 'person');
 
     expect(told.at(-1)?.text).toMatch(/partition 7.*follows the data/);
@@ -111,7 +111,7 @@ describe('a page', () => {
     ['a stalled member', LAST_COPY],
     ['an island', ISLAND],
   ])('is sent once when the last-copy rule spares %s', async (_, script) => {
-    const told = await toldOf(script);
+    const told = await messagesFor(script);
 
     expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
     expect(told[1]?.text).toContain('i-4 responds and may hold the only copy');
@@ -121,14 +121,14 @@ describe('a page', () => {
 
 describe('slowness pages nobody', () => {
   it('on one member, and the notification says how to replace it', async () => {
-    const told = await toldOf({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
+    const told = await messagesFor({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
 
     expect(told).toMatchObject([{ moment: 'begun', subject: 'api: slow responses from i-3' }]);
     expect(told[0]?.text).toContain('You: npx --no-install quorate replace --fleet api i-3 --reason "..."');
   });
 
   it('on all members', async () => {
-    const told = await toldOf({ scene: { sights: { 1: slow, 2: slow, 3: slow } }, minutes: 3 });
+    const told = await messagesFor({ scene: { sights: { 1: slow, 2: slow, 3: slow } }, minutes: 3 });
 
     expect(told).toMatchObject([{ moment: 'begun', subject: 'api: all members are slow' }]);
   });
@@ -140,7 +140,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
     store.put('api', { pause: { by: 'ana@desk', reason: 'patching', atMs: T0, untilMs: null } });
   const secondHang: Script = {
     scene: HUNG,
-    onAct: obeys,
+    onAct: appliesActions,
     policy: { fleetKillsMax: 1 },
     later: {
       1.2: (fleet) => {
@@ -175,7 +175,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
     ['an eviction that does not help', { scene: HUNG }, 'explain'],
   ])('for %s', async (_, given, expected) => {
     const script = { ...given, minutes: 3 };
-    const page = toldIn(await reportsOf(script)).findLast(({ moment }) => moment === 'person');
+    const page = messagesIn(await reportsOf(script)).findLast(({ moment }) => moment === 'person');
     const [, command = ''] = /^You: npx --no-install quorate (.*) \(/m.exec(page?.text ?? '') ?? [];
     const [kind, , , instanceId] = command.split(' ');
 
@@ -211,7 +211,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
 });
 
 it('a retained group is named in the closing message and in a reminder', async () => {
-  const [report] = (await reportsOf({ scene: HUNG, onAct: obeys, minutes: 2 })).filter(
+  const [report] = (await reportsOf({ scene: HUNG, onAct: appliesActions, minutes: 2 })).filter(
     ({ message }) => message?.moment === 'over',
   );
   const retained = {

@@ -3,14 +3,14 @@ import { existsSync, mkdirSync, mkdtempSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import type { Clock } from '../../../src/controller/ports.ts';
-import type { Tick } from '../../../src/incidents/recording/format.ts';
+import type { RecordedTick } from '../../../src/incidents/recording/format.ts';
 import { segmentName, segmentsIn } from '../../../src/incidents/recording/segments.ts';
 import { createRecordingFolder } from '../../../src/system/recording-folder.ts';
 import { T0 } from '../../support/core/world.ts';
 import { EVICTION, linesIn, METASPACE_OUTPUT, record } from '../../support/recorded.ts';
 import { MINUTE_MS } from '../failover/play.ts';
 
-const ticksIn = (bytes: Uint8Array): Tick[] => linesIn(bytes).filter((l) => l.type === 'tick');
+const ticksIn = (bytes: Uint8Array): RecordedTick[] => linesIn(bytes).filter((l) => l.type === 'tick');
 const evidenceIn = (bytes: Uint8Array) => linesIn(bytes).filter((l) => l.type === 'evidence');
 
 /** A clock on which every wait is over at once. */

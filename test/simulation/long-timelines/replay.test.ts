@@ -2,7 +2,7 @@
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../src/core/policy.ts';
-import type { Tick } from '../../../src/incidents/recording/format.ts';
+import type { RecordedTick } from '../../../src/incidents/recording/format.ts';
 import { readRecording } from '../../../src/incidents/recording/read.ts';
 import { replay } from '../../../src/incidents/recording/replay.ts';
 import { BLOCKED, EVICTION, FAILOVER, linesIn, packed, type Recorded, record } from '../../support/recorded.ts';
@@ -14,7 +14,7 @@ beforeAll(async () => {
 });
 
 /** Replays the eviction after `change` has edited each tick. */
-const replayEdited = async (change: (tick: Tick) => object) => {
+const replayEdited = async (change: (tick: RecordedTick) => object) => {
   const lines = linesIn(eviction.bytes).map((line) => (line.type === 'tick' ? change(line) : line));
   return await replay(readRecording([packed(lines)]));
 };

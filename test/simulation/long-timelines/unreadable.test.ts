@@ -4,7 +4,7 @@ import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import type { Probe } from '../../../src/core/model/observed/probes.ts';
 import { INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import type { Policy } from '../../../src/core/policy.ts';
-import { judge } from '../../../src/prober/evaluate/health.ts';
+import { evaluateHealth } from '../../../src/prober/evaluate/health.ts';
 import type { ProbeResponses, View } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../../support/core/world.ts';
 
@@ -247,6 +247,6 @@ it.each([
   ['3.x', 'set -Dhazelcast.http.healthcheck.enabled=true'],
   ['5.x', 'set hazelcast.network.rest-api.enabled to true'],
 ] as const)('gives advice that fits %s', (version, advice) => {
-  const judgement = judge(closes(), { health: false, view: false }, false, version);
+  const judgement = evaluateHealth(closes(), { health: false, view: false }, false, version);
   expect(JSON.stringify(judgement)).toContain(advice);
 });

@@ -144,7 +144,7 @@ const HEALTHY: w.Scene = {
 };
 
 /** Every step of a story, after twenty quiet seconds. */
-const told = ({ moments, illnesses, outcomes }: Story): readonly Moved[] => {
+const stepsOfStory = ({ moments, illnesses, outcomes }: Story): readonly Moved[] => {
   const quiet = w.play([{ fromMs: T0 - 20_000, scene: HEALTHY }], T0);
   let state = quiet.at(-1)?.state ?? INITIAL_STATE;
   let nowMs = T0;
@@ -177,7 +177,7 @@ const isDisruptive = (plan: Plan): boolean =>
 const restores = (plan: Plan): boolean => plan.kind !== 'act' || plan.acts.every(({ kind }) => kind === 'lift');
 
 /** Every property is checked on the same stories, which are played once. */
-const PLAYED = fc.sample(story, NUM_RUNS).map(told);
+const PLAYED = fc.sample(story, NUM_RUNS).map(stepsOfStory);
 
 const everyStep = (check: (moved: Moved) => void): void => {
   try {
@@ -185,7 +185,7 @@ const everyStep = (check: (moved: Moved) => void): void => {
   } catch (error) {
     // Finds the shortest story that violates the property, unless different stories are generated each time.
     fc.assert(
-      fc.property(story, (each) => told(each).forEach(check)),
+      fc.property(story, (each) => stepsOfStory(each).forEach(check)),
       { numRuns: NUM_RUNS },
     );
     throw error;

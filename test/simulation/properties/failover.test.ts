@@ -8,7 +8,7 @@ import { T0 } from '../../support/core/world.ts';
 import { drive, type Script } from '../failover/drive.ts';
 import { ended } from '../failover/messages.ts';
 import { asks } from '../failover/play.ts';
-import type { TwoSides } from '../failover/two-groups.ts';
+import type { TwoGroups } from '../failover/two-groups.ts';
 
 const FAULT_MS = T0 + 30_000;
 const MINUTE_MS = 60_000;
@@ -28,7 +28,7 @@ const second = fc.record({
   what: fc.constantFrom('courier dies', 'newcomer dies', 'newcomer hangs', 'routing hides', 'abort'),
 });
 
-const happen = (world: TwoSides, store: Parameters<Script['happens']>[1], what: string): void => {
+const happen = (world: TwoGroups, store: Parameters<Script['happens']>[1], what: string): void => {
   const [newcomer] = world.staying('green');
   if (what === 'courier dies' && world.courier !== null) world.courier.diedAtMs = world.nowMs;
   if (what === 'newcomer dies' && newcomer !== undefined) newcomer.process = 'dead';

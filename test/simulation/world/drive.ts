@@ -15,7 +15,7 @@ import { MemoryStore } from '../../support/fakes/memory-store.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import type { Trouble } from './faults.ts';
 import { Guarantee } from './guarantee.ts';
-import { wrongWith } from './harmful-actions.ts';
+import { harmOf } from './harmful-actions.ts';
 import type { Node } from './node.ts';
 import { OnCall } from './on-call.ts';
 import { endlessIn } from './repeats.ts';
@@ -66,7 +66,7 @@ const READ_MS = 150;
 const SLOW_READ_MS = 3_500;
 const ACT_MS = 100;
 /** The controller does not wait for a probe round with such a deadline, unless it ticks rarely. */
-const BACKGROUND_LOOK_MS = 3_000;
+const BACKGROUND_ROUND_MS = 3_000;
 
 class Stage {
   readonly truth: Truth;
@@ -139,7 +139,7 @@ class Stage {
   async #perform(act: Action): Promise<ActionResult> {
     this.#dieIfDue('act');
     const startedAtMs = this.truth.nowMs;
-    const wrong = wrongWith(this.truth, act, this.store.row('api').state);
+    const wrong = harmOf(this.truth, act, this.store.row('api').state);
     for (const each of [...this.#guarantee.check(act), ...(wrong === null ? [] : [wrong])]) {
       this.wrongs.push(`${(startedAtMs - T0) / 1000} s: ${act.kind} ${instanceOf(act)}: ${each}`);
     }
@@ -166,7 +166,7 @@ class Stage {
         const atMs = this.truth.nowMs;
         const ids = nodes.map(({ instanceId }) => instanceId);
         const round = this.truth.round(name, { ids, deadlineMs, questions });
-        if (deadlineMs >= BACKGROUND_LOOK_MS && this.truth.policy.tickEveryMs < MINUTE_MS) {
+        if (deadlineMs >= BACKGROUND_ROUND_MS && this.truth.policy.tickEveryMs < MINUTE_MS) {
           await new Promise<void>((wake) => this.#waiting.add({ atMs: atMs + deadlineMs, wake }));
           return round;
         }

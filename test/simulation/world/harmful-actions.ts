@@ -12,7 +12,7 @@ import { MERGE_MS } from './nodes.ts';
 import type { Truth } from './world.ts';
 
 /** The time from the final check's responses to the action. The controller cannot know what happens in between. */
-const LOOK_MS = 600;
+const FINAL_CHECK_GAP_MS = 600;
 /** A pause written during a tick blocks the next tick. */
 const TICK_MS = 3_000;
 /** How long a final check is valid, plus the tick that uses it. */
@@ -21,7 +21,7 @@ const FORWARD_MS = POLICY.killDeadlineMs + POLICY.lateAfterMs + 1_500;
 const PHASES_WITH_KILLS = ['launch', 'form', 'copy', 'isolate'];
 
 /** @returns why the action is harmful at the moment it is performed; `null` if it is not */
-export const wrongWith = (truth: Truth, act: Action, record: State | null): string | null => {
+export const harmOf = (truth: Truth, act: Action, record: State | null): string | null => {
   // test/simulation/failover judges the steps of a failover, and guarantee.ts what they destroy.
   if (!('target' in act) || act.kind === 'ask') return null;
   const target = truth.find(instanceOf(act));
@@ -83,7 +83,7 @@ const crossing = (truth: Truth, target: Node, record: State): string | null => {
   const others = evictionsOf(record).filter(({ instanceId }) => instanceId !== target.instanceId);
   const saved = truth.nodes.find(
     (node) =>
-      servesFor(truth, node) > LOOK_MS &&
+      servesFor(truth, node) > FINAL_CHECK_GAP_MS &&
       // A victim that all members have dropped is out of the cluster, and blocks nobody.
       truth.isListed(node) &&
       others.some(({ instanceId }) => instanceId === node.instanceId),
@@ -103,7 +103,7 @@ const impatience = (truth: Truth, node: Node): string | null => {
   const servedMs = servesFor(truth, node);
   // Over a lossy network path the probers do not see a recovery at once, and the load balancer reports it some checks
   // later.
-  const seenMs = truth.wasLossy(node, truth.nowMs - LOOK_MS) ? UNSEEN_MS : LOOK_MS;
+  const seenMs = truth.wasLossy(node, truth.nowMs - FINAL_CHECK_GAP_MS) ? UNSEEN_MS : FINAL_CHECK_GAP_MS;
   if (servedMs > seenMs) return `has served for ${servedMs} ms`;
   if (node.badSinceMs === null || truth.wasLossy(node, node.badSinceMs - POLICY.blindGapMs)) {
     // The member has been booting for too long, or a fault cannot be distinguished from a lossy network path.
@@ -112,12 +112,12 @@ const impatience = (truth: Truth, node: Node): string | null => {
   // A hung member that its peers have dropped would wake as an island, so its pause is not waited out.
   const isDropped = node.process === 'hung' && !truth.isListed(node);
   // A pause that ends during the final check cannot be known to have ended.
-  const wasSilent = truth.nowMs - node.silentAtMs <= LOOK_MS;
+  const wasSilent = truth.nowMs - node.silentAtMs <= FINAL_CHECK_GAP_MS;
   const toleranceMs = Math.min(
     isDropped ? truth.policy.faultToleranceMs : toleranceOf(node, truth.policy),
     wasSilent ? truth.policy.silenceToleranceMs : Infinity,
   );
-  return isLastingly(node, toleranceMs, truth.nowMs)
+  return isPersistentlyUnhealthy(node, toleranceMs, truth.nowMs)
     ? null
     : `has been bad for ${truth.nowMs - node.badSinceMs} ms only`;
 };
@@ -146,7 +146,7 @@ const toleranceOf = ({ process, strains, hostGone }: Node, policy: Policy): numb
 };
 
 /** The member has been unhealthy for a whole tolerance, continuously or for most of some period up to now. */
-const isLastingly = (node: Node, toleranceMs: number, nowMs: number): boolean => {
+const isPersistentlyUnhealthy = (node: Node, toleranceMs: number, nowMs: number): boolean => {
   const spells = [...node.spells, [node.badSinceMs ?? nowMs, nowMs] as const];
   return spells.some(([firstMs], at) => {
     const rest = spells.slice(at);

@@ -30,7 +30,7 @@ interface Ended {
 }
 
 /** Every incident that was announced must get a closing message. */
-const untold = ({ reports }: Played): readonly string[] => {
+const unclosedIncidents = ({ reports }: Played): readonly string[] => {
   const last = reports.findLast(({ message }) => message !== undefined)?.message;
   return last === undefined || last.moment === 'over' ? [] : [`no end was told of: ${last.topic}`];
 };
@@ -87,7 +87,7 @@ export const playHealed = async (story: Healed, healAtMs: number = OVER_MS): Pro
     ...(isCalm && last.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
     ...left.map(({ instanceId }) => `${instanceId} is left out of the load balancer`),
     ...truth.fenced().map((fence) => `a fence is left: ${fence}`),
-    ...untold(played),
+    ...unclosedIncidents(played),
   ];
   return { played, flaws, breaches: unknownBreaches(script, played) };
 };
@@ -115,7 +115,7 @@ export const playCured = async ([base, fault, others]: Cured): Promise<Ended> =>
     ...played.wrongs,
     ...(goneMs < cureMs ? [] : ['the sick member was not replaced in time']),
     ...(last?.cluster.condition === 'Quorate' ? [] : [`it ends with: ${last?.sentence}`]),
-    ...untold(played),
+    ...unclosedIncidents(played),
   ];
   return { played, flaws, breaches: unknownBreaches(script, played) };
 };

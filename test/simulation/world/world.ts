@@ -14,7 +14,7 @@ import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../../support/core/world.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { Balancer } from '../failover/balancer.ts';
-import { type SentCourier, wordOf } from '../failover/replication.ts';
+import { type ReplicationWorker, workerReportOf } from '../failover/replication.ts';
 import { Aws, CHECK_TIMEOUT_MS } from './aws.ts';
 import { Canaries, delaysOf } from './canaries.ts';
 import type { Fleet, Trouble } from './faults.ts';
@@ -73,7 +73,7 @@ export class Truth {
   onCommand: ((command: Extract<Trouble, { what: 'command' }>, node?: Node) => void) | null = null;
   readonly #canaries = new Canaries();
   readonly reportsBackups: boolean;
-  #courier: (SentCourier & { readonly from: GroupColor }) | null = null;
+  #courier: (ReplicationWorker & { readonly from: GroupColor }) | null = null;
   readonly #troubles: readonly Trouble[];
   /** The members that each fault affected. */
   readonly #struck = new Map<Trouble, readonly Node[]>();
@@ -398,7 +398,7 @@ export class Truth {
   /** The report of session replication, which copies the partitions whose owners work. */
   courier(): ReplicationReport | null {
     if (this.#courier === null) return null;
-    const report = wordOf(this.#courier, {}, this.nowMs);
+    const report = workerReportOf(this.#courier, {}, this.nowMs);
     if (report.phase !== 'level') return { ...report, unreachable: this.#unreachable };
     this.#unreachable = this.groups[this.#courier.from].data.copyOut();
     return { ...report, unreachable: this.#unreachable };

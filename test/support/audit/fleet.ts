@@ -1,7 +1,7 @@
 /** Audit facts of a correctly configured fleet. Tests change one setting at a time. */
 
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
-import type { Facts, HostFacts } from '../../../src/doctor/audit/facts.ts';
+import type { AuditFacts, HostFacts } from '../../../src/doctor/audit/facts.ts';
 import { readHostText } from '../../../src/doctor/audit/host-text.ts';
 import { BLUE, FLEET, IDS } from '../aws/wire-fleet.ts';
 
@@ -53,7 +53,7 @@ export const TARGETS = {
 
 export const CONTROLLER = { isDeployed: true, idleFor: null, isMute: false, bootsS: [90, 95, 92] };
 
-export const WELL: Facts = {
+export const GOOD_FACTS: AuditFacts = {
   fleet: {
     ...FLEET,
     member: { ...FLEET.member, canary: 'quorate-canary' },
@@ -71,17 +71,17 @@ export const WELL: Facts = {
 };
 
 /** Variants of the correct facts, each with some settings changed. */
-export const wellBut = {
-  group: (changes: Partial<typeof GROUP>): Partial<Facts> => ({
+export const goodFactsWith = {
+  group: (changes: Partial<typeof GROUP>): Partial<AuditFacts> => ({
     group: known({ ...GROUP, ...changes }),
   }),
-  targets: (changes: Partial<typeof TARGETS>): Partial<Facts> => ({
+  targets: (changes: Partial<typeof TARGETS>): Partial<AuditFacts> => ({
     targetGroups: known([{ ...TARGETS, ...changes }]),
   }),
-  hosts: (from: string | RegExp, to: string): Partial<Facts> => ({
+  hosts: (from: string | RegExp, to: string): Partial<AuditFacts> => ({
     hosts: known(hostsWith((text) => text.replace(from, to))),
   }),
-  controller: (changes: Partial<Record<keyof typeof CONTROLLER, unknown>>): Partial<Facts> => ({
+  controller: (changes: Partial<Record<keyof typeof CONTROLLER, unknown>>): Partial<AuditFacts> => ({
     controller: known({ ...CONTROLLER, ...changes } as never),
   }),
   known,

@@ -141,7 +141,7 @@ export const FAILING: TickReport = {
 };
 
 /** One member is running out of memory. */
-export const FILLING: TickReport = {
+export const LOW_MEMORY: TickReport = {
   ...QUIET,
   nodes: [
     {
@@ -164,7 +164,7 @@ export const FILLING: TickReport = {
   ],
 };
 
-export const HELD: TickReport = {
+export const BLOCKED: TickReport = {
   ...QUIET,
   plan: {
     kind: 'hold',

@@ -1,5 +1,5 @@
 /** AWS API responses for a fleet of three instances in three Availability Zones. */
-import type { Fleet, Settings } from '../../../src/config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../../../src/config/fleet.ts';
 import type { Action } from '../../../src/core/model/actions.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 import { ec2Xml, json, type WireAnswer, xml } from './wire-server.ts';
@@ -19,7 +19,7 @@ export const FLEET: Fleet = {
   policy: { ...DEFAULT_POLICY, captureMs: 1_000 },
 };
 
-export const SETTINGS: Settings = {
+export const SETTINGS: RuntimeSettings = {
   table: 'quorate',
   eventBus: 'quorate-bus',
   probers: [],

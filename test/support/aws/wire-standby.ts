@@ -8,7 +8,7 @@ export const LISTENER = `${ARN}listener/app/web/50dc6c495c0c9188/0467ef3c8400ae6
 export const RULE = `${ARN}listener-rule/app/web/50dc6c495c0c9188/0467ef3c8400ae65/9683b2d02a6cabee`;
 export const PREVIEW = `${ARN}listener-rule/app/web/50dc6c495c0c9188/0467ef3c8400ae65/1111111111111111`;
 
-export const TWO_SIDES: Fleet = {
+export const BLUE_GREEN_FLEET: Fleet = {
   ...FLEET,
   application: { port: 8080, path: '/check' },
   standby: { group: 'shop-green', cluster: 'green' },
@@ -119,7 +119,7 @@ export const tagsXml = (fleets: Readonly<Record<string, string>>): WireAnswer =>
 };
 
 /** Responses for a fleet whose traffic goes to the blue group and in which every change succeeds. */
-export const sideAnswers = (): Record<string, WireAnswer> => ({
+export const blueGreenAnswers = (): Record<string, WireAnswer> => ({
   DescribeAutoScalingGroups: groupsXml(),
   DescribeRules: rulesXml({}),
   DescribeListeners: listenersXml(LISTENER),

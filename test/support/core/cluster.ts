@@ -26,7 +26,7 @@ export const takes = (tookMs: number, fastestMs = tookMs): Canary => ({
 });
 
 /** `dropped`: it hangs and is no longer listed. `down`: its port is closed. `off`: its host cannot be reached. `absent`: not launched. */
-export type Is = 'healthy' | 'hung' | 'dropped' | 'island' | 'down' | 'off' | 'absent' | Canary;
+export type SimulatedState = 'healthy' | 'hung' | 'dropped' | 'island' | 'down' | 'off' | 'absent' | Canary;
 
 export interface Story {
   readonly size?: number;
@@ -34,7 +34,9 @@ export interface Story {
    * By member number, the member's state from each given second on. The story begins at -20 s, by default with all
    * members healthy.
    */
-  readonly nodes: Readonly<Record<number, Readonly<Record<number, Is>> | ((s: number, observer: string) => Is)>>;
+  readonly nodes: Readonly<
+    Record<number, Readonly<Record<number, SimulatedState>> | ((s: number, observer: string) => SimulatedState)>
+  >;
   /** Whether members report their backups as in sync; `null`: unknown. Default: in sync. */
   readonly backups?: (s: number) => boolean | null;
   /** Members outside the group, by number, that the cluster lists. */
@@ -54,7 +56,7 @@ export interface Story {
   readonly untilS: number;
 }
 
-export interface Told {
+export interface StoryResult {
   /** The actions taken, such as `6 kill 3`. */
   readonly acts: readonly string[];
   readonly kills: readonly string[];
@@ -69,7 +71,7 @@ export interface Told {
 
 const FIRST_S = -20;
 const KILLED: CommandStatus = { status: 'succeeded', detail: 'killed' };
-const LISTED: readonly Is[] = ['healthy', 'hung'];
+const LISTED: readonly SimulatedState[] = ['healthy', 'hung'];
 const UNANSWERED: Partial<Record<string, ProbeResponses>> = {
   hung: w.hung,
   dropped: w.hung,
@@ -77,7 +79,7 @@ const UNANSWERED: Partial<Record<string, ProbeResponses>> = {
   off: w.vanished,
 };
 
-export const play = (story: Story): Told => {
+export const play = (story: Story): StoryResult => {
   const { size = 3, nodes, backups = () => true, outsiders = () => [], paused = [0, 0], gap = [0, 0] } = story;
   const policy = { ...w.EVICTIONS_ONLY, ...story.policy };
   const all = [...new Set([...Array.from({ length: size }, (_, n) => n + 1), ...Object.keys(nodes).map(Number)])];
@@ -88,7 +90,7 @@ export const play = (story: Story): Told => {
   ];
   const results: (CommandResult & { readonly atS: number })[] = [];
   const hosts = hostsThat(story.host ?? ((_, n) => (killedAtS.has(n) ? 'inactive' : undefined)));
-  const planned = (n: number, s: number, observer: string): Is => {
+  const planned = (n: number, s: number, observer: string): SimulatedState => {
     const course = nodes[n] ?? {};
     if (typeof course === 'function') return course(s, observer);
     const from = Object.keys(course)
@@ -96,9 +98,9 @@ export const play = (story: Story): Told => {
       .filter((atS) => atS <= s);
     return course[Math.max(...from)] ?? (n > size ? 'absent' : 'healthy');
   };
-  const stateOf = (n: number, s: number, observer = 'probe-a'): Is =>
+  const stateOf = (n: number, s: number, observer = 'probe-a'): SimulatedState =>
     s > (killedAtS.get(n) ?? Infinity) ? 'down' : planned(n, s, observer);
-  const isListed = (is: Is): boolean => typeof is === 'object' || LISTED.includes(is);
+  const isListed = (is: SimulatedState): boolean => typeof is === 'object' || LISTED.includes(is);
   const sightOf = (n: number, s: number, observer: string): ProbeResponses => {
     const is = stateOf(n, s, observer);
     const unanswered = typeof is === 'string' ? UNANSWERED[is] : undefined;

@@ -8,7 +8,7 @@ import * as w from './world.ts';
 
 const { T0, POLICY } = w;
 
-interface Told {
+interface ReplacementRun {
   readonly s: number;
   readonly what: string;
 }
@@ -30,7 +30,7 @@ export const play = (
   } = {},
 ) => {
   const { policy = POLICY, isMute = false, isWellAtLast = false, refused = [], lost = [] } = more;
-  const told: Told[] = [];
+  const results: ReplacementRun[] = [];
   const stops: { readonly atS: number; readonly commandId: string }[] = [];
   let state = more.state ?? w.quorate();
   let last = step(policy, state, w.observationAt(T0, w.HEALTHY_THREE));
@@ -57,7 +57,7 @@ export const play = (
           : act.kind === 'replace'
             ? `${act.target.instanceId}${act.shrink ? ' shrink' : ''}`
             : '';
-      told.push({ s, what: `${act.kind} ${detail}`.trim() });
+      results.push({ s, what: `${act.kind} ${detail}`.trim() });
       return {
         kind: act.kind,
         instanceId: w.instanceOf(act),
@@ -73,5 +73,5 @@ export const play = (
     const outcome = { kind: 'acted', confirmed: plan.lastLook, outcomes } as const;
     state = recordOutcome(policy, state, outcome, T0 + s * 1_000);
   }
-  return { told, state, last, words: told.map(({ s, what }) => `${s} ${what}`) };
+  return { told: results, state, last, words: results.map(({ s, what }) => `${s} ${what}`) };
 };

@@ -6,13 +6,13 @@
 import { randomUUID } from 'node:crypto';
 import { flushCompileCache } from 'node:module';
 import { createClients } from '../../../src/aws/sdk/clients.ts';
-import type { Fleet, Settings } from '../../../src/config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../../../src/config/fleet.ts';
 import { runLoop } from '../../../src/controller/loop.ts';
-import { ladderDeps } from './deps.ts';
+import { evictionDeps } from './deps.ts';
 
 const { fleet, settings } = JSON.parse(process.argv[2] ?? '') as {
   fleet: Fleet;
-  settings: Settings;
+  settings: RuntimeSettings;
 };
 
 // Flush now, because tests kill this process before it exits.
@@ -20,7 +20,7 @@ flushCompileCache();
 
 const WATCH_MS = 60_000;
 const clients = createClients();
-await runLoop(ladderDeps(fleet, settings, clients), {
+await runLoop(evictionDeps(fleet, settings, clients), {
   fleet: fleet.name,
   policy: fleet.policy,
   id: randomUUID(),

@@ -1,12 +1,12 @@
 /** The controller's real dependencies, wired for the eviction tests' hosts on loopback addresses. */
 import type { AwsClients } from '../../../src/aws/sdk/clients.ts';
-import type { Fleet, Settings } from '../../../src/config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../../../src/config/fleet.ts';
 import type { Deps, ProbeRequest, Prober } from '../../../src/controller/ports.ts';
 import { localObserver } from '../../../src/prober/local-prober.ts';
 import { composeDeps } from '../../../src/wiring/controller.ts';
 import { loopbackOf } from './hosts.ts';
 
-export const ladderDeps = (fleet: Fleet, settings: Settings, clients: AwsClients): Deps => ({
+export const evictionDeps = (fleet: Fleet, settings: RuntimeSettings, clients: AwsClients): Deps => ({
   ...composeDeps(fleet, settings, clients),
   observers: [observer('probe-a', fleet), observer('probe-b', fleet)],
 });

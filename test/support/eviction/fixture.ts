@@ -12,14 +12,14 @@ import type { Invocation } from '../../../lab/aws/ssm/ssm.ts';
 import { parseDocument } from '../../../lab/aws/ssm/ssm-document.ts';
 import { createWorld, GROUP } from '../../../lab/aws/world/world.ts';
 import { FLEET } from '../../../lab/aws/world/world-balancing.ts';
-import type { Fleet, Settings } from '../../../src/config/fleet.ts';
+import type { Fleet, RuntimeSettings } from '../../../src/config/fleet.ts';
 import { DEFAULT_POLICY } from '../../../src/core/policy.ts';
 import { readDocument } from '../host/documents.ts';
 import { bundled } from '../region/bundled.ts';
 import { type Bench, clientsOf, startBench, until } from '../region/region-fixture.ts';
 import { createHosts, type Hosts } from './hosts.ts';
 
-export interface Ladder extends Omit<Bench, 'hypervisor'> {
+export interface EvictionBench extends Omit<Bench, 'hypervisor'> {
   readonly hosts: Hosts;
   /** Resolves when three members are in service and list each other. */
   readonly whole: () => Promise<void>;
@@ -49,7 +49,7 @@ export interface Watch {
 
 export interface ControllerArgument {
   readonly fleet: Fleet;
-  readonly settings: Settings;
+  readonly settings: RuntimeSettings;
 }
 
 /** The balanced profile at a tenth of its durations. Failed and slow components get the time that they really need. */
@@ -72,7 +72,7 @@ export const POLICY: Fleet['policy'] = {
 const DOCUMENTS = 'quorate';
 const DOCUMENT = `${DOCUMENTS}-kill-member`;
 
-export const startLadder = async (): Promise<Ladder> => {
+export const startEvictionBench = async (): Promise<EvictionBench> => {
   const hosts = await createHosts();
   const bench = await startBench({ hypervisor: hosts });
   bench.ssm.documents.set(DOCUMENT, parseDocument(DOCUMENT, readDocument('kill-member')));
@@ -118,7 +118,7 @@ const fleetAt = (port: number): Fleet => ({
   policy: POLICY,
 });
 
-const SETTINGS: Omit<Settings, 'table'> = {
+const SETTINGS: Omit<RuntimeSettings, 'table'> = {
   eventBus: 'default',
   probers: [],
   courier: '',
@@ -137,7 +137,7 @@ const createTable = async (bench: Bench, TableName: string): Promise<void> => {
   );
 };
 
-const startWatch = (bench: Bench, fleet: Fleet, settings: Settings): Watch => {
+const startWatch = (bench: Bench, fleet: Fleet, settings: RuntimeSettings): Watch => {
   const callsBefore = bench.journal.find({ who: CALLER }).length;
   const commandsBefore = bench.ssm.all().length;
   const instancesBefore = bench.instances.all().length;

@@ -1,6 +1,6 @@
 /** An in-memory state store that satisfies the store contract suite. */
 
-import { withOrder } from '../../../src/controller/command-queue.ts';
+import { withQueuedCommand } from '../../../src/controller/command-queue.ts';
 import { StoreUnavailable } from '../../../src/controller/errors.ts';
 import type { Notes, Row, StateStore, StateWrite, Successor } from '../../../src/controller/ports.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
@@ -72,7 +72,7 @@ export class MemoryStore implements StateStore {
 
   async addOrder(fleet: string, order: OperatorCommand): Promise<void> {
     this.#check();
-    const orders = withOrder(this.row(fleet).orders, order);
+    const orders = withQueuedCommand(this.row(fleet).orders, order);
     if (orders !== null) this.put(fleet, { orders });
     await Promise.resolve();
   }

@@ -1,20 +1,20 @@
 /** An in-memory snapshot bucket. */
 import type { KeeperRow, Vault, VaultObject } from '../../../src/sessions/replication/ports.ts';
 
-interface Kept {
+interface StoredObject {
   bytes: Buffer;
   modifiedAtMs: number;
 }
 
-export interface MemoryVault {
+export interface MemoryBucket {
   readonly vault: { -readonly [Name in keyof Vault]: Vault[Name] };
   readonly row: KeeperRow;
-  readonly objects: Map<string, Kept>;
+  readonly objects: Map<string, StoredObject>;
 }
 
 /** @param nowMs supplies the time at which an object is written */
-export const createMemoryVault = (nowMs: () => number): MemoryVault => {
-  const objects = new Map<string, Kept>();
+export const createMemoryBucket = (nowMs: () => number): MemoryBucket => {
+  const objects = new Map<string, StoredObject>();
   let holder: string | null = null;
   let before: Awaited<ReturnType<typeof word>> = null;
   const word = async (): Promise<Parameters<KeeperRow['finish']>[1] | null> => before;

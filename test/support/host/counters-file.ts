@@ -24,8 +24,8 @@ export const countAs = (counters: (ms: number) => Readonly<Record<string, number
   const folder = `/tmp/hsperfdata_quorate-${process.pid}`;
   const sinceMs = performance.now();
   const write = (): void => {
-    const told = Object.entries(counters(performance.now() - sinceMs));
-    const entries = told.map(([name, value]) => entry(name, value));
+    const counterEntries = Object.entries(counters(performance.now() - sinceMs));
+    const entries = counterEntries.map(([name, value]) => entry(name, value));
     const text = Buffer.concat([Buffer.alloc(HEADER_BYTES), ...entries]);
     writeFileSync(`${folder}/${process.pid}`, text, { flag: 'r+' });
   };

@@ -1,19 +1,19 @@
 /** A mock member connection. The test controls whether and when it responds. */
 
-import type { Outcome } from '../../../src/prober/client/connection.ts';
-import type { Asker, Asking, ClientQuestion } from '../../../src/prober/client/requester.ts';
+import type { ReadOutcome } from '../../../src/prober/client/connection.ts';
+import type { PeerCheckRequest, Requester, SendResult } from '../../../src/prober/client/requester.ts';
 
-export const REPLY: Outcome = { outcome: 'replied', tookMs: 4 };
+export const REPLY: ReadOutcome = { outcome: 'replied', tookMs: 4 };
 
 /** Responds immediately by default. */
-export class Member implements Pick<Asker, 'ask'> {
-  readonly asked: ClientQuestion[] = [];
-  readonly #held: ((outcome: Outcome) => void)[] = [];
-  answers: Outcome | 'holds' = REPLY;
+export class Member implements Pick<Requester, 'ask'> {
+  readonly asked: PeerCheckRequest[] = [];
+  readonly #held: ((outcome: ReadOutcome) => void)[] = [];
+  answers: ReadOutcome | 'holds' = REPLY;
   connects: boolean | 'hangs' = true;
   owned: readonly number[] = [3, 5, 8];
 
-  async ask(question: ClientQuestion): Promise<Asking> {
+  async ask(question: PeerCheckRequest): Promise<SendResult> {
     if (this.connects === 'hangs') await new Promise((resolve) => setTimeout(resolve, 3_000));
     if (this.connects !== true) return { absent: 'notConnected' };
     const { partition, turn } = question;
@@ -21,19 +21,19 @@ export class Member implements Pick<Asker, 'ask'> {
       partition !== null && this.owned.includes(partition) ? partition : this.owned[turn % this.owned.length];
     if (chosen === undefined) return { absent: 'noPartition' };
     this.asked.push(question);
-    const ended = Promise.withResolvers<Outcome>();
+    const ended = Promise.withResolvers<ReadOutcome>();
     if (this.answers === 'holds') this.#held.push(ended.resolve);
     else ended.resolve(this.answers);
     return { partition: chosen, ended: ended.promise };
   }
 
   /** Resolves all pending requests. */
-  release(outcome: Outcome): void {
+  release(outcome: ReadOutcome): void {
     for (const resolve of this.#held.splice(0)) resolve(outcome);
   }
 
   /** Resolves the oldest pending request. */
-  releaseFirst(outcome: Outcome): void {
+  releaseFirst(outcome: ReadOutcome): void {
     this.#held.shift()?.(outcome);
   }
 }

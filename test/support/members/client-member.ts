@@ -4,13 +4,13 @@ import {
   correlationOf,
   createReader,
   encode,
-  type Message,
+  type ProtocolMessage,
   typeOf,
   type Value,
 } from '../../../src/prober/client/frames.ts';
 import { packMetrics } from './pack-metrics.ts';
 
-export interface Told {
+export interface MemberBehavior {
   readonly uuid: string;
   readonly members: readonly { readonly host: string; readonly uuid: string }[];
   /** The authentication status. 0: authenticated, 1: wrong credentials, 3: not allowed. */
@@ -38,7 +38,7 @@ const intBytes = (...numbers: readonly number[]): Buffer => {
 };
 
 /** An answer's own fields begin 3 bytes before those of a request. */
-const answer = (asked: Message, fields: Buffer, values: readonly Value[] = []): Buffer => {
+const answer = (asked: ProtocolMessage, fields: Buffer, values: readonly Value[] = []): Buffer => {
   const bytes = encode({ type: typeOf(asked) + 1, fields, values }, correlationOf(asked));
   const head = bytes.readInt32LE(0);
   const shorter = Buffer.concat([bytes.subarray(0, 19), fields, bytes.subarray(head)]);
@@ -52,13 +52,13 @@ const event = (type: number, values: readonly Value[]): Buffer => encode({ type,
 /** After the frame's length and flags, and the message's type. */
 const CORRELATION_AT = 10;
 
-const inReplyTo = (asked: Message, message: Buffer): Buffer => {
+const inReplyTo = (asked: ProtocolMessage, message: Buffer): Buffer => {
   const bytes = Buffer.from(message);
   bytes.writeBigInt64LE(BigInt(correlationOf(asked)), CORRELATION_AT);
   return bytes;
 };
 
-const memberValue = ({ host, uuid }: Told['members'][number]): Value => [
+const memberValue = ({ host, uuid }: MemberBehavior['members'][number]): Value => [
   Buffer.concat([uuidBytes(uuid), Buffer.from([0])]),
   [intBytes(5701), Buffer.from(host)],
   [],
@@ -66,7 +66,7 @@ const memberValue = ({ host, uuid }: Told['members'][number]): Value => [
   [],
 ];
 
-const viewsOf = ({ members }: Told) => ({
+const viewsOf = ({ members }: MemberBehavior) => ({
   members: event(0x00_03_02, [members.map(memberValue)]),
   partitions: event(0x00_03_03, [
     members.map((_, at) => intBytes(at)),
@@ -74,8 +74,12 @@ const viewsOf = ({ members }: Told) => ({
   ]),
 });
 
-const answersTo = (asked: Message, told: Told, views: ReturnType<typeof viewsOf>): readonly Buffer[] => {
-  const { uuid, members, status = 0, state = 0 } = told;
+const answersTo = (
+  asked: ProtocolMessage,
+  behavior: MemberBehavior,
+  views: ReturnType<typeof viewsOf>,
+): readonly Buffer[] => {
+  const { uuid, members, status = 0, state = 0 } = behavior;
   switch (typeOf(asked)) {
     case 0x00_01_00: {
       const own = Buffer.concat([Buffer.from([status]), uuidBytes(uuid), Buffer.from([1])]);
@@ -89,7 +93,7 @@ const answersTo = (asked: Message, told: Told, views: ReturnType<typeof viewsOf>
     case 0x01_12_00:
       return [answer(asked, Buffer.from([0]))];
     case 0x20_01_00: {
-      const { migrations } = told;
+      const { migrations } = behavior;
       // The member responds only when it has a new measurement.
       if (migrations === undefined || asked[0].readBigInt64LE(33) > 0n) return [];
       const next = Buffer.alloc(8, 1);
@@ -106,14 +110,14 @@ const answersTo = (asked: Message, told: Told, views: ReturnType<typeof viewsOf>
  *
  * @returns what serves one connection; `first` has arrived already, with the three bytes that name the protocol
  */
-export const createMember = (told: Told): ((socket: Socket, first: Buffer) => void) => {
-  const views = viewsOf(told);
+export const createMember = (behavior: MemberBehavior): ((socket: Socket, first: Buffer) => void) => {
+  const views = viewsOf(behavior);
   return (socket, first) => {
     const read = createReader();
     const hear = (chunk: Buffer): void => {
       const messages = chunk.length === 0 ? [] : read(chunk);
       if (typeof messages === 'string') socket.destroy();
-      else for (const each of messages) socket.write(Buffer.concat(answersTo(each, told, views)));
+      else for (const each of messages) socket.write(Buffer.concat(answersTo(each, behavior, views)));
     };
     hear(first.subarray(3));
     socket.on('data', hear);

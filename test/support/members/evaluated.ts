@@ -14,16 +14,16 @@ import type { GroupState } from '../../../src/core/model/stored/group.ts';
 import type { Policy } from '../../../src/core/policy.ts';
 import * as steps from '../../../src/core/step.ts';
 import type { RawRound } from '../../../src/prober/evaluate/responses.ts';
-import { judgedRound } from '../../../src/prober/evaluate/results.ts';
+import { toEvaluatedRound } from '../../../src/prober/evaluate/results.ts';
 
 export type Round = RawRound | JudgedRound;
-type Move = NonNullable<seen.Observation['move']>;
-type Other = NonNullable<Move['other']>;
+type FailoverObservation = NonNullable<seen.Observation['move']>;
+type OtherGroupObservation = NonNullable<FailoverObservation['other']>;
 export interface Observation extends Omit<seen.Observation, 'rounds' | 'move'> {
   readonly rounds: readonly Round[];
   readonly move:
-    | (Omit<Move, 'other'> & {
-        readonly other: (Omit<Other, 'rounds'> & { readonly rounds: readonly Round[] }) | null;
+    | (Omit<FailoverObservation, 'other'> & {
+        readonly other: (Omit<OtherGroupObservation, 'rounds'> & { readonly rounds: readonly Round[] }) | null;
       })
     | null;
 }
@@ -32,7 +32,7 @@ const judgedRounds = (
   rounds: readonly Round[],
   side: Pick<GroupState, 'nodes'>,
   nowMs: number,
-): readonly JudgedRound[] => rounds.map((round) => judgedRound(round, knownOf(side, nowMs)));
+): readonly JudgedRound[] => rounds.map((round) => toEvaluatedRound(round, knownOf(side, nowMs)));
 
 export const judged = (state: State, observation: Observation): seen.Observation => {
   const { rounds, move, nowMs } = observation;

@@ -11,9 +11,9 @@ export const recorded = (name: string, line: '2.6' | '3.12' | '5.7' = '5.7'): Bu
   readFileSync(new URL(`../../fixtures/hazelcast-${line}/${name}.http`, import.meta.url));
 
 /** Handles a connection once its request head has arrived. */
-export type Manners = (socket: Socket, requestHead: string) => void;
+export type ConnectionHandler = (socket: Socket, requestHead: string) => void;
 
-export interface Node {
+export interface MockMember {
   readonly address: string;
   readonly port: number;
   /** First lines of all requests, in order of arrival. */
@@ -24,7 +24,7 @@ export interface Node {
   bytesSent(): number;
 }
 
-interface Place {
+interface ListenAddress {
   readonly address?: string;
   readonly port?: number;
 }
@@ -33,10 +33,13 @@ interface Place {
 const UNSEEN = { requests: [], connections: () => 0, bytesSent: () => 0 };
 
 /** Servers and workers of one test; `stop` ends them and every connection. */
-export class Nodes {
+export class MockMembers {
   readonly #endings: (() => Promise<unknown>)[] = [];
 
-  async start(manners: Manners, { address = '127.0.0.1', port = 0 }: Place = {}): Promise<Node> {
+  async start(
+    manners: ConnectionHandler,
+    { address = '127.0.0.1', port = 0 }: ListenAddress = {},
+  ): Promise<MockMember> {
     const sockets = new Set<Socket>();
     const requests: string[] = [];
     const server = createServer((socket) => {
@@ -63,7 +66,7 @@ export class Nodes {
   }
 
   /** A port on which nothing listens. */
-  async closed(): Promise<Node> {
+  async closed(): Promise<MockMember> {
     const server = createServer();
     server.listen(0, '127.0.0.1');
     await once(server, 'listening');
@@ -76,7 +79,7 @@ export class Nodes {
    * A listener in a blocked thread. The kernel accepts connections until the short backlog is full, then ignores SYN,
    * like a lost host or a firewall.
    */
-  async swallowing(): Promise<Node> {
+  async swallowing(): Promise<MockMember> {
     const worker = new Worker(
       `const { parentPort } = require('node:worker_threads');
        const server = require('node:net').createServer();
@@ -117,20 +120,20 @@ const portOf = (server: Server): number => {
 };
 
 /** A healthy member, with the application on the same port. */
-export const healthy: Manners = (socket, head) => {
+export const healthy: ConnectionHandler = (socket, head) => {
   if (head.startsWith('HEAD /hazelcast/health ')) socket.write(recorded('head-health-1'));
   else if (head.startsWith('GET /hazelcast/rest/cluster ')) socket.write(recorded('rest-cluster-1'));
   else socket.end('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok');
 };
 
-export const says =
-  (bytes: string | Buffer): Manners =>
+export const respondsWith =
+  (bytes: string | Buffer): ConnectionHandler =>
   (socket) =>
     socket.write(bytes);
 
 /** Sends `head`, then repeats `chunk` forever, as fast as the client reads. */
 export const floods =
-  (head: string, chunk: string): Manners =>
+  (head: string, chunk: string): ConnectionHandler =>
   (socket) => {
     const more = (): void => {
       while (!socket.destroyed && socket.write(chunk));
@@ -141,7 +144,7 @@ export const floods =
   };
 
 export const drips =
-  (bytes: string): Manners =>
+  (bytes: string): ConnectionHandler =>
   (socket) => {
     let sent = 0;
     const timer = setInterval(() => socket.write(bytes[sent++ % bytes.length] ?? ''), 10);

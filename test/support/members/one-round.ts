@@ -1,6 +1,6 @@
 /** Runs one probe round against a member whose client port is silent, and does not clean up. Argument: the port. */
 import { probeRound } from '../../../src/prober/round.ts';
-import { NO_QUESTIONS } from './extra-probes.ts';
+import { NO_EXTRA_PROBES } from './extra-probes.ts';
 import { fleetAt } from './members.ts';
 
 const port = Number(process.argv[2]);
@@ -12,6 +12,6 @@ const request = {
   nodes: [{ instanceId: 'i-1', address: '127.0.0.1' }],
   balancerAddresses: [],
   probeDeadlineMs: 1_000,
-  questions: NO_QUESTIONS,
+  questions: NO_EXTRA_PROBES,
 };
 console.log(JSON.stringify(await probeRound(fleet, request, new AbortController().signal)));

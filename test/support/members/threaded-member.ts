@@ -1,5 +1,10 @@
 /** A member with partition threads, assigned as Hazelcast does: partition number modulo thread count. It runs on the test's timers. */
-import type { ConnectFailure, MemberConnection, Outcome, StateReply } from '../../../src/prober/client/connection.ts';
+import type {
+  ConnectFailure,
+  MemberConnection,
+  ReadOutcome,
+  StateReply,
+} from '../../../src/prober/client/connection.ts';
 import { onceAtATime } from '../../../src/prober/client/once-at-a-time.ts';
 
 const HEALTHY_MS = 2;
@@ -56,7 +61,7 @@ export class ThreadedMember {
       measured: async () => await Promise.resolve(null),
       partitionsOf: async () => await Promise.resolve(this.owned),
       read: async (partition) => {
-        const lost = closed.promise.then((): Outcome => ({ outcome: 'lost' }));
+        const lost = closed.promise.then((): ReadOutcome => ({ outcome: 'lost' }));
         return await (connection.isBroken ? lost : Promise.race([lost, this.#read(partition)]));
       },
       serviceOf: async () => await Promise.resolve('unknown'),
@@ -66,7 +71,7 @@ export class ThreadedMember {
     };
   }
 
-  async #read(partition: number): Promise<Outcome> {
+  async #read(partition: number): Promise<ReadOutcome> {
     this.reads.push(partition);
     const begunMs = performance.now();
     const delayMs = this.delayOf(partition % this.threads);

@@ -54,7 +54,7 @@ ${FRUGAL_POLICY}`;
 export const BOUNDARY = 'arn:aws:iam::123456789012:policy/boundary';
 
 /** Everything that the stack can create. The two fleets share a security group and a port. */
-const PLUMBED = `
+const ALL_RESOURCES = `
 deploy:
   region: eu-central-1
   account: "123456789012"
@@ -92,7 +92,7 @@ export interface FleetsFile {
 }
 
 /** A dashboard costs money, so it is optional. */
-const DRAWN = ['--param', 'dashboard=yes'];
+const WITH_DASHBOARD = ['--param', 'dashboard=yes'];
 
 /** A machine that runs `quorate watch`. */
 export const WATCHER = 'arn:aws:iam::123456789012:role/watch-vm';
@@ -101,15 +101,15 @@ export const WATCHER = 'arn:aws:iam::123456789012:role/watch-vm';
 export const FLEETS = {
   example: { text: EXAMPLE, file: EXAMPLE_FILE },
   /** The example fleet, checked once a minute. */
-  frugal: { text: EXAMPLE.replace(/ {4}policy:\n(?: {6}.*\n)*/, FRUGAL_POLICY), options: DRAWN },
+  frugal: { text: EXAMPLE.replace(/ {4}policy:\n(?: {6}.*\n)*/, FRUGAL_POLICY), options: WITH_DASHBOARD },
   one: { text: ONE },
-  plumbed: { text: PLUMBED },
+  plumbed: { text: ALL_RESOURCES },
   trial: {
     text: `deploy: { reserveConcurrency: false, watcherMemory: 320, logRetentionDays: 365, tags: { team: shop, cost-center: 42 } }${ONE}`,
   },
   two: {
     text: TWO,
-    options: ['--stage', 'test', '--param', `watchers=${WATCHER}`, ...DRAWN],
+    options: ['--stage', 'test', '--param', `watchers=${WATCHER}`, ...WITH_DASHBOARD],
   },
   three: {
     text: THREE,

@@ -5,7 +5,7 @@ import { toJsonSchema } from '@valibot/to-json-schema';
 import { CommandReply } from '../../../src/api/reply.ts';
 import { Incident } from '../../../src/core/model/stored/history.ts';
 import { DoctorReport } from '../../../src/doctor/report.ts';
-import { OrdersReport } from '../../../src/views/commands.ts';
+import { CommandsReport } from '../../../src/views/commands.ts';
 import { ExplainReport } from '../../../src/views/explain.ts';
 import { FailoverReport } from '../../../src/views/failover.ts';
 import { PlanReport } from '../../../src/views/plan.ts';
@@ -78,7 +78,7 @@ const REPLIES = {
   ExplainReport,
   FailoverReport,
   Incident,
-  OrdersReport,
+  OrdersReport: CommandsReport,
   PlanReport,
   ProbeReport,
 };

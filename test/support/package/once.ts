@@ -5,7 +5,7 @@ import { inject } from 'vitest';
 
 /** Long enough for a busy machine, and a minute less than the hook timeout. */
 const DEADLINE_MS = 240_000;
-const LOOK_MS = 100;
+const POLL_MS = 100;
 
 export interface Made<T> {
   readonly folder: string;
@@ -16,17 +16,17 @@ export interface Made<T> {
 /** @param make gets an empty folder; its result must survive JSON */
 export const once = <T>(name: string, make: (folder: string) => T): Made<T> => {
   const folder = join(inject('scratch'), name);
-  const told = join(folder, 'told.json');
+  const resultFile = join(folder, 'told.json');
   if (isFirst(folder)) {
-    writeFileSync(`${told}.part`, JSON.stringify(make(folder)));
-    renameSync(`${told}.part`, told);
+    writeFileSync(`${resultFile}.part`, JSON.stringify(make(folder)));
+    renameSync(`${resultFile}.part`, resultFile);
   }
   const untilMs = Date.now() + DEADLINE_MS;
-  while (!existsSync(told)) {
+  while (!existsSync(resultFile)) {
     if (Date.now() > untilMs) throw new Error(`${name} was not made in time`);
-    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOOK_MS);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, POLL_MS);
   }
-  return { folder, result: JSON.parse(readFileSync(told, 'utf8')) as T };
+  return { folder, result: JSON.parse(readFileSync(resultFile, 'utf8')) as T };
 };
 
 /** Acts as a lock: only one process succeeds in creating the folder. */

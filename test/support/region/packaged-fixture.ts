@@ -27,11 +27,11 @@ export interface Packaged {
   /** Queries the fleet, and retries while AWS is too slow for the query, as it may be on a busy machine. */
   readonly ask: (question: object) => Promise<unknown>;
   /** Runs the CLI as an operator would. */
-  readonly quorate: (...args: readonly string[]) => Promise<Said>;
+  readonly quorate: (...args: readonly string[]) => Promise<CliOutput>;
   readonly stop: () => Promise<void>;
 }
 
-export interface Said {
+export interface CliOutput {
   readonly stdout: string;
   readonly stderr: string;
   readonly status: number | null;
@@ -101,7 +101,7 @@ const packaged = (folder: string, out: string, fleets: string): Template => {
   return JSON.parse(readFileSync(generated, 'utf8')) as Template;
 };
 
-const runQuorate = async (endpoint: string, args: readonly string[]): Promise<Said> => {
+const runQuorate = async (endpoint: string, args: readonly string[]): Promise<CliOutput> => {
   const all = ['src/cli/main.ts', '--stage', STAGE, '--fleet', 'api', ...args];
   const env = {
     PATH: process.env['PATH'],

@@ -166,9 +166,9 @@ export const endLease = async (dynamodb: DynamoDBClient, TableName: string): Pro
 };
 
 /** Polls until `poll` returns a value. */
-export const until = async <T>(look: () => Promise<T | null | undefined | false>): Promise<T> => {
+export const until = async <T>(poll: () => Promise<T | null | undefined | false>): Promise<T> => {
   for (const startedMs = Date.now(); Date.now() - startedMs < 60_000; ) {
-    const seen = await look();
+    const seen = await poll();
     if (seen) return seen;
     await sleep(25);
   }

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { carryOut } from '../../../src/api/command.ts';
+import { handleCommand } from '../../../src/api/command.ts';
 import { QuorateError, StateUnreadable } from '../../../src/controller/errors.ts';
 import type { Reporter } from '../../../src/controller/ports.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -16,7 +16,7 @@ describe('a test message', () => {
       const reporter = { ...each.deps.reporter, ...(notify && { notify }) };
       return { ...each, deps: { ...each.deps, reporter } };
     });
-    return await carryOut(NOTIFY, asked, { id: 'command-1', untilMs: 0 });
+    return await handleCommand(NOTIFY, asked, { id: 'command-1', untilMs: 0 });
   };
 
   it('is sent in the name of the operator who requested it', async () => {

@@ -1,6 +1,6 @@
 /** A fleet for queries and commands, on a virtual clock. */
 
-import { carryOut } from '../../../src/api/command.ts';
+import { handleCommand } from '../../../src/api/command.ts';
 import { answerQuery } from '../../../src/api/query.ts';
 import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../../src/core/model/state.ts';
 import type { GroupState } from '../../../src/core/model/stored/group.ts';
@@ -25,7 +25,7 @@ export const setUp = (scene: Scene = HEALTHY_THREE, policy = POLICY) => {
     fleet.store.put('api', { state: { ...state, orders: [...state.orders, record] } });
   };
   const order = async (event: unknown, id = 'command-1') =>
-    await carryOut(event, fleets, { id, untilMs: clock.nowMs() + 25_000 });
+    await handleCommand(event, fleets, { id, untilMs: clock.nowMs() + 25_000 });
   return {
     clock,
     fleet,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { answerPause } from '../../../src/api/pauses.ts';
+import { handlePauseRequest } from '../../../src/api/pauses.ts';
 import { T0 } from '../../support/core/world.ts';
 import { EVICT, setUp } from './fixture.ts';
 
@@ -99,7 +99,7 @@ describe('a resume', () => {
 
 describe('the pause function', () => {
   const answer = async (set: ReturnType<typeof setUp>, event: unknown) =>
-    await answerPause(event, async () => await Promise.resolve(['api']), set.fleet.deps());
+    await handlePauseRequest(event, async () => await Promise.resolve(['api']), set.fleet.deps());
 
   it.each(['evict', 'replace', 'failover', 'move', 'abort'])('rejects the command %s', async (kind) => {
     const set = setUp();

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, inject, it } from 'vitest';
 import { createClients } from '../../../src/aws/sdk/clients.ts';
 import { run } from '../../../src/cli/program.ts';
-import { readAccount, readSurroundings } from '../../../src/cli/setup/init/aws-groups.ts';
+import { readAccount, readGroupResources } from '../../../src/cli/setup/init/aws-groups.ts';
 import { readDeployment } from '../../../src/config/read-fleets.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { BLUE, FLEET, GREEN, groupXml } from '../../support/aws/wire-fleet.ts';
@@ -30,7 +30,7 @@ const { answer } = useWire(() => ({
 const around = async () => {
   const clients = createClients();
   const notes: string[] = [];
-  const found = await readSurroundings(await readAccount(clients), FLEET.group, notes);
+  const found = await readGroupResources(await readAccount(clients), FLEET.group, notes);
   clients.destroy();
   return { ...found, listener: found?.routes[0]?.arn, notes };
 };

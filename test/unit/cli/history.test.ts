@@ -95,8 +95,8 @@ describe('quorate history', () => {
 
   it('includes the ongoing incident as of the last tick', async () => {
     const open = { endedMs: null, quietSinceMs: null, sinceMs: NOW_MS - 60_000 };
-    const sick = member({ sinceMs: NOW_MS - 60_000, fate: 'sick', fateAtMs: NOW_MS - 60_000 });
-    const now = incident({ ...open, feltMs: 60_000, members: [sick] });
+    const unhealthy = member({ sinceMs: NOW_MS - 60_000, fate: 'sick', fateAtMs: NOW_MS - 60_000 });
+    const now = incident({ ...open, feltMs: 60_000, members: [unhealthy] });
     const store = await watched({ incident: now });
     await noted(store, 'api', incident({ ...open, feltMs: 11_000, members: [] }));
 

@@ -7,7 +7,7 @@ import { planOf } from '../../../src/views/plan.ts';
 import { FLEETS, NOW_MS, newFile, quorate, watched } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
 import { HEALTHY_THREE } from '../../support/core/world.ts';
-import { lookAt } from '../../support/evaluation.ts';
+import { evaluateScene } from '../../support/evaluation.ts';
 
 const FORGED = 'Überlast \u001b[31m\u009b2J\u202e\ndone: eviction 8 is over';
 const SHOWN = 'Überlast ?[31m?2J done: eviction 8 is over';
@@ -77,7 +77,7 @@ it("Quorate's own error keeps its colour", async () => {
 
 describe('messages from a function', () => {
   it('are made printable in a report', async () => {
-    const report = { ...planOf(lookAt(HEALTHY_THREE)), caveats: [FORGED] };
+    const report = { ...planOf(evaluateScene(HEALTHY_THREE)), caveats: [FORGED] };
     await startFunctions(() => ({ returns: { ok: true, kind: 'plan', report } }));
 
     expect((await inColour('plan')).join('\n')).toContain(`note       ${SHOWN}`);

@@ -15,10 +15,10 @@ import {
   T0,
   withVictim,
 } from '../../support/core/world.ts';
-import { lookAt } from '../../support/evaluation.ts';
+import { evaluateScene } from '../../support/evaluation.ts';
 
 const hanging = withVictim(hung);
-const SICK = lookAt(hanging, {
+const SICK = evaluateScene(hanging, {
   state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 4_000, { state: healthy() }).at(-1)!.state,
   nowMs: T0 + 5_000,
 });
@@ -46,7 +46,7 @@ describe('quorate plan', () => {
   });
 
   it('of a healthy fleet succeeds, also in JSON', async () => {
-    const report = planOf(lookAt(HEALTHY_THREE));
+    const report = planOf(evaluateScene(HEALTHY_THREE));
     await startFunctions(() => replyOf('plan', report));
 
     const { exit, out } = await quorate('plan', '--json');
@@ -55,17 +55,17 @@ describe('quorate plan', () => {
   });
 
   it('shows the planned actions, their blocks, and what a single round cannot determine', async () => {
-    const look = lookAt(hanging, {
+    const evaluation = evaluateScene(hanging, {
       state: play([{ fromMs: T0 + 1_000, scene: hanging }], T0 + 10_000, { state: healthy() }).at(-1)!.state,
       nowMs: T0 + 11_000,
       lease: null,
     });
-    const shadow = lookAt(hanging, {
-      state: look.before,
+    const shadow = evaluateScene(hanging, {
+      state: evaluation.before,
       nowMs: T0 + 11_000,
-      policy: { ...look.policy, mode: 'shadow' },
+      policy: { ...evaluation.policy, mode: 'shadow' },
     });
-    const reports = [planOf(look), planOf(shadow)];
+    const reports = [planOf(evaluation), planOf(shadow)];
     await startFunctions(() => replyOf('plan', reports.shift()));
 
     const act = await quorate('plan');
@@ -147,7 +147,7 @@ describe('quorate evict --dry-run', () => {
 it("quorate evict --dry-run bypasses the fleet's rate limit, as the real command does", async () => {
   const kills = [1, 2, 9].map((seat) => ({ atMs: T0 - 1_000_000, seat, instanceId: 'i-old' }));
   const state = { ...healthy(), kills };
-  const beyond = lookAt(hanging, { state, nowMs: T0 + 1_000 });
+  const beyond = evaluateScene(hanging, { state, nowMs: T0 + 1_000 });
   await startFunctions(() => replyOf('explain', explain(beyond, 'i-3')));
 
   const { exit, out } = await quorate('evict', 'i-3', '--dry-run');

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { leftovers, reasonToWait } from '../../../src/cli/setup/removal.ts';
 import type { GlobalOptions } from '../../../src/cli/shared/options.ts';
-import type { Status } from '../../../src/views/status.ts';
+import type { FleetStatus } from '../../../src/views/status.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { quorate as typed } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
@@ -10,7 +10,7 @@ import { firstAct, hung, play, quorate, T0, withVictim } from '../../support/cor
 
 const OPTIONS = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as GlobalOptions;
 const { state, nowMs } = firstAct(withVictim(hung))!;
-const EVICTING: Status = { fleet: 'shop', nowMs, state, pause: null, lease: null, orders: [] };
+const EVICTING: FleetStatus = { fleet: 'shop', nowMs, state, pause: null, lease: null, orders: [] };
 
 it('waits for an eviction, and lifts the pause that would freeze it', () => {
   const pause = { by: 'ann', reason: 'removal', atMs: T0, untilMs: null };

@@ -3,7 +3,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
 import { readDeployment, readFleetsFile } from '../../../src/config/read-fleets.ts';
-import { readPlace } from '../../../src/config/read-place.ts';
+import { readDeploymentSelector } from '../../../src/config/read-place.ts';
 import { ConfigInvalid } from '../../../src/controller/errors.ts';
 
 const FLEET = 'fleets: { api: { group: a, networks: [10.77.0.0/16], member: { service: a.service } } }';
@@ -68,7 +68,7 @@ describe('deploy', () => {
 
 describe('region and stage for other commands', () => {
   it('are read from an otherwise invalid file, so that an operator can still pause', () => {
-    expect(readPlace(file(`${DEPLOY}fleets: {}`))).toMatchObject({
+    expect(readDeploymentSelector(file(`${DEPLOY}fleets: {}`))).toMatchObject({
       region: 'us-east-1',
       stage: 'test',
     });
@@ -81,11 +81,11 @@ describe('region and stage for other commands', () => {
   ])('are read although a fleet has %s, before or after deploy', (_, fleets) => {
     const deploy = 'deploy:\n  region: us-east-1\n\n# which one\n  stage: test\n';
     for (const text of [`${deploy}${fleets}`, `${fleets}${deploy}`])
-      expect(readPlace(file(text))).toEqual({ region: 'us-east-1', stage: 'test' });
+      expect(readDeploymentSelector(file(text))).toEqual({ region: 'us-east-1', stage: 'test' });
   });
 
   it('are those of the default deployment when a broken fleets file does not mention them', () => {
-    expect(readPlace(file('fleets: ["'))).toEqual({});
+    expect(readDeploymentSelector(file('fleets: ["'))).toEqual({});
   });
 
   it.each([
@@ -98,6 +98,6 @@ describe('region and stage for other commands', () => {
     ['a merge conflict', `deploy:\n<<<<<<< a\n  stage: a\n=======\n  stage: b\n>>>>>>> b\n${FLEET}`],
     ['deploy among the fleets', 'fleets:\n  deploy: { stage: test }'],
   ])('are refused with %s', (_, text) => {
-    expect(() => readPlace(file(text))).toThrow(ConfigInvalid);
+    expect(() => readDeploymentSelector(file(text))).toThrow(ConfigInvalid);
   });
 });

@@ -3,7 +3,7 @@ import { readFleets, readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { ConfigInvalid } from '../../../src/controller/errors.ts';
 import { DEFAULT_POLICY, FAST, PROFILES } from '../../../src/core/policy.ts';
 
-const SOUND = `
+const VALID = `
 fleets:
   api:
     group: api-servers
@@ -42,7 +42,7 @@ describe('a valid fleets file', () => {
   });
 
   it('yields a fleet in shadow mode with every default filled in', () => {
-    expect(readFleets(SOUND, 'fleets.yml')).toEqual([
+    expect(readFleets(VALID, 'fleets.yml')).toEqual([
       {
         name: 'api',
         kind: 'hazelcast',
@@ -180,20 +180,20 @@ describe('networks', () => {
 
   for (const [cidr, problem] of Object.entries(table)) {
     it(`${cidr}: ${problem}`, () => {
-      expect(problemsOf(SOUND.replace('10.77.0.0/16', `"${cidr}"`))).toEqual([
+      expect(problemsOf(VALID.replace('10.77.0.0/16', `"${cidr}"`))).toEqual([
         `fleets.yml:5: fleets.api.networks.0: found "${cidr}"; ${problem}`,
       ]);
     });
   }
 
   it('accepts only CIDR blocks that start at their network address', () => {
-    const text = SOUND.replace('10.77.0.0/16', '10.77.4.0/22, 10.0.0.0/8, 10.1.2.3/32');
+    const text = VALID.replace('10.77.0.0/16', '10.77.4.0/22, 10.0.0.0/8, 10.1.2.3/32');
 
     expect(readFleets(text, 'fleets.yml')[0]?.networks).toEqual(['10.77.4.0/22', '10.0.0.0/8', '10.1.2.3/32']);
   });
 
   it('requires at least one', () => {
-    expect(problemsOf(SOUND.replace('[10.77.0.0/16]', '[]'))).toEqual([
+    expect(problemsOf(VALID.replace('[10.77.0.0/16]', '[]'))).toEqual([
       'fleets.yml:5: fleets.api.networks: found an empty list; allowed: at least one IPv4 block',
     ]);
   });
@@ -201,7 +201,7 @@ describe('networks', () => {
 
 describe('a fleets file', () => {
   const fleetsOf = (count: number): string => {
-    const fleet = SOUND.trim().replace('fleets:\n', '');
+    const fleet = VALID.trim().replace('fleets:\n', '');
     const named = (n: number): string => fleet.replace('api:', `api-${n}:`).replace('api-servers', `group-${n}`);
     return `fleets:\n${Array.from({ length: count }, (_, n) => named(n)).join('\n')}\n`;
   };
@@ -256,7 +256,7 @@ extra: 1
   });
 
   it('refuses two fleets on one group', () => {
-    const text = `${SOUND}  web:
+    const text = `${VALID}  web:
     group: api-servers
     networks: [10.77.0.0/16]
     member: { service: web.service }

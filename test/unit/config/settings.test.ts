@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { readSettings } from '../../../src/config/settings.ts';
 import { ConfigInvalid } from '../../../src/controller/errors.ts';
 
-const SOUND = {
+const VALID = {
   TABLE: 'quorate-state',
   EVENT_BUS: 'quorate',
   PROBERS: 'quorate-probe-a,quorate-probe-b',
@@ -11,7 +11,7 @@ const SOUND = {
 
 describe('settings', () => {
   it('are read from the environment', () => {
-    expect(readSettings({ ...SOUND, HOME: '/' })).toEqual({
+    expect(readSettings({ ...VALID, HOME: '/' })).toEqual({
       table: 'quorate-state',
       eventBus: 'quorate',
       probers: ['quorate-probe-a', 'quorate-probe-b'],
@@ -22,7 +22,7 @@ describe('settings', () => {
   });
 
   it('name every variable that is missing or wrong, at once', () => {
-    const read = () => readSettings({ ...SOUND, TABLE: '', PROBERS: 'a,,b', EVENT_BUS: undefined });
+    const read = () => readSettings({ ...VALID, TABLE: '', PROBERS: 'a,,b', EVENT_BUS: undefined });
 
     expect(read).toThrow(ConfigInvalid);
     expect(read).toThrow(

@@ -8,7 +8,7 @@ import { HEALTHY_THREE, POLICY, T0 } from '../../support/core/world.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { inSimulatedTime } from '../../support/fakes/simulated-time.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
-import { toldIn } from '../../support/messages.ts';
+import { messagesIn } from '../../support/messages.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -49,7 +49,7 @@ const played = async ({ minutes, readMs = 200, failsFromMinute = 99, policy, err
     await clock.run(Promise.all(invocations));
     const { summary } = fleet.store.row('api').state!;
     const ticks = fleet.reports.map(({ atMs }) => atMs);
-    const told = toldIn(fleet.reports);
+    const told = messagesIn(fleet.reports);
     return { reads, summary, ticks, told, lines: countLines(summary, T0 + minutes * MINUTE_MS) };
   });
 

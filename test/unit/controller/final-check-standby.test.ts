@@ -9,15 +9,15 @@ import * as w from '../../support/core/world.ts';
 const third = (more: Partial<Instance>) => [w.instance(1), w.instance(2), w.instance(3, more)];
 const order = { id: 'o', kind: 'replace', instanceId: 'i-3', by: 'a', reason: 'b' } as const;
 /** The third member is being replaced gracefully. */
-const retiring = play(() => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }), [1, 1]).state;
+const replacing = play(() => ({ ...w.HEALTHY_THREE, more: { orders: [{ ...order, atMs: w.T0 }] } }), [1, 1]).state;
 
 describe('the check just before an action', () => {
   it.each<[string, Partial<Instance>, State, string | null]>([
     ['one in service', {}, w.quorate(), null],
-    ['one that leaves', { lifecycle: 'Detaching' }, retiring, 'it is leaving the group'],
+    ['one that leaves', { lifecycle: 'Detaching' }, replacing, 'it is leaving the group'],
     ['one that waits in a hook', { lifecycle: 'Terminating:Wait' }, w.quorate(), null],
     ['one that drains first', { lifecycle: 'Terminating' }, w.quorate(), null],
-    ['one that stands by for us', { lifecycle: 'Standby' }, retiring, null],
+    ['one that stands by for us', { lifecycle: 'Standby' }, replacing, null],
     ['one that others put in standby', { lifecycle: 'Standby' }, w.quorate(), 'it is leaving the group'],
   ])('%s', (_, more, state, reason) => {
     const inventory = { ok: true, value: w.inventoryOf(third(more)) } as const;

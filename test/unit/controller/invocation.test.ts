@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { isStale, placeOf, watchUntilMs } from '../../../src/controller/invocation.ts';
+import { deploymentLocationOf, isStale, watchUntilMs } from '../../../src/controller/invocation.ts';
 import { T0 } from '../../support/core/world.ts';
 
 describe('an invocation', () => {
@@ -7,7 +7,7 @@ describe('an invocation', () => {
     const arn = 'arn:aws:lambda:eu-west-1:111122223333:function:quorate-test-alarm';
     const place = { account: '111122223333', region: 'eu-west-1', prefix: 'quorate-test' };
 
-    expect([placeOf(arn), placeOf(`${arn}:live`)]).toEqual([place, place]);
+    expect([deploymentLocationOf(arn), deploymentLocationOf(`${arn}:live`)]).toEqual([place, place]);
   });
 
   it('still starts when its schedule fired in the last second of its minute', () => {

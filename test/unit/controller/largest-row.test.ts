@@ -9,7 +9,7 @@ import { describe, expect, it } from 'vitest';
 import { withPause } from '../../../src/api/pause-list.ts';
 import { BY_MAX, By, REASON_MAX, Reason } from '../../../src/api/text-fields.ts';
 import { packed } from '../../../src/aws/store/packed-text.ts';
-import { withOrder } from '../../../src/controller/command-queue.ts';
+import { withQueuedCommand } from '../../../src/controller/command-queue.ts';
 import { EMPTY_ROW, rowOf, textOfState } from '../../../src/controller/state-row.ts';
 import { inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { OperatorCommand, Pause } from '../../../src/core/model/observed/commands.ts';
@@ -34,13 +34,13 @@ const textOf = (length: number, seed: string): string => {
   return text.slice(0, length);
 };
 
-const people = Array.from({ length: 30 }, (_, n) => ({
+const operators = Array.from({ length: 30 }, (_, n) => ({
   by: textOf(BY_MAX, `by ${n}`),
   reason: textOf(REASON_MAX, `reason ${n}`),
 }));
 
 /** As many refused commands as a version without a limit could have stored. */
-const refused = people.map(
+const refused = operators.map(
   ({ by }, n): OperatorCommandRecord => ({
     id: `${n}`.padEnd(64, 'x'),
     kind: 'evict',
@@ -123,9 +123,9 @@ describe('the row of a fleet', () => {
   const state = worstState();
 
   it('can be saved whatever operators and AWS wrote', () => {
-    const orders = people.reduce<readonly OperatorCommand[]>(
+    const orders = operators.reduce<readonly OperatorCommand[]>(
       (known, { by, reason }, n) =>
-        withOrder(known, {
+        withQueuedCommand(known, {
           id: `${n}`.padEnd(64, 'x'),
           kind: 'evict',
           instanceId: 'i-1',
@@ -135,14 +135,14 @@ describe('the row of a fleet', () => {
         }) ?? known,
       [],
     );
-    const pause = people.reduce<Pause | null>((known, one) => {
+    const pause = operators.reduce<Pause | null>((known, one) => {
       const next = withPause(known, { ...one, atMs: T0, untilMs: null });
       return next === 'tooMany' ? known : next;
     }, null);
     const stateBytes = packed(textOfState(state)).B?.length ?? 0;
     const all = stateBytes + bytesOf(orders) + bytesOf(pause);
 
-    expect(people.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
+    expect(operators.every(({ by, reason }) => v.is(By, by) && v.is(Reason, reason))).toBe(true);
     // 216,864 bytes.
     expect(all).toBeLessThan(220_000);
     expect(all).toBeGreaterThan(210_000);

@@ -39,7 +39,7 @@ const setUp = () => {
 /**
  * Applies actions to the fake fleet: a killed victim leaves the member lists, and a replaced one gets a replacement.
  */
-const obey = (fleet: FakeFleet) => (act: Action) => {
+const applyActions = (fleet: FakeFleet) => (act: Action) => {
   if (act.kind === 'kill') fleet.scene = VICTIM_GONE;
   if (act.kind === 'replace') fleet.scene = REPLACED;
 };
@@ -103,7 +103,7 @@ describe('watch', () => {
 
   it('evicts and replaces a hung member, each step once', async () => {
     const { clock, fleet, start, at } = setUp();
-    fleet.onAct = obey(fleet);
+    fleet.onAct = applyActions(fleet);
     await clock.run(
       Promise.all([
         start('one', T0 + 60_000),
@@ -122,7 +122,7 @@ describe('watch', () => {
 
   it('hands over to a successor without a gap or a duplicate', async () => {
     const { clock, fleet, start, at } = setUp();
-    fleet.onAct = obey(fleet);
+    fleet.onAct = applyActions(fleet);
     const [first, second] = await clock.run(
       Promise.all([
         start('one', T0 + 120_000),
@@ -172,7 +172,7 @@ describe('watch', () => {
   it('records an action although a pause was written during it', async () => {
     const { clock, fleet, start, at } = setUp();
     fleet.onAct = (act) => {
-      obey(fleet)(act);
+      applyActions(fleet)(act);
       if (act.kind === 'kill') {
         fleet.store.put('api', { pause: { by: 'ops', reason: 'stop', atMs: T0, untilMs: null } });
       }
@@ -212,7 +212,7 @@ describe('watch', () => {
 
   it("resumes a committed plan although the store's response was lost", async () => {
     const { clock, fleet, start, at } = setUp();
-    fleet.onAct = obey(fleet);
+    fleet.onAct = applyActions(fleet);
     const { store } = fleet;
     let lost = 0;
     const forgetful = {
@@ -278,7 +278,7 @@ describe('watch', () => {
       { fleet: 'api', policy: POLICY, id: 'one', untilMs: T0 + 120_000 },
     );
     void untilDeath;
-    fleet.onAct = obey(fleet);
+    fleet.onAct = applyActions(fleet);
     await clock.run(
       Promise.all([
         at(20_000, () => {

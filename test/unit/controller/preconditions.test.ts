@@ -18,7 +18,7 @@ const UNTAGGED: Fallible<Inventory> = {
 };
 const UNREAD: Fallible<Inventory> = { ok: false, error: 'AWS is away' };
 
-const ACTS: readonly GroupAction[] = [
+const ACTIONS: readonly GroupAction[] = [
   { kind: 'scale', side: 'green', min: 3, desired: 3 },
   { kind: 'suspend', side: 'green', processes: ['AZRebalance'] },
   { kind: 'preview', side: 'green' },
@@ -47,7 +47,7 @@ const check = (act: GroupAction, change: Partial<FreshReadings> = {}) =>
     planOf(act),
   );
 
-describe.each(ACTS.map((act) => [act.kind, act] as const))('%s', (kind, act) => {
+describe.each(ACTIONS.map((act) => [act.kind, act] as const))('%s', (kind, act) => {
   it('proceeds when its group can be read and is tagged', () => {
     expect(check(act)).toBeNull();
   });

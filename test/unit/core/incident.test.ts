@@ -59,12 +59,12 @@ describe('an incident', () => {
       [1, HUNG],
       [30, w.HEALTHY_THREE],
     ]);
-    const told = steps.flatMap(({ state: { incident } }) => incident ?? []);
-    const well = told.find(({ quietSinceMs }) => quietSinceMs !== null)?.quietSinceMs ?? 0;
+    const incidents = steps.flatMap(({ state: { incident } }) => incident ?? []);
+    const recoveredAtMs = incidents.find(({ quietSinceMs }) => quietSinceMs !== null)?.quietSinceMs ?? 0;
 
-    expect(well).toBeGreaterThanOrEqual(T0 + 30_000);
-    expect(told.filter(({ endedMs }) => endedMs !== null)).toEqual([
-      expect.objectContaining({ endedMs: well, quietSinceMs: well }),
+    expect(recoveredAtMs).toBeGreaterThanOrEqual(T0 + 30_000);
+    expect(incidents.filter(({ endedMs }) => endedMs !== null)).toEqual([
+      expect.objectContaining({ endedMs: recoveredAtMs, quietSinceMs: recoveredAtMs }),
     ]);
     expect(steps.at(-1)?.state.incident).toBeUndefined();
   });
@@ -138,8 +138,8 @@ it('loss of visibility is a separate incident, and ends no other', () => {
 
 it('member lists that cannot be matched with instances are no loss of quorum in a new fleet', () => {
   const members = [1, 2, 3].map((n) => ({ address: `54.0.0.${n}`, uuid: '' }));
-  const sight = { ...w.works(), view: { answer: 'ok', tookMs: 2, value: { members } } } as const;
-  const scene = { sights: { 1: sight, 2: sight, 3: sight } };
+  const responses = { ...w.works(), view: { answer: 'ok', tookMs: 2, value: { members } } } as const;
+  const scene = { sights: { 1: responses, 2: responses, 3: responses } };
 
   const steps = w.play([{ fromMs: T0, scene }], T0 + 60_000, { state: INITIAL_STATE });
 

@@ -8,7 +8,7 @@ import { finishingOf, inFlightOf } from '../../../src/core/model/evictions.ts';
 import type { KeepProtection } from '../../../src/core/model/observed/inventory.ts';
 import { recordOutcome } from '../../../src/core/record-outcome.ts';
 
-import { keptWords } from '../../../src/views/caveats.ts';
+import { describeProtectedInstances } from '../../../src/views/caveats.ts';
 import * as w from '../../support/core/world.ts';
 import type { Observation } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
@@ -77,7 +77,7 @@ describe('a protected member', () => {
   it('is also reported while it is healthy', () => {
     const { state } = outcomeAfter(5, [1, scene([], 5)]).at(-1)!;
 
-    expect(keptWords(state.summary, T0 + 5_000)).toEqual([
+    expect(describeProtectedInstances(state.summary, T0 + 5_000)).toEqual([
       'operator control (I5): i-5 is kept (ana@desk: heap dump), 60 min more',
     ]);
   });

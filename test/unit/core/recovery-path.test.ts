@@ -8,7 +8,7 @@ import * as w from '../../support/core/world.ts';
 import { judged } from '../../support/members/evaluated.ts';
 
 const { T0 } = w;
-const told = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'] = {}) => {
+const recoveryFor = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'] = {}) => {
   const observation = judged(w.quorate(), { ...w.observationAt(T0 + 1_000, scene), ...more });
   return chooseRecoveryPath(withFacts(diagnose(w.POLICY, w.quorate(), observation)), 'loss').expected;
 };
@@ -16,12 +16,12 @@ const told = (scene: w.Scene, more: Parameters<typeof w.observationAt>[1]['more'
 describe('the expected loss of a recovery', () => {
   it('is every session when no member is left', () => {
     const dead = { 1: w.vanished, 2: w.vanished, 3: w.vanished };
-    expect(told({ sights: dead })).toBe('every session: no member that holds one is left');
+    expect(recoveryFor({ sights: dead })).toBe('every session: no member that holds one is left');
   });
 
   it('is unknown while no member could be observed', () => {
     const inventory = { ok: false, error: 'throttled' } as const;
-    expect(told(w.HEALTHY_THREE, { inventory })).toBe('unknown: the nodes could not be read');
+    expect(recoveryFor(w.HEALTHY_THREE, { inventory })).toBe('unknown: the nodes could not be read');
   });
 });
 

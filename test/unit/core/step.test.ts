@@ -147,33 +147,37 @@ describe('conditions', () => {
 });
 
 describe('the final check', () => {
-  const round = (observer: string, sight: Parameters<typeof w.withVictim>[0]) => w.round(observer, { 3: sight });
+  const round = (observer: string, responses: Parameters<typeof w.withVictim>[0]) =>
+    w.round(observer, { 3: responses });
   const state = w
     .play([{ fromMs: T0 + 1_000, scene: withVictim(w.hung) }], T0 + 9_000, {
       state: w.quorate(),
     })
     .at(-1)!.state;
-  const look = (rounds: Parameters<typeof lastLook>[2]) =>
+  const finalCheck = (rounds: Parameters<typeof lastLook>[2]) =>
     lastLook(activeGroupState(state), { instanceId: 'i-3', condition: 'Zombie' }, rounds);
 
   it('counts a member as healthy only if every prober that reached it got good responses', () => {
     const good = round('a', w.works(1, 2, 3));
-    expect(look([good, round('b', w.works(1, 2, 3))])).toBe('works');
-    expect(look([good, round('b', w.vanished)])).toBe('works');
-    expect(look([round('a', w.vanished), round('b', w.hung)])).toBe('fails');
-    expect(look([round('b', w.hung)])).toBe('fails');
+    expect(finalCheck([good, round('b', w.works(1, 2, 3))])).toBe('works');
+    expect(finalCheck([good, round('b', w.vanished)])).toBe('works');
+    expect(finalCheck([round('a', w.vanished), round('b', w.hung)])).toBe('fails');
+    expect(finalCheck([round('b', w.hung)])).toBe('fails');
   });
 
   it('is inconclusive when no prober ran, or the probers disagree', () => {
-    expect(look([{ observer: 'a', failed: 'timed out' }])).toBe('unclear');
-    expect(look([round('a', w.works(1, 2, 3)), round('b', w.hung)])).toBe('unclear');
+    expect(finalCheck([{ observer: 'a', failed: 'timed out' }])).toBe('unclear');
+    expect(finalCheck([round('a', w.works(1, 2, 3)), round('b', w.hung)])).toBe('unclear');
   });
 });
 
 describe('a member that responds intermittently', () => {
   const scene = (a: 'hung' | 'works', b: 'hung' | 'works'): w.Scene => {
-    const sight = { hung: w.hung, works: w.works(1, 2, 3) };
-    const rounds = [w.round('probe-a', withVictim(sight[a]).sights), w.round('probe-b', withVictim(sight[b]).sights)];
+    const responses = { hung: w.hung, works: w.works(1, 2, 3) };
+    const rounds = [
+      w.round('probe-a', withVictim(responses[a]).sights),
+      w.round('probe-b', withVictim(responses[b]).sights),
+    ];
     return { ...withVictim(w.hung), more: { rounds } };
   };
   const alternating = (until: number) =>

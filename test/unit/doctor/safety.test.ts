@@ -4,7 +4,7 @@ import type { Policy } from '../../../src/core/policy.ts';
 import { safetyChecks } from '../../../src/doctor/safety.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { inSync, instance, POLICY, play, type Scene, T0, works } from '../../support/core/world.ts';
-import { lookAt } from '../../support/evaluation.ts';
+import { evaluateScene } from '../../support/evaluation.ts';
 
 const sceneOf = (size: number, sight: typeof works): Scene => {
   const all = Array.from({ length: size }, (_, index) => index + 1);
@@ -36,7 +36,7 @@ const checksAfter = (seconds: number, scene: Scene, setup: Setup = {}): readonly
     members: Object.keys(scene.sights).map((n) => instance(Number(n))),
     group: { name: 'api' },
   };
-  return safetyChecks(subject, lookAt(scene, { state, policy, nowMs })).map(
+  return safetyChecks(subject, evaluateScene(scene, { state, policy, nowMs })).map(
     ({ status, id, detail }) => `${status} ${id}: ${detail}`,
   );
 };

@@ -3,7 +3,7 @@ import { expect, it } from 'vitest';
 import type { Inventory } from '../../../src/core/model/observed/inventory.ts';
 import type { DeployedFleet } from '../../../src/doctor/context.ts';
 import { exerciseVerification } from '../../../src/doctor/verification.ts';
-import { TWO_SIDES } from '../../support/aws/wire-standby.ts';
+import { BLUE_GREEN_FLEET } from '../../support/aws/wire-standby.ts';
 
 const checksOf = async (preview: object) => {
   const deps = {
@@ -11,7 +11,7 @@ const checksOf = async (preview: object) => {
     move: { routing: async () => ({ ok: true, value: { side: 'blue', preview: null } }) },
     observers: [{ preview: async () => ({ observer: 'probe-a', answer: 'silent', ...preview }) }],
   };
-  const patient = { fleet: TWO_SIDES, deps } as unknown as DeployedFleet;
+  const patient = { fleet: BLUE_GREEN_FLEET, deps } as unknown as DeployedFleet;
   const inventory = { balancerAddresses: ['10.0.0.1'] } as unknown as Inventory;
   const request = { fleet: 'shop', exercise: 'verification', changesListener: false } as const;
 

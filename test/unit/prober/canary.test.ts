@@ -1,6 +1,6 @@
 /** Which partitions the canary samples, and what a round reports about stalls and latency. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { type AskCanary, createCanary } from '../../../src/prober/canary.ts';
+import { type CanaryProbe, createCanary } from '../../../src/prober/canary.ts';
 import { createPool } from '../../../src/prober/client/pool.ts';
 import type { Canary } from '../../../src/prober/evaluate/responses.ts';
 import { ThreadedMember } from '../../support/members/threaded-member.ts';
@@ -11,7 +11,7 @@ const NODE = { instanceId: 'i-1', address: '10.0.0.1' };
 const NOT_CONNECTED: Canary = { answer: 'none', why: 'notConnected' };
 
 let member: ThreadedMember;
-let ask: AskCanary;
+let ask: CanaryProbe;
 let turn: number;
 let confirm: Record<string, number>;
 
@@ -40,9 +40,9 @@ afterEach(() => {
  */
 const round = async (isAnswering = true, target = NODE): Promise<Canary> => {
   const bounds = { deadlineMs: DEADLINE_MS, port: 5701, isAnswering, isSilent: !isAnswering };
-  const told = ask(target, { turn, confirm }, bounds);
+  const reported = ask(target, { turn, confirm }, bounds);
   await vi.advanceTimersByTimeAsync(DEADLINE_MS + 5);
-  const canary = await told;
+  const canary = await reported;
   await vi.advanceTimersByTimeAsync(ROUND_MS - DEADLINE_MS - 5);
   turn += 1;
   confirm = canary.answer === 'silent' ? { [target.instanceId]: canary.partition } : {};
@@ -50,16 +50,16 @@ const round = async (isAnswering = true, target = NODE): Promise<Canary> => {
 };
 
 const rounds = async (count: number): Promise<readonly Canary[]> => {
-  const told: Canary[] = [];
-  while (told.length < count) told.push(await round());
-  return told;
+  const reported: Canary[] = [];
+  while (reported.length < count) reported.push(await round());
+  return reported;
 };
 
 const kindOf = (canary: Canary): string => {
   if (canary.answer !== 'silent') return canary.answer;
   return canary.fastestMs === undefined ? 'full stall' : 'partial stall';
 };
-const kindsOf = (told: readonly Canary[]): readonly string[] => [...new Set(told.map(kindOf))];
+const kindsOf = (reported: readonly Canary[]): readonly string[] => [...new Set(reported.map(kindOf))];
 
 describe('a healthy member', () => {
   it('is read four times a round, starting at the partition of the turn', async () => {
@@ -98,9 +98,9 @@ describe.each([2, 4, 64])('a member with %i partition threads', (threads) => {
 
   it('of which one is stuck replies in every round, and the same partition is named', async () => {
     member.stick((thread) => thread === 0);
-    const told = await rounds(120);
-    expect(kindsOf(told)).toEqual(['partial stall']);
-    expect(told.at(-1)).toMatchObject({ partition: 0, forMs: expect.closeTo(119_500, -2) });
+    const reported = await rounds(120);
+    expect(kindsOf(reported)).toEqual(['partial stall']);
+    expect(reported.at(-1)).toMatchObject({ partition: 0, forMs: expect.closeTo(119_500, -2) });
     expect(member.queued.length).toBeLessThanOrEqual(Math.ceil(90 / threads));
     expect(member.connections).toHaveLength(1);
   });
@@ -174,10 +174,10 @@ describe('a slow member', () => {
     async (tookMs) => {
       member.threads = 64;
       member.delayOf = (thread) => (thread === 0 ? tookMs : 2);
-      const told = await rounds(60);
-      const late = told.filter((canary) => canary.answer === 'ok' && canary.tookMs === tookMs);
+      const reported = await rounds(60);
+      const late = reported.filter((canary) => canary.answer === 'ok' && canary.tookMs === tookMs);
       expect(late.length).toBeGreaterThanOrEqual(Math.floor(59 / Math.ceil(tookMs / ROUND_MS)));
-      for (const canary of told) expect(canary).toMatchObject({ fastestMs: 2 });
+      for (const canary of reported) expect(canary).toMatchObject({ fastestMs: 2 });
       expect(member.connections).toHaveLength(1);
     },
   );

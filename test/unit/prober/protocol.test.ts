@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { readReply, readRequest, SLICE_NODES_MAX } from '../../../src/prober/protocol.ts';
-import { NO_QUESTIONS } from '../../support/members/extra-probes.ts';
+import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 
 const REQUEST = {
   fleet: 'shop',
@@ -9,11 +9,11 @@ const REQUEST = {
   nodes: [{ instanceId: 'i-0123456789abcdef0', address: '10.0.0.1' }],
   balancerAddresses: ['10.0.0.250'],
   probeDeadlineMs: 1_000,
-  questions: NO_QUESTIONS,
+  questions: NO_EXTRA_PROBES,
 };
 const OK = { answer: 'ok', value: null, tookMs: 1 };
 const HEALTH = { nodeState: 'ACTIVE', clusterState: 'ACTIVE', clusterSize: 3 };
-const SIGHT = {
+const RESPONSES = {
   tcp: OK,
   health: { answer: 'ok', value: HEALTH, tookMs: 1 },
   view: { answer: 'ok', value: { members: [] }, tookMs: 1 },
@@ -22,9 +22,9 @@ const SIGHT = {
   memory: null,
   safe: null,
 };
-const replyWith = (sight: unknown) => ({
+const replyWith = (responses: unknown) => ({
   sighted: true,
-  sights: { 'i-1': sight },
+  sights: { 'i-1': responses },
   crossings: [],
   refused: [],
 });
@@ -60,31 +60,34 @@ describe('a request', () => {
 
 describe('a reply', () => {
   it('is accepted unchanged', () => {
-    expect(readReply(replyWith(SIGHT))).toEqual({ ok: true, value: replyWith(SIGHT) });
+    expect(readReply(replyWith(RESPONSES))).toEqual({ ok: true, value: replyWith(RESPONSES) });
   });
 
   it('may list members without a uuid, as 2.x does', () => {
     const members = [{ address: '10.0.0.1', uuid: '' }];
-    const sight = { ...SIGHT, view: { ...SIGHT.view, value: { members } } };
-    expect(readReply(replyWith(sight))).toEqual({ ok: true, value: replyWith(sight) });
+    const responses = { ...RESPONSES, view: { ...RESPONSES.view, value: { members } } };
+    expect(readReply(replyWith(responses))).toEqual({ ok: true, value: replyWith(responses) });
   });
 
   it.each([
     [
       'another word than a uuid',
       {
-        ...SIGHT,
-        view: { ...SIGHT.view, value: { members: [{ address: '10.0.0.1', uuid: 'me' }] } },
+        ...RESPONSES,
+        view: { ...RESPONSES.view, value: { members: [{ address: '10.0.0.1', uuid: 'me' }] } },
       },
     ],
-    ['an unknown answer', { ...SIGHT, tcp: { answer: 'maybe', tookMs: 1 } }],
-    ['a missing probe', { ...SIGHT, view: undefined }],
-    ['a detail for the terminal', { ...SIGHT, tcp: { ...OK, answer: 'wrong', cause: 'status', detail: '\x1b' } }],
-    ['a negative time', { ...SIGHT, tcp: { ...OK, tookMs: -1 } }],
-    ['a state in prose', { ...SIGHT, health: { ...SIGHT.health, value: { ...HEALTH, nodeState: 'a b' } } }],
-    ['a host name in a view', { ...SIGHT, view: { ...SIGHT.view, value: { members: [{ address: 'x', uuid: 'y' }] } } }],
-  ])('with %s is refused as a whole', (_, sight) => {
-    expect(readReply(replyWith(sight)).ok).toBe(false);
+    ['an unknown answer', { ...RESPONSES, tcp: { answer: 'maybe', tookMs: 1 } }],
+    ['a missing probe', { ...RESPONSES, view: undefined }],
+    ['a detail for the terminal', { ...RESPONSES, tcp: { ...OK, answer: 'wrong', cause: 'status', detail: '\x1b' } }],
+    ['a negative time', { ...RESPONSES, tcp: { ...OK, tookMs: -1 } }],
+    ['a state in prose', { ...RESPONSES, health: { ...RESPONSES.health, value: { ...HEALTH, nodeState: 'a b' } } }],
+    [
+      'a host name in a view',
+      { ...RESPONSES, view: { ...RESPONSES.view, value: { members: [{ address: 'x', uuid: 'y' }] } } },
+    ],
+  ])('with %s is refused as a whole', (_, responses) => {
+    expect(readReply(replyWith(responses)).ok).toBe(false);
   });
 });
 

@@ -21,14 +21,14 @@ import {
   works,
   zombie,
 } from '../../support/core/world.ts';
-import { lookAt } from '../../support/evaluation.ts';
+import { evaluateScene } from '../../support/evaluation.ts';
 
 const hungFor = (ms: number, scene: Scene = withVictim(hung)): State =>
   play([{ fromMs: T0 + 1_000, scene }], T0 + ms, { state: quorate() }).at(-1)!.state;
 
 /** The `explain` report of member 3. */
-const third = (look: ReturnType<typeof lookAt>) => {
-  const report = explain(look, 'i-3');
+const third = (evaluation: ReturnType<typeof evaluateScene>) => {
+  const report = explain(evaluation, 'i-3');
   const [node] = report?.nodes ?? [];
   if (report === null || node === undefined) throw new Error('no node 3');
   return node;
@@ -36,7 +36,7 @@ const third = (look: ReturnType<typeof lookAt>) => {
 
 describe('explain', () => {
   it('shows a healthy member: evidence, member lists, AWS status, and no next action', () => {
-    const report = explain(lookAt(HEALTHY_THREE), null);
+    const report = explain(evaluateScene(HEALTHY_THREE), null);
 
     expect(report).toMatchObject({
       verdict: 'fine',
@@ -74,7 +74,7 @@ describe('explain', () => {
   });
 
   it('shows each prober’s tolerance, and what happens when it ends', () => {
-    const node = third(lookAt(withVictim(hung), { state: hungFor(4_000), nowMs: T0 + 5_000 }));
+    const node = third(evaluateScene(withVictim(hung), { state: hungFor(4_000), nowMs: T0 + 5_000 }));
 
     expect(node.streaks).toEqual(
       ['probe-a', 'probe-b'].map((observer) => ({
@@ -92,9 +92,9 @@ describe('explain', () => {
   });
 
   it('shows the evidence against a member within its tolerance', () => {
-    const refuses = third(lookAt(withVictim(killed)));
+    const refuses = third(evaluateScene(withVictim(killed)));
     const instances = [instance(1), instance(2), instance(3, { launchedAtMs: T0 })];
-    const boots = third(lookAt({ ...withVictim(killed, [1, 2]), instances }, { state: null }));
+    const boots = third(evaluateScene({ ...withVictim(killed, [1, 2]), instances }, { state: null }));
 
     expect([refuses.condition, refuses.suspected]).toEqual([
       'Healthy',
@@ -107,7 +107,7 @@ describe('explain', () => {
     const rounds = observationAt(T0, withVictim(hung)).rounds;
     const other = observationAt(T0, withVictim(zombie)).rounds[1]!;
     const more = { rounds: [rounds[0]!, other] };
-    const node = third(lookAt({ ...withVictim(hung), more }));
+    const node = third(evaluateScene({ ...withVictim(hung), more }));
 
     expect(node.streaks.map(({ evidence, leftMs }) => [evidence, leftMs])).toEqual([
       ['silence', POLICY.silenceToleranceMs],
@@ -120,7 +120,7 @@ describe('explain', () => {
   });
 
   it('shows a zombie that is about to be evicted', () => {
-    const node = third(lookAt(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
+    const node = third(evaluateScene(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
 
     expect(node).toMatchObject({
       condition: 'Zombie',
@@ -134,7 +134,7 @@ describe('explain', () => {
   it('shows which safety rules block the eviction, and for how long', () => {
     const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
     const state = { ...hungFor(10_000), kills };
-    const node = third(lookAt(withVictim(hung), { state, nowMs: T0 + 11_000 }));
+    const node = third(evaluateScene(withVictim(hung), { state, nowMs: T0 + 11_000 }));
 
     expect(node.holds).toMatchObject([{ rail: 'I9', untilMs: T0 + 30_000 }]);
     expect(node.next).toMatch(/^nothing; blocked by rate limit \(I9\): .*the cooldown is running, 19 s more$/);
@@ -148,7 +148,7 @@ describe('explain', () => {
       rungs: [],
     } as unknown as Eviction;
     const node = third(
-      lookAt(withVictim(hung), {
+      evaluateScene(withVictim(hung), {
         state: { ...hungFor(10_000), evictions: [inFlight] },
         nowMs: T0 + 11_000,
       }),
@@ -167,7 +167,7 @@ describe('explain', () => {
     const state = play([{ fromMs: T0 + 1_000, scene }], T0 + 11_000, { state: quorate() }).at(-1)!.state;
     const inFlight = { ...inFlightOf(state)!, confirmedAtMs: T0 + 11_000 };
 
-    const node = third(lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 }));
+    const node = third(evaluateScene(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 11_500 }));
 
     expect(node.next).toMatch(/kill/);
   });
@@ -180,7 +180,7 @@ describe('explain', () => {
     const outMs = { confirmedAtMs: T0 + 11_000, evictedAtMs: T0 + 13_000 };
     const inFlight = { ...inFlightOf(state)!, ...outMs };
 
-    const node = third(lookAt(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 14_000 }));
+    const node = third(evaluateScene(scene, { state: { ...state, evictions: [inFlight] }, nowMs: T0 + 14_000 }));
 
     expect(node.meaning).toBe('is out of the cluster; its instance is replaced');
     expect(node.next).toBe('eviction 1 of i-3 has removed it from all member lists');
@@ -190,7 +190,7 @@ describe('explain', () => {
     const scene = withVictim(killed, [1, 2]);
     const known = hungFor(18_000, scene);
     const aside = known.aside.map((each) => ({ ...each, isOut: true }));
-    const node = third(lookAt(scene, { state: { ...known, aside }, nowMs: T0 + 19_000 }));
+    const node = third(evaluateScene(scene, { state: { ...known, aside }, nowMs: T0 + 19_000 }));
 
     expect(node.next).toBe(
       'i-3 is out of the load balancer, 282 s left to restart (its host has not reported the state of the service)',
@@ -199,7 +199,7 @@ describe('explain', () => {
 
   it('shows why a member is left alone when no prober reaches it', () => {
     const node = third(
-      lookAt(withVictim(vanished), {
+      evaluateScene(withVictim(vanished), {
         state: hungFor(10_000, withVictim(vanished)),
         nowMs: T0 + 11_000,
       }),
@@ -226,10 +226,10 @@ describe('explain', () => {
       reason: 'old',
       atMs: T0,
     } as const;
-    const asked = lookAt({ ...HEALTHY_THREE, more: { orders: [order] } });
+    const asked = evaluateScene({ ...HEALTHY_THREE, more: { orders: [order] } });
     const { state } = asked.stepped;
     const instances = [instance(1), instance(2), instance(3, { lifecycle: 'Standby' })];
-    const begun = lookAt({ ...HEALTHY_THREE, instances }, { state, nowMs: T0 + 2_000 });
+    const begun = evaluateScene({ ...HEALTHY_THREE, instances }, { state, nowMs: T0 + 2_000 });
 
     expect(third(asked).next).toBe('at the next tick: enterStandby');
     expect(third(begun).next).toBe(
@@ -246,10 +246,10 @@ describe('explain', () => {
       reason: 'slow',
       atMs: T0,
     } as const;
-    const look = lookAt({ ...HEALTHY_THREE, more: { orders: [order] } });
+    const evaluation = evaluateScene({ ...HEALTHY_THREE, more: { orders: [order] } });
     const undecided = {
-      ...look,
-      stepped: { ...look.stepped, plan: { kind: 'watch', nextCheckAtMs: T0 } as const },
+      ...evaluation,
+      stepped: { ...evaluation.stepped, plan: { kind: 'watch', nextCheckAtMs: T0 } as const },
     };
 
     expect(third(undecided).next).toBe('the command to replace it is decided at the next tick');
@@ -257,20 +257,20 @@ describe('explain', () => {
 
   it('shows which other actors are changing the group', () => {
     const otherActors = [{ kind: 'instanceRefresh', detail: 'instance refresh 7' }] as const;
-    const node = third(lookAt({ ...HEALTHY_THREE, inventory: { otherActors } }));
+    const node = third(evaluateScene({ ...HEALTHY_THREE, inventory: { otherActors } }));
 
     expect(node.holds).toMatchObject([{ rail: 'I5', reason: expect.stringContaining('instance refresh 7') }]);
   });
 
   it('shows AWS impairments, and that the tag is missing', () => {
     const impairments = [{ kind: 'scheduledEvent', code: 'instance-retirement', atMs: T0 + 259_200_000 }] as const;
-    const sick = instance(3, {
+    const impairedInstance = instance(3, {
       tagged: false,
       agentOnline: false,
       target: 'unhealthy',
       impairments,
     });
-    const node = third(lookAt({ ...HEALTHY_THREE, instances: [instance(1), instance(2), sick] }));
+    const node = third(evaluateScene({ ...HEALTHY_THREE, instances: [instance(1), instance(2), impairedInstance] }));
 
     expect(node.aws).toEqual([
       'EC2 running',
@@ -285,7 +285,7 @@ describe('explain', () => {
 
   it('describes every kind of response', () => {
     const pool = { usedBytes: 45 * 1024 * 1024, maxBytes: 64 * 1024 * 1024 };
-    const sight: ProbeResponses = {
+    const responses: ProbeResponses = {
       ...works(1, 2, 3),
       health: { answer: 'wrong', cause: 'status', detail: '503', tookMs: 4 },
       canary: { answer: 'silent', partition: 17, forMs: 1_200 },
@@ -293,7 +293,7 @@ describe('explain', () => {
       memory: { answer: 'ok', value: { metaspace: pool, heapAfterGc: null }, tookMs: 3 },
       safe: { answer: 'ok', value: false, tookMs: 9 },
     };
-    const node = third(lookAt({ sights: { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: sight } }));
+    const node = third(evaluateScene({ sights: { 1: works(1, 2, 3), 2: works(1, 2, 3), 3: responses } }));
 
     expect(node.evidence[0]?.answers).toEqual([
       { probe: 'tcp', answer: 'connects in 1 ms' },
@@ -307,9 +307,9 @@ describe('explain', () => {
   });
 
   it('does not know a member of another fleet, and survives serialization', () => {
-    const report = explain(lookAt(withVictim(hung)), null);
+    const report = explain(evaluateScene(withVictim(hung)), null);
 
-    expect(explain(lookAt(HEALTHY_THREE), 'i-9')).toBeNull();
+    expect(explain(evaluateScene(HEALTHY_THREE), 'i-9')).toBeNull();
     expect(v.parse(ExplainReport, JSON.parse(JSON.stringify(report)))).toEqual(report);
   });
 });

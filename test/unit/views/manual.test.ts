@@ -21,7 +21,7 @@ import {
   T0,
   withVictim,
 } from '../../support/core/world.ts';
-import { lookAt } from '../../support/evaluation.ts';
+import { evaluateScene } from '../../support/evaluation.ts';
 import { HUNG, LOST } from '../../support/messages.ts';
 
 const NAMES: CliWriter = {
@@ -44,7 +44,7 @@ const manualOf = async (scene: Scene, given: Given = {}): Promise<ManualPlan | n
   const policy: Policy = { ...POLICY, mode: 'shadow', ...given.policy };
   const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + afterMs, { state: quorate(), policy });
   const parts = { state: steps.at(-1)!.state, policy, nowMs: T0 + afterMs + 1_000 };
-  return await manualPlanOf(lookAt(scene, parts), cli);
+  return await manualPlanOf(evaluateScene(scene, parts), cli);
 };
 const commandsIn = (steps: ManualPlan['steps'] = []): readonly string[] => steps.flatMap(({ commands }) => commands);
 const commandsFor = async (scene: Scene, given?: Given): Promise<readonly string[]> =>

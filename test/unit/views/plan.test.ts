@@ -12,7 +12,7 @@ import {
   withVictim,
   works,
 } from '../../support/core/world.ts';
-import { lookAt } from '../../support/evaluation.ts';
+import { evaluateScene } from '../../support/evaluation.ts';
 
 /** The state after member 3 has hung for `ms`. */
 const hungFor = (ms: number) =>
@@ -22,7 +22,7 @@ const SHADOW = { ...POLICY, mode: 'shadow' } as const;
 
 describe('the plan', () => {
   it('of a healthy fleet is to watch', () => {
-    const report = planOf(lookAt(HEALTHY_THREE));
+    const report = planOf(evaluateScene(HEALTHY_THREE));
 
     expect(report).toMatchObject({
       verdict: 'fine',
@@ -40,7 +40,7 @@ describe('the plan', () => {
   });
 
   it('shows how much tolerance is left before any action', () => {
-    const report = planOf(lookAt(withVictim(hung), { state: hungFor(4_000), nowMs: T0 + 5_000 }));
+    const report = planOf(evaluateScene(withVictim(hung), { state: hungFor(4_000), nowMs: T0 + 5_000 }));
 
     expect(report.next.acts).toEqual([]);
     expect(report.troubles).toEqual([
@@ -54,7 +54,7 @@ describe('the plan', () => {
   });
 
   it("shows the next tick's actions in order, and the final check", () => {
-    const report = planOf(lookAt(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
+    const report = planOf(evaluateScene(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
 
     expect(report).toMatchObject({
       verdict: 'unhealthy',
@@ -72,13 +72,13 @@ describe('the plan', () => {
   });
 
   it('in shadow mode shows the block, and the actions that it would otherwise take', () => {
-    const look = lookAt(withVictim(hung), {
+    const evaluation = evaluateScene(withVictim(hung), {
       state: hungFor(10_000),
       nowMs: T0 + 11_000,
       policy: SHADOW,
     });
 
-    const { next, unheld, troubles } = planOf(look);
+    const { next, unheld, troubles } = planOf(evaluation);
 
     expect(next).toMatchObject({
       acts: [],
@@ -91,9 +91,9 @@ describe('the plan', () => {
   it('while paused also shows both', () => {
     const pause = { by: 'ops', reason: 'deploy', atMs: T0, untilMs: null };
     const scene = { ...withVictim(hung), more: { pause } };
-    const look = lookAt(scene, { state: hungFor(10_000), nowMs: T0 + 11_000 });
+    const evaluation = evaluateScene(scene, { state: hungFor(10_000), nowMs: T0 + 11_000 });
 
-    const { next, unheld } = planOf(look);
+    const { next, unheld } = planOf(evaluation);
 
     expect(next.holds).toMatchObject([{ rail: 'I5', reason: 'paused by ops: deploy' }]);
     expect(unheld?.acts).toHaveLength(2);
@@ -102,12 +102,12 @@ describe('the plan', () => {
   it('shows every blocking safety rule, not only the first', () => {
     const state = hungFor(10_000);
     const kills = [{ atMs: T0, seat: null, instanceId: 'i-9' }];
-    const look = lookAt(
+    const evaluation = evaluateScene(
       { ...withVictim(hung), inventory: { groupTagged: false } },
       { state: { ...state, kills }, nowMs: T0 + 11_000 },
     );
 
-    const { next, troubles } = planOf(look);
+    const { next, troubles } = planOf(evaluation);
 
     expect(next.holds.map(({ rail }) => rail)).toEqual(['I9', 'I11']);
     expect(next.holds[0]).toMatchObject({ untilMs: T0 + POLICY.cooldownMs });
@@ -115,13 +115,13 @@ describe('the plan', () => {
   });
 
   it('reports that tolerances restart when the last tick is old, and that no function is watching', () => {
-    const look = lookAt(withVictim(hung), {
+    const evaluation = evaluateScene(withVictim(hung), {
       state: hungFor(10_000),
       nowMs: T0 + 600_000,
       lease: null,
     });
 
-    const { next, caveats } = planOf(look);
+    const { next, caveats } = planOf(evaluation);
 
     expect(next.acts).toEqual([]);
     expect(caveats).toEqual([
@@ -136,7 +136,7 @@ describe('the plan', () => {
       more: { rounds: [{ observer: 'probe-a', failed: 'throttled' }], startedAtMs: T0 },
     };
 
-    const { caveats, verdict } = planOf(lookAt(scene, { nowMs: T0 + 5_000 }));
+    const { caveats, verdict } = planOf(evaluateScene(scene, { nowMs: T0 + 5_000 }));
 
     expect(verdict).toBe('unknown');
     expect(caveats).toEqual([
@@ -157,9 +157,9 @@ describe('the plan', () => {
     });
 
     const [connecting, lasting, heard] = [
-      planOf(lookAt(scene, mute(28_000))),
-      planOf(lookAt(scene, mute(29_000))),
-      planOf(lookAt(HEALTHY_THREE, mute(29_000))),
+      planOf(evaluateScene(scene, mute(28_000))),
+      planOf(evaluateScene(scene, mute(29_000))),
+      planOf(evaluateScene(HEALTHY_THREE, mute(29_000))),
     ];
 
     expect([connecting.caveats, heard.caveats]).toEqual([[], []]);
@@ -170,7 +170,7 @@ describe('the plan', () => {
   });
 
   it('survives serialization', () => {
-    const report = planOf(lookAt(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
+    const report = planOf(evaluateScene(withVictim(hung), { state: hungFor(10_000), nowMs: T0 + 11_000 }));
 
     expect(v.parse(PlanReport, JSON.parse(JSON.stringify(report)))).toEqual(report);
   });

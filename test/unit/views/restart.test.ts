@@ -48,7 +48,7 @@ const rowOf = ({ before, observation: { pause, orders } }: TickRecord): FleetEva
   orders,
 });
 
-const lookOf = (tick: TickRecord): FleetEvaluation => ({
+const evaluationAt = (tick: TickRecord): FleetEvaluation => ({
   ...tick,
   fleet: 'api',
   row: rowOf(tick),
@@ -64,7 +64,7 @@ const statuses = (ticks: Ticks): string =>
     .join('\n');
 
 const nextSteps = (ticks: Ticks): string =>
-  [...new Set(ticks.map((tick) => explain(lookOf(tick), 'i-2')?.nodes[0]?.next))].join('\n');
+  [...new Set(ticks.map((tick) => explain(evaluationAt(tick), 'i-2')?.nodes[0]?.next))].join('\n');
 
 const evictionEvents = (ticks: Ticks): readonly string[] =>
   ticks
@@ -132,7 +132,7 @@ describe('a kill that the host decides on', () => {
     (await reportOf(recordingOf(ticks))).events.filter(({ name }) => name === 'kill').length;
 
   it('is planned as such', () => {
-    const acts = played.pause.flatMap((tick) => planOf(lookOf(tick)).next.acts);
+    const acts = played.pause.flatMap((tick) => planOf(evaluationAt(tick)).next.acts);
     expect(acts.filter(({ kind }) => kind === 'kill')).toMatchObject([{ ifSilentAtMs: expect.any(Number) }]);
   });
 
@@ -156,7 +156,7 @@ describe('a kill that the host decides on', () => {
           value: ['ifSilentAtMs' in act ? 'conditional' : act.kind],
         }),
     };
-    const plans = await Promise.all(played.shadow.map(async (tick) => await manualPlanOf(lookOf(tick), cli)));
+    const plans = await Promise.all(played.shadow.map(async (tick) => await manualPlanOf(evaluationAt(tick), cli)));
     const first = plans.find((plan) => plan !== null && plan.steps.length > 0);
 
     expect(first?.steps.flatMap(({ commands }) => commands)).toEqual(['deregister', 'kill', 'replace']);

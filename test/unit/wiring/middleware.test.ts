@@ -1,7 +1,7 @@
 /** The middleware that wraps every Lambda function. */
 import type { Context } from 'aws-lambda';
 import { describe, expect, it, vi } from 'vitest';
-import { asItIs, withMiddleware } from '../../../src/wiring/middleware.ts';
+import { unparsed, withMiddleware } from '../../../src/wiring/middleware.ts';
 
 const CONTEXT = { awsRequestId: 'request-1' } as Context;
 const newLog = () => ({ begin: vi.fn(), info: vi.fn(), error: vi.fn() });
@@ -39,7 +39,7 @@ describe('a handled request', () => {
 
     const log = newLog();
 
-    await expect(withMiddleware({ read: asItIs, log }, work)({}, CONTEXT)).rejects.toThrow('out of sight');
+    await expect(withMiddleware({ read: unparsed, log }, work)({}, CONTEXT)).rejects.toThrow('out of sight');
     expect(log.error).toHaveBeenCalledExactlyOnceWith('the invocation failed', {
       event: '{}',
       error: expect.objectContaining({ message: 'out of sight' }),
@@ -51,7 +51,7 @@ describe('a handled request', () => {
     const context = { ...CONTEXT, getRemainingTimeInMillis: () => 0 };
     const work = Promise.withResolvers<string>();
 
-    const answer = withMiddleware({ read: asItIs, log }, async () => await work.promise)({}, context);
+    const answer = withMiddleware({ read: unparsed, log }, async () => await work.promise)({}, context);
     await vi.waitFor(() => {
       expect(log.error).toHaveBeenCalledWith('the invocation is about to time out', {});
     });
@@ -63,8 +63,8 @@ describe('a handled request', () => {
   it('makes untrusted text printable, except for the probers, whose responses only Quorate reads', async () => {
     const work = async () => await Promise.resolve({ name: 'a\u001b[31mb' });
 
-    const told = await withMiddleware({ read: asItIs, log: newLog() }, work)({}, CONTEXT);
-    const raw = await withMiddleware({ read: asItIs }, work)({}, CONTEXT);
+    const told = await withMiddleware({ read: unparsed, log: newLog() }, work)({}, CONTEXT);
+    const raw = await withMiddleware({ read: unparsed }, work)({}, CONTEXT);
 
     expect(told.name).not.toContain('\u001b');
     expect(raw.name).toBe('a\u001b[31mb');

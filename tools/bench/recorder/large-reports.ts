@@ -36,7 +36,7 @@ export const measureLargeReports = async (): Promise<readonly LargeReport[]> => 
   });
   const lengthMs = MINUTES * 60_000;
   const { bytes, reports } = await record({ ...BLOCKED, size: 20, untilMs: T0 + lengthMs });
-  const text = lifelike(gunzipSync(bytes).toString());
+  const text = withRealisticValues(gunzipSync(bytes).toString());
   const folder = await mkdtemp(join(tmpdir(), 'quorate-bench-'));
   try {
     const measured: LargeReport[] = [];
@@ -58,7 +58,7 @@ const hex = (seed: string, length: number): string => createHash('sha256').updat
 /**
  * Gives the simulated recording realistic AWS and Hazelcast ids, and varying latencies, of which one in twenty is slow.
  */
-const lifelike = (text: string): string => {
+const withRealisticValues = (text: string): string => {
   const names = new Map<string, string>();
   const nameOf = (short: string): string => {
     const name = names.get(short) ?? (short.startsWith('i-') ? `i-${hex(short, 17)}` : hex(short, 36));

@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import dynalite from 'dynalite';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
-import { findingsOf } from '../../../src/prober/evaluate/results.ts';
+import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { packedReply } from '../../../src/prober/protocol-results.ts';
 import { listen } from '../../../test/support/aws/listen.ts';
 import { goodAnswers } from '../../../test/support/aws/wire-fleet.ts';
@@ -18,7 +18,7 @@ const MIB = 1024 ** 2;
 const upTo = (max: number): number => Math.random() * max;
 
 /** Latencies, partitions and memory vary as they do in the lab, because constant ones would compress too well. */
-const sightOf = ({ nodes }: ProbeRequest): ProbeResponses => {
+const probeResponsesFor = ({ nodes }: ProbeRequest): ProbeResponses => {
   const members = nodes.map(({ address }) => ({
     address,
     uuid: `0b9d5c1e-7a42-4f6b-9c3d-${address.replaceAll('.', '').padStart(12, 'e')}`,
@@ -36,11 +36,11 @@ const sightOf = ({ nodes }: ProbeRequest): ProbeResponses => {
 };
 
 const probe = (request: ProbeRequest): object => {
-  const sights = Object.fromEntries(request.nodes.map((n) => [n.instanceId, sightOf(request)]));
+  const sights = Object.fromEntries(request.nodes.map((n) => [n.instanceId, probeResponsesFor(request)]));
   const rest = { sighted: true, crossings: [], refused: [] };
   return request.known === undefined
     ? { ...rest, sights, judges: true }
-    : packedReply({ ...rest, findings: findingsOf(sights, request.known) });
+    : packedReply({ ...rest, findings: probeResultsOf(sights, request.known) });
 };
 
 const others = await startWireServer();

@@ -8,8 +8,8 @@ import { targetGroupArnsOf } from '../../../aws/inventory/group.ts';
 import { readTargetGroups } from '../../../aws/inventory/target-groups.ts';
 import { call, pagesOf, readingOf, within } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
-import { byHand } from '../../../aws/sdk/failure.ts';
-import { type Route, readRoutes } from './aws-routes.ts';
+import { forManualRetry } from '../../../aws/sdk/failure.ts';
+import { type ListenerRoute, readRoutes } from './aws-routes.ts';
 
 export interface Account {
   readonly clients: AwsClients;
@@ -26,7 +26,7 @@ export interface Host {
 }
 
 /** A group and its related resources. A field is empty if the resource does not exist or AWS denies the read. */
-export interface Surroundings {
+export interface GroupResources {
   readonly clients: AwsClients;
   readonly group: AutoScalingGroup;
   readonly vpc: string;
@@ -38,7 +38,7 @@ export interface Surroundings {
   readonly hosts: readonly Host[];
   readonly targetGroups: readonly TargetGroup[];
   /** The route most likely to serve user requests comes first. */
-  readonly routes: readonly Route[];
+  readonly routes: readonly ListenerRoute[];
 }
 
 const DEADLINE_MS = 10_000;
@@ -59,16 +59,16 @@ export const readAccount = async (clients: AwsClients): Promise<Account> => {
 export const orElse = async <T>(part: Promise<T>, otherwise: T, notes: string[]): Promise<T> => {
   const read = await readingOf(part);
   if (read.ok) return read.value;
-  notes.push(`not read: ${byHand(read.error)}`);
+  notes.push(`not read: ${forManualRetry(read.error)}`);
   return otherwise;
 };
 
 /** @returns `null` when the account has no such group */
-export const readSurroundings = async (
+export const readGroupResources = async (
   { clients, groups }: Account,
   name: string,
   notes: string[],
-): Promise<Surroundings | null> => {
+): Promise<GroupResources | null> => {
   const group = groups.find(({ AutoScalingGroupName }) => AutoScalingGroupName === name);
   if (group === undefined) return null;
   const { balancing } = clients.retried;
@@ -82,10 +82,13 @@ export const readSurroundings = async (
   return { clients, group, ...network, hosts, targetGroups, routes };
 };
 
-type Network = Pick<Surroundings, 'vpc' | 'networks' | 'subnets'>;
-const NO_NETWORK: Network = { vpc: '', networks: [], subnets: [] };
+type GroupNetwork = Pick<GroupResources, 'vpc' | 'networks' | 'subnets'>;
+const NO_NETWORK: GroupNetwork = { vpc: '', networks: [], subnets: [] };
 
-const readNetwork = async ({ VPCZoneIdentifier = '' }: AutoScalingGroup, { retried }: AwsClients): Promise<Network> => {
+const readNetwork = async (
+  { VPCZoneIdentifier = '' }: AutoScalingGroup,
+  { retried }: AwsClients,
+): Promise<GroupNetwork> => {
   const SubnetIds = VPCZoneIdentifier.split(',').filter((id) => id !== '');
   if (SubnetIds.length === 0) return NO_NETWORK;
   const { Subnets = [] } = await call(

@@ -10,7 +10,7 @@ import { forwardedTo, rulesOf } from '../../../aws/routing/routing.ts';
 import { call } from '../../../aws/sdk/call.ts';
 import { isNetworkListener } from '../../../config/balancer-arn.ts';
 
-export interface Route {
+export interface ListenerRoute {
   /** The ARN of the rule, or of the listener if the route is its default action. */
   readonly arn: string;
   readonly balancer: string;
@@ -28,9 +28,9 @@ export const readRoutes = async (
   client: ElasticLoadBalancingV2Client,
   targetGroups: readonly TargetGroup[],
   abortSignal: AbortSignal,
-): Promise<readonly Route[]> => {
+): Promise<readonly ListenerRoute[]> => {
   const ours = new Set(targetGroups.map(({ TargetGroupArn }) => TargetGroupArn));
-  const routes: Route[] = [];
+  const routes: ListenerRoute[] = [];
   for (const balancer of new Set(targetGroups.flatMap((each) => each.LoadBalancerArns ?? []))) {
     const { Listeners = [] } = await call(
       'elasticloadbalancing:DescribeListeners',
@@ -48,7 +48,7 @@ export const readRoutes = async (
   return routes.toSorted((a, b) => rankOf(a) - rankOf(b));
 };
 
-const rankOf = ({ port }: Route): number => (port === 443 ? 0 : port === 80 ? 1 : 2);
+const rankOf = ({ port }: ListenerRoute): number => (port === 443 ? 0 : port === 80 ? 1 : 2);
 
 /** The default action comes first. A Network Load Balancer has no other rules. */
 const rulesIn = async (
@@ -68,7 +68,7 @@ const rulesIn = async (
 /** @throws CallFailed */
 export const readBalancerGroups = async (
   client: ElasticLoadBalancingV2Client,
-  { balancer }: Route,
+  { balancer }: ListenerRoute,
 ): Promise<readonly string[]> => {
   const { LoadBalancers = [] } = await call(
     'elasticloadbalancing:DescribeLoadBalancers',
@@ -78,7 +78,7 @@ export const readBalancerGroups = async (
 };
 
 /** Builds the `routing` entry of a fleets file. Protocol and port apply only to an Application Load Balancer. */
-export const routingEntry = (arn: string, routes: readonly Route[]): object => {
+export const routingEntry = (arn: string, routes: readonly ListenerRoute[]): object => {
   const { protocol, port } = routes.find((route) => route.arn === arn) ?? {};
   return {
     [arn.includes(':listener-rule/') ? 'rule' : 'listener']: arn,

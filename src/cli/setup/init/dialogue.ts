@@ -59,11 +59,11 @@ export const createDialogue = (options: InitOptions, terminal: Session): Dialogu
 };
 
 /** Splits at commas only, because a map name may contain spaces. */
-export const namesIn = (text: string): readonly string[] =>
+export const splitNames = (text: string): readonly string[] =>
   text
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
 /** Splits ids and addresses at commas or whitespace. */
-export const wordsIn = (text: string): readonly string[] => namesIn(text.replaceAll(/\s+/g, ','));
+export const splitIds = (text: string): readonly string[] => splitNames(text.replaceAll(/\s+/g, ','));

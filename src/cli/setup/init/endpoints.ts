@@ -3,7 +3,7 @@
  * balancer's health check.
  */
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
-import type { Surroundings } from './aws-groups.ts';
+import type { GroupResources } from './aws-groups.ts';
 import { NONE, type Syntax } from './dialogue.ts';
 
 export interface Application {
@@ -36,7 +36,7 @@ export const METRICS: Syntax<Metrics> = {
 };
 
 /** The target group that serves user requests. */
-export const mainTargetGroup = ({ routes, targetGroups }: Surroundings): TargetGroup | undefined =>
+export const mainTargetGroup = ({ routes, targetGroups }: GroupResources): TargetGroup | undefined =>
   targetGroups.find(({ TargetGroupArn }) => TargetGroupArn === routes[0]?.targetGroups[0]) ?? targetGroups[0];
 
 export interface HealthCheck {

@@ -1,13 +1,13 @@
 /** Generates a repository's first fleets file: the commented example, filled in with the answers. */
 import { type Document, isMap, isScalar, parseDocument } from 'yaml';
-import { addField, type Field, inline, sideFields, textOf } from './fleets-document.ts';
+import { addField, type Field, inline, standbyFields, textOf } from './fleets-document.ts';
 import { type Answers, NEW } from './questions.ts';
 
 const SCHEMA = './node_modules/quorate/docs/fleets.schema.json';
 const FLEET = ['fleets', 'api'];
 
 /** @param managesSecurityGroups whether the stack may create a security group and rules */
-export const firstFleet = (example: string, answers: Answers, ownsPlumbing: boolean): string => {
+export const firstFleet = (example: string, answers: Answers, managesSecurityGroups: boolean): string => {
   const document = parseDocument(example);
   const { fleet, mode, group, networks, member, application, memory, side, ingress } = answers;
   for (const [name, value] of Object.entries({ mode, group, networks, member, application })) {
@@ -15,7 +15,7 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
     else document.setIn([...FLEET, name], inline(document, value));
   }
   document.setIn([...FLEET, 'policy', 'restart'], answers.canRestart);
-  const createsGroup = ownsPlumbing && answers.securityGroup === NEW;
+  const createsGroup = managesSecurityGroups && answers.securityGroup === NEW;
   const added: readonly Field[] = [
     ['memory', memory, 'JVM memory metrics.'],
     [
@@ -33,10 +33,10 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
       answers.prefer,
       'When several members fail together. mitigation: evict them, and lose what only they hold. data: page and wait.',
     ],
-    ...(side === null ? [] : sideFields(side)),
+    ...(side === null ? [] : standbyFields(side)),
   ];
   for (const field of added) if (field[1] !== null) addField(document, FLEET, field);
-  setPlace(document, answers, createsGroup);
+  setDeploySettings(document, answers, createsGroup);
   const fleets = document.get('fleets');
   const key = isMap(fleets) ? fleets.items[0]?.key : null;
   if (isScalar(key)) key.value = fleet;
@@ -47,7 +47,7 @@ export const firstFleet = (example: string, answers: Answers, ownsPlumbing: bool
   return memory === null ? text : text.replace(/^ +# JVM memory metrics \(.*\n +# memory:.*\n/m, '');
 };
 
-const setPlace = (document: Document, answers: Answers, createsGroup: boolean): void => {
+const setDeploySettings = (document: Document, answers: Answers, createsGroup: boolean): void => {
   const { region, stage, subnets, securityGroup, vpc, account, email } = answers;
   const set = (name: string, value: unknown): void => document.setIn(['deploy', name], inline(document, value));
   const add = (...field: Field): void => addField(document, ['deploy'], field);

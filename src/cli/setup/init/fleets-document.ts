@@ -1,6 +1,6 @@
 /** Edits a fleets file as a YAML document, so that its comments are preserved. */
 import { type Document, isCollection, isMap, isScalar } from 'yaml';
-import type { SideAnswers } from './standby-questions.ts';
+import type { StandbyAnswers } from './standby-questions.ts';
 
 export type Field = readonly [name: string, value: unknown, comment: string];
 
@@ -20,7 +20,7 @@ export const addField = (document: Document, path: readonly string[], [name, val
   block.add(pair);
 };
 
-export const sideFields = ({ standby, routing, maps }: SideAnswers): readonly Field[] => {
+export const standbyFields = ({ standby, routing, maps }: StandbyAnswers): readonly Field[] => {
   const sessions: Field = ['sessions', { maps }, 'Maps that are copied to the new cluster.'];
   return [
     ['standby', standby, 'The failover target: an empty group whose members use a different cluster name.'],

@@ -4,9 +4,9 @@
  */
 import { DescribeRouteTablesCommand, DescribeVpcEndpointsCommand } from '@aws-sdk/client-ec2';
 import { call } from '../../../aws/sdk/call.ts';
-import type { Surroundings } from './aws-groups.ts';
+import type { GroupResources } from './aws-groups.ts';
 
-interface Wanted {
+interface GatewayEndpointOptions {
   readonly region: string;
   readonly subnets: readonly string[];
   readonly isTerraform: boolean;
@@ -17,8 +17,8 @@ interface Wanted {
  * @throws CallFailed
  */
 export const endpointLines = async (
-  { clients, vpc }: Surroundings,
-  { region, subnets, isTerraform }: Wanted,
+  { clients, vpc }: GroupResources,
+  { region, subnets, isTerraform }: GatewayEndpointOptions,
 ): Promise<readonly string[]> => {
   const { ec2 } = clients.retried;
   const service = `com.amazonaws.${region}.dynamodb`;

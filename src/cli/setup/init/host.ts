@@ -2,18 +2,18 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readAgents } from '../../../aws/inventory/agents.ts';
-import { AnswerUnusable } from '../../../aws/inventory/group.ts';
+import { UnusableResponse } from '../../../aws/inventory/group.ts';
 import { within } from '../../../aws/sdk/call.ts';
 import { outputOf, runDocument } from '../../../aws/ssm/run-document.ts';
 import { HOME } from '../../../deploy/home.ts';
 import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
-import { orElse, type Surroundings } from './aws-groups.ts';
+import { type GroupResources, orElse } from './aws-groups.ts';
 import { type Dialogue, NONE } from './dialogue.ts';
 import { type HealthCheck, healthCheckOf, mainTargetGroup } from './endpoints.ts';
 
 /** Each value has the syntax of the corresponding answer; `undefined` means that it was not found. */
-export interface HostReport {
+export interface DiscoveredMemberSettings {
   /** `NONE` if a container engine or a script runs the member. */
   readonly service?: string | undefined;
   readonly isContainer?: true;
@@ -25,7 +25,7 @@ export interface HostReport {
   readonly maps: readonly string[];
 }
 
-export const UNREAD_HOST: HostReport = { maps: [] };
+export const UNREAD_HOST: DiscoveredMemberSettings = { maps: [] };
 
 const SCRIPT = 'infra/host/discover-member.sh';
 const LIBRARIES = ['command-guard', 'processes', 'containers', 'owner-unit', 'client-protocol'].map(
@@ -39,20 +39,20 @@ const AGENTS_DEADLINE_MS = 10_000;
  * @throws WrongUsage if the host runs several members and none is selected
  */
 export const readHost = async (
-  around: Surroundings,
+  groupResources: GroupResources,
   dialogue: Dialogue,
   port: string = dialogue.options.memberPort ?? '',
-): Promise<HostReport> => {
+): Promise<DiscoveredMemberSettings> => {
   const { options, terminal, notes } = dialogue;
   const question = `Run a read-only SSM command on one instance to find the member's settings (${SCRIPT})?`;
-  if (around.hosts.length === 0 || !(await dialogue.permits(options.readHost, question))) {
+  if (groupResources.hosts.length === 0 || !(await dialogue.permits(options.readHost, question))) {
     return UNREAD_HOST;
   }
   const read = async (wanted: string): Promise<string> =>
-    await withProgress('the host', orElse(askHost(around, wanted), '', notes), terminal);
+    await withProgress('the host', orElse(runDiscovery(groupResources, wanted), '', notes), terminal);
   const output = await read(port);
   const members = membersIn(output);
-  return parseHostReport(members.size === 0 ? output : await read(await choose(members, dialogue)));
+  return parseHostReport(members.size === 0 ? output : await read(await chooseMemberPort(members, dialogue)));
 };
 
 /** Maps each member's port to its owner. The script lists members only if there are several. */
@@ -60,7 +60,7 @@ const membersIn = (output: string): ReadonlyMap<string, string> =>
   new Map([...output.matchAll(/^member=(\d{1,5}) ([\w:.@-]+)$/gm)].map(([, port = '', owner = '']) => [port, owner]));
 
 /** No default is proposed, because a wrong guess would make Quorate kill a member of another cluster. */
-const choose = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): Promise<string> => {
+const chooseMemberPort = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): Promise<string> => {
   const listed = [...members].map(([port, owner]) => `${port} (${owner})`).join(', ');
   const found = `the instance runs ${members.size} Hazelcast members, on ports ${listed}`;
   const port = await ask(undefined, `Which port is this fleet's? Found: ${found}`, '');
@@ -68,27 +68,27 @@ const choose = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): 
   return port;
 };
 
-const askHost = async (around: Surroundings, port: string): Promise<string> => {
-  const { clients, hosts } = around;
+const runDiscovery = async (groupResources: GroupResources, port: string): Promise<string> => {
+  const { clients, hosts } = groupResources;
   const ids = hosts.map(({ id }) => id);
   const online = await readAgents(clients.retried.ssm, ids, within(AGENTS_DEADLINE_MS));
   const host = hosts.find(({ id }) => online?.has(id) ?? true);
-  if (host === undefined) throw new AnswerUnusable('no instance has an SSM agent that is online');
+  if (host === undefined) throw new UnusableResponse('no instance has an SSM agent that is online');
   const peers = hosts.filter((each) => each !== host).map(({ address }) => address);
   const [invocation] = await runDocument(clients.once.ssm, {
     document: 'AWS-RunShellScript',
     hosts: [host.id],
     comment: 'quorate init: read-only',
-    parameters: { commands: discoveryScript(peers, healthCheckOf(mainTargetGroup(around)), port) },
+    parameters: { commands: discoveryScript(peers, healthCheckOf(mainTargetGroup(groupResources)), port) },
   });
   const output = invocation === undefined ? '' : outputOf(invocation);
   if (/^(port|member)=\d/m.test(output)) return output;
   const reason = /^failed: (.*)/m.exec(output)?.[1] ?? invocation?.StatusDetails ?? 'no response';
-  throw new AnswerUnusable(`${host.id}: ${reason}`);
+  throw new UnusableResponse(`${host.id}: ${reason}`);
 };
 
 /** A value with any other character is dropped, so that no value can become shell code or an SSM parameter. */
-const PLAIN = /^[\w.:/=&%~-]+$/;
+const SHELL_SAFE = /^[\w.:/=&%~-]+$/;
 
 export const discoveryScript = (
   peers: readonly string[],
@@ -96,7 +96,7 @@ export const discoveryScript = (
   port = '',
 ): string => {
   const variables = Object.entries({ peers, endpoints, path: [path], wanted: [port] }).map(
-    ([name, values]) => `${name}='${values.filter((value) => PLAIN.test(value)).join(' ')}'`,
+    ([name, values]) => `${name}='${values.filter((value) => SHELL_SAFE.test(value)).join(' ')}'`,
   );
   const parts = [...LIBRARIES, SCRIPT].map((file) => readFileSync(join(HOME, file), 'utf8'));
   return ['#!/bin/bash', ...variables, ...parts].join('\n');
@@ -105,25 +105,25 @@ export const discoveryScript = (
 /** SSM truncates the output at 2,500 characters and adds a marker, so the last line may hold a partial name. */
 const OUTPUT_CHARS_MAX = 2_400;
 
-export const parseHostReport = (output: string): HostReport => {
+export const parseHostReport = (output: string): DiscoveredMemberSettings => {
   const lines = output.slice(0, OUTPUT_CHARS_MAX).split('\n');
   if (output.length > OUTPUT_CHARS_MAX) lines.pop();
   const all = (pattern: RegExp): readonly string[] => lines.flatMap((line) => pattern.exec(line)?.[1] ?? []);
   const [major] = all(/^version=([2-5])\./);
   const hasNoUnit = all(/^owner=(docker|podman|process)$/).length > 0;
-  const isAsked = lines.includes('http=asked');
+  const wasHttpProbed = lines.includes('http=asked');
   return {
     service: all(/^service=([\w:.@-]+\.service)$/)[0] ?? (hasNoUnit ? NONE : undefined),
     ...(all(/^owner=(docker|podman)$/).length > 0 && { isContainer: true }),
     port: all(/^port=(\d{1,5})$/)[0],
     line: major && `${major}.x`,
     cluster: all(/^cluster=([!-~]+)$/)[0],
-    health: all(/^health=([!-~]+)$/)[0] ?? (isAsked ? NONE : undefined),
+    health: all(/^health=([!-~]+)$/)[0] ?? (wasHttpProbed ? NONE : undefined),
     metrics: all(/^metrics=([!-~]+)$/)[0],
     maps: all(/^map=([ -~]+)$/).filter((name) => !/^(__|quorate-canary$)/.test(name)),
   };
 };
 
 /** Spring Session and Vert.x have "session" in the name, hazelcast-wm begins with `_web_`, and Payara uses the context path. */
-export const sessionMaps = ({ maps }: HostReport): readonly string[] =>
+export const sessionMaps = ({ maps }: DiscoveredMemberSettings): readonly string[] =>
   maps.filter((name) => /session|^_web_|^\//i.test(name));

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'no
 import { join, resolve } from 'node:path';
 import { readingOf } from '../../../aws/sdk/call.ts';
 import { type AwsClients, createClients } from '../../../aws/sdk/clients.ts';
-import { byHand } from '../../../aws/sdk/failure.ts';
+import { forManualRetry } from '../../../aws/sdk/failure.ts';
 import { readFleetsFile } from '../../../config/read-fleets.ts';
 import { ConfigInvalid, QuorateError } from '../../../controller/errors.ts';
 import { HOME } from '../../../deploy/home.ts';
@@ -13,11 +13,11 @@ import { WrongUsage } from '../../shared/options.ts';
 import { withProgress } from '../../shared/progress.ts';
 import { EXIT, type Exit, type Session } from '../../shared/terminal.ts';
 import { check } from '../check.ts';
-import { type Account, readAccount, readSurroundings } from './aws-groups.ts';
+import { type Account, readAccount, readGroupResources } from './aws-groups.ts';
 import { createDialogue, type Dialogue } from './dialogue.ts';
 import { firstFleet } from './first-fleet.ts';
 import type { InitOptions } from './options.ts';
-import { tellOutcome } from './outcome.ts';
+import { printOutcome } from './outcome.ts';
 import { type Answers, askGroup, askRest, type Discovered, NEW } from './questions.ts';
 import { warnOfQuota } from './quota.ts';
 import { writeRepository } from './repository.ts';
@@ -56,8 +56,8 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
       return EXIT.unhealthy;
     }
     const tagging = await tag(answers, found, dialogue);
-    const todo = options.terraform === true ? [plumbingLines(file, answers)] : [];
-    return tellOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);
+    const todo = options.terraform === true ? [securityGroupTerraform(file, answers)] : [];
+    return printOutcome({ written, tagging, todo, next: nextSteps(folder, options) }, dialogue);
   } finally {
     clients?.destroy();
   }
@@ -75,10 +75,11 @@ const isValid = (file: string): boolean => {
 
 const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise<Discovered> => {
   const { options, terminal, notes } = dialogue;
-  const account = clients === null ? null : await askAws(clients, dialogue);
+  const account = clients === null ? null : await tryReadAccount(clients, dialogue);
   if (account !== null) await warnOfQuota(account.clients, dialogue);
   const group = await askGroup(dialogue, account);
-  const around = account === null ? null : await withProgress('AWS', readSurroundings(account, group, notes), terminal);
+  const around =
+    account === null ? null : await withProgress('AWS', readGroupResources(account, group, notes), terminal);
   if (account !== null && around === null) {
     const missing = `there is no Auto Scaling group "${group}" in ${account.region}`;
     if (options.staging === true || options.group !== undefined) throw new WrongUsage(missing);
@@ -86,19 +87,19 @@ const discover = async (dialogue: Dialogue, clients: AwsClients | null): Promise
   }
   if (options.staging === true) {
     const where = account === null ? '' : ` (account ${account.id}, region ${account.region})`;
-    const means = 'lets Quorate terminate its instances, and lets quorate rehearse hang a member';
+    const consequence = 'lets Quorate terminate its instances, and lets quorate rehearse hang a member';
     const who = { name: group, options, terminal };
-    if (!(await confirm(`set up ${group}${where} as a staging fleet`, means, who))) {
+    if (!(await confirm(`set up ${group}${where} as a staging fleet`, consequence, who))) {
       throw new QuorateError('nothing was written: not confirmed');
     }
   }
   return { account, group, around };
 };
 
-const askAws = async (clients: AwsClients, { options, terminal }: Dialogue): Promise<Account | null> => {
+const tryReadAccount = async (clients: AwsClients, { options, terminal }: Dialogue): Promise<Account | null> => {
   const account = await withProgress('AWS', readingOf(readAccount(clients)), terminal);
   if (account.ok) return account.value;
-  const problem = `AWS cannot be asked which groups there are: ${byHand(account.error)}`;
+  const problem = `AWS cannot be asked which groups there are: ${forManualRetry(account.error)}`;
   // A script that accepts all defaults must not continue with the example's values.
   if (options.yes === true) throw new QuorateError(`nothing was written: ${problem}`);
   terminal.error(problem);
@@ -114,7 +115,7 @@ const tag = async (
     dialogue.notes.push(`nothing is tagged yet: see ${join(HOME, 'docs/deploy.md')}`);
     return NOTHING_TAGGED;
   }
-  const standby = side === null ? null : await readSurroundings(account, side.standby.group, dialogue.notes);
+  const standby = side === null ? null : await readGroupResources(account, side.standby.group, dialogue.notes);
   const resources = resourcesOf(standby === null ? [around] : [around, standby]);
   const routes = side === null ? [] : otherRoutes(around, side.route);
   const balancing = [...resources.balancing, ...routes];
@@ -123,7 +124,7 @@ const tag = async (
   return await offerTags(plan, account.clients, dialogue);
 };
 
-const plumbingLines = (file: string, answers: Answers): readonly string[] => {
+const securityGroupTerraform = (file: string, answers: Answers): readonly string[] => {
   const { securityGroup, vpc, ingress } = answers;
   if (securityGroup !== NEW) return [];
   const fleets = ingress === null ? [] : readFleetsFile(file).map((each) => ({ ...each, ingress }));

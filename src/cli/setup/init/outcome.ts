@@ -1,10 +1,10 @@
 /** Prints what `init` did and what is left to do. */
-import { tellAnswer } from '../../shared/answer.ts';
+import { printResult } from '../../shared/answer.ts';
 import { EXIT, type Exit } from '../../shared/terminal.ts';
 import type { Dialogue } from './dialogue.ts';
 import type { Tagging } from './tags.ts';
 
-export interface Outcome {
+export interface InitOutcome {
   readonly written: readonly string[];
   readonly tagging: Tagging;
   /** Manual steps for the team, one paragraph each. */
@@ -12,11 +12,11 @@ export interface Outcome {
   readonly next: readonly string[];
 }
 
-export const tellOutcome = (outcome: Outcome, { terminal, notes }: Dialogue): Exit => {
+export const printOutcome = (outcome: InitOutcome, { terminal, notes }: Dialogue): Exit => {
   const { written, tagging, next } = outcome;
   const todo = [...outcome.todo, tagging.todo].filter((lines) => lines.length > 0);
   const answer = { ok: !tagging.hasFailed, written, tagged: tagging.tagged, notes, todo, next };
-  tellAnswer(answer, terminal, (shown) => [
+  printResult(answer, terminal, (shown) => [
     '',
     ...shown.written.map((file) => `wrote   ${file}`),
     ...shown.tagged.map((resource) => `tagged  ${resource}`),

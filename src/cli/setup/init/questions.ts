@@ -2,8 +2,8 @@
 import { FLEET_TAG } from '../../../aws/inventory/group.ts';
 import { BY_TAG } from '../../../config/fleet.ts';
 import { WrongUsage } from '../../shared/options.ts';
-import { type Account, groupAdmitting, orElse, type Surroundings } from './aws-groups.ts';
-import { type Dialogue, NONE, wordsIn } from './dialogue.ts';
+import { type Account, type GroupResources, groupAdmitting, orElse } from './aws-groups.ts';
+import { type Dialogue, NONE, splitIds } from './dialogue.ts';
 import {
   type Application,
   HEALTH,
@@ -13,25 +13,25 @@ import {
   mainTargetGroup,
   proposeHealth,
 } from './endpoints.ts';
-import { type HostReport, readHost, UNREAD_HOST } from './host.ts';
-import { askBalancerGroup, askSide, type SideAnswers } from './standby-questions.ts';
+import { type DiscoveredMemberSettings, readHost, UNREAD_HOST } from './host.ts';
+import { askBalancerGroup, askStandby, type StandbyAnswers } from './standby-questions.ts';
 
-export interface Answers extends Place {
+export interface Answers extends DeployAnswers {
   readonly fleet: string;
   readonly group: string;
   readonly mode: 'shadow' | 'act';
   readonly networks: readonly string[];
-  readonly member: Member;
+  readonly member: MemberAnswers;
   /** A unit or a container engine can start the member again. */
   readonly canRestart: boolean;
   readonly application: Application | null;
   readonly memory: Metrics | null;
-  readonly side: SideAnswers | null;
+  readonly side: StandbyAnswers | null;
   readonly failover: 'tell' | 'act';
   readonly prefer: 'mitigation' | 'data';
 }
 
-interface Member {
+interface MemberAnswers {
   /** Non-numeric text is kept, so that validation of the file reports it. */
   readonly port: number | string;
   /** Absent if a container engine or a script runs the member. */
@@ -41,7 +41,7 @@ interface Member {
 }
 
 /** Where Quorate itself is deployed. An empty value leaves the example's placeholder, which `deploy` rejects. */
-interface Place {
+interface DeployAnswers {
   readonly region: string;
   readonly account: string;
   readonly stage: string;
@@ -67,22 +67,22 @@ export const askGroup = async (dialogue: Dialogue, account: Account | null): Pro
     .toSorted((a, b) => b.size - a.size);
   const listed = groups.map(({ name, size }) => `${name} (${size})`).join(', ') || 'none';
   const touches = [options.yes, options.tag, options.readHost].includes(true);
-  const isOpen = options.group === undefined && groups.filter(({ size }) => size > 0).length > 1;
-  if (isOpen && touches && !isInteractive) {
+  const isAmbiguous = options.group === undefined && groups.filter(({ size }) => size > 0).length > 1;
+  if (isAmbiguous && touches && !isInteractive) {
     throw new WrongUsage(`--group is required, because there are several: ${listed}`);
   }
   if (account !== null && options.group === undefined) {
     terminal.error(`Auto Scaling groups in ${account.region}, with their instances: ${listed}`);
   }
   // The largest group is more likely production than staging.
-  const proposal = isOpen && options.staging === true ? '' : (groups[0]?.name ?? 'api-servers');
+  const proposal = isAmbiguous && options.staging === true ? '' : (groups[0]?.name ?? 'api-servers');
   return await ask(options.group, 'The Auto Scaling group of the cluster', proposal);
 };
 
 export interface Discovered {
   readonly account: Account | null;
   readonly group: string;
-  readonly around: Surroundings | null;
+  readonly around: GroupResources | null;
 }
 
 export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<Answers> => {
@@ -106,24 +106,28 @@ export const askRest = async (dialogue: Dialogue, found: Discovered): Promise<An
   const question = 'An existing standby group to fail over to (init --standby generates one later)';
   const standby = follows ? '' : await ask(options.standbyGroup, question, '');
   const known = { around, host, group: standby, cluster: member.cluster, line: member.version };
-  const side = standby === '' ? null : await askSide(dialogue, known);
+  const side = standby === '' ? null : await askStandby(dialogue, known);
   return {
     fleet,
     group: follows ? BY_TAG : group,
     mode: options.staging === true ? 'act' : 'shadow',
-    networks: wordsIn(networks),
+    networks: splitIds(networks),
     member,
     canRestart: canRestart(member, host, notes),
     application,
     memory,
     side,
     failover: options.failover ?? (await askFailover(dialogue, side !== null)),
-    ...(await askPlace(dialogue, found, { member, side })),
+    ...(await askDeploySettings(dialogue, found, { member, side })),
     prefer: options.prefer ?? (await askPrefer(dialogue)),
   };
 };
 
-const canRestart = ({ service }: Member, { isContainer }: HostReport, notes: string[]): boolean => {
+const canRestart = (
+  { service }: MemberAnswers,
+  { isContainer }: DiscoveredMemberSettings,
+  notes: string[],
+): boolean => {
   if (service !== undefined || isContainer === true) return true;
   notes.push(
     'policy.restart is off, because no unit or container is known that could start the member again: set it to true if a container engine runs the member',
@@ -143,8 +147,8 @@ const askName = async ({ ask, options }: Dialogue, { account, group }: Discovere
     ]),
   );
   const own = names.get(group);
-  const usual = options.staging === true ? 'api-staging' : 'api';
-  const name = await ask(options.fleet, 'A short name for it', own ?? usual);
+  const fallback = options.staging === true ? 'api-staging' : 'api';
+  const name = await ask(options.fleet, 'A short name for it', own ?? fallback);
   if (own !== undefined && own !== name) {
     throw new WrongUsage(`${group} has the tag ${FLEET_TAG}=${own}: use that name, or remove it`);
   }
@@ -159,11 +163,11 @@ const askName = async ({ ask, options }: Dialogue, { account, group }: Discovere
  * Detects the tags of CodeDeploy and Elastic Beanstalk, and the 26 characters that Terraform appends to a
  * `name_prefix`.
  */
-const isReplacedByDeployments = ({ group }: Surroundings): boolean =>
+const isReplacedByDeployments = ({ group }: GroupResources): boolean =>
   /\d{18}[0-9a-f]{8}$/.test(group.AutoScalingGroupName ?? '') ||
   (group.Tags ?? []).some(({ Key = '' }) => /^(CodeDeploy|elasticbeanstalk:)/.test(Key));
 
-const askFollow = async ({ ask, options, notes }: Dialogue, around: Surroundings | null): Promise<boolean> => {
+const askFollow = async ({ ask, options, notes }: Dialogue, around: GroupResources | null): Promise<boolean> => {
   const isLikely = around !== null && isReplacedByDeployments(around) && options.standbyGroup === undefined;
   const question = 'Deployments seem to replace this group. Follow the one that receives traffic?';
   const follows = options.follow === true || (isLikely && /^y/i.test(await ask(undefined, question, 'no')));
@@ -177,17 +181,17 @@ const askFollow = async ({ ask, options, notes }: Dialogue, around: Surroundings
   return follows;
 };
 
-const askMember = async (dialogue: Dialogue, host: HostReport): Promise<Member> => {
+const askMember = async (dialogue: Dialogue, host: DiscoveredMemberSettings): Promise<MemberAnswers> => {
   const { options, notes } = dialogue;
   const guessed: string[] = [];
   const ask = async (
     given: string | undefined,
     question: string,
     found: string | undefined,
-    usual: string,
+    fallback: string,
   ): Promise<string> => {
-    const answer = await dialogue.ask(given, question, found ?? usual);
-    if ((given ?? found) === undefined && answer === usual) guessed.push(usual);
+    const answer = await dialogue.ask(given, question, found ?? fallback);
+    if ((given ?? found) === undefined && answer === fallback) guessed.push(fallback);
     return answer;
   };
   const unit = `The systemd unit that runs the member, or ${NONE} for a container or a script`;
@@ -217,20 +221,20 @@ const askPrefer = async ({ ask }: Dialogue): Promise<Answers['prefer']> => {
 };
 
 const askFailover = async ({ ask }: Dialogue, hasStandby: boolean): Promise<'tell' | 'act'> => {
-  const way = hasStandby ? 'fail over' : 'rebuild the cluster in place';
+  const recovery = hasStandby ? 'fail over' : 'rebuild the cluster in place';
   const begins = await ask(
     undefined,
-    `When quorum is lost, may Quorate ${way} automatically? Otherwise it pages and waits for an operator`,
+    `When quorum is lost, may Quorate ${recovery} automatically? Otherwise it pages and waits for an operator`,
     hasStandby ? 'yes, recommended' : 'no',
   );
   return /^y/i.test(begins) ? 'act' : 'tell';
 };
 
-const askPlace = async (
+const askDeploySettings = async (
   dialogue: Dialogue,
   { account, around }: Discovered,
   fleet: Pick<Answers, 'member' | 'side'>,
-): Promise<Place> => {
+): Promise<DeployAnswers> => {
   const { ask, options } = dialogue;
   const vpc = around?.vpc ?? '';
   const region = account?.region ?? (await ask(options.region, 'The AWS region', 'eu-central-1'));
@@ -253,19 +257,19 @@ const askPlace = async (
     region,
     account: account?.id ?? '',
     stage: options.stage ?? (options.staging === true ? 'staging' : 'prod'),
-    subnets: wordsIn(subnets),
+    subnets: splitIds(subnets),
     securityGroup,
     vpc,
     ingress: securityGroup === NEW ? await askIngress(dialogue, around, fleet) : null,
-    email: wordsIn(await ask(options.email, 'Email addresses for notifications', '')),
+    email: splitIds(await ask(options.email, 'Email addresses for notifications', '')),
   };
 };
 
 const askIngress = async (
   dialogue: Dialogue,
-  around: Surroundings | null,
+  around: GroupResources | null,
   { member, side }: Pick<Answers, 'member' | 'side'>,
-): Promise<Place['ingress']> => {
+): Promise<DeployAnswers['ingress']> => {
   const { ask, options, notes } = dialogue;
   const [first, ...others] = around?.hosts ?? [];
   const shared = (first?.securityGroups ?? []).filter((id) =>

@@ -5,11 +5,11 @@ import type {
   LaunchTemplateSpecification,
 } from '@aws-sdk/client-auto-scaling';
 import { DescribeLaunchTemplateVersionsCommand } from '@aws-sdk/client-ec2';
-import { AnswerUnusable } from '../../../aws/inventory/group.ts';
+import { UnusableResponse } from '../../../aws/inventory/group.ts';
 import { call } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
 
-export interface Launch {
+export interface StandbyLaunchSettings {
   /** The template's parameters: an id and a version for each launch template. */
   readonly parameters: object;
   /** The group's properties that refer to those parameters. */
@@ -17,7 +17,7 @@ export interface Launch {
   readonly omitted: readonly string[];
 }
 
-interface Resolved {
+interface ResolvedLaunchTemplate {
   readonly id: string;
   readonly version: string;
 }
@@ -30,14 +30,14 @@ export const copyLaunch = async (
   clients: AwsClients,
   group: AutoScalingGroup,
   other: string | undefined,
-): Promise<Launch> => {
+): Promise<StandbyLaunchSettings> => {
   const { MixedInstancesPolicy: mixed } = group;
   const named =
     other === undefined
       ? (group.LaunchTemplate ?? mixed?.LaunchTemplate?.LaunchTemplateSpecification)
       : { [other.startsWith('lt-') ? 'LaunchTemplateId' : 'LaunchTemplateName']: other };
   if (named === undefined) {
-    throw new AnswerUnusable(
+    throw new UnusableResponse(
       `${group.AutoScalingGroupName} has no launch template: name one for the standby with --launch-template`,
     );
   }
@@ -76,7 +76,7 @@ const referenceTo = (prefix: string): object => ({
 });
 
 /** Without defaults, CloudFormation refuses to create the stack until the team gives the values. */
-const parametersOf = (prefix: string, defaults: Resolved | null): object => ({
+const parametersOf = (prefix: string, defaults: ResolvedLaunchTemplate | null): object => ({
   [`${prefix}LaunchTemplateId`]: { Type: 'String', Default: defaults?.id },
   [`${prefix}LaunchTemplateVersion`]: {
     Type: 'String',
@@ -89,13 +89,13 @@ const parametersOf = (prefix: string, defaults: Resolved | null): object => ({
 const resolve = async (
   { retried }: AwsClients,
   { LaunchTemplateId, LaunchTemplateName, Version = '$Default' }: LaunchTemplateSpecification,
-): Promise<Resolved> => {
+): Promise<ResolvedLaunchTemplate> => {
   const request = new DescribeLaunchTemplateVersionsCommand({
     ...(LaunchTemplateId === undefined ? { LaunchTemplateName } : { LaunchTemplateId }),
     Versions: [Version],
   });
   const answer = await call('ec2:DescribeLaunchTemplateVersions', retried.ec2.send(request));
   const { LaunchTemplateId: id, VersionNumber } = answer.LaunchTemplateVersions?.[0] ?? {};
-  if (id === undefined) throw new AnswerUnusable(`the launch template has no version ${Version}`);
+  if (id === undefined) throw new UnusableResponse(`the launch template has no version ${Version}`);
   return { id, version: String(VersionNumber) };
 };

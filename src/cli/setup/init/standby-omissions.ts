@@ -42,7 +42,7 @@ export const omissionLines = (
         ({ Key, Value }) =>
           `the tag ${JSON.stringify(`${Key}=${Value}`)}: if members discover each other by it, add it with another value`,
       ),
-    ...SETTINGS.filter(([name]) => isSet(live[name])).map(([, words]) => words),
+    ...SETTINGS.filter(([name]) => isSet(live[name])).map(([, description]) => description),
     'any lifecycle hooks, scaling policies, scheduled actions, warm pool, and zonal or capacity reservation settings',
   ].map((each) => `# - ${each}`),
 ];

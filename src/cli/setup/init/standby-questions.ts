@@ -1,10 +1,10 @@
 /** The questions about a standby group, which `init` and `init --standby` share. */
-import { groupAdmitting, orElse, type Surroundings } from './aws-groups.ts';
+import { type GroupResources, groupAdmitting, orElse } from './aws-groups.ts';
 import { readBalancerGroups, routingEntry } from './aws-routes.ts';
-import { type Dialogue, namesIn } from './dialogue.ts';
-import { type HostReport, sessionMaps } from './host.ts';
+import { type Dialogue, splitNames } from './dialogue.ts';
+import { type DiscoveredMemberSettings, sessionMaps } from './host.ts';
 
-export interface SideAnswers {
+export interface StandbyAnswers {
   readonly standby: { readonly group: string; readonly cluster: string };
   /** The ARN of the listener or rule. */
   readonly route: string;
@@ -12,19 +12,19 @@ export interface SideAnswers {
   readonly maps: readonly string[];
 }
 
-interface Known {
-  readonly around: Surroundings | null;
-  readonly host: HostReport;
+interface StandbyQuestionContext {
+  readonly around: GroupResources | null;
+  readonly host: DiscoveredMemberSettings;
   readonly group: string;
   readonly cluster: string;
   /** The Hazelcast release line, which determines whether sessions can be copied. */
   readonly line: string;
 }
 
-export const askSide = async (
+export const askStandby = async (
   { ask, options, terminal, notes, isInteractive }: Dialogue,
-  { around, host, group, cluster, line }: Known,
-): Promise<SideAnswers> => {
+  { around, host, group, cluster, line }: StandbyQuestionContext,
+): Promise<StandbyAnswers> => {
   const routes = around?.routes ?? [];
   const standbyCluster = await ask(
     options.standbyCluster,
@@ -39,7 +39,7 @@ export const askSide = async (
   if (isInteractive && host.maps.length > 0) terminal.error(`Maps: ${host.maps.join(', ')}`);
   const question = 'Session maps to copy in a failover, separated by commas';
   const canCopy = line !== '2.x' && line !== '3.x';
-  const maps = namesIn(canCopy ? await ask(options.maps, question, sessionMaps(host).join(', ')) : '');
+  const maps = splitNames(canCopy ? await ask(options.maps, question, sessionMaps(host).join(', ')) : '');
   if (maps.length === 0) notes.push('no session map is copied: a failover logs all users out');
   return {
     standby: { group, cluster: standbyCluster },
@@ -52,7 +52,7 @@ export const askSide = async (
 /** @returns the load balancer's security group; empty if there is none or it is unknown */
 export const askBalancerGroup = async (
   { ask, options, notes }: Dialogue,
-  around: Surroundings | null,
+  around: GroupResources | null,
   arn: string,
 ): Promise<string> => {
   const route = around?.routes.find((each) => each.arn === arn);

@@ -5,14 +5,14 @@ import { stringify } from 'yaml';
 import { FLEET_TAG } from '../../../aws/inventory/group.ts';
 import { call } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
-import type { Surroundings } from './aws-groups.ts';
+import type { GroupResources } from './aws-groups.ts';
 import { copyLaunch } from './standby-launch.ts';
 import { copiedTags, omissionLines } from './standby-omissions.ts';
 
 /** A boot script reads this tag to find which cluster its instance belongs to. */
 export const CLUSTER_TAG = 'quorate:cluster';
 
-export interface StandbyWanted {
+export interface StandbyTemplateOptions {
   readonly fleet: string;
   readonly group: string;
   readonly cluster: string;
@@ -33,26 +33,26 @@ export interface StandbyTemplate {
  * @throws CallFailed, AnswerUnusable
  */
 export const standbyTemplate = async (
-  { clients, group, targetGroups }: Surroundings,
-  wanted: StandbyWanted,
+  { clients, group, targetGroups }: GroupResources,
+  options: StandbyTemplateOptions,
 ): Promise<StandbyTemplate> => {
-  const launch = await copyLaunch(clients, group, wanted.launchTemplate);
+  const launch = await copyLaunch(clients, group, options.launchTemplate);
   const copies: Record<string, object> = {};
   for (const [index, each] of targetGroups.entries()) {
-    copies[`TargetGroup${index + 1}`] = await copyTargetGroup(clients, each, wanted.fleet);
+    copies[`TargetGroup${index + 1}`] = await copyTargetGroup(clients, each, options.fleet);
   }
   const template = {
     AWSTemplateFormatVersion: '2010-09-09',
-    Description: `Standby group of Quorate's fleet ${wanted.fleet}. After a failover it serves all traffic.`,
+    Description: `Standby group of Quorate's fleet ${options.fleet}. After a failover it serves all traffic.`,
     Parameters: launch.parameters,
     Resources: {
       ...copies,
-      Group: copyGroup(group, wanted, launch.properties, Object.keys(copies)),
+      Group: copyGroup(group, options, launch.properties, Object.keys(copies)),
     },
   };
   // CloudFormation reads YAML 1.1, in which a bare `yes` is a boolean, and supports no aliases.
   const text = stringify(template, { lineWidth: 0, version: '1.1', aliasDuplicateObjects: false });
-  return { text, omissions: omissionLines(group, wanted.liveCluster, launch.omitted) };
+  return { text, omissions: omissionLines(group, options.liveCluster, launch.omitted) };
 };
 
 const pick = <T extends object>(from: T, names: readonly (keyof T)[]): object =>
@@ -92,7 +92,7 @@ const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroup, fleet
 /** `DesiredCapacity` is left out on purpose: with it, a stack update after a failover would empty the active group. */
 const copyGroup = (
   live: AutoScalingGroup,
-  { fleet, group, cluster, liveCluster }: StandbyWanted,
+  { fleet, group, cluster, liveCluster }: StandbyTemplateOptions,
   launch: object,
   targetGroupIds: readonly string[],
 ): object => {

@@ -11,14 +11,14 @@ import { chooseFleet, commandLine, type GlobalOptions, WrongUsage } from '../../
 import { withProgress } from '../../shared/progress.ts';
 import { identifyTarget, resolveOptions } from '../../shared/target.ts';
 import type { Exit, Session } from '../../shared/terminal.ts';
-import { orElse, readAccount, readSurroundings, type Surroundings } from './aws-groups.ts';
+import { type GroupResources, orElse, readAccount, readGroupResources } from './aws-groups.ts';
 import { createDialogue, type Dialogue } from './dialogue.ts';
-import { addField, sideFields, textOf } from './fleets-document.ts';
+import { addField, standbyFields, textOf } from './fleets-document.ts';
 import { endpointLines } from './gateway-endpoint.ts';
 import { readHost, UNREAD_HOST } from './host.ts';
 import type { InitOptions } from './options.ts';
-import { tellOutcome } from './outcome.ts';
-import { askBalancerGroup, askSide, type SideAnswers } from './standby-questions.ts';
+import { printOutcome } from './outcome.ts';
+import { askBalancerGroup, askStandby, type StandbyAnswers } from './standby-questions.ts';
 import { CLUSTER_TAG, standbyTemplate } from './standby-template.ts';
 import { offerTags, otherRoutes } from './tags.ts';
 import { ruleLines } from './terraform.ts';
@@ -46,18 +46,18 @@ export const initStandby = async (folder: string, given: InitOptions, terminal: 
   }
 };
 
-interface Job {
+interface StandbyInitContext {
   readonly fleet: Fleet;
   /** The path of the template. */
   readonly file: string;
   readonly options: GlobalOptions;
 }
 
-const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Promise<Exit> => {
-  const { fleet, file, options } = job;
+const generate = async (context: StandbyInitContext, clients: AwsClients, dialogue: Dialogue): Promise<Exit> => {
+  const { fleet, file, options } = context;
   const { ask, terminal, notes, options: flags } = dialogue;
   const account = await withProgress('AWS', readAccount(clients), terminal);
-  const around = await readSurroundings(account, fleet.group, notes);
+  const around = await readGroupResources(account, fleet.group, notes);
   if (around === null) throw new QuorateError(`there is no Auto Scaling group "${fleet.group}"`);
   if (notes.length > 0 || around.routes.length === 0) {
     const problem = notes[0] ?? `no listener forwards to a target group of ${fleet.group}`;
@@ -69,29 +69,33 @@ const generate = async (job: Job, clients: AwsClients, dialogue: Dialogue): Prom
   }
   const host = flags.maps === undefined ? await readHost(around, dialogue, `${fleet.member.port}`) : UNREAD_HOST;
   const { cluster, version: line } = fleet.member;
-  const side = await askSide(dialogue, { around, host, group, cluster, line });
-  const balancer = await askBalancerGroup(dialogue, around, side.route);
+  const standbyAnswers = await askStandby(dialogue, { around, host, group, cluster, line });
+  const balancer = await askBalancerGroup(dialogue, around, standbyAnswers.route);
   const { launchTemplate } = flags;
-  const wanted = { fleet: fleet.name, ...side.standby, liveCluster: cluster, launchTemplate };
+  const wanted = { fleet: fleet.name, ...standbyAnswers.standby, liveCluster: cluster, launchTemplate };
   const template = await standbyTemplate(around, wanted);
-  const text = withSide(job, side, { balancer, failover: flags.failover });
+  const text = fleetsTextWithStandby(context, standbyAnswers, { balancer, failover: flags.failover });
   const changed = readFleets(text, options.fleets).filter(({ name }) => name === fleet.name);
-  const duties = [teamLines(fleet, side, launchTemplate), template.omissions, driftLines(fleet, side)];
-  writeFileSync(file, `${duties.flat().join('\n')}\n${template.text}`);
+  const manualSteps = [
+    prerequisiteLines(fleet, standbyAnswers, launchTemplate),
+    template.omissions,
+    driftLines(fleet, standbyAnswers),
+  ];
+  writeFileSync(file, `${manualSteps.flat().join('\n')}\n${template.text}`);
   writeFileSync(options.fleets, text);
   const { region } = account;
   const plan = { region, fleet: fleet.name, isStaging: false, groups: [], instances: [] };
-  const balancing = otherRoutes(around, side.route);
+  const balancing = otherRoutes(around, standbyAnswers.route);
   const tagging = await offerTags({ ...plan, balancing }, clients, dialogue);
-  const network = await networkLines(job, around, { changed, balancer, region }, dialogue);
+  const network = await networkLines(context, around, { changed, balancer, region }, dialogue);
   const written = [file, options.fleets];
-  const next = nextSteps(job, region);
-  return tellOutcome({ written, tagging, todo: [...duties, ...network], next }, dialogue);
+  const next = nextSteps(context, region);
+  return printOutcome({ written, tagging, todo: [...manualSteps, ...network], next }, dialogue);
 };
 
-const withSide = (
-  { fleet, options }: Job,
-  side: SideAnswers,
+const fleetsTextWithStandby = (
+  { fleet, options }: StandbyInitContext,
+  standbyAnswers: StandbyAnswers,
   { balancer, failover }: { readonly balancer: string; readonly failover: string | undefined },
 ): string => {
   const document = parseDocument(readFileSync(options.fleets, 'utf8'));
@@ -99,7 +103,7 @@ const withSide = (
   if (!isMap(document.getIn(path))) {
     throw new WrongUsage(`fleet ${fleet.name} is a YAML alias: write it out as a block first`);
   }
-  for (const field of sideFields(side)) addField(document, path, field);
+  for (const field of standbyFields(standbyAnswers)) addField(document, path, field);
   if (failover !== undefined) document.setIn([...path, 'failover'], failover);
   if (fleet.ingress !== undefined && balancer !== '') {
     const ingress = document.createNode({ ...fleet.ingress, balancer }, { flow: true });
@@ -108,9 +112,9 @@ const withSide = (
   return textOf(document);
 };
 
-const teamLines = (
+const prerequisiteLines = (
   { group, member }: Fleet,
-  { standby }: SideAnswers,
+  { standby }: StandbyAnswers,
   launchTemplate: string | undefined,
 ): readonly string[] => [
   '# Only you can do this, before the first failover:',
@@ -122,7 +126,7 @@ const teamLines = (
   '# - Deploy each release to both groups.',
 ];
 
-const driftLines = ({ group }: Fleet, { route }: SideAnswers): readonly string[] => {
+const driftLines = ({ group }: Fleet, { route }: StandbyAnswers): readonly string[] => {
   const [resource, field] = route.includes(':listener-rule/')
     ? ['aws_lb_listener_rule', 'action']
     : ['aws_lb_listener', 'default_action'];
@@ -133,7 +137,7 @@ const driftLines = ({ group }: Fleet, { route }: SideAnswers): readonly string[]
   ];
 };
 
-interface Network {
+interface StandbyNetworkOptions {
   readonly changed: readonly Fleet[];
   readonly balancer: string;
   readonly region: string;
@@ -144,9 +148,9 @@ interface Network {
  * load balancer's ingress rule.
  */
 const networkLines = async (
-  { fleet, options }: Job,
-  around: Surroundings,
-  { changed, balancer, region }: Network,
+  { fleet, options }: StandbyInitContext,
+  around: GroupResources,
+  { changed, balancer, region }: StandbyNetworkOptions,
   { notes, options: flags }: Dialogue,
 ): Promise<readonly (readonly string[])[]> => {
   const { subnets = around.subnets, securityGroup } = readDeployment(options.fleets);
@@ -166,7 +170,7 @@ const networkLines = async (
   return [endpoint, rules.length === 0 ? [] : ['# The load balancer must admit the probers:', ...lines]];
 };
 
-const nextSteps = ({ fleet, file, options }: Job, region: string): readonly string[] => {
+const nextSteps = ({ fleet, file, options }: StandbyInitContext, region: string): readonly string[] => {
   const profile = options.profile === undefined ? '' : ` --profile ${options.profile}`;
   const mode = fleet.policy.mode === 'act' ? '' : '    # needs mode: act';
   return [

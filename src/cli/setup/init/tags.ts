@@ -8,8 +8,8 @@ import { AddTagsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { FLEET_TAG } from '../../../aws/inventory/group.ts';
 import { call, readingOf } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
-import { byHand } from '../../../aws/sdk/failure.ts';
-import type { Surroundings } from './aws-groups.ts';
+import { forManualRetry } from '../../../aws/sdk/failure.ts';
+import type { GroupResources } from './aws-groups.ts';
 import type { Dialogue } from './dialogue.ts';
 
 export const REHEARSAL_TAG = 'quorate:rehearsal';
@@ -25,7 +25,7 @@ export interface TagPlan {
   readonly balancing: readonly string[];
 }
 
-export const resourcesOf = (all: readonly Surroundings[]): Pick<TagPlan, 'groups' | 'instances' | 'balancing'> => ({
+export const resourcesOf = (all: readonly GroupResources[]): Pick<TagPlan, 'groups' | 'instances' | 'balancing'> => ({
   groups: all.flatMap(({ group }) => group.AutoScalingGroupName ?? []),
   instances: all
     .flatMap(({ group }) => group.Instances ?? [])
@@ -35,7 +35,7 @@ export const resourcesOf = (all: readonly Surroundings[]): Pick<TagPlan, 'groups
 });
 
 /** A failover also switches every other route to the group, but only if that route is tagged. */
-export const otherRoutes = ({ routes }: Surroundings, main: string): readonly string[] =>
+export const otherRoutes = ({ routes }: GroupResources, main: string): readonly string[] =>
   routes.map(({ arn }) => arn).filter((arn) => arn !== main);
 
 const tagsOf = ({ fleet, isStaging }: TagPlan) => [
@@ -72,7 +72,7 @@ export const offerTags = async (
   if (!(await permits(options.tag, 'Set the tags now?'))) return { ...NOTHING_TAGGED, todo };
   const result = await readingOf(setTags(plan, clients));
   if (result.ok) return { ...NOTHING_TAGGED, tagged: all };
-  notes.push(`not all tags were set: ${byHand(result.error)}`);
+  notes.push(`not all tags were set: ${forManualRetry(result.error)}`);
   return { tagged: [], todo, hasFailed: true };
 };
 

@@ -3,7 +3,7 @@ import { scaleLinear, scaleUtc } from 'd3-scale';
 import { MINUTE_MS } from '../../../core/alerting/balancer-counts.ts';
 import { ruleName } from '../../../core/safety/names.ts';
 import type { Period } from '../../recording/segments.ts';
-import type { IncidentReport, Member, MemoryUse, TimelineEvent } from '../model.ts';
+import type { IncidentReport, MemoryUse, TimelineEvent, TimelineMember } from '../model.ts';
 import { extend } from '../timeline.ts';
 import { clockTime, count, duration } from '../units.ts';
 import { html, type Markup } from './markup.ts';
@@ -173,10 +173,10 @@ const blockRows = ({ events, moments }: IncidentReport, x: Position): readonly M
 };
 
 /** Whether the member was ever unhealthy or suspect. */
-const isEventful = ({ statuses }: Member): boolean =>
+const isEventful = ({ statuses }: TimelineMember): boolean =>
   statuses.some((status) => ['bad', 'warn'].includes(toneOf(laneLabelOf(status))));
 
-const isAffected = ({ incident }: IncidentReport, { instanceId }: Member): boolean =>
+const isAffected = ({ incident }: IncidentReport, { instanceId }: TimelineMember): boolean =>
   incident?.members.some((each) => each.instanceId === instanceId) ?? false;
 
 /** The summary's start, duration and status on the time axis. */
@@ -199,7 +199,8 @@ const memberRows = (report: IncidentReport, x: Position): readonly Markup[] => {
   });
   const hasTwoGroups = new Set(members.map(({ group }) => group)).size > 1;
   const isCrowded = members.length > ROOMY_MEMBERS_MAX;
-  const rank = (member: Member): number => (isAffected(report, member) ? 0 : isCrowded && isEventful(member) ? 1 : 2);
+  const rank = (member: TimelineMember): number =>
+    isAffected(report, member) ? 0 : isCrowded && isEventful(member) ? 1 : 2;
   const lanes = members
     .toSorted((a, b) => rank(a) - rank(b))
     .map((member) => {
@@ -236,7 +237,7 @@ const memoryRows = (report: IncidentReport, x: Position): readonly Markup[] =>
   });
 
 /** The line breaks wherever the member gave no reading. */
-const stepLine = ({ memory }: Member, pool: keyof MemoryUse, x: Position): string => {
+const stepLine = ({ memory }: TimelineMember, pool: keyof MemoryUse, x: Position): string => {
   let endMs: number | null = null;
   let path = '';
   for (const { fromMs, toMs, [pool]: percent } of memory) {

@@ -1,7 +1,7 @@
 /** The report as one self-contained HTML page. Its content security policy allows no request and no script but its own. */
 import { createHash } from 'node:crypto';
 import { hostFacts, stackTitle } from '../host-facts.ts';
-import type { Cause, IncidentReport, Summary } from '../model.ts';
+import type { Cause, IncidentReport, IncidentSummary } from '../model.ts';
 import { clockTime, dateTime, names, offset, plural } from '../units.ts';
 import { chartOf } from './chart.ts';
 import { html, Markup } from './markup.ts';
@@ -45,7 +45,7 @@ ${hostEvidence(report)}
 `.html;
 };
 
-const STATUS: Readonly<Record<Summary['status'], readonly [Tone, string]>> = {
+const STATUS: Readonly<Record<IncidentSummary['status'], readonly [Tone, string]>> = {
   recovered: ['good', 'Recovered'],
   mitigated: ['warn', 'Mitigated'],
   unresolved: ['bad', 'Unresolved'],
@@ -70,7 +70,7 @@ const items = (texts: readonly string[]): readonly Markup[] => texts.map((text) 
 const cause = ({ title, instanceIds, evidence, frame }: Cause): Markup =>
   html`<div class="finding"><p class="verdict">${title}</p><p class="who"><code>${names(instanceIds)}</code></p>${frame !== undefined && html`<pre>${frame}</pre>`}<ul>${items(evidence)}</ul></div>`;
 
-const answers = ({ happened, impact, causes, changes, status }: Summary): Markup => {
+const answers = ({ happened, impact, causes, changes, status }: IncidentSummary): Markup => {
   const cards = [
     card('What happened', html`<ul>${items(happened)}</ul>`),
     card('What users lost', html`<ul>${items(impact)}</ul>`),

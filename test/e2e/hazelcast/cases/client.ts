@@ -1,11 +1,11 @@
 /** Cases for 4.x and 5.x that need the Hazelcast client. */
 import { expect, it } from 'vitest';
-import { canaryOf, createObserver, healthOf } from '../observer.ts';
+import { canaryOf, createClusterProber, healthOf } from '../observer.ts';
 import type { Stage } from '../stage.ts';
 
 export const clientCases = ({ release, all }: Stage): void => {
   it('with another cluster name gets no canary, and every other probe still works', async () => {
-    const other = createObserver(release, 'another');
+    const other = createClusterProber(release, 'another');
     const seen = await other.see(all());
     other.close();
 

@@ -1,7 +1,7 @@
 /** Three healthy members, on every release line. */
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
-import { crossingOf, healthOf, sightOf, viewOf } from '../observer.ts';
+import { crossingOf, healthOf, memberResponsesOf, viewOf } from '../observer.ts';
 import { canaryIs, SOON_MS, type Stage } from '../stage.ts';
 
 export const healthyCases = (stage: Stage): void => {
@@ -11,7 +11,7 @@ export const healthyCases = (stage: Stage): void => {
     const seen = await observer().see(all());
 
     expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'ok', 'ok']);
-    expect(sightOf(seen, first()).health).toMatchObject({
+    expect(memberResponsesOf(seen, first()).health).toMatchObject({
       value: { nodeState: 'ACTIVE', clusterState: 'ACTIVE', clusterSize: 3 },
     });
     expect(viewOf(seen, first()).toSorted()).toEqual(addresses());
@@ -20,7 +20,7 @@ export const healthyCases = (stage: Stage): void => {
   });
 
   it('names its members by uuid, or by none where it has none', async () => {
-    const { view } = sightOf(await observer().see(all()), first());
+    const { view } = memberResponsesOf(await observer().see(all()), first());
     const uuids = view.answer === 'ok' ? view.value.members.map(({ uuid }) => uuid) : [];
 
     expect(new Set(uuids).size).toBe(release.line === '2.x' ? 1 : 3);
@@ -32,7 +32,7 @@ export const healthyCases = (stage: Stage): void => {
     let told: unknown;
     await eventually(SOON_MS, 'it is safe', async () => {
       const seen = await observer().see(all(), { safety: true });
-      told = all().map((member) => sightOf(seen, member).safe);
+      told = all().map((member) => memberResponsesOf(seen, member).safe);
       return release.line === '2.x' || !JSON.stringify(told).includes('false');
     });
 

@@ -1,7 +1,7 @@
 /** One of three members hangs, and then resumes. */
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
-import { canaryOf, crossingOf, healthOf, sightOf, viewOf } from '../observer.ts';
+import { canaryOf, crossingOf, healthOf, memberResponsesOf, viewOf } from '../observer.ts';
 import { canaryIs, SOON_MS, type Stage } from '../stage.ts';
 
 export const hungCases = (stage: Stage): void => {
@@ -13,7 +13,7 @@ export const hungCases = (stage: Stage): void => {
     const seen = await observer().see(all(), { crossings });
 
     expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'silent/answerTimeout', 'ok']);
-    expect(sightOf(seen, second()).tcp.answer).toBe('ok');
+    expect(memberResponsesOf(seen, second()).tcp.answer).toBe('ok');
     expect(viewOf(seen, first()).toSorted()).toEqual(addresses());
     // Over REST the others may have been asked for the hung member's key, in which case their canaries pause.
     const spared = [first(), third()].map((member) => canaryOf(seen, member));

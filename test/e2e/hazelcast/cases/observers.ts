@@ -18,7 +18,7 @@ import { SOON_MS, type Stage } from '../stage.ts';
 /** Lambda freezes a prober between rounds. When time allows, set this longer than any timeout of the client. */
 const FREEZE_MS = Number(process.env['FREEZE_S'] ?? 2) * 1_000;
 
-export const observerCases = ({ release, observer, all }: Stage): void => {
+export const proberCases = ({ release, observer, all }: Stage): void => {
   it('is probed by the packaged prober', async () => {
     const { fleet } = observer();
     const folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));

@@ -2,7 +2,15 @@
 import { expect, it } from 'vitest';
 import { findJdk } from '../../../../lab/setup/tools.ts';
 import { eventually, type Member } from '../cluster.ts';
-import { canaryOf, createObserver, crossingOf, healthOf, partitionOf, sightOf, viewOf } from '../observer.ts';
+import {
+  canaryOf,
+  createClusterProber,
+  crossingOf,
+  healthOf,
+  memberResponsesOf,
+  partitionOf,
+  viewOf,
+} from '../observer.ts';
 import type { Release } from '../releases.ts';
 import { SOON_MS, type Stage } from '../stage.ts';
 
@@ -13,7 +21,7 @@ export const stuckByClient = ({ observer, all, addresses, first, third }: Stage)
   it('with one stuck member answers every HTTP probe; only the canary identifies it', async () => {
     await third().tell('stick', 'stuck');
     const suspected = await observer().see(all());
-    const { canary } = sightOf(suspected, third());
+    const { canary } = memberResponsesOf(suspected, third());
     const confirm = { [third().instanceId]: partitionOf(canary) };
     const crossings = [crossingOf({ via: first(), to: third() })];
     const confirmed = await observer().see(all(), { confirm, crossings });
@@ -23,8 +31,8 @@ export const stuckByClient = ({ observer, all, addresses, first, third }: Stage)
       expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'ok', 'ok']);
       expect(viewOf(seen, third()).toSorted()).toEqual(addresses());
       expect(all().map((member) => canaryOf(seen, member))).toEqual(['ok', 'ok', 'silent']);
-      expect(partitionOf(sightOf(seen, third()).canary)).toBe(partitionOf(canary));
-      expect(sightOf(seen, third()).canary).not.toHaveProperty('fastestMs');
+      expect(partitionOf(memberResponsesOf(seen, third()).canary)).toBe(partitionOf(canary));
+      expect(memberResponsesOf(seen, third()).canary).not.toHaveProperty('fastestMs');
     }
     expect(confirmed.crossings[0]?.answer).toBe('silent');
   });
@@ -33,12 +41,12 @@ export const stuckByClient = ({ observer, all, addresses, first, third }: Stage)
 /** Blocks one partition thread. The prober that finds the stall, and a new one that confirms it, both get replies from other threads. */
 export const expectPartialStall = async (release: Release, member: Member): Promise<void> => {
   await member.tell('stick one', 'one thread blocked');
-  const [finder, newcomer] = [createObserver(release), createObserver(release)];
+  const [finder, newcomer] = [createClusterProber(release), createClusterProber(release)];
   try {
     let turn = 0;
     const canaryBy = async (observer = finder, confirm = {}) => {
       turn += 1;
-      return sightOf(await observer.see([member], { turn, confirm }), member).canary;
+      return memberResponsesOf(await observer.see([member], { turn, confirm }), member).canary;
     };
     await eventually(SOON_MS, 'the stall is found', async () => (await canaryBy()).answer === 'silent');
     const found = await canaryBy();

@@ -9,7 +9,7 @@ import { createMemoryRow, type MemoryRow } from '../../../support/fakes/memory-r
 import { type Cluster, eventually, startCluster } from '../cluster.ts';
 import { CLUSTER, PORT, RELEASES, type Release } from '../releases.ts';
 
-export interface Sides {
+export interface ClusterPair {
   readonly old: Cluster;
   readonly fresh: Cluster;
   readonly oldUsers: Client;
@@ -48,7 +48,7 @@ export const clientOf = async ({ cluster, addresses }: Side): Promise<Client> =>
     properties: { 'hazelcast.logging.level': 'OFF' },
   });
 
-export const startSides = async (net: number): Promise<Sides> => {
+export const startClusterPair = async (net: number): Promise<ClusterPair> => {
   const [old, fresh] = await Promise.all([
     startCluster(releaseNamed('old'), net),
     startCluster(releaseNamed('fresh'), net + 1),
@@ -76,7 +76,7 @@ export interface Running {
   readonly end: () => Promise<ReplicationReport>;
 }
 
-export const startCourier = (
+export const startReplicationWorker = (
   { old, fresh }: Readonly<Record<'old' | 'fresh', Addressed>>,
   job: number,
   maps: readonly string[],

@@ -11,7 +11,7 @@ import type { Side } from '../../../../src/sessions/hazelcast/members.ts';
 import type { Entry } from '../../../../src/sessions/replication/ports.ts';
 import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing, isThorough } from '../selection.ts';
-import { sideOf, startCourier } from './clusters.ts';
+import { sideOf, startReplicationWorker } from './clusters.ts';
 import { type Framework, HAZELCAST_WM, type Shop, SPRING_SESSION, startShop } from './shops.ts';
 
 const EACH = 10;
@@ -146,7 +146,7 @@ describe.skipIf(isMissing)('a failover keeps carts, logouts and expiry', () => {
       await visitAll(old, 'logout', early);
       // A write-behind store still has the earlier carts when the copy begins.
       await visitAll(old, 'write', [...leaving, ...busy, ...idle], 'first cart');
-      const courier = startCourier(shops, 1, [map]);
+      const courier = startReplicationWorker(shops, 1, [map]);
       await courier.until('it has caught up', ({ phase }) => phase === 'level');
       await visitAll(old, 'write', busy, 'second cart');
       await visitAll(old, 'write', busy, 'third cart');

@@ -9,10 +9,10 @@ import { findGeneration } from '../../../../src/sessions/snapshots/find.ts';
 import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
 import { keep } from '../../../../src/sessions/snapshots/take-snapshot.ts';
 import { systemClock } from '../../../../src/system/clock.ts';
-import { createMemoryVault } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing } from '../selection.ts';
-import { type Running, type Sides, sideOf, startCourier, startSides } from './clusters.ts';
+import { type ClusterPair, type Running, sideOf, startClusterPair, startReplicationWorker } from './clusters.ts';
 import { applicationOf, Device, Session } from './records.ts';
 import { startRelay } from './relay.ts';
 
@@ -27,13 +27,13 @@ type Sessions = IMap<string, string>;
 const keysOf = (kind: string): readonly string[] => Array.from({ length: EACH }, (_, n) => `${kind}-${n}`);
 
 describe.skipIf(isMissing)('between two real clusters', () => {
-  let sides: Sides;
+  let sides: ClusterPair;
   let running: Running;
   let old: Sessions;
   let fresh: Sessions;
 
   beforeAll(async () => {
-    sides = await startSides(NET);
+    sides = await startClusterPair(NET);
     old = await sides.oldUsers.getMap('sessions');
     fresh = await sides.freshUsers.getMap('sessions');
     await Promise.all([
@@ -43,7 +43,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
       ...keysOf('short').map(async (key) => await old.set(key, `of ${key}`, 15_000, 0)),
     ]);
     await writeRecord('records', 'carried');
-    running = startCourier(sides, 1, ['sessions', 'records']);
+    running = startReplicationWorker(sides, 1, ['sessions', 'records']);
   });
   afterAll(async () => await sides.stop());
 
@@ -124,7 +124,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     const relay = await startRelay(loopbackAddress(NET, 99), first!.address);
     onTestFinished(relay.stop);
     const relayed = { members: [relay, ...others] };
-    const carrying = startCourier({ old: relayed, fresh: sides.fresh }, 3, ['stalled']);
+    const carrying = startReplicationWorker({ old: relayed, fresh: sides.fresh }, 3, ['stalled']);
     await carrying.until('all are moved', ({ moved }) => moved === EACH);
 
     relay.stall();
@@ -146,7 +146,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     await Promise.all(keys.map(async (key) => await late.set(key, `of ${key}`, 0, 0)));
     const victim = sides.old.members[2]!;
     victim.hang();
-    const carrying = startCourier(sides, 2, ['late']);
+    const carrying = startReplicationWorker(sides, 2, ['late']);
     const first = await carrying.until('level', ({ phase }) => phase === 'level');
     expect(first.unreachable).toBeGreaterThan(EACH / 6);
     expect(first.moved).toBeGreaterThan(EACH / 3);
@@ -160,7 +160,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect((await carrying.end()).phase).toBe('ended');
   });
 
-  const { vault, row } = createMemoryVault(() => Date.now());
+  const { vault, row } = createMemoryBucket(() => Date.now());
 
   it('a snapshot saves all entries, and extends no expiry by reading', async () => {
     const kept: Sessions = await sides.oldUsers.getMap('kept');
@@ -190,7 +190,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
 
   it('a snapshot is restored into the other cluster when all members are gone, schemas first', async () => {
     await Promise.all(sides.old.members.map(async (member) => await member.kill()));
-    const restoring = startCourier(sides, 3, KEPT_MAPS, async () => {
+    const restoring = startReplicationWorker(sides, 3, KEPT_MAPS, async () => {
       const found = await findGeneration(vault, { nowMs: Date.now(), maxAgeMs: HOUR_MS });
       if (!found.ok || found.value.generation === null) throw new Error(JSON.stringify(found));
       const { generation, told: origin } = found.value;

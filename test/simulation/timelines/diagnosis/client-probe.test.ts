@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import type { Probe } from '../../../../src/core/model/observed/probes.ts';
 import type { State } from '../../../../src/core/model/state.ts';
 import type { Policy } from '../../../../src/core/policy.ts';
-import type { ClientSight, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
+import type { ClientResponses, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
 import * as w from '../../../support/core/world.ts';
 
 const { T0 } = w;
@@ -12,9 +12,11 @@ const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 
 /** The member's port closes HTTP connections, and the application serves users. */
 const CLOSES: ProbeResponses = { ...w.zombie, application: OK };
-const told = (client: ClientSight): ProbeResponses => ({ ...CLOSES, client });
-const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): ProbeResponses => told({ health: probe, view: probe });
-const well = (...lists: number[]): ProbeResponses => told({ health: w.OK_HEALTH, view: w.viewOf(...lists) });
+const withClientResponse = (client: ClientResponses): ProbeResponses => ({ ...CLOSES, client });
+const failed = (probe: Exclude<Probe<never>, { answer: 'ok' }>): ProbeResponses =>
+  withClientResponse({ health: probe, view: probe });
+const well = (...lists: number[]): ProbeResponses =>
+  withClientResponse({ health: w.OK_HEALTH, view: w.viewOf(...lists) });
 const THREE: w.Scene = { sights: { 1: well(1, 2, 3), 2: well(1, 2, 3), 3: well(1, 2, 3) } };
 const withVictim = (victim: ProbeResponses): w.Scene => ({ sights: { ...THREE.sights, 3: victim } });
 
@@ -40,7 +42,7 @@ describe('a cluster whose REST API is off', () => {
 
   it('is quorate when members do not report the cluster state, which is reported with the remedy', () => {
     const value = { nodeState: 'ACTIVE', clusterState: 'UNKNOWN', clusterSize: 3 };
-    const sight = told({ health: { ...OK, value }, view: w.viewOf(1, 2, 3) });
+    const sight = withClientResponse({ health: { ...OK, value }, view: w.viewOf(1, 2, 3) });
     const last = playOn({ sights: { 1: sight, 2: sight, 3: sight } }, 30).at(-1)!;
     expect(last.cluster.condition).toBe('Quorate');
     expect(last.nodes[0]?.because).toMatch(/FROZEN goes unseen: .*trusted-interfaces/);
@@ -53,7 +55,7 @@ describe('a cluster whose REST API is off', () => {
     ['accepts clients, and says nothing', failed(w.NO_ANSWER), 11],
     [
       'is out of memory',
-      told({
+      withClientResponse({
         health: {
           answer: 'ok',
           value: { nodeState: 'OUT_OF_MEMORY', clusterState: 'UNKNOWN', clusterSize: 3 },
@@ -71,7 +73,7 @@ describe('a cluster whose REST API is off', () => {
     ['no client is asked', CLOSES],
     ['we could not connect', failed(w.NO_CONNECTION)],
     ['the list is too long', failed({ ...w.CLOSED, cause: 'tooLarge' })],
-    ['clients are not let in any more', told({ health: w.CLOSED, view: w.CLOSED, isUnwelcome: true })],
+    ['clients are not let in any more', withClientResponse({ health: w.CLOSED, view: w.CLOSED, isUnwelcome: true })],
   ])('is left alone when all at once %s', (_name, sight) => {
     const steps = playOn({ sights: { 1: sight, 2: sight, 3: sight } });
     expect(actsIn(steps)).toEqual([]);
@@ -83,7 +85,7 @@ describe('a cluster whose REST API is off', () => {
       ...w.OK_HEALTH,
       value: { nodeState: 'ACTIVE', clusterState: 'FROZEN', clusterSize: 3 },
     } as const;
-    const other = told({ health: frozen, view: w.viewOf(1, 2, 3) });
+    const other = withClientResponse({ health: frozen, view: w.viewOf(1, 2, 3) });
     const steps = playOn({ sights: { 1: other, 2: other, 3: w.killed } }, 60);
     expect(actsIn(steps)).toEqual([]);
   });

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { answersLate } from '../../../../src/core/diagnosis/late-responses.ts';
 import { knownOf } from '../../../../src/core/diagnosis/process.ts';
-import { judgedRound } from '../../../../src/prober/evaluate/results.ts';
+import { toEvaluatedRound } from '../../../../src/prober/evaluate/results.ts';
 import {
   hung,
   idOf,
@@ -16,7 +16,7 @@ import {
   works,
 } from '../../../support/core/world.ts';
 
-const answer = judgedRound(round('probe-a', { 3: works(1, 2, 3) }), knownOf({ nodes: {} }, T0));
+const answer = toEvaluatedRound(round('probe-a', { 3: works(1, 2, 3) }), knownOf({ nodes: {} }, T0));
 const late = { ...withVictim(hung), more: { rechecks: [answer] } };
 
 it.each([

@@ -13,7 +13,7 @@ import type { MemorySample } from '../../../../src/core/model/stored/group.ts';
 const MINUTE = 60;
 const HOUR = 3_600;
 /** One reading every half minute. */
-const LOOK_S = 30;
+const READING_EVERY_S = 30;
 const FULL = 0.8;
 
 /** The used share of the pool, from 0 to 1, at a given second. */
@@ -23,7 +23,7 @@ type Curve = (s: number) => number;
 const follow = (curve: Curve, untilS: number): readonly { readonly atS: number; readonly leftS: number }[] => {
   let readings: readonly MemorySample[] = [];
   const told: { atS: number; leftS: number }[] = [];
-  for (let s = 0; s <= untilS; s += LOOK_S) {
+  for (let s = 0; s <= untilS; s += READING_EVERY_S) {
     readings = withReading(readings, Math.round(10_000 * curve(s)), (1_795_000_000 + s) * 1000);
     const leftMs = msUntilFull(readings, false);
     if (leftMs !== null) told.push({ atS: s, leftS: leftMs / 1000 });
@@ -97,7 +97,7 @@ describe('Metaspace', () => {
 
   it('is tracked with a few samples', () => {
     let readings: readonly MemorySample[] = [];
-    for (let s = 0; s < 72 * HOUR; s += LOOK_S) readings = withReading(readings, 5_000 + s / 100, s * 1000);
+    for (let s = 0; s < 72 * HOUR; s += READING_EVERY_S) readings = withReading(readings, 5_000 + s / 100, s * 1000);
     expect(readings.length).toBeLessThanOrEqual(20);
   });
 });

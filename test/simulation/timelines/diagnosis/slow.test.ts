@@ -1,7 +1,14 @@
 /** Slow is not dead: long calls, hot keys and overload cost no member. */
 import { describe, expect, it } from 'vitest';
 import { PROFILES } from '../../../../src/core/policy.ts';
-import { type Is, PARTLY_STALLED, play, STALLED, type Story, takes } from '../../../support/core/cluster.ts';
+import {
+  PARTLY_STALLED,
+  play,
+  type SimulatedState,
+  STALLED,
+  type Story,
+  takes,
+} from '../../../support/core/cluster.ts';
 import { crossing, firstAct, round, works } from '../../../support/core/world.ts';
 
 const ACT = { failover: 'act', confirmMs: 10_000 } as const;
@@ -11,7 +18,7 @@ const slowOnes = ({ last }: ReturnType<typeof play>) =>
 /** Each read takes 3 s, so two rounds of three get no reply. */
 const crawls =
   (shiftOfB: number, fastestMs = 3_000) =>
-  (s: number, observer: string): Is => {
+  (s: number, observer: string): SimulatedState => {
     if (s < 1) return 'healthy';
     return (s + (observer === 'probe-b' ? shiftOfB : 0)) % 3 === 0 ? takes(3_000, fastestMs) : STALLED;
   };

@@ -25,7 +25,7 @@ const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
 /**
  * @returns the seconds from the fault to the report; `null` if there is none before the only failing member is replaced
  */
-const saidAfter = (scene: Scene, state = quorate(), untilS = 300): number | null => {
+const reportedAfterS = (scene: Scene, state = quorate(), untilS = 300): number | null => {
   const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
   expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
   const first = steps.find((each) => requestsFailingSince(sideAfter(each)!) !== null);
@@ -34,7 +34,7 @@ const saidAfter = (scene: Scene, state = quorate(), untilS = 300): number | null
 
 describe('failing requests with healthy members are reported', () => {
   it('after half a minute when the application fails on every member', () => {
-    expect(saidAfter(ALL)).toBe(30);
+    expect(reportedAfterS(ALL)).toBe(30);
   });
 
   it('after half a minute also while a newcomer cannot start, which nobody waits for', () => {
@@ -47,7 +47,7 @@ describe('failing requests with healthy members are reported', () => {
       sights: { ...sights, 4: killed },
       instances: [instance(1), instance(2), newcomer],
     };
-    expect(saidAfter(scene, quorate(), 60)).toBe(30);
+    expect(reportedAfterS(scene, quorate(), 60)).toBe(30);
   });
 
   it('after half a minute also while the instance of a member that was killed drains', () => {
@@ -57,25 +57,25 @@ describe('failing requests with healthy members are reported', () => {
       sights: { 1: unlisted, 2: unlisted, 3: killed },
       instances: [instance(1), instance(2), going],
     };
-    expect(saidAfter(scene, quorate(), 60)).toBeLessThanOrEqual(32);
+    expect(reportedAfterS(scene, quorate(), 60)).toBeLessThanOrEqual(32);
   });
 
   it('after three minutes when requests still go to the failing member', () => {
-    expect(saidAfter(ONE)).toBe(180);
+    expect(reportedAfterS(ONE)).toBe(180);
   });
 
   it('not while the load balancer sends them elsewhere', () => {
     const instances = [instance(1), instance(2), instance(3, { target: 'unhealthy' })];
-    expect(saidAfter({ ...ONE, instances })).toBeNull();
+    expect(reportedAfterS({ ...ONE, instances })).toBeNull();
   });
 
   it('after three minutes when the load balancer finds no member healthy', () => {
     const instances = [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' }));
-    expect(saidAfter({ ...HEALTHY_THREE, instances })).toBe(180);
+    expect(reportedAfterS({ ...HEALTHY_THREE, instances })).toBe(180);
   });
 
   it('not when requests never succeeded: the check may be wrong', () => {
-    expect(saidAfter(ALL, INITIAL_STATE)).toBeNull();
+    expect(reportedAfterS(ALL, INITIAL_STATE)).toBeNull();
   });
 
   it('not while the others wait for an unhealthy member', () => {

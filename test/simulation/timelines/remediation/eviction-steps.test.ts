@@ -82,7 +82,7 @@ describe('the eviction sequence', () => {
   });
 
   /** Every action from then on, at one tick a second. AWS accepts each action. */
-  const climbed = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) => {
+  const actionsFrom = (state: State, [fromS, toS]: readonly [number, number], scene: w.Scene) => {
     const told: { readonly s: number; readonly kind: string; readonly plan: Plan }[] = [];
     let current = state;
     for (let s = fromS; s <= toS; s += 1) {
@@ -105,7 +105,7 @@ describe('the eviction sequence', () => {
     told.map(({ s, kind }) => `${s} ${kind}`);
 
   it('waits for proof, asks its peers, twice when they are silent, undoes that and replaces without proof', () => {
-    const told = climbed(confirmed(), [13, 24], withVictim(w.hung));
+    const told = actionsFrom(confirmed(), [13, 24], withVictim(w.hung));
     expect(kindsOf(told)).toEqual(['15 fence', '20 fence', '22 replace', '22 lift']);
     expect(told.at(-1)?.plan).toMatchObject({
       reason: expect.stringMatching(/not confirmed .* its peers could not fence it/),

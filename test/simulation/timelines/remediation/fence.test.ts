@@ -21,13 +21,13 @@ const DONE: CommandStatus = { status: 'succeeded', detail: 'refuses it' };
 const REFUSED: CommandStatus = { status: 'failed', detail: 'refused: late by 3 s' };
 const ALL: Answers = { 'i-1': DONE, 'i-2': DONE, 'i-3': DONE };
 
-interface Told {
+interface PlannedAction {
   readonly s: number;
   readonly what: string;
 }
 
 interface Played {
-  readonly told: readonly Told[];
+  readonly told: readonly PlannedAction[];
   readonly state: State;
   readonly plans: readonly Plan[];
 }
@@ -38,7 +38,7 @@ const play = (
   [fromS, toS]: readonly [number, number],
   { answers = ALL, state = w.quorate() }: { answers?: Answers; state?: State } = {},
 ): Played => {
-  const told: Told[] = [];
+  const told: PlannedAction[] = [];
   const plans: Plan[] = [];
   const orders: { readonly atS: number; readonly commandId: string; readonly kind: string }[] = [];
   let current = state;

@@ -34,7 +34,7 @@ interface Story {
   readonly unconfirmed?: readonly number[];
 }
 
-interface Told {
+interface Timeline {
   readonly state: State;
   readonly kills: readonly string[];
   readonly acts: readonly string[];
@@ -44,7 +44,7 @@ interface Told {
  * Plays a fleet in which every action succeeds: a killed member is off every list a second later, and its instance
  * drains before it ends.
  */
-const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Told => {
+const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Timeline => {
   const { policy = POLICY, unconfirmed = [], busyUntilS = 0, missing = [0, 0] } = more;
   const killedAtS = new Map<number, number>();
   const leavingSinceS = new Map<number, number>();

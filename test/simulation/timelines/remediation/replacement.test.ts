@@ -169,7 +169,7 @@ describe('a retiring member that fails', () => {
   });
 
   /** The member fails at 18 s. From 40 s on EC2 has terminated it, and Auto Scaling may still list it. */
-  const sickening =
+  const failsThenTerminates =
     (lifecycle: string | null) =>
     (s: number): w.Scene => {
       const usual = retiring({ outS: s < 38 ? 999 : 38 })(s);
@@ -182,14 +182,14 @@ describe('a retiring member that fails', () => {
     };
 
   it('ends with its eviction, because the group already has the replacement', () => {
-    expect(play(sickening(null), [1, 39]).state.retirement).not.toBeNull();
-    const { state, words } = play(sickening(null), [1, 45]);
+    expect(play(failsThenTerminates(null), [1, 39]).state.retirement).not.toBeNull();
+    const { state, words } = play(failsThenTerminates(null), [1, 45]);
     expect(state).toMatchObject({ retirement: null, evictions: [], retireAfterMs: 0 });
     expect(words.filter((word) => word.includes('resize') || word.includes('shrink'))).toEqual([]);
   });
 
   it('is removed from the group when EC2 has ended it and Auto Scaling keeps it in Standby', () => {
-    const { state, told } = play(sickening('Standby'), [1, 45]);
+    const { state, told } = play(failsThenTerminates('Standby'), [1, 45]);
     expect(inFlightOf(state)).toBeNull();
     expect(told.filter(({ s }) => s >= 42)).toContainEqual({ s: 43, what: 'replace i-3' });
   });

@@ -39,13 +39,13 @@ interface Story {
 const PAUSE = { by: 'me', reason: 'work', atMs: T0, untilMs: null };
 const THROTTLED = { ok: false, error: 'Throttling' } as const;
 
-interface Told {
+interface Timeline {
   readonly state: State;
   readonly acts: readonly string[];
   readonly sentence: string;
 }
 
-const play = ({ size = 3, away, hangsAtS = {}, missing = {}, service, untilS, ...more }: Story): Told => {
+const play = ({ size = 3, away, hangsAtS = {}, missing = {}, service, untilS, ...more }: Story): Timeline => {
   const { policy = POLICY, scene = {}, joining = w.zombie, unread = [0, 0] } = more;
   const all = Array.from({ length: size }, (_, n) => n + 1);
   const goneAtS = new Map<number, number>();

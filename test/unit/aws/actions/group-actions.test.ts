@@ -5,17 +5,17 @@ import type { GroupAction } from '../../../../src/core/model/actions.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
 import { FLEET, SETTINGS } from '../../../support/aws/wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from '../../../support/aws/wire-server.ts';
-import { sideAnswers, TWO_SIDES } from '../../../support/aws/wire-standby.ts';
+import { BLUE_GREEN_FLEET, blueGreenAnswers } from '../../../support/aws/wire-standby.ts';
 
-const { clients, inputsOf, answer } = useWire(sideAnswers);
+const { clients, inputsOf, answer } = useWire(blueGreenAnswers);
 const clock = { nowMs: () => 1, sleep: async () => {} };
 
-const perform = async (act: GroupAction, fleet = TWO_SIDES) => {
+const perform = async (act: GroupAction, fleet = BLUE_GREEN_FLEET) => {
   const parts = { fleet, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
 
-const ACTS: Readonly<Record<string, readonly [GroupAction, Readonly<Record<string, string>>]>> = {
+const ACTIONS: Readonly<Record<string, readonly [GroupAction, Readonly<Record<string, string>>]>> = {
   UpdateAutoScalingGroup: [
     { kind: 'scale', side: 'green', min: 2, desired: 3 },
     { MinSize: '2', DesiredCapacity: '3' },
@@ -33,7 +33,7 @@ const ACTS: Readonly<Record<string, readonly [GroupAction, Readonly<Record<strin
   ],
 };
 
-describe.each(Object.entries(ACTS))('%s', (action, [act, input]) => {
+describe.each(Object.entries(ACTIONS))('%s', (action, [act, input]) => {
   it('sends the name of its group and the desired setting', async () => {
     expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done' });
     expect(inputsOf(action)).toEqual([expect.objectContaining({ AutoScalingGroupName: 'shop-green', ...input })]);

@@ -15,7 +15,7 @@ import {
   willingAnswers,
 } from '../../../support/aws/wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from '../../../support/aws/wire-server.ts';
-import { groupsXml, TWO_SIDES } from '../../../support/aws/wire-standby.ts';
+import { BLUE_GREEN_FLEET, groupsXml } from '../../../support/aws/wire-standby.ts';
 
 const { clients, inputsOf, answer } = useWire(willingAnswers);
 
@@ -96,14 +96,14 @@ it('register puts the target back into every target group', async () => {
 
 it('register fails with a reason when the instance is no longer running', async () => {
   answer({ RegisterTargets: xmlError('InvalidTarget', 'not in a running state') });
-  const told = await perform({ kind: 'register', target });
-  expect(told).toMatchObject({ outcome: 'failed' });
-  expect(told.detail).toContain('not in a running state');
+  const actionResult = await perform({ kind: 'register', target });
+  expect(actionResult).toMatchObject({ outcome: 'failed' });
+  expect(actionResult.detail).toContain('not in a running state');
 });
 
 it("registers a member for a failback in its own group's target group, not in the active one's", async () => {
   answer({ DescribeAutoScalingGroups: groupsXml() });
-  const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
+  const parts = { fleet: BLUE_GREEN_FLEET, settings: SETTINGS, clients: clients(), clock };
   const act: Action = { kind: 'register', target, side: 'blue' };
   await createActuator(parts).perform(act, 'green', AbortSignal.timeout(10_000));
   expect(inputsOf('RegisterTargets')).toMatchObject([{ TargetGroupArn: BLUE, 'Targets.member.1.Id': A }]);

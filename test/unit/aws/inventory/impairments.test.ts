@@ -23,13 +23,13 @@ const impairments = async (): Promise<Record<string, readonly Impairment[]> | st
   const inventory = createInventory({ fleet: FLEET, clock, clients: clients() });
   const reading = await inventory.read('blue', AbortSignal.timeout(10_000));
   if (!reading.ok) return reading.error;
-  const sick = reading.value.instances.filter((instance) => instance.impairments.length > 0);
-  return Object.fromEntries(sick.map((instance) => [instance.instanceId, instance.impairments]));
+  const impairedInstances = reading.value.instances.filter((instance) => instance.impairments.length > 0);
+  return Object.fromEntries(impairedInstances.map((instance) => [instance.instanceId, instance.impairments]));
 };
 
-const wellXml = `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`;
+const healthyXml = `${checkXml('system', 'ok')}${checkXml('instance', 'ok')}`;
 const eventXml = (code: string, description: string, notBefore = ''): string =>
-  `${wellXml}<eventsSet><item><code>${code}</code><description>${description}</description>${notBefore}</item></eventsSet>`;
+  `${healthyXml}<eventsSet><item><code>${code}</code><description>${description}</description>${notBefore}</item></eventsSet>`;
 
 describe('an instance impairment', () => {
   it('is reported only for a failed status check', async () => {

@@ -1,6 +1,6 @@
 /** Instances that operators or programs protect with the keep tag. */
 import { describe, expect, it } from 'vitest';
-import { keptBy } from '../../../../src/aws/inventory/kept-tag.ts';
+import { protectionFromTags } from '../../../../src/aws/inventory/kept-tag.ts';
 
 const NOW_MS = Date.parse('2026-11-23T10:00:00Z');
 const HOUR_MS = 3_600_000;
@@ -13,7 +13,7 @@ describe('an instance is kept', () => {
     [`${(NOW_MS + HOUR_MS) / 1000}`],
     [`${NOW_MS + HOUR_MS}`],
   ])('until %s', (Value) => {
-    expect(keptBy([{ Key: UNTIL, Value }], NOW_MS)).toEqual({
+    expect(protectionFromTags([{ Key: UNTIL, Value }], NOW_MS)).toEqual({
       kept: { reason: `tag quorate:keep-until says ${Value}`, untilMs: NOW_MS + HOUR_MS },
     });
   });
@@ -23,7 +23,7 @@ describe('an instance is kept', () => {
       { Key: UNTIL, Value: '2026-11-23T11:00:00Z' },
       { Key: 'quorate:keep-reason', Value: 'ana@desk:\nheap dump' },
     ];
-    expect(keptBy(tags, NOW_MS).kept?.reason).toBe('ana@desk: heap dump');
+    expect(protectionFromTags(tags, NOW_MS).kept?.reason).toBe('ana@desk: heap dump');
   });
 
   it.each(['', 'soon', '2h'])('with a warning when the time "%s" cannot be parsed', (Value) => {
@@ -31,7 +31,7 @@ describe('an instance is kept', () => {
       { Key: UNTIL, Value },
       { Key: 'quorate:keep-reason', Value: 'heap dump' },
     ];
-    expect(keptBy(tags, NOW_MS).kept).toEqual({
+    expect(protectionFromTags(tags, NOW_MS).kept).toEqual({
       untilMs: null,
       reason: expect.stringMatching(/is "(soon|2h)?", which is no time .* take it off the instance$/),
     });
@@ -43,5 +43,5 @@ it.each([
   [[{ Key: UNTIL, Value: '2026-11-23T10:00:00Z' }]],
   [[{ Key: 'quorate:keep-reason', Value: 'heap dump' }]],
 ])('is not kept with %j', (tags) => {
-  expect(keptBy(tags, NOW_MS)).toEqual({});
+  expect(protectionFromTags(tags, NOW_MS)).toEqual({});
 });

@@ -1,18 +1,18 @@
 /** Reads and switches a Network Load Balancer's listener through the real SDK, and checks what blocks a switch. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
-import { createMoveReader } from '../../../../src/aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../../../../src/aws/actions/failover-reader.ts';
 import type { Fleet } from '../../../../src/config/fleet.ts';
 import type { GroupAction } from '../../../../src/core/model/actions.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from '../../../support/aws/wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from '../../../support/aws/wire-server.ts';
-import { groupsXml, LISTENER, sideAnswers, TWO_SIDES } from '../../../support/aws/wire-standby.ts';
+import { BLUE_GREEN_FLEET, blueGreenAnswers, groupsXml, LISTENER } from '../../../support/aws/wire-standby.ts';
 
-const { clients, inputsOf, answer } = useWire(sideAnswers);
+const { clients, inputsOf, answer } = useWire(blueGreenAnswers);
 const clock = { nowMs: () => 1, sleep: async () => {} };
 const ARN = LISTENER.replace('/app/', '/net/');
-const FLEET: Fleet = { ...TWO_SIDES, routing: { kind: 'network', arn: ARN } };
+const FLEET: Fleet = { ...BLUE_GREEN_FLEET, routing: { kind: 'network', arn: ARN } };
 
 const listener = (...targetGroups: readonly string[]): WireAnswer => {
   const actions = targetGroups.map(
@@ -26,7 +26,7 @@ const listener = (...targetGroups: readonly string[]): WireAnswer => {
 const NONE = xml('DescribeListeners', '<Listeners></Listeners>');
 
 const read = async () => {
-  const reader = createMoveReader({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
+  const reader = createFailoverReader({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
   return await reader!.routing(AbortSignal.timeout(10_000));
 };
 const perform = async (act: GroupAction) => {

@@ -4,32 +4,32 @@
  */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
-import { createMoveReader } from '../../../../src/aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../../../../src/aws/actions/failover-reader.ts';
 import type { GroupAction } from '../../../../src/core/model/actions.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
 import { BLUE, GREEN, SETTINGS } from '../../../support/aws/wire-fleet.ts';
 import { xmlError } from '../../../support/aws/wire-server.ts';
 import {
+  BLUE_GREEN_FLEET,
+  blueGreenAnswers,
   groupsXml,
   LISTENER,
   listenersXml,
   networkListenerXml,
   RULE,
   rulesXml,
-  sideAnswers,
-  TWO_SIDES,
   tagsXml,
   targetGroupXml,
 } from '../../../support/aws/wire-standby.ts';
 
-const { clients, wire, inputsOf, answer } = useWire(sideAnswers);
+const { clients, wire, inputsOf, answer } = useWire(blueGreenAnswers);
 const clock = { nowMs: () => 1, sleep: async () => {} };
 const PATH_RULE = `${RULE}0`;
 const PLAIN = LISTENER.replace(/[^/]+$/, 'aaaaaaaaaaaaaaaa');
 
 const read = async () => {
-  const reader = createMoveReader({
-    fleet: TWO_SIDES,
+  const reader = createFailoverReader({
+    fleet: BLUE_GREEN_FLEET,
     settings: SETTINGS,
     clients: clients(),
     clock,
@@ -37,7 +37,7 @@ const read = async () => {
   return await reader!.routing(AbortSignal.timeout(10_000));
 };
 const perform = async (act: GroupAction) => {
-  const parts = { fleet: TWO_SIDES, settings: SETTINGS, clients: clients(), clock };
+  const parts = { fleet: BLUE_GREEN_FLEET, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
 const changes = () =>

@@ -1,7 +1,7 @@
 /** Reads and switches traffic routing through the real SDK. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../../src/aws/actions/actuator.ts';
-import { createMoveReader } from '../../../../src/aws/actions/failover-reader.ts';
+import { createFailoverReader } from '../../../../src/aws/actions/failover-reader.ts';
 import type { Fleet } from '../../../../src/config/fleet.ts';
 import type { GroupAction } from '../../../../src/core/model/actions.ts';
 import type { Routing } from '../../../../src/core/model/observed/failover.ts';
@@ -10,32 +10,32 @@ import { BLUE, GREEN, SETTINGS } from '../../../support/aws/wire-fleet.ts';
 import { type WireAnswer, xml, xmlError } from '../../../support/aws/wire-server.ts';
 import {
   AUTHENTICATE,
+  BLUE_GREEN_FLEET,
+  blueGreenAnswers,
   groupsXml,
   LISTENER,
   PREVIEW,
   RULE,
   rulesXml,
-  sideAnswers,
-  TWO_SIDES,
   tagsXml,
   targetGroupXml,
 } from '../../../support/aws/wire-standby.ts';
 
-const { clients, inputsOf, answer } = useWire(sideAnswers);
+const { clients, inputsOf, answer } = useWire(blueGreenAnswers);
 const clock = { nowMs: () => 1, sleep: async () => {} };
 const OTHER = `${BLUE}0`;
 const BY_RULE: Fleet = {
-  ...TWO_SIDES,
+  ...BLUE_GREEN_FLEET,
   routing: { kind: 'application', arn: RULE, port: 80, isSecure: false },
 };
 
-const read = async (fleet: Fleet = TWO_SIDES) => {
-  const reader = createMoveReader({ fleet, settings: SETTINGS, clients: clients(), clock });
+const read = async (fleet: Fleet = BLUE_GREEN_FLEET) => {
+  const reader = createFailoverReader({ fleet, settings: SETTINGS, clients: clients(), clock });
   if (reader === null) throw new Error('there is nothing to read');
   return await reader.routing(AbortSignal.timeout(10_000));
 };
 
-const perform = async (act: GroupAction, fleet: Fleet = TWO_SIDES) => {
+const perform = async (act: GroupAction, fleet: Fleet = BLUE_GREEN_FLEET) => {
   const parts = { fleet, settings: SETTINGS, clients: clients(), clock };
   return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
 };
@@ -102,7 +102,7 @@ describe('the current routing', () => {
       DescribeListeners: xml('DescribeListeners', `<Listeners><member>${listener}</member></Listeners>`),
     });
     const routing = { kind: 'application', arn: LISTENER, port: 443, isSecure: true } as const;
-    expect(await read({ ...TWO_SIDES, routing })).toEqual({
+    expect(await read({ ...BLUE_GREEN_FLEET, routing })).toEqual({
       ok: true,
       value: { side: 'blue', preview: null, obstacle },
     });
@@ -141,8 +141,8 @@ describe('the current routing', () => {
   });
 
   it('is not read in a fleet without routing', () => {
-    const fleet = { ...TWO_SIDES, routing: null, standby: null };
-    expect(createMoveReader({ fleet, settings: SETTINGS, clients: clients(), clock })).toBeNull();
+    const fleet = { ...BLUE_GREEN_FLEET, routing: null, standby: null };
+    expect(createFailoverReader({ fleet, settings: SETTINGS, clients: clients(), clock })).toBeNull();
   });
 });
 
@@ -217,7 +217,7 @@ describe('with an additional target group for an admin port', () => {
     expect(JSON.stringify(input)).not.toContain('admin-');
   });
 
-  const ledTo = async (DescribeTargetGroups: (arn: string) => WireAnswer): Promise<unknown> => {
+  const switchedTo = async (DescribeTargetGroups: (arn: string) => WireAnswer): Promise<unknown> => {
     const of = ({ 'TargetGroupArns.member.1': arn }: Readonly<Record<string, unknown>>) =>
       DescribeTargetGroups(String(arn));
     answer({ ...answers, DescribeTargetGroups: of });
@@ -229,19 +229,19 @@ describe('with an additional target group for an admin port', () => {
 
   it('the counterpart may have another health check', async () => {
     const pathOf = (arn: string) => (arn === BLUE ? '/health' : '/actuator/health');
-    expect(await ledTo((arn) => targetGroupXml(arn, portOf(arn), '', pathOf(arn)))).toBe(GREEN);
+    expect(await switchedTo((arn) => targetGroupXml(arn, portOf(arn), '', pathOf(arn)))).toBe(GREEN);
   });
 
   it('the health check identifies the counterpart when two have the same port', async () => {
     const pathOf = (arn: string) => (arn.includes('admin-') ? '/admin' : '/health');
-    expect(await ledTo((arn) => targetGroupXml(arn, 8080, '', pathOf(arn)))).toBe(GREEN);
+    expect(await switchedTo((arn) => targetGroupXml(arn, 8080, '', pathOf(arn)))).toBe(GREEN);
   });
 
   it('a deleted target group that is still attached is ignored', async () => {
     const gone = xmlError('TargetGroupNotFound', 'One or more target groups not found');
     // Only one candidate remains, so its settings need not match.
     const unlike = (arn: string) => targetGroupXml(arn, arn === BLUE ? 8080 : 8081);
-    expect(await ledTo((arn) => (arn.includes('admin-') ? gone : unlike(arn)))).toBe(GREEN);
+    expect(await switchedTo((arn) => (arn.includes('admin-') ? gone : unlike(arn)))).toBe(GREEN);
   });
 
   it('the counterpart is unknown when two target groups of the other group are alike', async () => {
@@ -286,14 +286,14 @@ describe('preview', () => {
     ['/actuator/health?full=1', '/actuator/health'],
     ['/.well-known/health', '/.well-known/health'],
   ])('limits the rule for %s to the path %s', async (path, pattern) => {
-    await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
+    await perform(act, { ...BLUE_GREEN_FLEET, application: { port: 8080, path } });
     expect(
       inputsOf('CreateRule').map((input) => input['Conditions.member.2.PathPatternConfig.Values.member.1']),
     ).toEqual([pattern]);
   });
 
   it.each(['/a/../health', '/my%20shop'])('creates no rule for %s, which it cannot limit', async (path) => {
-    const { outcome } = await perform(act, { ...TWO_SIDES, application: { port: 8080, path } });
+    const { outcome } = await perform(act, { ...BLUE_GREEN_FLEET, application: { port: 8080, path } });
     expect([outcome, inputsOf('CreateRule')]).toEqual(['failed', []]);
   });
 

@@ -9,9 +9,9 @@ import { REFUSED } from '../../../../src/prober/protocol.ts';
 import { lambdaEndpoint } from '../../../support/aws/lambda-endpoint.ts';
 import { useWire } from '../../../support/aws/use-wire.ts';
 import { xmlError } from '../../../support/aws/wire-server.ts';
-import { sideAnswers, TWO_SIDES } from '../../../support/aws/wire-standby.ts';
+import { BLUE_GREEN_FLEET, blueGreenAnswers } from '../../../support/aws/wire-standby.ts';
 
-const { clients, inputsOf, answer } = useWire(sideAnswers);
+const { clients, inputsOf, answer } = useWire(blueGreenAnswers);
 
 it.each([
   [['10.77.1.0/24', '10.77.2.0/24'], '10.77.0.0/22'],
@@ -24,7 +24,7 @@ it.each([
 });
 
 it('gives each rule a new token and only GET, also where the source is not known', async () => {
-  const router = createRouter({ fleet: TWO_SIDES, clients: clients(), clock: { nowMs: () => 1 } });
+  const router = createRouter({ fleet: BLUE_GREEN_FLEET, clients: clients(), clock: { nowMs: () => 1 } });
   await router?.preview('green', AbortSignal.timeout(10_000));
   await router?.preview('green', AbortSignal.timeout(10_000));
 
@@ -42,7 +42,7 @@ it('gives each rule a new token and only GET, also where the source is not known
 it('sends no request while the token cannot be read', async () => {
   answer({ DescribeRules: xmlError('AccessDenied', 'no') });
   const prober = { name: 'a', look: vi.fn(), preview: vi.fn() };
-  const observer = withToken(prober, { fleet: TWO_SIDES, clients: clients() });
+  const observer = withToken(prober, { fleet: BLUE_GREEN_FLEET, clients: clients() });
 
   const request = { fleet: 'shop', balancerAddresses: [], deadlineMs: 1_000 };
   const preview = await observer.preview(request, AbortSignal.timeout(10_000));

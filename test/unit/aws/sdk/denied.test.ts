@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { sentenceOf } from '../../../../src/aws/sdk/failure.ts';
+import { describeAwsFailure } from '../../../../src/aws/sdk/failure.ts';
 
 const denied = (message: string) =>
-  sentenceOf('events:PutEvents', { kind: 'refused', code: 'AccessDeniedException', message });
+  describeAwsFailure('events:PutEvents', { kind: 'refused', code: 'AccessDeniedException', message });
 
 describe('a call that AWS denied', () => {
   it('names what to fix: the role or the resource policy', () => {

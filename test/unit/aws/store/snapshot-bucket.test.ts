@@ -2,7 +2,7 @@
 import { createServer, type Server } from 'node:http';
 import { S3Client } from '@aws-sdk/client-s3';
 import { afterEach, expect, it } from 'vitest';
-import { createVault } from '../../../../src/aws/store/snapshot-bucket.ts';
+import { createSnapshotBucket } from '../../../../src/aws/store/snapshot-bucket.ts';
 import { listen } from '../../../support/aws/listen.ts';
 
 let server: Server | null = null;
@@ -25,7 +25,7 @@ const get = async (status: number, code: string) => {
     credentials: { accessKeyId: 'x', secretAccessKey: 'x' },
     maxAttempts: 1,
   });
-  const got = await createVault(client, 'api', PLACE).get('g/part-0');
+  const got = await createSnapshotBucket(client, 'api', PLACE).get('g/part-0');
   client.destroy();
   return got;
 };

@@ -105,7 +105,7 @@ const REPORTS: Readonly<Record<string, TickReport>> = {
   ),
 };
 
-const told = (name: keyof typeof REPORTS) => {
+const eventsFor = (name: keyof typeof REPORTS) => {
   const report = REPORTS[name];
   if (report === undefined) throw new Error(`no report ${name}`);
   return eventsOf(report, []);
@@ -113,7 +113,7 @@ const told = (name: keyof typeof REPORTS) => {
 
 describe('a failover', () => {
   it('is reported before any action, with the expected loss', () => {
-    expect(told('begun')).toMatchObject([
+    expect(eventsFor('begun')).toMatchObject([
       {
         name: 'FailoverStarted',
         detail: { fence: 9, begunBy: 'loss', expected: 'about 33 % of the sessions' },
@@ -123,7 +123,7 @@ describe('a failover', () => {
   });
 
   it('reports each action, whatever its target', () => {
-    expect(told('acting')).toMatchObject([
+    expect(eventsFor('acting')).toMatchObject([
       {
         name: 'FailoverStepped',
         detail: { act: 'scale', side: 'green', instanceId: null, outcome: 'done' },
@@ -136,16 +136,16 @@ describe('a failover', () => {
   });
 
   it('reports each phase, and the reason for a rollback', () => {
-    expect(told('about to switch')).toMatchObject([
+    expect(eventsFor('about to switch')).toMatchObject([
       { detail: { phase: 'switch', act: null } },
       { name: 'UsersMoving' },
     ]);
-    expect(told('turned back')).toMatchObject([{ detail: { phase: 'undo', detail: 'it does not form' } }]);
+    expect(eventsFor('turned back')).toMatchObject([{ detail: { phase: 'undo', detail: 'it does not form' } }]);
     expect(eventsOf(during(FAILOVER, FAILOVER), [])).toEqual([]);
   });
 
   it('announces once each the coming switch, who is logged out, and the completed switch', () => {
-    const announced = (name: keyof typeof REPORTS) => told(name).slice(1);
+    const announced = (name: keyof typeof REPORTS) => eventsFor(name).slice(1);
     const from = { fleet: 'shop', fence: 9, from: 'blue', to: 'green', atMs: QUIET.atMs };
     expect(announced('about to switch')).toMatchObject([
       { name: 'UsersMoving', detail: { ...from, loggedOut: 'everybody', sessions: null } },
@@ -166,14 +166,14 @@ describe('a failover', () => {
     expect(announced("about to switch with another job's word")).toMatchObject([
       { detail: { loggedOut: 'everybody', sessions: null } },
     ]);
-    expect(told('switching')).toEqual([]);
+    expect(eventsFor('switching')).toEqual([]);
     expect(announced('switched')).toMatchObject([
       { name: 'UsersMoved', detail: { ...from, loggedOut: 'some', isUncertain: true } },
     ]);
   });
 
   it('ends with the outcome for the sessions', () => {
-    expect(told('over')).toMatchObject([
+    expect(eventsFor('over')).toMatchObject([
       {
         name: 'FailoverEnded',
         detail: {
@@ -186,7 +186,7 @@ describe('a failover', () => {
   });
 
   it('ends rolled back, with the reason, and omits sessions that it did not copy', () => {
-    expect(told('undone')).toMatchObject([
+    expect(eventsFor('undone')).toMatchObject([
       {
         name: 'FailoverEnded',
         detail: { ended: 'undone', because: 'it does not form', sessions: null },
@@ -195,7 +195,7 @@ describe('a failover', () => {
   });
 
   it('that is aborted after the switch ends, and the failback begins', () => {
-    expect(told('on its way back')).toMatchObject([
+    expect(eventsFor('on its way back')).toMatchObject([
       { name: 'FailoverStarted', detail: { fence: 10, because: 'aborted by ops' } },
       { name: 'FailoverStepped', detail: { fence: 10, phase: 'copy' } },
       { name: 'FailoverEnded', detail: { fence: 9, ended: 'undone' } },
@@ -203,7 +203,7 @@ describe('a failover', () => {
   });
 
   it.each(Object.keys(REPORTS))('%s: the events fit their schemas', (name) => {
-    const misfits = told(name).filter(({ name: of, detail }) => !v.is(EVENT_SCHEMAS[of], detail));
+    const misfits = eventsFor(name).filter(({ name: of, detail }) => !v.is(EVENT_SCHEMAS[of], detail));
     expect(misfits).toEqual([]);
   });
 });

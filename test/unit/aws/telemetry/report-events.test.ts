@@ -4,9 +4,18 @@ import { toJsonSchema } from '@valibot/to-json-schema';
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { EVENT_SCHEMAS } from '../../../../src/aws/telemetry/event-schemas.ts';
-import { eventsOf, holdKeysOf } from '../../../../src/aws/telemetry/report-events.ts';
+import { blockKeysOf, eventsOf } from '../../../../src/aws/telemetry/report-events.ts';
 import type { TickReport } from '../../../../src/controller/ports.ts';
-import { ENDED, EVICTION, FAILING, FILLING, HELD, provenAfter, QUIET, STARTING } from '../../../support/aws/reports.ts';
+import {
+  BLOCKED,
+  ENDED,
+  EVICTION,
+  FAILING,
+  LOW_MEMORY,
+  provenAfter,
+  QUIET,
+  STARTING,
+} from '../../../support/aws/reports.ts';
 
 const namesOf = (report: TickReport, toldHolds: readonly string[] = []) =>
   eventsOf(report, toldHolds).map(({ name }) => name);
@@ -60,8 +69,8 @@ describe('events of a tick', () => {
   });
 
   it('report a block once, although the numbers in its reason change', () => {
-    expect(namesOf(HELD)).toEqual(['ActHeld']);
-    expect(namesOf(HELD, holdKeysOf(HELD))).toEqual([]);
+    expect(namesOf(BLOCKED)).toEqual(['ActHeld']);
+    expect(namesOf(BLOCKED, blockKeysOf(BLOCKED))).toEqual([]);
   });
 
   it('report once that requests are failing while all members are healthy', () => {
@@ -70,11 +79,11 @@ describe('events of a tick', () => {
   });
 
   it('notify once that a member is running out of memory', () => {
-    expect(namesOf(FILLING)).toEqual(['NodeConditionChanged', 'MemoryRunsOut']);
-    expect(namesOf({ ...FILLING, changes: [] })).toEqual([]);
+    expect(namesOf(LOW_MEMORY)).toEqual(['NodeConditionChanged', 'MemoryRunsOut']);
+    expect(namesOf({ ...LOW_MEMORY, changes: [] })).toEqual([]);
   });
 
-  it.each([STARTING, HELD, provenAfter(1_000), ENDED, FAILING, FILLING])('fit their schemas: %#', (report) => {
+  it.each([STARTING, BLOCKED, provenAfter(1_000), ENDED, FAILING, LOW_MEMORY])('fit their schemas: %#', (report) => {
     const events = eventsOf(report, []);
     const misfits = events.filter(({ name, detail }) => !v.is(EVENT_SCHEMAS[name], detail));
     expect(events.length).toBeGreaterThan(0);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { EMPTY_TALLY, emptied, metricsOf, tallied } from '../../../../src/aws/telemetry/report-metrics.ts';
 import type { TickReport } from '../../../../src/controller/ports.ts';
-import { HELD, QUIET } from '../../../support/aws/reports.ts';
+import { BLOCKED, QUIET } from '../../../support/aws/reports.ts';
 
 const valuesOf = (reports: readonly TickReport[], isFrugal = false): Record<string, unknown> => {
   const tally = reports.reduce(tallied, EMPTY_TALLY);
@@ -78,7 +78,7 @@ describe('the metrics of a fleet', () => {
 
   it('of a low-cost fleet are only the heartbeat, plus the relevant metrics during trouble', () => {
     expect(valuesOf([QUIET], true)).toEqual({ Heartbeat: 1 });
-    expect(valuesOf([HELD], true)).toEqual({
+    expect(valuesOf([BLOCKED], true)).toEqual({
       Heartbeat: 1,
       WorkingNodes: 3,
       CoreSize: 3,

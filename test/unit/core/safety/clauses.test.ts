@@ -24,7 +24,7 @@ import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '..
 type Change = (situation: Assessment) => Assessment;
 
 /** The assessment at second 12 of a story in which kills are disabled. */
-const situationOf = (nodes: Story['nodes'], more: Partial<Story> = {}): Assessment =>
+const assessmentAfter = (nodes: Story['nodes'], more: Partial<Story> = {}): Assessment =>
   play({ nodes, untilS: 12, policy: { fleetKillsMax: 0 }, ...more }).situation;
 const NOW_MS = T0 + 12_000;
 const third = ({ nodes }: Assessment): Diagnosis => nodes[2]!;
@@ -97,11 +97,11 @@ const evicting = (n: number, change: Partial<Eviction> = {}): Change =>
 const SUSPICION = { evidence: 'silence', sinceMs: T0, ripeAtMs: T0 + 99_000, cause: '' } as const;
 
 it('the permit does not block an action on an instance that is no longer known', () => {
-  expect(blocksDestruction(situationOf({}), 'i-9')).toEqual([]);
+  expect(blocksDestruction(assessmentAfter({}), 'i-9')).toEqual([]);
 });
 
 describe('a stalled member may hold the last copy', () => {
-  const stalled = situationOf({ 3: { 1: STALLED } });
+  const stalled = assessmentAfter({ 3: { 1: STALLED } });
   const forgotten: Change = (each) => {
     const { 'i-2': _, ...nodes } = activeGroupState(each.state).nodes;
     return { ...each, state: withHere(each.state, { nodes }) };
@@ -121,14 +121,14 @@ describe('a stalled member may hold the last copy', () => {
   });
 
   it('but not in a fleet of two, while its peer lists it', () => {
-    const two = situationOf({ 2: { 1: STALLED } }, { size: 2 });
+    const two = assessmentAfter({ 2: { 1: STALLED } }, { size: 2 });
     const apart = memory(2, { listedSinceMs: null })(two);
     expect(ask(lastCopyRisk, two, two.nodes[1]!)).toBeNull();
     expect(ask(lastCopyRisk, apart, apart.nodes[1]!)).toContain('ran apart');
   });
 
   it('when a healthy member no longer lists a member outside the group', () => {
-    const listed = situationOf({ 3: { 1: STALLED } }, { outsiders: () => [8] });
+    const listed = assessmentAfter({ 3: { 1: STALLED } }, { outsiders: () => [8] });
     const dropped = memory(1, { lastView: [1, 2, 3].map(addressOf) })(listed);
     expect(ask(lastCopyRisk, listed, third(listed))).toBeNull();
     expect(ask(lastCopyRisk, dropped, third(dropped))).toContain('10.0.0.8');
@@ -147,7 +147,7 @@ describe('a stalled member may hold the last copy', () => {
 
 describe('a process that started under observation holds none of the data', () => {
   const island = all(memory(3, { coreUuid: 'earlier', uuidSinceMs: T0 }))(
-    situationOf({ 3: { 1: 'island' } }, { backups: () => false }),
+    assessmentAfter({ 3: { 1: 'island' } }, { backups: () => false }),
   );
 
   it.each<[string, boolean, Change]>([
@@ -163,13 +163,13 @@ describe('a process that started under observation holds none of the data', () =
 });
 
 describe('the remedy check', () => {
-  const stalled = situationOf({ 3: { 1: STALLED } });
-  const healthy = situationOf({});
-  const dead = situationOf({ 3: { 1: 'down' } });
+  const stalled = assessmentAfter({ 3: { 1: STALLED } });
+  const healthy = assessmentAfter({});
+  const dead = assessmentAfter({ 3: { 1: 'down' } });
   const OLD = { fence: 1, instanceId: 'i-9', symptom: 'stall', seenAtMs: NOW_MS - 300_000 };
 
   it('knows no symptom of a silent member, and isolation of one that its peers do not reach', () => {
-    const hung = third(situationOf({ 3: { 1: 'hung' } }));
+    const hung = third(assessmentAfter({ 3: { 1: 'hung' } }));
     expect([symptomOf(hung), symptomOf({ ...hung, isResponsive: true })]).toEqual([null, 'isolation']);
   });
 
@@ -187,7 +187,7 @@ describe('the remedy check', () => {
     [
       '5 min, while a member has it within its tolerance',
       'i-9',
-      state({ remedy: OLD })(situationOf({ 3: { 1: PARTLY_STALLED } })),
+      state({ remedy: OLD })(assessmentAfter({ 3: { 1: PARTLY_STALLED } })),
     ],
     ['5 min, while no member is seen healthy', 'i-9', all(state({ remedy: OLD }), core())(healthy)],
     [
@@ -201,7 +201,7 @@ describe('the remedy check', () => {
 });
 
 describe('a member without a process has its grace', () => {
-  const down = situationOf({ 3: { 1: 'down' } });
+  const down = assessmentAfter({ 3: { 1: 'down' } });
   const listed = memory(3, { listedSinceMs: T0 });
   const listedAgain = (agoMs: number): Change => memory(3, { listedSinceMs: NOW_MS - agoMs });
   const failedAt = (sinceMs: number): Change => host({}, { sinceMs });
@@ -291,7 +291,7 @@ describe('a member without a process has its grace', () => {
 });
 
 describe('a dropped member whose service is stopping is spared', () => {
-  const stopping = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { host: () => 'running age=999 stopping' });
+  const stopping = assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }, { host: () => 'running age=999 stopping' });
 
   it.each<[string, boolean, Change]>([
     ['it hangs', true, all()],
@@ -305,7 +305,7 @@ describe('a dropped member whose service is stopping is spared', () => {
   });
 
   it('but not one that was dropped alone from a cluster that cannot report on backups', () => {
-    const alone = situationOf({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
+    const alone = assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }, { backups: () => null });
     expect(ask(blocksDroppedMember, alone, third(alone))).toEqual([]);
   });
 });
@@ -320,7 +320,7 @@ describe('a failover may kill a dropped member that no longer accepts connection
     host({ report }, { port: 'unreachable', mayRestart: true, changedAtMs: NOW_MS }),
     memory(1, { worksSinceMs: NOW_MS }),
     policy({ sessions: true, prefer: 'mitigation' }),
-  )(situationOf({ 3: { 1: 'hung', 10: 'dropped' } }));
+  )(assessmentAfter({ 3: { 1: 'hung', 10: 'dropped' } }));
   const [streak] = Object.values(activeGroupState(unreachable.state).nodes['i-3']!.streaks);
   const streaks = { 'probe-a': { ...streak!, reached: false } };
 
@@ -353,14 +353,14 @@ describe('the recheck of a member that a quorum has dropped', () => {
     ['is awaited if another member is lost', { 2: { 1: 'hung', 10: 'dropped' } }, 1],
   ])('%s', (_, others, blocks) => {
     const nodes = { ...others, 3: { 1: 'hung', 10: 'dropped' } } as const;
-    const situation = situationOf(nodes, { size: 5, awaitsRechecks: true });
+    const situation = assessmentAfter(nodes, { size: 5, awaitsRechecks: true });
     expect(situation.facts.members.get('i-3')?.droppedBy).not.toEqual([]);
     expect(ask(blocksUntilRechecked, situation, third(situation))).toHaveLength(blocks);
   });
 });
 
 describe('a peer that has stalled since the drop counts towards the quorum that dropped', () => {
-  const stalled = situationOf({ 2: { 10: PARTLY_STALLED }, 3: { 1: 'hung', 10: 'dropped' } });
+  const stalled = assessmentAfter({ 2: { 10: PARTLY_STALLED }, 3: { 1: 'hung', 10: 'dropped' } });
   const { streaks } = activeGroupState(stalled.state).nodes['i-2']!;
   const streak = (change: Partial<Streak>): Change =>
     memory(2, { streaks: { ...streaks, 'probe-a': { ...streaks['probe-a']!, ...change } } });
@@ -388,7 +388,7 @@ describe('a peer that has stalled since the drop counts towards the quorum that 
 
   it('as does one that has long failed for only one prober', () => {
     const muted = (_: number, observer: string) => (observer === 'probe-b' ? 'hung' : 'healthy');
-    const situation = situationOf({
+    const situation = assessmentAfter({
       2: (s, observer) => (s < 0 ? 'healthy' : muted(s, observer)),
       3: { 1: 'hung', 10: 'dropped' },
     });
@@ -404,7 +404,7 @@ describe('a peer that has stalled since the drop counts towards the quorum that 
 
 describe('no old member can be read', () => {
   const HUNG = { 1: 'hung' } as const;
-  const down = situationOf({ 1: HUNG, 2: HUNG, 3: HUNG });
+  const down = assessmentAfter({ 1: HUNG, 2: HUNG, 3: HUNG });
   const unsure: Change = (each) => ({
     ...each,
     state: withHere(each.state, { loss: { sinceMs: T0, sureSinceMs: null } }),
@@ -415,9 +415,9 @@ describe('no old member can be read', () => {
     [
       'one was partly stalled before it hung',
       true,
-      situationOf({ 1: { [-3]: PARTLY_STALLED, 1: 'hung' }, 2: HUNG, 3: HUNG }),
+      assessmentAfter({ 1: { [-3]: PARTLY_STALLED, 1: 'hung' }, 2: HUNG, 3: HUNG }),
     ],
-    ['one is healthy', false, situationOf({ 2: HUNG, 3: HUNG })],
+    ['one is healthy', false, assessmentAfter({ 2: HUNG, 3: HUNG })],
     ['that is not certain', false, unsure(down)],
   ])('when %s: %s', (_, expected, situation) => {
     expect(isAllGone(situation)).toBe(expected);

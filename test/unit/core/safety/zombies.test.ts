@@ -24,9 +24,9 @@ describe('a silent member that its peers drop after 10 s', () => {
   });
 
   it('waits for its recheck if backups were never confirmed in sync', () => {
-    const told = play({ nodes, backups: () => null, awaitsRechecks: true, untilS: 20 });
-    expect(told.kills).toEqual([]);
-    expect(told.reasons).toContain('asked again with a longer deadline');
+    const storyResult = play({ nodes, backups: () => null, awaitsRechecks: true, untilS: 20 });
+    expect(storyResult.kills).toEqual([]);
+    expect(storyResult.reasons).toContain('asked again with a longer deadline');
   });
 
   it.each<[string, Partial<Story>, string]>([

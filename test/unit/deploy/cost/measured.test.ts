@@ -51,9 +51,9 @@ const stateOf = (nodes: number): string => {
 };
 
 /** The size of the row's attribute names, key, lease and successor. */
-const BESIDE_BYTES = 200;
+const ROW_OVERHEAD_BYTES = 200;
 /** The overhead that CloudWatch adds to each log event. */
-const BESIDE_LINE_BYTES = 26;
+const LOG_OVERHEAD_BYTES = 26;
 /** The fields that the logger adds (src/system/log.ts). */
 const ENVELOPE = {
   level: 'INFO',
@@ -66,7 +66,7 @@ const SENTENCE = 'Quorate: 3 of 3 members healthy (quorum: 2); watching.';
 
 describe('the measured sizes', () => {
   it.each([3, 10, 20])('of the row, with %i members', (nodes) => {
-    const bytes = (packed(stateOf(nodes)).B?.length ?? 0) + BESIDE_BYTES;
+    const bytes = (packed(stateOf(nodes)).B?.length ?? 0) + ROW_OVERHEAD_BYTES;
     expect(bytes).toBeLessThanOrEqual(rowBytes(nodes));
     expect(bytes).toBeGreaterThan(rowBytes(nodes) / 2);
   });
@@ -97,7 +97,7 @@ describe('the measured sizes', () => {
       log,
     });
     await reporter.report({ ...QUIET, nodes: all, sentence: SENTENCE }, AbortSignal.abort());
-    const bytes = Buffer.byteLength(lines[0] ?? '') + BESIDE_LINE_BYTES;
+    const bytes = Buffer.byteLength(lines[0] ?? '') + LOG_OVERHEAD_BYTES;
     expect(bytes).toBeLessThanOrEqual(lineBytes(nodes));
     expect(bytes).toBeGreaterThan(lineBytes(nodes) * 0.8);
   });

@@ -1,66 +1,66 @@
 /** Injects misconfigurations, one at a time and all together. Each must be reported with its impact and its fix. */
 import { describe, expect, it } from 'vitest';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';
-import type { Facts } from '../../../../src/doctor/audit/facts.ts';
+import type { AuditFacts } from '../../../../src/doctor/audit/facts.ts';
 import { RULES } from '../../../../src/doctor/audit/findings.ts';
-import { hostsWith, WELL, wellBut } from '../../../support/audit/fleet.ts';
+import { GOOD_FACTS, goodFactsWith, hostsWith } from '../../../support/audit/fleet.ts';
 import { IDS } from '../../../support/aws/wire-fleet.ts';
 
-const namesIn = (facts: Facts): readonly string[] => auditOf(facts).findings.map(({ name }) => name);
+const namesIn = (facts: AuditFacts): readonly string[] => auditOf(facts).findings.map(({ name }) => name);
 
-const { known } = wellBut;
+const { known } = goodFactsWith;
 const shared = 'eu-central-1a';
 
-const PLANTED: Readonly<Record<string, Partial<Facts>>> = {
-  'not deployed': wellBut.controller({ isDeployed: false }),
+const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
+  'not deployed': goodFactsWith.controller({ isDeployed: false }),
   'shadow mode': {
-    fleet: { ...WELL.fleet, policy: { ...WELL.fleet.policy, mode: 'shadow' } },
+    fleet: { ...GOOD_FACTS.fleet, policy: { ...GOOD_FACTS.fleet.policy, mode: 'shadow' } },
   },
   'no tag': { tags: known(IDS.slice(1)) },
-  'not watched': wellBut.controller({ idleFor: 'it is paused by ana: lunch' }),
+  'not watched': goodFactsWith.controller({ idleFor: 'it is paused by ana: lunch' }),
   'long tolerance': {
-    fleet: { ...WELL.fleet, policy: { ...WELL.fleet.policy, silenceToleranceMs: 120_000 } },
+    fleet: { ...GOOD_FACTS.fleet, policy: { ...GOOD_FACTS.fleet.policy, silenceToleranceMs: 120_000 } },
   },
   'members cannot be read': {
-    ...wellBut.hosts('rest=true', 'rest=false'),
-    fleet: { ...WELL.fleet, member: { ...WELL.fleet.member, version: '3.x' } },
+    ...goodFactsWith.hosts('rest=true', 'rest=false'),
+    fleet: { ...GOOD_FACTS.fleet, member: { ...GOOD_FACTS.fleet.member, version: '3.x' } },
   },
-  'no canary': { fleet: { ...WELL.fleet, member: { ...WELL.fleet.member, canary: null } } },
-  'heart-beat time-out': wellBut.hosts('seconds=60', 'seconds=300'),
-  'no backups': wellBut.hosts('sessions 1', 'sessions 0'),
+  'no canary': { fleet: { ...GOOD_FACTS.fleet, member: { ...GOOD_FACTS.fleet.member, canary: null } } },
+  'heart-beat time-out': goodFactsWith.hosts('seconds=60', 'seconds=300'),
+  'no backups': goodFactsWith.hosts('sessions 1', 'sessions 0'),
   'copies in one zone': {
-    ...wellBut.hosts('zones=ZONE_AWARE', 'zones=no'),
-    ...wellBut.group({
-      instances: WELL.group.ok
-        ? WELL.group.value.instances.map((each, n) => (n < 2 ? { ...each, zone: shared } : each))
+    ...goodFactsWith.hosts('zones=ZONE_AWARE', 'zones=no'),
+    ...goodFactsWith.group({
+      instances: GOOD_FACTS.group.ok
+        ? GOOD_FACTS.group.value.instances.map((each, n) => (n < 2 ? { ...each, zone: shared } : each))
         : [],
     }),
   },
-  'merge policy': wellBut.hosts('PutIfAbsent', 'Discard'),
+  'merge policy': goodFactsWith.hosts('PutIfAbsent', 'Discard'),
   'shutdown policy': {
-    ...wellBut.hosts('GRACEFUL', 'TERMINATE'),
-    ...wellBut.group({ min: 1 }),
+    ...goodFactsWith.hosts('GRACEFUL', 'TERMINATE'),
+    ...goodFactsWith.group({ min: 1 }),
   },
-  'split-brain protection': wellBut.hosts('rest=true', 'rest=true\nprotection=all 3'),
-  'wrong unit': wellBut.hosts('memory=', 'LoadState=not-found\nmemory='),
-  'no limit of Metaspace': wellBut.hosts('MaxMetaspaceSize=256m', ''),
-  'lives on without memory': wellBut.hosts('ExitOnOutOfMemoryError=yes', ''),
-  'heap dump': wellBut.hosts('MaxHeapSize=2g', 'MaxHeapSize=8g\nHeapDumpOnOutOfMemoryError=yes'),
+  'split-brain protection': goodFactsWith.hosts('rest=true', 'rest=true\nprotection=all 3'),
+  'wrong unit': goodFactsWith.hosts('memory=', 'LoadState=not-found\nmemory='),
+  'no limit of Metaspace': goodFactsWith.hosts('MaxMetaspaceSize=256m', ''),
+  'lives on without memory': goodFactsWith.hosts('ExitOnOutOfMemoryError=yes', ''),
+  'heap dump': goodFactsWith.hosts('MaxHeapSize=2g', 'MaxHeapSize=8g\nHeapDumpOnOutOfMemoryError=yes'),
   'no SSM agent': { agents: known(IDS.slice(1)) },
-  'no way to refuse a peer': wellBut.hosts('refuses=yes', 'refuses=no'),
-  'check that asks the cluster': wellBut.targets({ path: '/hazelcast/health' }),
-  'slow check': wellBut.targets({
+  'no way to refuse a peer': goodFactsWith.hosts('refuses=yes', 'refuses=no'),
+  'check that asks the cluster': goodFactsWith.targets({ path: '/hazelcast/health' }),
+  'slow check': goodFactsWith.targets({
     check: { intervalS: 30, timeoutS: 5, failures: 2, successes: 5 },
   }),
-  'deregistration delay': wellBut.targets({ deregistrationS: 300 }),
+  'deregistration delay': goodFactsWith.targets({ deregistrationS: 300 }),
   'short deregistration delay': {
-    ...wellBut.hosts('GRACEFUL', 'TERMINATE'),
-    ...wellBut.targets({ deregistrationS: 59 }),
+    ...goodFactsWith.hosts('GRACEFUL', 'TERMINATE'),
+    ...goodFactsWith.targets({ deregistrationS: 59 }),
   },
-  'fails open early': wellBut.targets({ healthyPercent: 70 }),
-  'short grace period': wellBut.group({ graceS: 60 }),
-  'suspended processes': wellBut.group({ suspended: ['Launch', 'AZRebalance'] }),
-  'one zone': wellBut.group({
+  'fails open early': goodFactsWith.targets({ healthyPercent: 70 }),
+  'short grace period': goodFactsWith.group({ graceS: 60 }),
+  'suspended processes': goodFactsWith.group({ suspended: ['Launch', 'AZRebalance'] }),
+  'one zone': goodFactsWith.group({
     instances: IDS.map((instanceId) => ({ instanceId, zone: shared, isProtected: false })),
   }),
   'warm pool': { pooled: known(2) },
@@ -68,35 +68,35 @@ const PLANTED: Readonly<Record<string, Partial<Facts>>> = {
 
 describe('an audit', () => {
   it('finds nothing where all is as recommended', () => {
-    const { verdict, findings, unread } = auditOf(WELL);
+    const { verdict, findings, unread } = auditOf(GOOD_FACTS);
     expect([verdict, findings, unread]).toEqual(['fine', [], []]);
-    const group = wellBut.group({ checkTypes: ['EC2'], graceS: 95 });
-    expect(namesIn({ ...WELL, ...group })).toEqual([]);
+    const group = goodFactsWith.group({ checkTypes: ['EC2'], graceS: 95 });
+    expect(namesIn({ ...GOOD_FACTS, ...group })).toEqual([]);
   });
 
   it('accepts a deregistration delay of 60 s, and a shorter one where members stop gracefully', () => {
-    const abrupt = wellBut.hosts('GRACEFUL', 'TERMINATE');
-    expect(namesIn({ ...WELL, ...abrupt, ...wellBut.targets({ deregistrationS: 60 }) })).toEqual([]);
-    expect(namesIn({ ...WELL, ...wellBut.targets({ deregistrationS: 10 }) })).toEqual([]);
-    const [short] = auditOf({ ...WELL, ...PLANTED['short deregistration delay'] }).findings;
+    const abrupt = goodFactsWith.hosts('GRACEFUL', 'TERMINATE');
+    expect(namesIn({ ...GOOD_FACTS, ...abrupt, ...goodFactsWith.targets({ deregistrationS: 60 }) })).toEqual([]);
+    expect(namesIn({ ...GOOD_FACTS, ...goodFactsWith.targets({ deregistrationS: 10 }) })).toEqual([]);
+    const [short] = auditOf({ ...GOOD_FACTS, ...PLANTED['short deregistration delay'] }).findings;
     expect(short?.commands).toEqual([expect.stringContaining('timeout_seconds,Value=60 ')]);
   });
 
   it('leaves a long termination hook alone, and counts it in the worst cases', () => {
-    const hooked = auditOf({ ...WELL, hooks: known([{ isTermination: true, timeoutS: 3_600 }]) });
+    const hooked = auditOf({ ...GOOD_FACTS, hooks: known([{ isTermination: true, timeoutS: 3_600 }]) });
     expect(hooked.findings).toEqual([]);
-    expect(hooked.cases).not.toEqual(auditOf(WELL).cases);
+    expect(hooked.cases).not.toEqual(auditOf(GOOD_FACTS).cases);
   });
 
   it('does not require the REST API of members that accept Quorate as a client', () => {
-    const asItComes = { ...WELL, ...wellBut.hosts('rest=true', 'rest=false') };
+    const asItComes = { ...GOOD_FACTS, ...goodFactsWith.hosts('rest=true', 'rest=false') };
     expect(namesIn(asItComes)).toEqual([]);
-    const mute = wellBut.controller({ isMute: true });
+    const mute = goodFactsWith.controller({ isMute: true });
     expect(namesIn({ ...asItComes, ...mute })).toEqual(['members cannot be read', 'no canary']);
   });
 
   it('recommends a flag where it takes effect, and a Metaspace limit based on usage', () => {
-    const [slow] = auditOf({ ...WELL, ...PLANTED['heart-beat time-out'] }).findings;
+    const [slow] = auditOf({ ...GOOD_FACTS, ...PLANTED['heart-beat time-out'] }).findings;
     expect([slow?.flags, slow?.remedy]).toEqual([[], expect.stringContaining('configuration')]);
     const bare = known(
       hostsWith((text) =>
@@ -105,7 +105,7 @@ describe('an audit', () => {
           .replace('hazelcast.max.no.heartbeat.seconds=60', ''),
       ),
     );
-    const { findings } = auditOf({ ...WELL, hosts: bare });
+    const { findings } = auditOf({ ...GOOD_FACTS, hosts: bare });
     expect(findings.flatMap(({ flags }) => flags)).toEqual([
       '-Dhazelcast.max.no.heartbeat.seconds=60',
       '-XX:MaxMetaspaceSize=640m',
@@ -115,8 +115,8 @@ describe('an audit', () => {
 
   it('gives no limit of Metaspace that a member which has just started would outgrow', () => {
     const { findings } = auditOf({
-      ...WELL,
-      ...wellBut.hosts('MaxMetaspaceSize=256m', 'metaspace=40000k'),
+      ...GOOD_FACTS,
+      ...goodFactsWith.hosts('MaxMetaspaceSize=256m', 'metaspace=40000k'),
     });
     expect(findings[0]?.flags[0]).toBe('-XX:MaxMetaspaceSize=512m');
   });
@@ -129,15 +129,15 @@ describe('an audit', () => {
     ['11.0.2', true],
   ])('gives a flag with which Java %s starts', (java, isKnown) => {
     const text = (host: string): string => host.replace('17.0.15', java).replace('ExitOnOutOfMemoryError=yes\n', '');
-    const { findings } = auditOf({ ...WELL, hosts: known(hostsWith(text)) });
+    const { findings } = auditOf({ ...GOOD_FACTS, hosts: known(hostsWith(text)) });
     expect(findings.map(({ flags }) => flags)).toEqual([
       [isKnown ? '-XX:+ExitOnOutOfMemoryError' : "'-XX:OnOutOfMemoryError=kill -9 %p'"],
     ]);
   });
 
-  const of = (version: Facts['fleet']['member']['version']): Facts => ({
-    ...WELL,
-    fleet: { ...WELL.fleet, member: { ...WELL.fleet.member, version } },
+  const of = (version: AuditFacts['fleet']['member']['version']): AuditFacts => ({
+    ...GOOD_FACTS,
+    fleet: { ...GOOD_FACTS.fleet, member: { ...GOOD_FACTS.fleet.member, version } },
   });
 
   it.each([
@@ -157,9 +157,12 @@ describe('an audit', () => {
     [['sessions* 0', 'sessions 1'], false],
     [['carts* 0', 'default 1'], false],
   ])('takes the entry of %j that Hazelcast takes for the sessions', (entries, isBare) => {
-    const hosts = wellBut.hosts(/map=.*/, entries.map((each) => `map=${each} 0 PutIfAbsentMergePolicy`).join('\n'));
-    const fleet = { ...WELL.fleet, sessions: { maps: ['sessions'] } as never };
-    expect(namesIn({ ...WELL, ...hosts, fleet })).toEqual(isBare ? ['no backups'] : []);
+    const hosts = goodFactsWith.hosts(
+      /map=.*/,
+      entries.map((each) => `map=${each} 0 PutIfAbsentMergePolicy`).join('\n'),
+    );
+    const fleet = { ...GOOD_FACTS.fleet, sessions: { maps: ['sessions'] } as never };
+    expect(namesIn({ ...GOOD_FACTS, ...hosts, fleet })).toEqual(isBare ? ['no backups'] : []);
   });
 
   it.each([
@@ -170,7 +173,7 @@ describe('an audit', () => {
     ['2.x', '', false],
     ['2.x', 'hazelcast.rest.enabled=false', true],
   ] as const)('knows whether the REST API of %s is off with "%s"', (version, line, isOff) => {
-    const names = namesIn({ ...of(version), ...wellBut.hosts('rest=true', line) });
+    const names = namesIn({ ...of(version), ...goodFactsWith.hosts('rest=true', line) });
     expect(names).toEqual(isOff ? ['members cannot be read'] : []);
   });
 
@@ -179,28 +182,28 @@ describe('an audit', () => {
     ['owner=unit\nActiveState=active', []],
     ['owner=container\nActiveState=active', ['wrong unit']],
   ])('accepts a member without a unit, but not a unit of something else: %j', (lines, names) => {
-    expect(namesIn({ ...WELL, ...wellBut.hosts('memory=', `${lines}\nmemory=`) })).toEqual(names);
+    expect(namesIn({ ...GOOD_FACTS, ...goodFactsWith.hosts('memory=', `${lines}\nmemory=`) })).toEqual(names);
   });
 
   it.each([
-    ['the flags of the JVM', wellBut.hosts(/MaxMeta.*/, 'options=elsewhere')],
-    ['the heart-beat time-out', wellBut.hosts(/hazelcast.max.*/, '')],
+    ['the flags of the JVM', goodFactsWith.hosts(/MaxMeta.*/, 'options=elsewhere')],
+    ['the heart-beat time-out', goodFactsWith.hosts(/hazelcast.max.*/, '')],
   ])('names %s as unread where it cannot know', (what, hosts) => {
     expect(auditOf({ ...of('3.x'), ...hosts }).unread).toMatchObject([{ what: expect.stringContaining(what) }]);
   });
 
   it('requires no shutdown policy of 2.x members, which have none', () => {
-    const fleet = { ...WELL.fleet, member: { ...WELL.fleet.member, version: '2.x' as const } };
-    expect(namesIn({ ...WELL, ...PLANTED['shutdown policy'], fleet })).toEqual([]);
+    const fleet = { ...GOOD_FACTS.fleet, member: { ...GOOD_FACTS.fleet.member, version: '2.x' as const } };
+    expect(namesIn({ ...GOOD_FACTS, ...PLANTED['shutdown policy'], fleet })).toEqual([]);
   });
 
   it('does not count a PermGen flag as a limit from Java 8 on', () => {
-    const changes = wellBut.hosts('MaxMetaspaceSize', 'MaxPermSize');
-    expect(namesIn({ ...WELL, ...changes })).toEqual(['no limit of Metaspace']);
+    const changes = goodFactsWith.hosts('MaxMetaspaceSize', 'MaxPermSize');
+    expect(namesIn({ ...GOOD_FACTS, ...changes })).toEqual(['no limit of Metaspace']);
   });
 
   it.each(Object.entries(PLANTED))('finds %s and nothing else', (name, changes) => {
-    const { verdict, findings } = auditOf({ ...WELL, ...changes });
+    const { verdict, findings } = auditOf({ ...GOOD_FACTS, ...changes });
     expect([verdict, findings.map((each) => each.name)]).toEqual(['unhealthy', [name]]);
     const [found] = findings;
     expect(found?.read).not.toMatch(/undefined|NaN|^$/);
@@ -209,7 +212,7 @@ describe('an audit', () => {
 
   it('finds a process that hosts do not see where no peer can refuse it either', () => {
     const hosts = known(hostsWith((text) => `${text.replace('refuses=yes', 'refuses=no')}\nfailed: no JVM runs here`));
-    expect(namesIn({ ...WELL, hosts })).toContain('process not found');
+    expect(namesIn({ ...GOOD_FACTS, hosts })).toContain('process not found');
   });
 
   it('has a planted mistake for every finding that it knows', () => {
@@ -225,8 +228,8 @@ describe('an audit', () => {
         .replace('MaxMetaspaceSize=256m', '')
         .replace('ExitOnOutOfMemoryError=yes', '')
         .replace('refuses=yes', 'refuses=no');
-    const all: Facts = {
-      ...WELL,
+    const all: AuditFacts = {
+      ...GOOD_FACTS,
       ...PLANTED['shadow mode'],
       ...PLANTED['no tag'],
       ...PLANTED['no SSM agent'],
@@ -234,8 +237,8 @@ describe('an audit', () => {
     const found = namesIn({
       ...all,
       hosts: known(hostsWith(text)),
-      ...wellBut.group({ graceS: 60, suspended: ['Terminate'] }),
-      ...wellBut.targets({
+      ...goodFactsWith.group({ graceS: 60, suspended: ['Terminate'] }),
+      ...goodFactsWith.targets({
         path: '/hazelcast/health',
         check: { intervalS: 30, timeoutS: 5, failures: 2, successes: 2 },
         deregistrationS: 300,
@@ -264,10 +267,10 @@ describe('an audit', () => {
 
 it("reports in seconds what the incident's own settings cost", () => {
   const { findings } = auditOf({
-    ...WELL,
-    ...wellBut.hosts('seconds=60', 'seconds=300'),
-    ...wellBut.group({ graceS: 60 }),
-    ...wellBut.targets({ path: '/hazelcast/health' }),
+    ...GOOD_FACTS,
+    ...goodFactsWith.hosts('seconds=60', 'seconds=300'),
+    ...goodFactsWith.group({ graceS: 60 }),
+    ...goodFactsWith.targets({ path: '/hazelcast/health' }),
   });
   const costs = Object.fromEntries(findings.map((each) => [each.name, each.costs]));
   expect(costs['heart-beat time-out']).toEqual([
@@ -280,8 +283,8 @@ it("reports in seconds what the incident's own settings cost", () => {
 it('judges nothing that it could not read, and names it', () => {
   const error = 'AWS denied autoscaling:DescribeLifecycleHooks (AccessDenied): allow that action';
   const { findings, unread } = auditOf({
-    ...WELL,
-    ...wellBut.hosts(/configuration=[\s\S]*/, 'done'),
+    ...GOOD_FACTS,
+    ...goodFactsWith.hosts(/configuration=[\s\S]*/, 'done'),
     hooks: { ok: false, error },
   });
   expect(findings).toEqual([]);

@@ -2,16 +2,16 @@
 import { expect, it } from 'vitest';
 import { DEFAULT_POLICY, FAST, type Policy } from '../../../../src/core/policy.ts';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';
-import { CONTROLLER, WELL, wellBut } from '../../../support/audit/fleet.ts';
+import { CONTROLLER, GOOD_FACTS, goodFactsWith } from '../../../support/audit/fleet.ts';
 
 const DAY_MS = 86_400_000;
 const RESTART = { restart: true } as const;
 
 const auditWith = (policy: Partial<Policy>, quietDays: number, longestMs: number) =>
   auditOf({
-    ...WELL,
-    fleet: { ...WELL.fleet, policy: { ...DEFAULT_POLICY, mode: 'act', ...policy } },
-    controller: wellBut.known({
+    ...GOOD_FACTS,
+    fleet: { ...GOOD_FACTS.fleet, policy: { ...DEFAULT_POLICY, mode: 'act', ...policy } },
+    controller: goodFactsWith.known({
       ...CONTROLLER,
       silences: { quietMs: quietDays * DAY_MS, longestMs },
     }),

@@ -1,26 +1,29 @@
 /** What the audit could not read is listed, and never passes as fine. */
 import { expect, it } from 'vitest';
 import { auditOf } from '../../../../src/doctor/audit/audit.ts';
-import type { Facts } from '../../../../src/doctor/audit/facts.ts';
-import { GOOD_HOST, hostsWith, TARGETS, WELL, wellBut } from '../../../support/audit/fleet.ts';
+import type { AuditFacts } from '../../../../src/doctor/audit/facts.ts';
+import { GOOD_FACTS, GOOD_HOST, goodFactsWith, hostsWith, TARGETS } from '../../../support/audit/fleet.ts';
 
-const { known } = wellBut;
-const withSessions = (map: string): Pick<Facts, 'fleet'> => ({
-  fleet: { ...WELL.fleet, sessions: { maps: [map] } as never },
+const { known } = goodFactsWith;
+const withSessions = (map: string): Pick<AuditFacts, 'fleet'> => ({
+  fleet: { ...GOOD_FACTS.fleet, sessions: { maps: [map] } as never },
 });
 
 it.each([
-  ['some maps', wellBut.hosts('sessions 1', '? 0')],
-  ['some maps', wellBut.hosts('sessions 1', 'sessions ?')],
-  ['some maps', wellBut.hosts('rest=true', 'imports=yes')],
-  ['the JVM and member', wellBut.hosts(/MaxMeta[\s\S]*/, '')],
-  ['split-brain protection', wellBut.hosts('rest=true', 'protection=own ?')],
-  ['OutOfMemoryError', wellBut.hosts('ExitOnOutOfMemoryError=yes', 'OnOutOfMemoryError=other')],
-  ['the unit', wellBut.hosts('memory=', 'LoadState=unknown\nmemory=')],
-  ['fenced', wellBut.hosts('refuses=yes', 'refuses=')],
-  ['graceful shutdown', { ...wellBut.hosts('policy=GRACEFUL', 'enabled=false'), ...wellBut.group({ min: 1 }) }],
+  ['some maps', goodFactsWith.hosts('sessions 1', '? 0')],
+  ['some maps', goodFactsWith.hosts('sessions 1', 'sessions ?')],
+  ['some maps', goodFactsWith.hosts('rest=true', 'imports=yes')],
+  ['the JVM and member', goodFactsWith.hosts(/MaxMeta[\s\S]*/, '')],
+  ['split-brain protection', goodFactsWith.hosts('rest=true', 'protection=own ?')],
+  ['OutOfMemoryError', goodFactsWith.hosts('ExitOnOutOfMemoryError=yes', 'OnOutOfMemoryError=other')],
+  ['the unit', goodFactsWith.hosts('memory=', 'LoadState=unknown\nmemory=')],
+  ['fenced', goodFactsWith.hosts('refuses=yes', 'refuses=')],
+  [
+    'graceful shutdown',
+    { ...goodFactsWith.hosts('policy=GRACEFUL', 'enabled=false'), ...goodFactsWith.group({ min: 1 }) },
+  ],
 ])('cannot tell, and finds nothing, when %s cannot be read (%#)', (what, changes) => {
-  expect(auditOf({ ...WELL, ...changes })).toMatchObject({
+  expect(auditOf({ ...GOOD_FACTS, ...changes })).toMatchObject({
     verdict: 'unknown',
     findings: [],
     unread: [{ what: expect.stringContaining(what) }],
@@ -31,31 +34,31 @@ it('calls no map fine that has no backup, wherever SSM cuts the output', () => {
   const whole = GOOD_HOST.replace(/map=.*/, 'map=default 1 0\nmap=_web_My%20Shop 0 0');
   const verdicts = Array.from({ length: whole.length + 1 }, (_, length) => {
     const hosts = known(hostsWith(() => whole.slice(0, length)));
-    return auditOf({ ...WELL, ...withSessions('_web_My Shop'), hosts }).verdict;
+    return auditOf({ ...GOOD_FACTS, ...withSessions('_web_My Shop'), hosts }).verdict;
   });
   expect(new Set(verdicts)).toEqual(new Set(['unknown', 'unhealthy']));
   expect(verdicts.at(-1)).toBe('unhealthy');
 });
 
 it('judges a session map whose own entry came before the cut', () => {
-  const cut = wellBut.hosts('done', 'map=cart');
-  expect(auditOf({ ...WELL, ...withSessions('sessions'), ...cut }).verdict).toBe('fine');
+  const cut = goodFactsWith.hosts('done', 'map=cart');
+  expect(auditOf({ ...GOOD_FACTS, ...withSessions('sessions'), ...cut }).verdict).toBe('fine');
 });
 
 it('accepts split-brain protection that survives one eviction', () => {
-  const hosts = wellBut.hosts('rest=true', 'protection=majority 2');
-  expect(auditOf({ ...WELL, ...hosts }).verdict).toBe('fine');
+  const hosts = goodFactsWith.hosts('rest=true', 'protection=majority 2');
+  expect(auditOf({ ...GOOD_FACTS, ...hosts }).verdict).toBe('fine');
 });
 
 it('finds a unit that does not run the member', () => {
-  const hosts = wellBut.hosts('memory=', 'LoadState=loaded\nActiveState=inactive\nmemory=');
-  expect(auditOf({ ...WELL, ...hosts }).findings).toMatchObject([{ name: 'wrong unit' }]);
+  const hosts = goodFactsWith.hosts('memory=', 'LoadState=loaded\nActiveState=inactive\nmemory=');
+  expect(auditOf({ ...GOOD_FACTS, ...hosts }).findings).toMatchObject([{ name: 'wrong unit' }]);
 });
 
 it('gives a command for every target group that has the problem', () => {
   const delays = { a: 300, b: 120, c: 10 };
   const { findings } = auditOf({
-    ...WELL,
+    ...GOOD_FACTS,
     targetGroups: known(
       Object.entries(delays).map(([arn, deregistrationS]) => ({
         ...TARGETS,

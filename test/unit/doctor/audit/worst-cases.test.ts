@@ -1,11 +1,11 @@
 /** The model against what the lab measured: `npm run lab -- SCENARIO --json FILE`. */
 import { describe, expect, it } from 'vitest';
-import { type RecoverySettings, WELL_SET } from '../../../../src/doctor/audit/recovery-settings.ts';
+import { ASSUMED_SETTINGS, type RecoverySettings } from '../../../../src/doctor/audit/recovery-settings.ts';
 import { withoutQuorate, worstCase } from '../../../../src/doctor/audit/worst-cases.ts';
 
 /** The lab's settings: the incident's heartbeat, and a load balancer health check every 5 s. */
 const LAB: RecoverySettings = {
-  ...WELL_SET,
+  ...ASSUMED_SETTINGS,
   heartbeatS: 300,
   endsOutOfMemory: false,
   check: { intervalS: 5, timeoutS: 2, failures: 2, successes: 2 },
@@ -16,9 +16,9 @@ const OLD: RecoverySettings = { ...LAB, asksPeers: false };
 const ELB: RecoverySettings = { ...LAB, believesBalancer: true, deregistrationS: 300 };
 
 /** Expects the estimate to be within 20% of the measurement. */
-const expectNear = (reckoned: number | null, measured: number): void => {
-  expect(reckoned).toBeGreaterThan(0.8 * measured);
-  expect(reckoned).toBeLessThan(1.2 * measured);
+const expectNear = (estimated: number | null, measured: number): void => {
+  expect(estimated).toBeGreaterThan(0.8 * measured);
+  expect(estimated).toBeLessThan(1.2 * measured);
 };
 
 describe('the worst case', () => {
@@ -32,16 +32,16 @@ describe('the worst case', () => {
     ['stuck-member', 'stuck', LAB, 10.2],
     ['host-vanishes', 'vanishes', LAB, 14.7],
     ['metaspace-zombie', 'metaspace', LAB, 10.8],
-  ] as const)('of %s is within a fifth of what was measured', (_, fault, chain, relievedS) => {
-    expectNear(worstCase(chain, fault).relievedS, relievedS);
+  ] as const)('of %s is within a fifth of what was measured', (_, fault, chain, mitigatedS) => {
+    expectNear(worstCase(chain, fault).relievedS, mitigatedS);
   });
 
   // Seconds until the fleet recovered, and the boot time of the replacement.
   it.each([
     ['paged-eviction', 'hangs', 46.7, 7],
     ['metaspace-zombie', 'metaspace', 46.9, 14.2],
-  ] as const)('of %s ends within a fifth of what was measured', (_, fault, wholeS, bootS) => {
-    expectNear(worstCase({ ...LAB, bootS }, fault).wholeS, wholeS);
+  ] as const)('of %s ends within a fifth of what was measured', (_, fault, recoveredS, bootS) => {
+    expectNear(worstCase({ ...LAB, bootS }, fault).wholeS, recoveredS);
   });
 
   it.each([
@@ -49,8 +49,8 @@ describe('the worst case', () => {
     ['the-incident-host', 'vanishes', 295],
     ['hung-member', 'hangs', 313.8],
     ['host-vanishes', 'vanishes', 314.6],
-  ] as const)('of %s without a controller is within a fifth, too', (_, fault, relievedS) => {
-    expectNear(worstCase(withoutQuorate(LAB), fault).relievedS, relievedS);
+  ] as const)('of %s without a controller is within a fifth, too', (_, fault, mitigatedS) => {
+    expectNear(worstCase(withoutQuorate(LAB), fault).relievedS, mitigatedS);
   });
 
   it('of a restart with health check type ELB is a new instance only without Quorate', () => {
@@ -61,6 +61,6 @@ describe('the worst case', () => {
 
   it('has no end when nothing ends it', () => {
     const never = { noticedS: null, relievedS: null, wholeS: null, weakest: null };
-    expect(worstCase({ ...WELL_SET, namesStuck: false }, 'stuck')).toEqual(never);
+    expect(worstCase({ ...ASSUMED_SETTINGS, namesStuck: false }, 'stuck')).toEqual(never);
   });
 });

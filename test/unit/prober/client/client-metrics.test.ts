@@ -24,8 +24,8 @@ describe("a member's own metric", () => {
     const any = fc.uint8Array().map((bytes) => Buffer.from(bytes));
     fc.assert(
       fc.property(fc.oneof(damaged, any), (bytes) => {
-        const told = metricIn(bytes, 'partitions', 'migrationQueueSize');
-        expect(told === null || typeof told === 'number').toBe(true);
+        const metric = metricIn(bytes, 'partitions', 'migrationQueueSize');
+        expect(metric === null || typeof metric === 'number').toBe(true);
       }),
     );
   });

@@ -1,7 +1,7 @@
 /** The times that the client reports: how long a reply took, and how old a member's metrics are. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { FIELDS, type Message } from '../../../../src/prober/client/frames.ts';
-import { createMeasured } from '../../../../src/prober/client/measured.ts';
+import { FIELDS, type ProtocolMessage } from '../../../../src/prober/client/frames.ts';
+import { createMetricsReader } from '../../../../src/prober/client/measured.ts';
 import { startStopwatch } from '../../../../src/prober/client/stopwatch.ts';
 import { packMetrics } from '../../../support/members/pack-metrics.ts';
 
@@ -30,7 +30,7 @@ describe('the stopwatch', () => {
   });
 });
 
-const messageOf = (type: number): Message => {
+const messageOf = (type: number): ProtocolMessage => {
   const head = Buffer.alloc(FIELDS.answer + 8, 1);
   head.writeInt32LE(type, 0);
   return [head, [packMetrics({ migrationQueueSize: 0 })]];
@@ -41,11 +41,11 @@ const ERROR = messageOf(0);
 describe("a member's metrics", () => {
   it('count as new only when the member waited for them', async () => {
     let waitMs = 0;
-    const ask = async (): Promise<Message> => {
+    const ask = async (): Promise<ProtocolMessage> => {
       if (waitMs > 0) await new Promise((resolve) => setTimeout(resolve, waitMs));
       return METRICS;
     };
-    const measured = createMeasured({ ask }, UUID);
+    const measured = createMetricsReader({ ask }, UUID);
     expect(await measured()).toEqual({ migrations: 0, ageMs: 5_000 });
     waitMs = 3_000;
     await measured();
@@ -60,7 +60,7 @@ describe("a member's metrics", () => {
 
   it('are requested only every 10 minutes when the member answers with an error', async () => {
     const ask = vi.fn(async () => await Promise.resolve(ERROR));
-    const measured = createMeasured({ ask }, UUID);
+    const measured = createMetricsReader({ ask }, UUID);
     for (let minute = 0; minute <= 10; minute += 1) {
       expect(await measured()).toMatchObject({ migrations: null });
       await vi.advanceTimersByTimeAsync(60_000);

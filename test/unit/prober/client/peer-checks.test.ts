@@ -1,18 +1,18 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { createOpenQuestions } from '../../../../src/prober/client/open-requests.ts';
-import { askCrossing } from '../../../../src/prober/peer-checks.ts';
+import { createPendingRequests } from '../../../../src/prober/client/open-requests.ts';
+import { runPeerCheck } from '../../../../src/prober/peer-checks.ts';
 import { Member, REPLY } from '../../../support/members/answering-member.ts';
 
 const DEADLINE_MS = 500;
 const NODE = { instanceId: 'i-1', address: '10.0.0.1' };
 
 let member: Member;
-let questions: ReturnType<typeof createOpenQuestions>;
+let questions: ReturnType<typeof createPendingRequests>;
 
 beforeEach(() => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'setImmediate', 'performance'] });
   member = new Member();
-  questions = createOpenQuestions(member, () => performance.now());
+  questions = createPendingRequests(member, () => performance.now());
 });
 afterEach(() => {
   vi.useRealTimers();
@@ -22,7 +22,7 @@ describe('a peer witness', () => {
   const PEER = { instanceId: 'i-9', address: '10.0.0.9' };
   const cross = async (): Promise<string> => {
     const limits = { turn: 1, port: 5701, deadlineMs: DEADLINE_MS };
-    const told = askCrossing(questions, { via: PEER, to: NODE }, limits);
+    const told = runPeerCheck(questions, { via: PEER, to: NODE }, limits);
     await vi.advanceTimersByTimeAsync(DEADLINE_MS + 1);
     const { via, to, answer } = await told;
     expect([via, to]).toEqual(['i-9', 'i-1']);

@@ -2,10 +2,11 @@
 import * as v from 'valibot';
 import { describe, expect, it } from 'vitest';
 import { type Canary, ProbeResponses } from '../../../../src/prober/evaluate/responses.ts';
-import { findingsOf } from '../../../../src/prober/evaluate/results.ts';
+import { probeResultsOf } from '../../../../src/prober/evaluate/results.ts';
 import { works } from '../../../support/core/world.ts';
 
-const findingOf = (more: Partial<ProbeResponses>) => findingsOf({ 'i-1': { ...works(1, 2, 3), ...more } }, {})['i-1']!;
+const findingOf = (more: Partial<ProbeResponses>) =>
+  probeResultsOf({ 'i-1': { ...works(1, 2, 3), ...more } }, {})['i-1']!;
 const replied = (tookMs: number, fastestMs?: number): Canary => ({
   answer: 'ok',
   partition: 17,
@@ -38,8 +39,8 @@ describe('a canary reply', () => {
   });
 
   it('is healthy when an older prober compares it with its peers', () => {
-    const sight = v.parse(ProbeResponses, { ...works(), canary: { ...replied(240), peersMs: 3 } });
-    expect(findingOf({ canary: sight.canary }).judgement).toEqual({ says: 'works' });
+    const responses = v.parse(ProbeResponses, { ...works(), canary: { ...replied(240), peersMs: 3 } });
+    expect(findingOf({ canary: responses.canary }).judgement).toEqual({ says: 'works' });
   });
 });
 

@@ -18,7 +18,7 @@ interface Step {
 }
 
 /** The constraints on a key's final state. */
-interface Truth {
+interface KeyExpectation {
   /** A user changed the entry in the new group. That value must never be overwritten. */
   theirs: boolean;
   there: string | null;
@@ -78,15 +78,15 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
   const engine = engineOf(world);
   // These entries exist before replication subscribes to events.
   for (const key of KEYS) world.old.set(key, entryOf(`first ${key}`));
-  const truths = new Map(
-    KEYS.map((key): [string, Truth] => [
+  const expectations = new Map(
+    KEYS.map((key): [string, KeyExpectation] => [
       key,
       { theirs: false, there: null, lost: false, free: false, wasRemoved: false },
     ]),
   );
   let last = 0;
   const perform = ({ what, key }: Step): void => {
-    const truth = truths.get(key)!;
+    const truth = expectations.get(key)!;
     const partition = partitionOf(key);
     last += 1;
     if (what === 'putThere') {
@@ -134,10 +134,10 @@ const play = async (scheduler: fc.Scheduler, script: readonly Step[]): Promise<v
     if (script.some(({ what }) => what === 'hang')) await engine.pass();
   };
   await scheduler.waitFor(settle());
-  for (const [key, truth] of truths) judge(world, key, truth);
+  for (const [key, truth] of expectations) judge(world, key, truth);
 };
 
-const judge = ({ old, fresh }: World, key: string, { theirs, there, lost, free, wasRemoved }: Truth): void => {
+const judge = ({ old, fresh }: World, key: string, { theirs, there, lost, free, wasRemoved }: KeyExpectation): void => {
   if (free) return;
   // The session ended in both groups, so a later put is a new login.
   if (theirs && there === null && wasRemoved) return;

@@ -66,4 +66,4 @@ export const benchOf = (): Bench => {
   };
 };
 
-export const thereOf = ({ fresh }: World, key: string): string | null => fresh.get(key)?.value.toString() ?? null;
+export const newGroupValue = ({ fresh }: World, key: string): string | null => fresh.get(key)?.value.toString() ?? null;

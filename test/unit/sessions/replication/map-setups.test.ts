@@ -1,6 +1,6 @@
 /** Session maps that differ from Hazelcast's defaults: OBJECT format, a shared MapStore, and a wrong name. */
 import { describe, expect, it } from 'vitest';
-import { type Bench, benchOf, thereOf } from './fixture.ts';
+import { type Bench, benchOf, newGroupValue } from './fixture.ts';
 import { entryOf } from './world.ts';
 
 const HOUR = { ttlMs: 3_600_000, endsInMs: 3_600_000 };
@@ -27,7 +27,7 @@ describe('a map in OBJECT format, which returns other bytes than it was given', 
       world.remove('a');
       world.put('b', 'second b');
     });
-    expect([thereOf(world, 'a'), thereOf(world, 'b')]).toEqual([null, 'second b']);
+    expect([newGroupValue(world, 'a'), newGroupValue(world, 'b')]).toEqual([null, 'second b']);
     expect(bench.word()).toMatchObject({ conflicts: 0, readBack: { equal: 4, different: 0 } });
   });
 
@@ -38,7 +38,7 @@ describe('a map in OBJECT format, which returns other bytes than it was given', 
       world.fresh.set('b', entryOf('theirs'));
       world.put('b', 'second b');
     });
-    expect([thereOf(world, 'b'), bench.word().conflicts]).toEqual(['theirs', 1]);
+    expect([newGroupValue(world, 'b'), bench.word().conflicts]).toEqual(['theirs', 1]);
   });
 
   it('is recognized by a successor, from the journal', async () => {
@@ -54,7 +54,7 @@ describe('a map in OBJECT format, which returns other bytes than it was given', 
       ]),
     );
     expect(bench.memory.standing?.cursor.segments).toHaveLength(2);
-    expect([thereOf(world, 'b'), bench.word().conflicts]).toEqual([null, 0]);
+    expect([newGroupValue(world, 'b'), bench.word().conflicts]).toEqual([null, 0]);
   });
 });
 
@@ -67,7 +67,7 @@ describe('a MapStore that both groups share', () => {
       world.remove('a');
       world.put('e', 'first e');
     });
-    expect(['a', 'b', 'e'].map((key) => thereOf(world, key))).toEqual([null, 'first b', 'first e']);
+    expect(['a', 'b', 'e'].map((key) => newGroupValue(world, key))).toEqual([null, 'first b', 'first e']);
     expect(bench.word().conflicts).toBe(0);
   });
 
@@ -85,7 +85,7 @@ describe('a MapStore that both groups share', () => {
     const { world } = bench;
     for (const key of ['a', 'logged out']) world.fresh.set(key, entryOf('loaded'));
     await copy(bench);
-    expect([thereOf(world, 'a'), thereOf(world, 'logged out')]).toEqual(['first a', null]);
+    expect([newGroupValue(world, 'a'), newGroupValue(world, 'logged out')]).toEqual(['first a', null]);
   });
 
   it('reports a conflict when a loaded session cannot be checked against the old group', async () => {
@@ -102,7 +102,7 @@ describe('a MapStore that both groups share', () => {
     const { world } = bench;
     world.fresh.set('a', entryOf('loaded')).set('a', entryOf('theirs'));
     await copy(bench);
-    expect([thereOf(world, 'a'), bench.word().conflicts]).toEqual(['theirs', 1]);
+    expect([newGroupValue(world, 'a'), bench.word().conflicts]).toEqual(['theirs', 1]);
   });
 });
 

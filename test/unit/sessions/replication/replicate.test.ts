@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
-import { benchOf, thereOf } from './fixture.ts';
+import { benchOf, newGroupValue } from './fixture.ts';
 import { entryOf } from './world.ts';
 
 describe('one replicator', () => {
@@ -102,7 +102,7 @@ describe('one replicator', () => {
         }),
       ]),
     );
-    expect(thereOf(world, 'a')).toBe('first a');
+    expect(newGroupValue(world, 'a')).toBe('first a');
   });
 
   it('does not restore a logged-out session that a promoted backup still holds', async () => {
@@ -121,7 +121,7 @@ describe('one replicator', () => {
         }),
       ]),
     );
-    expect(thereOf(world, 'a')).toBeNull();
+    expect(newGroupValue(world, 'a')).toBeNull();
   });
 
   it('writes nothing while it cannot confirm that it owns the row', async () => {
@@ -134,7 +134,7 @@ describe('one replicator', () => {
           memory.broken = 'no answer';
         }),
         later(8_000, () => world.put('a', 'second a')),
-        later(12_000, () => seen.push(thereOf(world, 'a'))),
+        later(12_000, () => seen.push(newGroupValue(world, 'a'))),
         later(12_000, () => {
           memory.broken = null;
         }),
@@ -144,7 +144,7 @@ describe('one replicator', () => {
       ]),
     );
     expect(seen).toEqual(['first a']);
-    expect(thereOf(world, 'a')).toBe('second a');
+    expect(newGroupValue(world, 'a')).toBe('second a');
   });
 
   it('writes nothing while its journal cannot be written', async () => {
@@ -159,7 +159,7 @@ describe('one replicator', () => {
         }),
         later(2_500, () => world.put('a', 'second a')),
         later(8_000, () => world.put('b', 'second b')),
-        later(12_000, () => seen.push(thereOf(world, 'b'), word().detail)),
+        later(12_000, () => seen.push(newGroupValue(world, 'b'), word().detail)),
         later(12_000, () => {
           memory.journal.append = append;
         }),
@@ -170,7 +170,7 @@ describe('one replicator', () => {
     );
     expect(seen[0]).toBe('first b');
     expect(seen[1]).toContain('its journal cannot be written: no room');
-    expect(thereOf(world, 'b')).toBe('second b');
+    expect(newGroupValue(world, 'b')).toBe('second b');
   });
 
   it('reads a partition again that was not read by one connection from end to end', async () => {

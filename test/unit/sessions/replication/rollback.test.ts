@@ -1,14 +1,14 @@
 /** Replication during a failback: users were in the new group for a while, and their changes are copied back. */
 import { describe, expect, it } from 'vitest';
 import type { CourierJob } from '../../../../src/sessions/replication/job.ts';
-import { type Bench, benchOf, NOW_MS, thereOf } from './fixture.ts';
+import { type Bench, benchOf, NOW_MS, newGroupValue } from './fixture.ts';
 import { createWorld, entryOf, type World } from './world.ts';
 
 /**
  * Job 7 has copied `a` to `d`. Source and target have since been swapped, so the group that served users is now the
  * source.
  */
-const afterThere = async (bench: Bench): Promise<World> => {
+const afterFailover = async (bench: Bench): Promise<World> => {
   const { clock, world, memory, invoke, later } = bench;
   await clock.run(
     Promise.all([
@@ -41,44 +41,44 @@ const goBack = async (bench: Bench, back: World, job = BACK) => {
 describe('during a failback', () => {
   it("users' changes and logouts are copied", async () => {
     const bench = benchOf();
-    const back = await afterThere(bench);
+    const back = await afterFailover(bench);
     back.old.set('a', entryOf('changed there'));
     back.old.delete('b');
     back.old.set('e', entryOf('began there'));
     await goBack(bench, back);
-    expect(thereOf(back, 'a')).toBe('changed there');
-    expect(thereOf(back, 'b')).toBeNull();
-    expect(thereOf(back, 'c')).toBe('first c');
-    expect(thereOf(back, 'e')).toBe('began there');
+    expect(newGroupValue(back, 'a')).toBe('changed there');
+    expect(newGroupValue(back, 'b')).toBeNull();
+    expect(newGroupValue(back, 'c')).toBe('first c');
+    expect(newGroupValue(back, 'e')).toBe('began there');
     expect(back.writes.toSorted()).toEqual(['a', 'b', 'e']);
     expect(bench.word()).toMatchObject({ job: 8, phase: 'ended', conflicts: 0 });
   });
 
   it('an entry changed in the other group meanwhile stays, because the correct value is unknown', async () => {
     const bench = benchOf();
-    const back = await afterThere(bench);
+    const back = await afterFailover(bench);
     for (const key of ['a', 'b']) back.fresh.set(key, entryOf(`late ${key}`));
     back.old.set('a', entryOf('changed there'));
     back.old.delete('b');
     await goBack(bench, back);
-    expect([thereOf(back, 'a'), thereOf(back, 'b')]).toEqual(['late a', 'late b']);
+    expect([newGroupValue(back, 'a'), newGroupValue(back, 'b')]).toEqual(['late a', 'late b']);
     expect(back.writes).toEqual([]);
     expect(bench.word()).toMatchObject({ conflicts: 2 });
   });
 
   it('nothing is removed when a member is missing, because absent entries may have been lost with it', async () => {
     const bench = benchOf();
-    const back = await afterThere(bench);
+    const back = await afterFailover(bench);
     back.old.set('a', entryOf('changed there'));
     back.old.delete('b');
     await goBack(bench, back, { ...BACK, from: ['i-3'] });
     expect(back.writes).toEqual(['a']);
-    expect(thereOf(back, 'b')).toBe('first b');
+    expect(newGroupValue(back, 'b')).toBe('first b');
   });
 
   it('only the history of the latest job is used', async () => {
     const bench = benchOf();
-    const back = await afterThere(bench);
+    const back = await afterFailover(bench);
     back.old.set('a', entryOf('changed there'));
     back.old.delete('b');
     await goBack(bench, back, { ...BACK, undoes: 6 });
@@ -88,7 +88,7 @@ describe('during a failback', () => {
 
   it('a successor continues after a crash, with the same knowledge', async () => {
     const bench = benchOf();
-    const back = await afterThere(bench);
+    const back = await afterFailover(bench);
     const { clock, memory, invoke, later } = bench;
     let standing: typeof memory.standing = null;
     await clock.run(
@@ -112,8 +112,8 @@ describe('during a failback', () => {
         }),
       ]),
     );
-    expect(thereOf(back, 'a')).toBe('changed there');
-    expect(thereOf(back, 'b')).toBeNull();
+    expect(newGroupValue(back, 'a')).toBe('changed there');
+    expect(newGroupValue(back, 'b')).toBeNull();
   });
 });
 
@@ -139,7 +139,7 @@ describe('during a failback after several replicators', () => {
     for (const [key, entry] of world.old) back.fresh.set(key, entry);
     back.old.delete('e');
     await goBack(bench, back);
-    expect(thereOf(back, 'e')).toBeNull();
+    expect(newGroupValue(back, 'e')).toBeNull();
     expect(back.writes).toEqual(['e']);
   });
 });
@@ -168,7 +168,7 @@ describe('during a failback after a snapshot was restored', () => {
     back.fresh.set('b', entryOf('newer than the vault'));
     for (const key of ['a', 'b']) back.old.delete(key);
     await goBack(bench, back);
-    expect([thereOf(back, 'a'), thereOf(back, 'b')]).toEqual([null, 'newer than the vault']);
+    expect([newGroupValue(back, 'a'), newGroupValue(back, 'b')]).toEqual([null, 'newer than the vault']);
     expect(bench.word()).toMatchObject({ job: 8, phase: 'ended', conflicts: 1 });
   });
 
@@ -180,7 +180,7 @@ describe('during a failback after a snapshot was restored', () => {
     back.fresh.set('b', entryOf('newer than the vault'));
     back.fresh.delete('c');
     await goBack(bench, back);
-    const there = ['a', 'b', 'c', 'd'].map((key) => thereOf(back, key));
+    const there = ['a', 'b', 'c', 'd'].map((key) => newGroupValue(back, key));
     expect(there).toEqual(['changed there', 'newer than the vault', 'first c', 'first d']);
     expect(bench.word()).toMatchObject({ conflicts: 1 });
   });
@@ -195,6 +195,6 @@ describe('during a failback after a snapshot was restored', () => {
     const back = await restored(bench);
     back.fresh.set('a', entryOf('first a'));
     await goBack(bench, back);
-    expect(thereOf(back, 'a')).toBe('first a');
+    expect(newGroupValue(back, 'a')).toBe('first a');
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
 import type { MemoryRow } from '../../../support/fakes/memory-row.ts';
-import { type Bench, benchOf, NOW_MS, thereOf } from './fixture.ts';
+import { type Bench, benchOf, NOW_MS, newGroupValue } from './fixture.ts';
 import { entryOf, partitionOf } from './world.ts';
 
 /** Runs another invocation of the job for 15 s, then ends the job. */
-const carriedOn = async ({ clock, memory, invoke, later }: Bench): Promise<void> => {
+const runSuccessor = async ({ clock, memory, invoke, later }: Bench): Promise<void> => {
   await clock.run(
     Promise.all([
       invoke(),
@@ -117,11 +117,11 @@ describe('a successor after a crash', () => {
     world.put('c', 'stale');
     const before = word();
     world.writes.length = 0;
-    await carriedOn(bench);
+    await runSuccessor(bench);
     expect(world.writes.toSorted()).toEqual(['a', 'e']);
-    expect(thereOf(world, 'a')).toBe('second a');
-    expect(thereOf(world, 'b')).toBeNull();
-    expect(thereOf(world, 'c')).toBe('went on');
+    expect(newGroupValue(world, 'a')).toBe('second a');
+    expect(newGroupValue(world, 'b')).toBeNull();
+    expect(newGroupValue(world, 'c')).toBe('went on');
     expect(word()).toMatchObject({ moved: 5, conflicts: 2, passes: before.passes + 1 });
     expect(word().beat).toBeGreaterThan(before.beat);
   });
@@ -145,8 +145,8 @@ describe('a successor after a crash', () => {
     // The answer is lost.
     world.old.set('a', entryOf('second a'));
     world.lose('b');
-    await carriedOn(bench);
-    expect([thereOf(world, 'a'), thereOf(world, 'b')]).toEqual(['second a', null]);
+    await runSuccessor(bench);
+    expect([newGroupValue(world, 'a'), newGroupValue(world, 'b')]).toEqual(['second a', null]);
     expect(bench.word()).toMatchObject({ conflicts: 0 });
   });
 
@@ -157,8 +157,8 @@ describe('a successor after a crash', () => {
     // The answer is lost.
     for (const key of ['a', 'b']) world.lose(key);
     world.handOver(partitionOf('b'));
-    await carriedOn(bench);
-    expect([thereOf(world, 'a'), thereOf(world, 'b')]).toEqual([null, 'first b']);
+    await runSuccessor(bench);
+    expect([newGroupValue(world, 'a'), newGroupValue(world, 'b')]).toEqual([null, 'first b']);
   });
 
   it.each<[string, (bench: Bench) => Promise<unknown>]>([
@@ -178,8 +178,8 @@ describe('a successor after a crash', () => {
     await before(bench);
     const { world } = bench;
     world.lose('a');
-    await carriedOn(bench);
-    expect([thereOf(world, 'a'), thereOf(world, 'b')]).toEqual([null, 'first b']);
+    await runSuccessor(bench);
+    expect([newGroupValue(world, 'a'), newGroupValue(world, 'b')]).toEqual([null, 'first b']);
   });
 
   it('writes nothing when the journal cannot be read, because logouts could be reverted', async () => {
@@ -206,7 +206,7 @@ describe('a successor after a crash', () => {
         later(8_000, () => beats.push(word().beat)),
         later(9_000, () => world.remove('a')),
         later(13_000, () => beats.push(word().beat)),
-        later(13_500, () => expect(thereOf(world, 'a')).toBeNull()),
+        later(13_500, () => expect(newGroupValue(world, 'a')).toBeNull()),
         next,
         later(14_100, () => world.remove('b')),
         later(15_000, () => world.put('c', 'second c')),
@@ -217,7 +217,7 @@ describe('a successor after a crash', () => {
     );
     expect(beats[0]).toBe(beats[1]);
     expect([...world.fresh.keys()].toSorted()).toEqual(['c', 'd']);
-    expect(thereOf(world, 'c')).toBe('second c');
+    expect(newGroupValue(world, 'c')).toBe('second c');
     expect(word()).toMatchObject({ phase: 'ended', moved: 4, conflicts: 0 });
     expect(memory.standing?.holder).toBe('invocation-2');
   });

@@ -6,7 +6,7 @@ import { findGeneration } from '../../../../src/sessions/snapshots/find.ts';
 import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
 import { keep } from '../../../../src/sessions/snapshots/take-snapshot.ts';
 import { createMemoryRow, type MemoryRow } from '../../../support/fakes/memory-row.ts';
-import { createMemoryVault, type MemoryVault } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket, type MemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { createWorld, type World } from '../replication/world.ts';
 
@@ -15,7 +15,7 @@ const MAX_AGE_MS = 3_600_000;
 const MAPS = ['sessions'];
 const LIMITS = { maps: MAPS, entriesPerS: Infinity, leastTtlMs: 5_000 };
 
-export interface Bench extends MemoryVault {
+export interface Bench extends MemoryBucket {
   readonly clock: VirtualClock;
   readonly world: World;
   readonly memory: MemoryRow;
@@ -31,7 +31,7 @@ export interface Bench extends MemoryVault {
 export const benchOf = (): Bench => {
   const clock = new VirtualClock(NOW_MS);
   const world = createWorld();
-  const kept = createMemoryVault(() => clock.nowMs());
+  const kept = createMemoryBucket(() => clock.nowMs());
   const memory = createMemoryRow();
   let holders = 0;
   const source: KeptSource = {
@@ -85,4 +85,4 @@ export const benchOf = (): Bench => {
   };
 };
 
-export const namesIn = ({ objects }: MemoryVault): readonly string[] => [...objects.keys()];
+export const namesIn = ({ objects }: MemoryBucket): readonly string[] => [...objects.keys()];

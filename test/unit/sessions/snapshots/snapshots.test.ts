@@ -8,7 +8,7 @@ import { type Bench, benchOf, NOW_MS, namesIn } from './fixture.ts';
 const MINUTE_MS = 60_000;
 
 /** A bench with one snapshot of two users' sessions. */
-const kept = async (): Promise<Bench> => {
+const benchWithSnapshot = async (): Promise<Bench> => {
   const bench = benchOf();
   bench.world.put('a', 'first a');
   bench.world.put('b', 'first b');
@@ -23,7 +23,7 @@ const detailOf = async (bench: Bench): Promise<string> => (await bench.restore()
 
 describe('a snapshot', () => {
   it('restores every session, and reports its age', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     await bench.pass(4 * MINUTE_MS);
     const standing = await bench.restore();
     expect(there(bench)).toEqual({ a: 'first a', b: 'first b' });
@@ -32,7 +32,7 @@ describe('a snapshot', () => {
   });
 
   it('lacks later changes: writes are lost, and logouts are reverted', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     bench.world.put('a', 'second a');
     bench.world.put('c', 'new');
     bench.world.remove('b');
@@ -41,7 +41,7 @@ describe('a snapshot', () => {
   });
 
   it('overwrites no existing entry', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     bench.world.fresh.set('a', entryOf('newer'));
     const standing = await bench.restore();
     expect(there(bench)).toEqual({ a: 'newer', b: 'first b' });
@@ -70,7 +70,7 @@ describe('a snapshot', () => {
 
 describe('a skipped snapshot is reported', () => {
   it('when its writer died before finishing; the previous one is used', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     await bench.pass(MINUTE_MS);
     const { put } = bench.vault;
     bench.vault.put = async (name, bytes) =>
@@ -83,7 +83,7 @@ describe('a skipped snapshot is reported', () => {
   });
 
   it('when a part is damaged; none of it is used, and the previous one is', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     await bench.pass(MINUTE_MS);
     bench.world.put('a', 'second a');
     await bench.keep();
@@ -99,7 +99,7 @@ describe('a skipped snapshot is reported', () => {
     ['a part', 'part-0', /part 0: it is not encrypted with the key/],
     ['the manifest', 'manifest.json', /used: it is not encrypted with the key/],
   ])('when %s has another key', async (_, name, why) => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     const { get } = bench.vault;
     const error = 'it is not encrypted with the key of the fleets file';
     bench.vault.get = async (asked) => (asked.endsWith(name) ? { ok: false, error } : await get(asked));
@@ -111,7 +111,7 @@ describe('a skipped snapshot is reported', () => {
   });
 
   it('when it is too old', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     await bench.pass(61 * MINUTE_MS);
     const detail = await detailOf(bench);
     expect(detail).toMatch(/it is 61 min old, more than the 60 min up to which one is used/);
@@ -119,7 +119,7 @@ describe('a skipped snapshot is reported', () => {
   });
 
   it.each(['{', '{"schema":2}'])('when its manifest is %s', async (text) => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     const name = namesIn(bench).find((each) => each.endsWith('manifest.json')) ?? '';
     bench.objects.get(name)!.bytes = Buffer.from(text);
     expect(await detailOf(bench)).toContain('its manifest makes no sense');
@@ -130,7 +130,7 @@ describe('a snapshot bucket', () => {
   it('ends the restore immediately when empty, and allows a retry when unreadable', async () => {
     const empty = await benchOf().restore();
     expect(empty?.word).toMatchObject({ phase: 'ended', detail: 'there is no generation to use' });
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     bench.vault.list = async () => ({ ok: false, error: 'no answer' });
     const standing = await bench.restore();
     expect(standing?.word).toMatchObject({
@@ -145,7 +145,7 @@ describe('a snapshot bucket', () => {
   ])(
     'whose newest snapshot is temporarily unreadable, for %s, is retried without falling back to an older one',
     async (_, name) => {
-      const bench = await kept();
+      const bench = await benchWithSnapshot();
       await bench.pass(MINUTE_MS);
       bench.world.put('a', 'second a');
       await bench.keep();
@@ -164,7 +164,7 @@ describe('a snapshot bucket', () => {
   );
 
   it("keeps two snapshots, and all objects that are not Quorate's", async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     bench.objects.set('notes/mine', { bytes: Buffer.alloc(1), modifiedAtMs: 0 });
     for (let n = 0; n < 3; n += 1) {
       await bench.pass(MINUTE_MS);
@@ -175,7 +175,7 @@ describe('a snapshot bucket', () => {
   });
 
   it('deletes a manifest before its parts, and an unfinished snapshot once no writer can complete it', async () => {
-    const bench = await kept();
+    const bench = await benchWithSnapshot();
     const half = '2027-01-15T000000000Z-dead0000/part-0';
     bench.objects.set(half, { bytes: Buffer.alloc(1), modifiedAtMs: bench.clock.nowMs() });
     const asked: string[][] = [];

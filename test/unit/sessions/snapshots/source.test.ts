@@ -5,7 +5,7 @@ import { type Passing, pass } from '../../../../src/sessions/replication/pass.ts
 import { createRate } from '../../../../src/sessions/replication/rate.ts';
 import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
 import { createWriter, type Parts } from '../../../../src/sessions/snapshots/writer.ts';
-import { createMemoryVault } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { entryOf } from '../replication/world.ts';
 
@@ -15,8 +15,8 @@ const PARTS = 20;
 const keysOf = (part: number): readonly string[] =>
   Array.from({ length: part % 3 === 0 ? 450 : 2 }, (_, n) => `${part}-${n}`);
 
-const wholeGeneration = async () => {
-  const { vault } = createMemoryVault(() => 0);
+const completeSnapshot = async () => {
+  const { vault } = createMemoryBucket(() => 0);
   const parts: Parts = { all: [] };
   for (let n = 0; n < PARTS; n += 1) {
     const writer = createWriter(vault, 'g', { map: MAPS[n % MAPS.length]!, parts });
@@ -27,7 +27,7 @@ const wholeGeneration = async () => {
 };
 
 it('is restored completely in one pass, with each part fetched once and released', async () => {
-  const { vault, manifest } = await wholeGeneration();
+  const { vault, manifest } = await completeSnapshot();
   const clock = new VirtualClock(0);
   const fetched: string[] = [];
   const get: typeof vault.get = async (name) => {

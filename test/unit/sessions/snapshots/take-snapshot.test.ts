@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { digestOf } from '../../../../src/sessions/replication/digest.ts';
 import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
 import { createWriter, PART_BYTES, type Parts } from '../../../../src/sessions/snapshots/writer.ts';
-import { createMemoryVault } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { entryOf } from '../replication/world.ts';
 import { benchOf, NOW_MS, namesIn } from './fixture.ts';
 
@@ -64,7 +64,7 @@ const SIZE = 1024 * 1024;
 
 describe('memory', () => {
   it('is bounded while a snapshot is taken: reading waits for uploads', async () => {
-    const { vault } = createMemoryVault(() => 0);
+    const { vault } = createMemoryBucket(() => 0);
     const underWay: (() => void)[] = [];
     const put: typeof vault.put = async (...object) => {
       await new Promise<void>((resolve) => underWay.push(resolve));
@@ -91,7 +91,7 @@ describe('memory', () => {
   });
 
   it('holds an entry that is larger than a part', async () => {
-    const { vault, objects } = createMemoryVault(() => 0);
+    const { vault, objects } = createMemoryBucket(() => 0);
     const parts: Parts = { all: [] };
     const writer = createWriter(vault, 'g', { map: 'sessions', parts });
     const value = Buffer.alloc(PART_BYTES + 1, 7);
