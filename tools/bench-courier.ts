@@ -58,7 +58,7 @@ const cpuSeconds = (): number => {
 };
 
 /** Runs in the measured process, in which nothing else has run. */
-const measure = async (way: Endpoints): Promise<ReplicationMeasurement> => {
+const measure = async (replicationEndpoints: Endpoints): Promise<ReplicationMeasurement> => {
   const memory = createMemoryRow();
   // Journal entries are discarded here, because in production they are stored outside the process.
   const journal = { ...memory.journal, append: async () => ({ ok: true, value: null }) as const };
@@ -74,16 +74,16 @@ const measure = async (way: Endpoints): Promise<ReplicationMeasurement> => {
       clock: systemClock,
       row: memory.row,
       journalOf: () => journal,
-      connect: async (hear) => await connectSides(way, hear),
+      connect: async (hear) => await connectSides(replicationEndpoints, hear),
       random: Math.random,
     },
     {
       job: 1,
       undoes: null,
-      from: way.from.addresses,
-      to: way.to.addresses,
+      from: replicationEndpoints.from.addresses,
+      to: replicationEndpoints.to.addresses,
       holder: 'bench',
-      maps: way.maps,
+      maps: replicationEndpoints.maps,
       entriesPerS: Infinity,
       leastTtlMs: 5_000,
       untilMs: Date.now() + 3_600_000,
@@ -119,10 +119,10 @@ const main = async (): Promise<void> => {
     const client = await clientOf(sideOf(old, 'old'));
     await fill(client, entries, bytes);
     await client.shutdown();
-    const way: Endpoints = { from: sideOf(old, 'old'), to: sideOf(fresh, 'fresh'), maps: [MAP] };
+    const replicationEndpoints: Endpoints = { from: sideOf(old, 'old'), to: sideOf(fresh, 'fresh'), maps: [MAP] };
     console.log(`${size} members a side, ${shape.heapMb} MB of heap each; ${backups} backups; ${bytes} bytes a value`);
     const child = fork(import.meta.filename, [], {
-      env: { ...process.env, COURIER_WAY: JSON.stringify(way) },
+      env: { ...process.env, COURIER_WAY: JSON.stringify(replicationEndpoints) },
     });
     await once(child, 'exit');
   } finally {

@@ -4,7 +4,7 @@ import type { Prober } from '../controller/ports.ts';
 import { preview } from './preview.ts';
 import { probeRound } from './round.ts';
 
-export const localObserver = (name: string, fleet: Fleet): Prober => {
+export const localProber = (name: string, fleet: Fleet): Prober => {
   // The objects are created once, because a fleet's connections and caches are keyed by object identity.
   const fleetByGroup = { blue: fleet, green: fleetOn(fleet, 'green') };
   return {

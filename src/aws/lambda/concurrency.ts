@@ -9,8 +9,8 @@ export const readConcurrency = async (
   FunctionName: string,
   abortSignal: AbortSignal,
 ): Promise<number | null> => {
-  const answer = client.send(new GetFunctionConcurrencyCommand({ FunctionName }), { abortSignal });
-  return (await call('lambda:GetFunctionConcurrency', answer)).ReservedConcurrentExecutions ?? null;
+  const response = client.send(new GetFunctionConcurrencyCommand({ FunctionName }), { abortSignal });
+  return (await call('lambda:GetFunctionConcurrency', response)).ReservedConcurrentExecutions ?? null;
 };
 
 /** Short, because the result only improves a message and an operator is waiting. */

@@ -44,8 +44,8 @@ export const createFunctionCaller = ({ connectMs, answerMs }: InvokeTimeouts): F
         FunctionName: functionName,
         Payload: new TextEncoder().encode(JSON.stringify(event)),
       });
-      const answer = client.send(command, abortSignal === undefined ? {} : { abortSignal });
-      const { Payload, FunctionError } = await call('lambda:InvokeFunction', answer);
+      const response = client.send(command, abortSignal === undefined ? {} : { abortSignal });
+      const { Payload, FunctionError } = await call('lambda:InvokeFunction', response);
       const text = new TextDecoder().decode(Payload ?? new Uint8Array());
       if (FunctionError !== undefined) {
         throw new FunctionFailed(`${functionName} failed (${FunctionError}): ${quoted(text)}`);

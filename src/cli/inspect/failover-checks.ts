@@ -17,8 +17,8 @@ export const withChecks = async (
 ): Promise<CheckedReport> => {
   const hasStandby = report.path === 'move' || report.against.length > 0;
   if (!hasStandby || options.local === true || report.cluster.condition !== 'Quorate') return report;
-  const asked = askDoctor(options, { fleet: report.fleet, trigger: 'dry-run' }, terminal);
-  const doctor = await withProgress("doctor's checks", asked, terminal);
+  const pendingResult = askDoctor(options, { fleet: report.fleet, trigger: 'dry-run' }, terminal);
+  const doctor = await withProgress("doctor's checks", pendingResult, terminal);
   return { ...report, doctor, ...(doctor.verdict === 'unhealthy' && { verdict: 'unhealthy' }) };
 };
 

@@ -198,11 +198,11 @@ const awaitRecovery = async (
   const { signal } = terminal;
   const beganMs = terminal.nowMs();
   let lastMessage = '';
-  const tell = (text: string): void => {
+  const printProgress = (text: string): void => {
     if (text !== lastMessage) terminal.error(`${span(terminal.nowMs() - beganMs).padEnd(8)}${text}`);
     lastMessage = text;
   };
-  tell(`${instanceId} is hung, and resumes when the time is over`);
+  printProgress(`${instanceId} is hung, and resumes when the time is over`);
   while (!signal.aborted && terminal.nowMs() - beganMs < RECOVERY_TIMEOUT_MS) {
     const state = await stateOf(context);
     if (state !== null) await stopwatch.note(state);
@@ -215,7 +215,7 @@ const awaitRecovery = async (
         const why = 'the member resumed before Quorate evicted it; see npx --no-install quorate history';
         return refusal('refused', `NOT CURED: ${why}`);
       }
-      tell(progressOf(state ?? INITIAL_STATE, member));
+      printProgress(progressOf(state ?? INITIAL_STATE, member));
       if (fate === 'evicted' && quietSinceMs !== null) {
         const [evictedAfterMs, wholeAfterMs] = [fateAtMs - sinceMs, quietSinceMs - sinceMs];
         const times = { measured: stopwatch.times(), assumedInLab: LAB_TIMES };

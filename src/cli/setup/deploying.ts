@@ -64,7 +64,7 @@ const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: DeployConf
 };
 
 /** @throws ConfigInvalid, QuorateError */
-const packaged = async (options: PackageOptions, terminal: Session): Promise<WatchedFleets> => {
+const buildPackage = async (options: PackageOptions, terminal: Session): Promise<WatchedFleets> => {
   const watched = watchedFleets(options.fleets);
   assertSameRegion(options, watched.deploy);
   const packaging = { ...frameworkOptions(options, terminal), options: argumentsOf(options) };
@@ -75,7 +75,7 @@ const packaged = async (options: PackageOptions, terminal: Session): Promise<Wat
 const fleetsOf = ({ fleets }: WatchedFleets): readonly string[] => fleets.map(({ name }) => name);
 
 export const packageFleets = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
-  const fleets = fleetsOf(await packaged(options, terminal));
+  const fleets = fleetsOf(await buildPackage(options, terminal));
   const { out, stage } = options;
   const template = join(out, PLAIN_FOLDER, 'template.json');
   const policy = join(out, DEPLOYER_POLICY);
@@ -100,7 +100,7 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
   if (awsProblem !== null) {
     return printRefusal(refusal('unknown', `nothing was deployed: ${awsProblem}`), terminal, '');
   }
-  const watched = await packaged(options, terminal);
+  const watched = await buildPackage(options, terminal);
   const fleets = fleetsOf(watched);
   const { stage } = options;
   if (options.dryRun === true) {
@@ -170,7 +170,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
     return printRefusal(refusal('refused', 'not confirmed'), terminal);
   }
   // The folder may hold the package of another fleets file, for another region.
-  await packaged(options, terminal);
+  await buildPackage(options, terminal);
   const removing = framework(['remove', ...argumentsOf(options)], frameworkOptions(options, terminal));
   try {
     await withProgress('CloudFormation', removing, terminal);

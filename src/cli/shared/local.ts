@@ -42,14 +42,14 @@ export const deployedParts = (options: GlobalOptions): Pick<LocalParts, 'courier
 
 /** Builds the controller's dependencies, with this machine as the only prober. */
 export const localDeps = async (fleet: Fleet, parts: LocalParts): Promise<Deps> => {
-  const { localObserver } = await import('../../prober/local-prober.ts');
+  const { localProber } = await import('../../prober/local-prober.ts');
   const { withToken } = await import('../../aws/routing/with-token.ts');
   const { composeDeps } = await import('../../wiring/controller.ts');
   const { store, clients, log, ...names } = parts;
   const settings = { ...names, probers: [], resumer: '' };
   return {
     ...composeDeps(fleet, settings, clients, { log, store }),
-    observers: [withToken(localObserver(hostname(), fleet), { fleet, clients })],
+    observers: [withToken(localProber(hostname(), fleet), { fleet, clients })],
   };
 };
 

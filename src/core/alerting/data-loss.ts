@@ -21,7 +21,7 @@ import { isScaledToZero } from './impact.ts';
 
 export type Estimate = Omit<DataLoss, 'atMs'>;
 
-interface Tick extends Assessment {
+interface DataLossContext extends Assessment {
   readonly before: State;
 }
 
@@ -41,7 +41,7 @@ const TOGETHER_MS = 3_000;
 /** A member that was silent for this long before it left did not stop gracefully. */
 const SILENT_MS = 5_000;
 
-export const dataAccountOf = (tick: Tick): DataAccount => {
+export const dataAccountOf = (tick: DataLossContext): DataAccount => {
   const { before, state, cluster, observation } = tick;
   const side = activeGroupState(state);
   const fresh = { summary: {}, holders: holdersOf(side), isUnchecked: false };
@@ -90,7 +90,7 @@ const withJoiners = (known: readonly Holder[], listed: readonly Holder[]): reado
 };
 
 /** A member is gone when its process has ended, or when a cluster with quorum has dropped it. */
-const withDeparture = (tick: Tick, holder: Holder, of: number): Holder => {
+const withDeparture = (tick: DataLossContext, holder: Holder, of: number): Holder => {
   const { state, before, cluster, observation } = tick;
   const { nowMs } = observation;
   const { instanceId, uuid, goneAtMs } = holder;
@@ -130,7 +130,7 @@ const withDeparture = (tick: Tick, holder: Holder, of: number): Holder => {
 };
 
 /** What the members answered about their backups in this tick; `null`: nothing. */
-const saysOutOfSync = ({ cluster, observation }: Tick): boolean | null => {
+const saysOutOfSync = ({ cluster, observation }: DataLossContext): boolean | null => {
   const answers = cluster.core
     .flatMap((id) => findingsOf(id, observation.rounds))
     .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
@@ -138,7 +138,7 @@ const saysOutOfSync = ({ cluster, observation }: Tick): boolean | null => {
 };
 
 /** The members are asked about their backups only once they no longer list a process that has ended. */
-const isInSync = ({ state }: Tick, gone: readonly Holder[]): boolean => {
+const isInSync = ({ state }: DataLossContext, gone: readonly Holder[]): boolean => {
   const side = activeGroupState(state);
   const isStillListed = ({ instanceId }: Holder): boolean => {
     const { listedSinceMs = null, failingSinceMs = null } = side.nodes[instanceId] ?? {};
@@ -182,14 +182,14 @@ const UNWATCHED_MS = 15_000;
 /** Where nothing says otherwise, members that leave this far apart are not taken for one loss: re-replication takes 7 to 20 s a GB. */
 const NEW_BACKUPS_MS = 60_000;
 
-const ownerlessData = (tick: Tick): Estimate | null =>
+const ownerlessData = (tick: DataLossContext): Estimate | null =>
   unservedIn(tick)?.cause === 'noOwner' &&
   tick.before.summary?.unserved?.cause === 'noOwner' &&
   tick.before.incident?.loss?.extent !== 'all'
     ? { extent: 'all', detail: 'the cluster has no member left that stores data' }
     : null;
 
-const lossBySwitch = ({ observation }: Tick, failover: Failover | null): Estimate | null => {
+const lossBySwitch = ({ observation }: DataLossContext, failover: Failover | null): Estimate | null => {
   if (failover === null) return null;
   const report = reportOf(observation, failover);
   const doubt = doubtAboutCopy(failover, report);

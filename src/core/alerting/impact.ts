@@ -67,7 +67,7 @@ export type ImpactKind = keyof typeof DELAYS | (typeof OUTAGE_FORMS)[number];
 export const isOutage = ({ kind, pageAtMs }: Impact): boolean =>
   pageAtMs !== null && OUTAGE_FORMS.some((form) => form === kind);
 
-interface Found extends Partial<Delays>, Pick<Impact, 'routedTo'> {
+interface ImpactDetails extends Partial<Delays>, Pick<Impact, 'routedTo'> {
   readonly kind: keyof typeof DELAYS;
   readonly instanceIds: readonly InstanceId[];
 }
@@ -86,7 +86,7 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   const { outage, forms } = isSeen
     ? outageOf(situation, before, inventory.value)
     : { outage: before.summary?.outage, forms: [] };
-  const found: readonly Found[] = isSeen
+  const found: readonly ImpactDetails[] = isSeen
     ? otherImpacts(situation, before, inventory.value, forms)
     : [{ kind: 'blind', instanceIds: [] }];
   // An impact that cannot be seen has not ended.
@@ -123,7 +123,7 @@ const hasElbHealthChecks = ({ state, observation: { inventory } }: Assessment): 
 /** @param known the impacts of the previous tick, which date the ones that continue */
 const datedBy =
   (known: readonly Impact[], outage: Outage | undefined, nowMs: number) =>
-  ({ kind, ...rest }: Found): Impact => {
+  ({ kind, ...rest }: ImpactDetails): Impact => {
     const { notifyMs, pageMs, instanceIds, ...details } = { ...DELAYS[kind], ...rest };
     const sinceMs = known.find((each) => each.kind === kind && !isOutage(each))?.sinceMs ?? nowMs;
     const latestMs =
@@ -192,7 +192,7 @@ const otherImpacts = (
   before: State,
   inventory: Inventory,
   outageForms: readonly Impact[],
-): readonly Found[] => {
+): readonly ImpactDetails[] => {
   const known = before.summary?.impacts ?? [];
   const slow = idsOf(situation.nodes.filter((node) => node.slow !== undefined));
   return [
@@ -239,7 +239,7 @@ const isBlind = ({ cluster, state }: Assessment, inventory: Inventory): boolean 
  * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
  * other member is still running apart from it, because that is a split-brain.
  */
-const lostQuorum = (situation: Assessment): readonly Found[] => {
+const lostQuorum = (situation: Assessment): readonly ImpactDetails[] => {
   const { cluster, state, nodes } = situation;
   const expected = activeGroupState(state).seats.length;
   const isRunningApart =
@@ -330,7 +330,7 @@ const networkCut = ({ nodes, state }: Assessment, known: readonly Impact[]): rea
 };
 
 /** Counts only members that have served before: one that warms up, or a wrong path in the fleets file, is no failure. */
-const routedAround = ({ state, observation }: Assessment): readonly Found[] => {
+const routedAround = ({ state, observation }: Assessment): readonly ImpactDetails[] => {
   const { nodes } = activeGroupState(state);
   const instanceIds = failingApplications(observation.rounds).filter(
     (id) => nodes[id]?.unservedSinceMs !== undefined && nodes[id].listedSinceMs !== null,
@@ -339,10 +339,13 @@ const routedAround = ({ state, observation }: Assessment): readonly Found[] => {
 };
 
 /** The counts are minutes late, so they may describe an outage that the probers have seen. */
-const countedErrors = ({ summary, incident }: State): readonly Found[] =>
+const countedErrors = ({ summary, incident }: State): readonly ImpactDetails[] =>
   (incident?.feltMs ?? 0) === 0 && hasManyErrors(summary?.counts ?? []) ? [{ kind: 'errors', instanceIds: [] }] : [];
 
-const missingBackups = ({ cluster, state, observation }: Assessment, known: readonly Impact[]): readonly Found[] => {
+const missingBackups = (
+  { cluster, state, observation }: Assessment,
+  known: readonly Impact[],
+): readonly ImpactDetails[] => {
   const reports = cluster.core
     .flatMap((id) => findingsOf(id, observation.rounds))
     .flatMap(({ copies }) => (copies === undefined || copies.isUntold === true ? [] : [copies]));
@@ -356,7 +359,10 @@ const missingBackups = ({ cluster, state, observation }: Assessment, known: read
 /** An instance runs within a minute of its launch. */
 const LAUNCH_MS = 60_000;
 
-const failedLaunches = ({ policy, nodes, state, cluster }: Assessment, inventory: Inventory): readonly Found[] => {
+const failedLaunches = (
+  { policy, nodes, state, cluster }: Assessment,
+  inventory: Inventory,
+): readonly ImpactDetails[] => {
   const side = activeGroupState(state);
   const instanceIds = idsOf(
     nodes.filter(({ instanceId, condition }) => condition === 'Dead' && side.nodes[instanceId]?.hasWorked === false),
@@ -379,7 +385,7 @@ const unrouted = (
   { state, observation }: Assessment,
   inventory: Inventory,
   known: readonly Impact[],
-): readonly Found[] => {
+): readonly ImpactDetails[] => {
   if (state.failover !== null || hasTrafficLeft(observation.inventory)) return [];
   const routing = observation.move?.routing;
   const routedTo = routing?.ok === true ? routing.value.side : known.find(({ kind }) => kind === 'unrouted')?.routedTo;

@@ -16,7 +16,7 @@ import type { DataAccount, Estimate } from './data-loss.ts';
 import { confirmedImpacts, isScaledToZero } from './impact.ts';
 
 /** One tick, with the previous state (`before`) and the state after diagnosis but before planning (`learnt`). */
-interface TickRecord extends Assessment {
+interface IncidentContext extends Assessment {
   readonly before: State;
   readonly learnt: State;
 }
@@ -28,7 +28,7 @@ const TEXT_MAX = 200;
 
 /** Returns `null` if nothing is wrong and the last incident ended in an earlier tick. */
 export const incidentAfter = (
-  tick: TickRecord,
+  tick: IncidentContext,
   { impacts = [], outage }: Summary,
   data: DataAccount,
 ): Incident | null => {
@@ -76,7 +76,7 @@ export const incidentAfter = (
 
 const LEAST_FIRST: readonly string[] = ['unknown', 'some', 'all'];
 
-const withData = (tick: TickRecord, incident: Incident, { holders, loss, isUnchecked }: DataAccount): Incident => {
+const withData = (tick: IncidentContext, incident: Incident, { holders, loss, isUnchecked }: DataAccount): Incident => {
   const { state, before, observation } = tick;
   const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
   const bySplit = lossBySplit(tick, incident);
@@ -95,7 +95,7 @@ const withData = (tick: TickRecord, incident: Incident, { holders, loss, isUnche
  * Each side of a split lacks the sessions of which it held no copy, and logs their users out. That is reported when the split ends, so that
  * it does not take the place of the page that says how to end it.
  */
-const lossBySplit = (tick: TickRecord, { cluster, members }: Incident): Estimate | null => {
+const lossBySplit = (tick: IncidentContext, { cluster, members }: Incident): Estimate | null => {
   const hasEnded = (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
   if (hasEnded) return { extent: 'some', detail: 'members that were separated from each other served users' };
   return cluster === 'Split' || members.some(({ condition }) => condition === 'Island')
@@ -104,7 +104,7 @@ const lossBySplit = (tick: TickRecord, { cluster, members }: Incident): Estimate
 };
 
 /** The eviction of an island is confirmed in this tick. One that was drained early woke up without users. */
-const evictsServingIsland = ({ state, before }: TickRecord): boolean =>
+const evictsServingIsland = ({ state, before }: IncidentContext): boolean =>
   evictionsOf(state).some(
     (each) =>
       each.condition === 'Island' &&
@@ -142,10 +142,10 @@ const rankOf = (condition: string): number =>
 export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
 
 /** Without any member slot, no cluster has formed yet, so none can be lost. */
-const isLost = ({ cluster, state }: TickRecord): boolean =>
+const isLost = ({ cluster, state }: IncidentContext): boolean =>
   NO_QUORUM_CONDITIONS.includes(cluster.condition) && activeGroupState(state).seats.length > 0;
 
-const isTroubled = (tick: TickRecord, affected: readonly Affected[]): boolean => {
+const isTroubled = (tick: IncidentContext, affected: readonly Affected[]): boolean => {
   const { state } = tick;
   return (
     affected.some(({ fate }) => fate === 'sick') ||
@@ -156,7 +156,7 @@ const isTroubled = (tick: TickRecord, affected: readonly Affected[]): boolean =>
 };
 
 const beginningOf = (
-  { state, observation: { nowMs } }: TickRecord,
+  { state, observation: { nowMs } }: IncidentContext,
   signs: readonly { readonly sinceMs: number }[],
 ): number => {
   const { loss, usersFail, seats } = activeGroupState(state);
@@ -170,7 +170,7 @@ const beginningOf = (
 };
 
 /** The members already in the incident and the newly affected ones, each with its current outcome (`fate`). */
-const affectedIn = (tick: TickRecord, known: readonly Affected[]): readonly Affected[] => {
+const affectedIn = (tick: IncidentContext, known: readonly Affected[]): readonly Affected[] => {
   const { nodes, state, observation } = tick;
   const { nowMs } = observation;
   const remediations = remediationsOf(state);
@@ -199,7 +199,7 @@ export const isRehearsal = ({ members, cluster, failover, loss }: Incident): boo
   failover === undefined &&
   loss === undefined;
 
-const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
+const withMemberOutcome = (tick: IncidentContext, member: Affected): Affected => {
   const { nodes, learnt, state, before, observation } = tick;
   const { nowMs, inventory } = observation;
   const restart = restartOf(state, member.instanceId);
@@ -229,14 +229,14 @@ const withMemberOutcome = (tick: TickRecord, member: Affected): Affected => {
   return isWorking && !isRetiring ? turned('recovered') : turned('sick');
 };
 
-const requesterOf = ({ state, observation }: TickRecord, orderId: string | null): string | undefined => {
+const requesterOf = ({ state, observation }: IncidentContext, orderId: string | null): string | undefined => {
   const by = state.orders.find(({ id }) => id === orderId)?.by;
   const why = observation.orders.find(({ id }) => id === orderId)?.reason;
   return by === undefined || why === undefined ? by : `${by}: ${why}`;
 };
 
 /** In shadow mode, records when each member would have been evicted. It runs the real planner, so the two agree. */
-const withShadowEvictionTimes = (tick: TickRecord, members: readonly Affected[]): readonly Affected[] => {
+const withShadowEvictionTimes = (tick: IncidentContext, members: readonly Affected[]): readonly Affected[] => {
   const { policy, learnt, observation } = tick;
   const isNew = members.some(({ fate, dueAtMs }) => fate === 'sick' && dueAtMs === undefined);
   if (policy.mode !== 'shadow' || !isNew) return members;
@@ -253,7 +253,7 @@ const withShadowEvictionTimes = (tick: TickRecord, members: readonly Affected[])
   );
 };
 
-const failoverIn = ({ state, before }: TickRecord, known: Incident | null): Pick<Incident, 'failover'> => {
+const failoverIn = ({ state, before }: IncidentContext, known: Incident | null): Pick<Incident, 'failover'> => {
   const { failover } = state;
   if (failover !== null) {
     const { path, to, because } = failover;

@@ -34,7 +34,7 @@ const REMIND_MS = 900_000;
 export const SHORT_MS = 600_000;
 const KEPT_MAX = 40;
 
-export interface Tick {
+export interface NotificationContext {
   readonly policy: Policy;
   readonly stepped: Pick<StepResult, 'plan' | 'unheld' | 'cluster' | 'nodes'>;
   readonly observation: Pick<Observation, 'nowMs' | 'pause' | 'inventory'>;
@@ -46,12 +46,12 @@ interface Telling {
 }
 
 /** @param state after the tick's actions. @returns that state with a record of what was sent, and the message to send now */
-export const tellPeople = (tick: Tick, state: State): Telling => {
+export const tellPeople = (tick: NotificationContext, state: State): Telling => {
   const told = tellOfIncident(tick, state);
   return told.message === null ? remind(tick, told.state) : told;
 };
 
-const tellOfIncident = (tick: Tick, { told: before, ...state }: State): Telling => {
+const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: State): Telling => {
   const { nowMs, pause } = tick.observation;
   const { outage } = state.summary ?? {};
   const known = {
@@ -121,7 +121,7 @@ const afterClosing = (state: State): State => {
 
 const keyOf = ({ rail, instanceId }: SafetyBlock): string => `${rail} ${instanceId ?? ''}`;
 
-const isRecovered = (tick: Tick, state: State, { topics }: NotificationState): boolean => {
+const isRecovered = (tick: NotificationContext, state: State, { topics }: NotificationState): boolean => {
   const { observation, stepped } = tick;
   if ((state.summary?.impacts ?? []).length > 0) return false;
   if (isScaledToZero(observation)) return true;
@@ -148,7 +148,7 @@ const added = (known: readonly string[], more: readonly string[]): readonly stri
 const ABOUT_OUTAGES: readonly Message['topic'][] = ['lost', 'held', 'member', 'users', 'network', 'left'];
 
 const momentOf = (
-  { policy, observation: { nowMs } }: Tick,
+  { policy, observation: { nowMs } }: NotificationContext,
   told: NotificationState,
   concern: Concern | null,
   isOutageOver: boolean,
@@ -177,13 +177,14 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
 ];
 
 /** In shadow mode what would be done counts. */
-const plannedBy = ({ stepped: { plan, unheld } }: Tick, state: State): PlanAndState => unheld ?? { plan, state };
+const plannedBy = ({ stepped: { plan, unheld } }: NotificationContext, state: State): PlanAndState =>
+  unheld ?? { plan, state };
 
 interface Lasted extends Pick<NotificationState, 'sinceMs'> {
   readonly heldForMs: number;
 }
 
-const concernOf = (tick: Tick, state: State, { heldForMs, sinceMs }: Lasted): Concern | null => {
+const concernOf = (tick: NotificationContext, state: State, { heldForMs, sinceMs }: Lasted): Concern | null => {
   const { stepped } = tick;
   const planned = plannedBy(tick, state);
   // Without a judgement of the cluster, only its impact and the actions under way are reported.
@@ -208,7 +209,7 @@ const partlyServed = (state: State): Concern | null =>
   isPartlyServed(activeGroupState(state)) ? { topic: 'short', key: 'partly served', needsPerson: true } : null;
 
 /** Only people can mend a release. */
-const fillingOf = (nodes: Tick['stepped']['nodes']): Concern | null => {
+const fillingOf = (nodes: NotificationContext['stepped']['nodes']): Concern | null => {
   const victims = nodes.flatMap(({ instanceId, shortage }) => (shortage === undefined ? [] : [instanceId]));
   const [first] = victims;
   if (first === undefined) return null;
@@ -218,7 +219,7 @@ const fillingOf = (nodes: Tick['stepped']['nodes']): Concern | null => {
 };
 
 const heldBy = (
-  { policy, stepped: { cluster, nodes }, observation: { nowMs } }: Tick,
+  { policy, stepped: { cluster, nodes }, observation: { nowMs } }: NotificationContext,
   state: State,
   blocks: readonly SafetyBlock[],
   heldForMs: number,
@@ -297,11 +298,11 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
 };
 
 /** A cut between two members is no reason to replace one, and fails calls. */
-const isMended = ({ stepped }: Tick, state: State): boolean =>
+const isMended = ({ stepped }: NotificationContext, state: State): boolean =>
   isFullyRecovered(stepped, state) && stepped.nodes.every(({ condition }) => condition !== 'Severed');
 
 /** What Quorate can do nothing about. */
-const unmended = (tick: Tick, state: State, sinceMs: number): Concern | null => {
+const unmended = (tick: NotificationContext, state: State, sinceMs: number): Concern | null => {
   const { clusterSinceMs } = activeGroupState(state);
   if (requestsFailingSince(activeGroupState(state)) !== null) {
     return { topic: 'users', key: 'users', needsPerson: true };

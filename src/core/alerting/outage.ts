@@ -22,7 +22,7 @@ const BREAK_MS = 10_000;
 /** An outage that returns after a longer break comes in waves. */
 const WAVE_MS = 5_000;
 
-interface Sample {
+interface OutageSample {
   readonly nowMs: number;
   readonly sinceLastTickMs: number;
   readonly share: number;
@@ -37,7 +37,7 @@ interface Sample {
 export const outageAfter = (
   { blindGapMs }: Policy,
   known: Outage | undefined,
-  { nowMs, sinceLastTickMs, share, isNewFault, isConfirmed, wasConfirmed }: Sample,
+  { nowMs, sinceLastTickMs, share, isNewFault, isConfirmed, wasConfirmed }: OutageSample,
 ): Outage | undefined => {
   const breakMs = nowMs - (known?.seenAtMs ?? -Infinity);
   const weight = isConfirmed && wasConfirmed ? 1 : share;

@@ -6,7 +6,7 @@ import type { Policy } from '../policy.ts';
 import { impactOf } from './impact.ts';
 import type { Message } from './message.ts';
 
-interface Tick {
+interface ReminderContext {
   readonly policy: Pick<Policy, 'mode'>;
   readonly observation: { readonly nowMs: number; readonly pause: Pause | null };
 }
@@ -18,7 +18,7 @@ interface Reminder {
   readonly topic: Message['topic'];
   readonly firstMs: number;
   readonly everyMs: number;
-  readonly applies: (tick: Tick, state: State) => boolean;
+  readonly applies: (tick: ReminderContext, state: State) => boolean;
 }
 
 const REMINDERS: readonly Reminder[] = [
@@ -55,7 +55,7 @@ const REMINDERS: readonly Reminder[] = [
 
 /** @returns the state with the next due times, and at most one reminder to send now */
 export const remind = (
-  tick: Tick,
+  tick: ReminderContext,
   { reminders: known = {}, ...state }: State,
 ): { readonly state: State; readonly message: Message | null } => {
   const { nowMs, pause } = tick.observation;

@@ -26,7 +26,7 @@ const ASSUMED_IN_SYNC_MS = 300_000;
 /** In place of a process's start: it matches no process, so the member counts as lost until backups are confirmed again. */
 const UNTRUSTED = -1;
 
-type Member = Backups['members'][number];
+type MemberBackups = Backups['members'][number];
 
 /**
  * The cluster as this tick sees it. `core` is the majority partition, and `listed` the addresses that its members list.
@@ -72,13 +72,13 @@ export const nodeAt = (nodes: GroupState['nodes'], address: Address): readonly [
     .filter(([, node]) => node.address === address)
     .sort(([, a], [, b]) => b.firstSeenMs - a.firstSeenMs)[0];
 
-const listedMembers = ({ nodes, listed }: Membership): readonly Member[] => {
+const listedMembers = ({ nodes, listed }: Membership): readonly MemberBackups[] => {
   const newestLast = Object.values(nodes).sort((a, b) => a.firstSeenMs - b.firstSeenMs);
   const sinceMs = new Map(newestLast.map((node) => [node.address, node.uuidSinceMs]));
   return [...listed].map((address) => ({ address, sinceMs: sinceMs.get(address) ?? 0 }));
 };
 
-const missingFrom = (listed: readonly Member[], members: readonly Member[]): readonly Member[] => {
+const missingFrom = (listed: readonly MemberBackups[], members: readonly MemberBackups[]): readonly MemberBackups[] => {
   const there = new Map(listed.map(({ address, sinceMs }) => [address, sinceMs]));
   return members.filter(({ address, sinceMs }) => there.get(address) !== sinceMs);
 };
@@ -86,7 +86,7 @@ const missingFrom = (listed: readonly Member[], members: readonly Member[]): rea
 /** A joiner is added at once: a migration never lowers the number of copies. A lost member stays until backups are in sync without it. */
 const withChanges = (
   backups: Backups,
-  listed: readonly Member[],
+  listed: readonly MemberBackups[],
   nowMs: number,
   before: GroupState['nodes'],
 ): Backups => {
@@ -101,7 +101,7 @@ const withChanges = (
   // A partition with none of the known members is another cluster, as when an island is briefly all that answers.
   const isSameCluster = missing.length < members.length;
   // A former member may bring back data that no other member has, and merging it takes time.
-  const mayBringData = ({ address }: Member): boolean => {
+  const mayBringData = ({ address }: MemberBackups): boolean => {
     const [instanceId = '', node] = nodeAt(before, address) ?? [];
     return node?.coreUuid != null && !backups.covered.includes(instanceId);
   };
@@ -137,7 +137,7 @@ const withAnswers = (
 };
 
 /** When two members left together, they may have had the only copies of some partitions. The others being in sync does not change that. */
-const confirmed = (backups: Backups, listed: readonly Member[], nodes: GroupState['nodes']): Backups => {
+const confirmed = (backups: Backups, listed: readonly MemberBackups[], nodes: GroupState['nodes']): Backups => {
   const [lost, ...more] = missingFrom(listed, backups.members);
   const isAlone = lost !== undefined && lost.sinceMs !== UNTRUSTED && more.length === 0;
   const alone = isAlone ? nodeAt(nodes, lost.address) : undefined;

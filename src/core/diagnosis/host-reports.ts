@@ -8,7 +8,7 @@ import type { CommandResult } from '../model/observed/commands.ts';
 import { isSame, targetOf } from '../model/observed/identity.ts';
 import { activeGroupState, evictionsOf, hostOf } from '../model/state.ts';
 import { commandInFlight } from '../model/stored/eviction.ts';
-import type { HostRecord, HostReport, Outage } from '../model/stored/host-record.ts';
+import type { HostOutage, HostRecord, HostReport } from '../model/stored/host-record.ts';
 import { isAwaitedByRefresh } from '../remediation/refresh-hold.ts';
 import { isPaused } from '../safety/operator-intent.ts';
 import { operatorClusterState } from './cluster.ts';
@@ -92,7 +92,7 @@ const isServiceDown = (report: HostReport | undefined): boolean =>
   report?.service === 'failed' || report?.service === 'inactive';
 
 /** The host reports a process that is starting, or that started after the failure. */
-export const isNewProcess = ({ sinceMs }: Outage, report: HostReport | undefined): boolean =>
+export const isNewProcess = ({ sinceMs }: HostOutage, report: HostReport | undefined): boolean =>
   report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - DETECTION_DELAY_MS;
 
 /**
@@ -128,7 +128,7 @@ const withOutageTracked = (situation: Diagnosed, host: HostRecord, node: Diagnos
   return outage === undefined ? host : { ...host, outage: outageAfter(situation, outage, node) };
 };
 
-const newOutage = (situation: Diagnosed, node: Diagnosis): Outage => {
+const newOutage = (situation: Diagnosed, node: Diagnosis): HostOutage => {
   const { state, observation } = situation;
   const { nowMs } = observation;
   const memory = activeGroupState(state).nodes[node.instanceId];
@@ -151,7 +151,7 @@ const newOutage = (situation: Diagnosed, node: Diagnosis): Outage => {
   };
 };
 
-const outageAfter = (situation: Diagnosed, outage: Outage, node: Diagnosis): Outage => {
+const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis): HostOutage => {
   const { state, observation } = situation;
   const { nowMs, rounds } = observation;
   const port = portStateOf(situation, node) ?? outage.port;
@@ -212,5 +212,5 @@ export const restartGraceOf = ({ policy, state }: Diagnosed, { instanceId }: Pic
  * The earliest time at which a query to the host counts. Within the tolerance, a script may be between stopping the
  * service and starting it.
  */
-export const reportCountsFromMs = ({ policy }: Diagnosed, outage: Outage): number =>
+export const reportCountsFromMs = ({ policy }: Diagnosed, outage: HostOutage): number =>
   Math.max(outage.changedAtMs, outage.sinceMs + policy.faultToleranceMs);

@@ -18,14 +18,14 @@ const WINDOW_MS = 30_000;
 /** A fleet that ticks rarely asks once a tick. */
 const KEPT_MIN = 3;
 
-type Rechecks = MemberState['rechecks'];
+type RecheckHistory = MemberState['rechecks'];
 
 export const rechecksAfter = (
   { suspectTickEveryMs, blindGapMs }: Policy,
-  before: Rechecks,
+  before: RecheckHistory,
   instanceId: InstanceId,
   { rechecks = [], nowMs }: Observation,
-): Rechecks => {
+): RecheckHistory => {
   const isCurrent = before !== undefined && nowMs - before.seenAtMs <= Math.max(WINDOW_MS, blindGapMs);
   const known = isCurrent ? before : undefined;
   // A prober that does not reach the host says nothing about the process.

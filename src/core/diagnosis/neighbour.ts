@@ -29,7 +29,7 @@ export const sharedAddresses = (core: readonly InstanceId[], rounds: readonly Ro
   );
 };
 
-interface Core {
+interface MajorityView {
   readonly core: readonly InstanceId[];
   readonly listed: ReadonlySet<Address>;
   readonly shared: ReadonlySet<Address>;
@@ -41,7 +41,7 @@ type Neighbour = Pick<MemberState, 'neighbour'>;
 export const neighbourAfter = (
   { neighbour: before }: Neighbour,
   { instanceId, address }: Pick<Instance, 'instanceId' | 'address'>,
-  { core, listed, shared, hasStrangers }: Core,
+  { core, listed, shared, hasStrangers }: MajorityView,
   nowMs: number,
 ): Neighbour => {
   if (shared.has(address)) {

@@ -21,7 +21,7 @@ export interface RecoveryStage {
   readonly what: string;
   readonly s: number;
 }
-type RecoveryPath = readonly RecoveryStage[];
+type RecoveryStages = readonly RecoveryStage[];
 
 export interface WorstCase {
   /** Time until a decision is made; `null`: never. */
@@ -52,9 +52,9 @@ const LAUNCH_S = 12;
 
 /** Longest time until a failing target is marked unhealthy. The target may have just passed a check. */
 const slowest = ({ intervalS, timeoutS, failures }: TargetHealthCheck): number => intervalS * failures + timeoutS;
-const lengthOf = (path: RecoveryPath): number => path.reduce((sum, { s }) => sum + s, 0);
+const lengthOf = (path: RecoveryStages): number => path.reduce((sum, { s }) => sum + s, 0);
 
-const shortest = (paths: readonly (RecoveryPath | null)[]): RecoveryPath | null =>
+const shortest = (paths: readonly (RecoveryStages | null)[]): RecoveryStages | null =>
   paths.reduce(
     (best, path) => (path !== null && (best === null || lengthOf(path) < lengthOf(best)) ? path : best),
     null,
@@ -65,7 +65,7 @@ const stage = (what: string, s: number): RecoveryStage => ({ what, s });
 // Recovery by Quorate
 
 /** The stages until a member's tolerance has ended. */
-const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): RecoveryPath => {
+const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): RecoveryStages => {
   const nextProbe = stage("Quorate's next look", policy.tickEveryMs / 1000);
   const unanswered = stage('a probe without an answer', policy.probeDeadlineMs / 1000);
   const fails = stage('the tolerance of wrong answers', policy.faultToleranceMs / 1000);
@@ -77,7 +77,7 @@ const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySetting
 };
 
 /** Adds the final check to `untilToleranceEnds`. Peers or the load balancer must confirm that a host is unreachable. */
-const untilDecision = (chain: RecoverySettings, fault: Fault): RecoveryPath => {
+const untilDecision = (chain: RecoverySettings, fault: Fault): RecoveryStages => {
   const own = untilToleranceEnds(chain, fault);
   const balancerStages = [
     stage("the load balancer's check", slowest(chain.check)),
@@ -91,7 +91,7 @@ const untilDecision = (chain: RecoverySettings, fault: Fault): RecoveryPath => {
 export const canQuorateAct = (chain: RecoverySettings): boolean =>
   chain.isDeployed && chain.acts && chain.isTagged && chain.isWatching && chain.isReadable && chain.members > 1;
 
-const byQuorate = (chain: RecoverySettings, fault: Fault): RecoveryPath | null => {
+const byQuorate = (chain: RecoverySettings, fault: Fault): RecoveryStages | null => {
   if (!canQuorateAct(chain) || (fault === 'stuck' && !chain.namesStuck)) return null;
   if (fault === 'dies' || fault === 'restarts') return untilToleranceEnds(chain, fault);
   const commandStages = [
@@ -108,12 +108,12 @@ const byQuorate = (chain: RecoverySettings, fault: Fault): RecoveryPath | null =
 // Recovery without Quorate
 
 /** The other members eventually remove a hung member. A member that only fails requests keeps sending heartbeats. */
-const byHazelcast = ({ heartbeatS }: RecoverySettings): RecoveryPath => [
+const byHazelcast = ({ heartbeatS }: RecoverySettings): RecoveryStages => [
   stage("Hazelcast's heart-beat time-out", heartbeatS),
   stage('its next comparison', HEARTBEAT_INTERVAL_S),
 ];
 
-const byAutoScaling = (chain: RecoverySettings): RecoveryPath | null => {
+const byAutoScaling = (chain: RecoverySettings): RecoveryStages | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS } = chain;
   if (!chain.believesBalancer || !chain.replaces) return null;
   const noticed = slowest(check);
@@ -137,10 +137,10 @@ const isRestartCutShort = (chain: RecoverySettings): boolean => {
 };
 
 /** The load balancer routes the failed member's requests to other members. */
-const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): RecoveryPath | null =>
+const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): RecoveryStages | null =>
   healthyLeast > members - 1 ? null : [stage("the load balancer's check", slowest(check))];
 
-const fastestPath = (chain: RecoverySettings, fault: Fault): RecoveryPath | null => {
+const fastestPath = (chain: RecoverySettings, fault: Fault): RecoveryStages | null => {
   switch (fault) {
     case 'dies':
     case 'restarts':
@@ -161,7 +161,7 @@ const fastestPath = (chain: RecoverySettings, fault: Fault): RecoveryPath | null
  * Without a Metaspace limit the host runs out of memory and stops responding. With a limit the JVM either exits or
  * fails indefinitely.
  */
-const outOfMetaspace = (chain: RecoverySettings): RecoveryPath | null => {
+const outOfMetaspace = (chain: RecoverySettings): RecoveryStages | null => {
   if (!chain.limitsMetaspace) return fastestPath(chain, 'vanishes');
   const endures = shortest([byQuorate(chain, 'metaspace'), byAutoScaling(chain)]);
   if (!chain.endsOutOfMemory) return endures;

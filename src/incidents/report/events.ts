@@ -139,10 +139,10 @@ const witnessEvents = ({ atMs, state, observation }: RecordedTick): readonly Tim
   const request = state['witnessedKill'];
   if (!v.is(WitnessedKillRequest, request)) return [];
   const { instanceId, commandId } = request;
-  return [observation['commands']].flat().flatMap((answer): readonly TimelineEvent[] => {
-    if (!v.is(WitnessedKillResult, answer) || answer.commandId !== commandId) return [];
+  return [observation['commands']].flat().flatMap((killResult): readonly TimelineEvent[] => {
+    if (!v.is(WitnessedKillResult, killResult) || killResult.commandId !== commandId) return [];
     const event = { atMs, type: 'action', instanceId } as const;
-    return answer.status === 'succeeded'
+    return killResult.status === 'succeeded'
       ? [
           {
             ...event,
@@ -156,7 +156,7 @@ const witnessEvents = ({ atMs, state, observation }: RecordedTick): readonly Tim
             ...event,
             name: KILL_IF_SILENT,
             outcome: 'skipped',
-            text: sentence(`The host did not confirm a kill: ${answer.detail}`),
+            text: sentence(`The host did not confirm a kill: ${killResult.detail}`),
           },
         ];
   });

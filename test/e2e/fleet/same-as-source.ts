@@ -10,7 +10,7 @@ import { awsEnvironment } from '../../support/aws/listen.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { A } from '../../support/aws/wire-fleet.ts';
 import { xml } from '../../support/aws/wire-server.ts';
-import { quorate, T0, withHere } from '../../support/core/world.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/world.ts';
 
 /** The instances are outside of `networks`, so the probers connect to nothing and their reports have no timings. */
 const FLEETS = `fleets:
@@ -57,7 +57,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
     const [fleets, file] = [join(installedIn, '../shop.yml'), join(installedIn, `../${stores}.db`)];
     writeFileSync(fleets, FLEETS);
     const store = createFileStore(file);
-    const state = withHere(quorate(), { boots: [bootMs], lastTickMs: T0 });
+    const state = withActiveGroup(quorate(), { boots: [bootMs], lastTickMs: T0 });
     await store.save('shop', {
       expectedVersion: 0,
       state,

@@ -112,6 +112,7 @@ const serve = async (address: string): Promise<Server> => {
 };
 
 /** The actions of these rounds, in order. */
-export const actsIn = (steps: readonly StepResult[]): readonly string[] => steps.flatMap(({ plan }) => w.actsOf(plan));
+export const actsIn = (steps: readonly StepResult[]): readonly string[] =>
+  steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 
 export const nodesAfter = (steps: readonly StepResult[]): readonly Diagnosis[] => steps.at(-1)?.nodes ?? [];

@@ -7,7 +7,7 @@ import { auditOf } from '../../../src/doctor/audit/audit.ts';
 import { readFacts } from '../../../src/doctor/audit/read.ts';
 import { GOOD_FACTS, GOOD_HOST } from '../../support/audit/fleet.ts';
 import { awsEnvironment } from '../../support/aws/listen.ts';
-import { quorate, T0, withHere } from '../../support/core/world.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/world.ts';
 import { MemoryStore } from '../../support/fakes/memory-store.ts';
 import {
   type Bench,
@@ -75,7 +75,7 @@ it.skipIf(skipWithoutMoto)(
   'leads to no finding by its own remedies',
   async () => {
     const store = new MemoryStore();
-    store.put('api', { state: withHere(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });
+    store.put('api', { state: withActiveGroup(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });
     const fleet = { ...GOOD_FACTS.fleet, name: 'api', group: GROUP };
     for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) {
       process.env[name] = value;

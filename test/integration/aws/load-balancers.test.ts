@@ -25,7 +25,7 @@ import { withToken } from '../../../src/aws/routing/with-token.ts';
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
 import type { Fleet, FleetRouting } from '../../../src/config/fleet.ts';
 import { judgeRequests } from '../../../src/core/failover/balancer-check.ts';
-import { localObserver } from '../../../src/prober/local-prober.ts';
+import { localProber } from '../../../src/prober/local-prober.ts';
 import { awsEnvironment, listen } from '../../support/aws/listen.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { type Bench, skipWithoutMoto, startBench, until } from '../../support/region/region-fixture.ts';
@@ -115,7 +115,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     await serve();
     const fleet = fleetWith(settings, more);
     const request = { fleet: 'api', balancerAddresses: [ADDRESS], deadlineMs: PATIENCE_MS };
-    const reply = await withToken(localObserver('a', fleet), { fleet, clients }).preview(request, within());
+    const reply = await withToken(localProber('a', fleet), { fleet, clients }).preview(request, within());
     const check = judgeRequests(await router.read(within()), [reply]);
     return { rule: outcome, ...check, reached };
   };

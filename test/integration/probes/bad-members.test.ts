@@ -2,7 +2,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
-import { localObserver } from '../../../src/prober/local-prober.ts';
+import { localProber } from '../../../src/prober/local-prober.ts';
 import { instance, inventoryOf, POLICY, T0 } from '../../support/core/world.ts';
 import type { Observation } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
@@ -58,7 +58,7 @@ describe('a node that answers nonsense', () => {
       questions: NO_EXTRA_PROBES,
     };
     const rounds = ['probe-a', 'probe-b'].map(
-      async (name) => await localObserver(name, fleet).look(request, AbortSignal.timeout(20_000)),
+      async (name) => await localProber(name, fleet).look(request, AbortSignal.timeout(20_000)),
     );
     return {
       dueAtMs: nowMs,

@@ -4,7 +4,7 @@ import type { Fleet } from '../../../src/config/fleet.ts';
 import { InventoryCache, type ObserveContext } from '../../../src/controller/inventory-cache.ts';
 import { activeGroupState } from '../../../src/core/model/state.ts';
 import type { MemberState } from '../../../src/core/model/stored/group.ts';
-import { localObserver } from '../../../src/prober/local-prober.ts';
+import { localProber } from '../../../src/prober/local-prober.ts';
 import * as w from '../../support/core/world.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt, healthy, MockMembers } from '../../support/members/members.ts';
@@ -23,7 +23,7 @@ const fetchesFor = async (change: Partial<MemberState>, isSingleLook = false) =>
     memory: { format: 'prometheus', port, path: '/metrics' },
   };
   let nowMs = START_MS;
-  const observers = ['a', 'b'].map((name) => localObserver(name, fleet));
+  const observers = ['a', 'b'].map((name) => localProber(name, fleet));
   const deps = { observers, clock: { nowMs: () => nowMs } };
   const context = { fleet: fleet.name, deps, isSingleLook } as unknown as ObserveContext;
   const member = { ...activeGroupState(w.quorate()).nodes['i-1']!, ...change };

@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Fleet } from '../../../src/config/fleet.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
-import { localObserver } from '../../../src/prober/local-prober.ts';
+import { localProber } from '../../../src/prober/local-prober.ts';
 import type { ProbeReply } from '../../../src/prober/protocol.ts';
 import { clampDeadline, probeRound } from '../../../src/prober/round.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
@@ -138,7 +138,7 @@ describe('the self-test', () => {
 describe('an observer in this process', () => {
   it('gives the round under its own name', async () => {
     const node = await nodes.start(healthy);
-    const observer = localObserver('here', fleetAt(node.port));
+    const observer = localProber('here', fleetAt(node.port));
     const { signal } = new AbortController();
     expect(await observer.look(requestOf([node.address]), signal)).toMatchObject({
       observer: 'here',
@@ -149,7 +149,7 @@ describe('an observer in this process', () => {
 
   it('says that it was broken off, and leaves the nodes', async () => {
     const node = await nodes.start(() => undefined);
-    const observer = localObserver('here', fleetAt(node.port));
+    const observer = localProber('here', fleetAt(node.port));
     const tick = new AbortController();
     const reply = observer.look(requestOf([node.address]), tick.signal);
     tick.abort();
@@ -157,7 +157,7 @@ describe('an observer in this process', () => {
   });
 
   it('passes on why it saw nothing', async () => {
-    const observer = localObserver('here', fleetAt(1, { networks: ['10.0.0.0/8'] }));
+    const observer = localProber('here', fleetAt(1, { networks: ['10.0.0.0/8'] }));
     const reply = await observer.look(requestOf(['127.0.0.1']), new AbortController().signal);
     expect(reply).toMatchObject({ observer: 'here', failed: expect.stringMatching(/outside/) });
   });

@@ -28,9 +28,9 @@ const behind = async (
   });
 
 const twoHang = strike(2, 'hung');
-const actsOf = ({ world }: Played, kind: Action['kind']) => world.acts.filter(({ act }) => act.kind === kind);
+const actionKindsOf = ({ world }: Played, kind: Action['kind']) => world.acts.filter(({ act }) => act.kind === kind);
 const membersOf = (played: Played, kind: Action['kind']): readonly string[] =>
-  actsOf(played, kind).flatMap(({ act }) => ('target' in act ? act.target.instanceId : []));
+  actionKindsOf(played, kind).flatMap(({ act }) => ('target' in act ? act.target.instanceId : []));
 const becauseOf = ({ reports }: Played): string =>
   reports.findLast(({ failover }) => failover !== null)?.failover?.because ?? '';
 
@@ -51,7 +51,7 @@ describe('direct verification', () => {
       const played = await behind(setUp, happens);
       expect(ended(played)).toEqual(MOVED);
       expect(becauseOf(played)).toContain(`; nodes verified directly, because ${reason}`);
-      expect(actsOf(played, 'preview')).toHaveLength(rules);
+      expect(actionKindsOf(played, 'preview')).toHaveLength(rules);
     }
   });
 
@@ -85,7 +85,7 @@ describe('direct verification', () => {
   ])('does not excuse %s, and the rollback names it', async (_, setUp, story, reason) => {
     const played = await behind(setUp, ordered, story);
     expect(rollbackReasons(played)).toEqual([expect.stringMatching(reason)]);
-    expect(actsOf(played, 'switch')).toEqual([]);
+    expect(actionKindsOf(played, 'switch')).toEqual([]);
     expect(ended(played)).toEqual(STAYED);
   });
 });
@@ -109,7 +109,7 @@ describe('new targets that are unhealthy after the switch', () => {
       },
       { untilMs: LATER_MS },
     );
-    expect(actsOf(played, 'scale').map(({ act }) => 'side' in act && act.side)).toEqual(['green']);
+    expect(actionKindsOf(played, 'scale').map(({ act }) => 'side' in act && act.side)).toEqual(['green']);
   });
 
   it('keep the old group running and page, until they are healthy', async () => {
@@ -117,13 +117,13 @@ describe('new targets that are unhealthy after the switch', () => {
       ordered(world, store);
       world.at(LATER_MS, () => Object.assign(world.balancer, { cutOff: null }));
     });
-    const retired = actsOf(played, 'scale').find(({ act }) => 'side' in act && act.side === 'blue');
+    const retired = actionKindsOf(played, 'scale').find(({ act }) => 'side' in act && act.side === 'blue');
     expect(retired?.atMs).toBeGreaterThanOrEqual(LATER_MS);
     const [block] = played.reports.flatMap(({ plan }) => blocksOf(plan));
     expect(block).toMatchObject({ rail: 'I10', reason: expect.stringMatching(/quorate abort/) });
     const page = messagesIn(played.reports).find(({ subject }) => subject.includes('needs you'));
     expect(page?.text).toContain('too few targets of the new group are healthy');
-    const switchedAfterMs = (actsOf(played, 'switch')[0]?.atMs ?? 0) - T0;
+    const switchedAfterMs = (actionKindsOf(played, 'switch')[0]?.atMs ?? 0) - T0;
     expect(page?.afterMs).toBeLessThan(switchedAfterMs + MINUTE_MS);
     expect(ended(played)).toEqual(MOVED);
   });
@@ -143,7 +143,7 @@ describe('a change that AWS refuses', () => {
     ['switch', 'the traffic switch was refused'],
   ] as const)('%s is tried once, and ends a switchover at once', async (refuses, what) => {
     const played = await behind({ refuses }, ordered);
-    const [first, ...retries] = actsOf(played, refuses);
+    const [first, ...retries] = actionKindsOf(played, refuses);
     expect(retries).toEqual([]);
     expect(rollbackReasons(played)).toEqual([`${what}: ${REFUSAL}`]);
     const undone = played.reports.find(({ failover }) => failover?.phase === 'undo');
@@ -153,7 +153,7 @@ describe('a change that AWS refuses', () => {
 
   it('does not stop an emergency failover if it is only the verification rule', async () => {
     const played = await behind({ refuses: 'preview' }, twoHang);
-    expect(actsOf(played, 'preview')).toHaveLength(1);
+    expect(actionKindsOf(played, 'preview')).toHaveLength(1);
     expect(becauseOf(played)).toContain(`directly, because the verification rule cannot be created`);
     expect(ended(played)).toEqual(MOVED);
   });
@@ -194,7 +194,7 @@ describe('the members that a failover kills', () => {
         onceIn('drain', { world, store }, () => world.at(world.nowMs + 30_000, () => asks(world, store, 'abort')));
       },
     });
-    expect(actsOf(played, 'register').map(({ act }) => act)).toMatchObject(
+    expect(actionKindsOf(played, 'register').map(({ act }) => act)).toMatchObject(
       KILLED.map((instanceId) => ({ side: 'blue', target: { instanceId } })),
     );
     expect(ended(played)).toEqual(STAYED);

@@ -34,7 +34,7 @@ describe.each([
     const moved = { ...sight, shut: { port: 5702, by: 'peers', ...told } } as const;
     const scene = { sights: { 1: tells(1, 4), 2: tells(2, 4), 3: moved } };
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state });
-    expect(steps.flatMap(({ plan }) => w.actsOf(plan))).toEqual([]);
+    expect(steps.flatMap(({ plan }) => w.actionKindsOf(plan))).toEqual([]);
     expect(steps.at(-1)?.nodes[2]).toMatchObject({
       condition: 'Unknown',
       because: expect.stringContaining('let the probers in on port 5702'),

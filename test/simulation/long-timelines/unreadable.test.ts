@@ -40,7 +40,7 @@ const playOn = (scene: w.Scene, untilS: number, state: State = w.quorate(), poli
   w.play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { policy, state });
 
 const actsIn = (steps: ReturnType<typeof w.play>) =>
-  steps.filter(({ plan }) => plan.kind === 'act').map(({ plan }) => w.actsOf(plan));
+  steps.filter(({ plan }) => plan.kind === 'act').map(({ plan }) => w.actionKindsOf(plan));
 
 /** Longer than a startup grace, two tolerances and the confirmation of a loss. */
 const LONG_S = 400;

@@ -174,15 +174,15 @@ export const ways = (...cut: readonly (readonly [number, number])[]): Scene => {
 export const instanceOf = (act: Action): InstanceId | null => ('target' in act ? act.target.instanceId : null);
 
 /** The state of the active group after a step. */
-export const sideAfter = (stepped: { readonly state: State } | undefined): GroupState | undefined =>
+export const activeGroupAfter = (stepped: { readonly state: State } | undefined): GroupState | undefined =>
   stepped === undefined ? undefined : activeGroupState(stepped.state);
 
 /** Applies `change` to the state of the active group. */
-export const withHere = (state: State, change: Partial<GroupState>): State =>
+export const withActiveGroup = (state: State, change: Partial<GroupState>): State =>
   withGroupState(state, state.active, change);
 
 /** The kinds of a plan's actions, in order. */
-export const actsOf = (plan: Plan | undefined): string[] =>
+export const actionKindsOf = (plan: Plan | undefined): string[] =>
   plan?.kind === 'act' ? plan.acts.map(({ kind }) => kind) : [];
 
 /** Steps through scenes; each lasts from its time on, with one tick a second until `untilMs`. */
@@ -227,5 +227,5 @@ export const withVictim = (victim: ProbeResponses, lists: readonly number[] = [1
 });
 
 /** Simulates a fault of member 3 that begins at T0 + 1 s, and returns the first step with an action. */
-export const firstAct = (scene: Scene, untilMs = T0 + 40_000, policy = POLICY) =>
+export const firstActionStep = (scene: Scene, untilMs = T0 + 40_000, policy = POLICY) =>
   play([{ fromMs: T0 + 1_000, scene }], untilMs, { state: quorate(), policy }).find(({ plan }) => plan.kind === 'act');

@@ -2,7 +2,7 @@
 import type { AwsClients } from '../../../src/aws/sdk/clients.ts';
 import type { Fleet, RuntimeSettings } from '../../../src/config/fleet.ts';
 import type { Deps, ProbeRequest, Prober } from '../../../src/controller/ports.ts';
-import { localObserver } from '../../../src/prober/local-prober.ts';
+import { localProber } from '../../../src/prober/local-prober.ts';
 import { composeDeps } from '../../../src/wiring/controller.ts';
 import { loopbackOf } from './hosts.ts';
 
@@ -12,7 +12,7 @@ export const evictionDeps = (fleet: Fleet, settings: RuntimeSettings, clients: A
 });
 
 const observer = (name: string, fleet: Fleet): Prober => {
-  const local = localObserver(name, fleet);
+  const local = localProber(name, fleet);
   const there = (request: ProbeRequest): ProbeRequest => ({
     ...request,
     nodes: request.nodes.map((node) => ({ ...node, address: loopbackOf(node.address) })),

@@ -4,7 +4,7 @@ import { handleCommand } from '../../../src/api/command.ts';
 import { answerQuery } from '../../../src/api/query.ts';
 import { INITIAL_STATE, type OperatorCommandRecord, type State } from '../../../src/core/model/state.ts';
 import type { GroupState } from '../../../src/core/model/stored/group.ts';
-import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withHere } from '../../support/core/world.ts';
+import { HEALTHY_THREE, POLICY, quorate, type Scene, T0, withActiveGroup } from '../../support/core/world.ts';
 import { FakeFleet } from '../../support/fakes/fleet.ts';
 import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 
@@ -15,7 +15,7 @@ export const setUp = (scene: Scene = HEALTHY_THREE, policy = POLICY) => {
   /** Writes the row as a watching invocation leaves it: healthy until T0, and leased. */
   const watched = (state: Partial<State> = {}, side: Partial<GroupState> = {}): void =>
     fleet.store.put('api', {
-      state: { ...withHere(quorate(), side), ...state },
+      state: { ...withActiveGroup(quorate(), side), ...state },
       lease: { holder: 'schedule-7', untilMs: T0 + 3_600_000 },
     });
   /** Stores the controller's decision after `afterMs`. */

@@ -4,7 +4,16 @@
  */
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/model/actions.ts';
-import { instanceOf, killed, POLICY, quorate, T0, withHere, withVictim, works } from '../../support/core/world.ts';
+import {
+  instanceOf,
+  killed,
+  POLICY,
+  quorate,
+  T0,
+  withActiveGroup,
+  withVictim,
+  works,
+} from '../../support/core/world.ts';
 import { EVICT, recordOf, setUp } from './fixture.ts';
 
 const REPLACED = { sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2, 4) } };
@@ -13,7 +22,7 @@ const REPLACED = { sights: { 1: works(1, 2, 4), 2: works(1, 2, 4), 4: works(1, 2
 const unwatched = (policy = POLICY) => {
   const set = setUp(undefined, policy);
   const { fleet } = set;
-  fleet.store.put('api', { state: withHere(quorate(), { lastTickMs: T0 - 3_600_000 }) });
+  fleet.store.put('api', { state: withActiveGroup(quorate(), { lastTickMs: T0 - 3_600_000 }) });
   fleet.onAct = (act: Action) => {
     if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
     if (act.kind === 'replace') fleet.scene = REPLACED;

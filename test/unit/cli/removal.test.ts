@@ -6,10 +6,10 @@ import type { FleetStatus } from '../../../src/views/status.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { quorate as typed } from '../../support/cli/cli.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
-import { firstAct, hung, play, quorate, T0, withVictim } from '../../support/core/world.ts';
+import { firstActionStep, hung, play, quorate, T0, withVictim } from '../../support/core/world.ts';
 
 const OPTIONS = { stage: 'prod', given: {}, fleets: 'fleets.yml' } as GlobalOptions;
-const { state, nowMs } = firstAct(withVictim(hung))!;
+const { state, nowMs } = firstActionStep(withVictim(hung))!;
 const EVICTING: FleetStatus = { fleet: 'shop', nowMs, state, pause: null, lease: null, orders: [] };
 
 it('waits for an eviction, and lifts the pause that would freeze it', () => {

@@ -14,7 +14,7 @@ const reading = (full: number, atS = w.T0 / 1_000): MemoryTrend => ({
 
 const withNode = (change: Partial<MemberState>): State => {
   const { nodes } = activeGroupState(w.quorate());
-  return w.withHere(w.quorate(), { nodes: { ...nodes, 'i-3': { ...nodes['i-3']!, ...change } } });
+  return w.withActiveGroup(w.quorate(), { nodes: { ...nodes, 'i-3': { ...nodes['i-3']!, ...change } } });
 };
 const fillingIn = (state: State): MemoryTrend | undefined => activeGroupState(state).nodes['i-3']?.filling;
 

@@ -8,7 +8,7 @@ import { blocksOf } from '../../../src/core/model/actions.ts';
 import type { Fallible } from '../../../src/core/model/observed/fallible.ts';
 import { activeGroupState, INITIAL_STATE, type State } from '../../../src/core/model/state.ts';
 import {
-  actsOf,
+  actionKindsOf,
   addressOf,
   HEALTHY_THREE,
   hung,
@@ -41,9 +41,9 @@ const run = (scene: Scene, state = IN_OLD, seconds = 90) => {
   const fromMs = activeGroupState(state).lastTickMs + 1_000;
   return play([{ fromMs, scene }], fromMs + seconds * 1_000, { state, policy: AUTOMATIC });
 };
-const actsIn = (steps: ReturnType<typeof run>): readonly string[] => steps.flatMap(({ plan }) => actsOf(plan));
+const actsIn = (steps: ReturnType<typeof run>): readonly string[] => steps.flatMap(({ plan }) => actionKindsOf(plan));
 
-const firstKill = () => run(following(withVictim(hung), OLD)).find(({ plan }) => actsOf(plan).includes('kill'))!;
+const firstKill = () => run(following(withVictim(hung), OLD)).find(({ plan }) => actionKindsOf(plan).includes('kill'))!;
 /** The eviction of a hung member, confirmed by its final check. */
 const evicting = (): State => {
   const { state, nowMs } = firstKill();

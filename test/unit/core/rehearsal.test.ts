@@ -1,7 +1,7 @@
 /** A rehearsed failure is labelled, and nothing else about it changes. */
 import { expect, it } from 'vitest';
 import { isRehearsal } from '../../../src/core/alerting/incident.ts';
-import { actsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/world.ts';
+import { actionKindsOf, hung, instance, play, quorate, T0, withVictim } from '../../support/core/world.ts';
 
 const played = (rehearsed: number) => {
   const instances = [1, 2, 3].map((n) => instance(n, n === rehearsed ? { isRehearsed: true } : {}));
@@ -13,5 +13,5 @@ it('labels the incident only if the failing member is the rehearsed one, and dec
   const [rehearsed, real] = [played(3), played(1)];
 
   expect([rehearsed, real].map((each) => isRehearsal(each.at(-1)!.state.incident!))).toEqual([true, false]);
-  expect(rehearsed.map(({ plan }) => actsOf(plan))).toEqual(real.map(({ plan }) => actsOf(plan)));
+  expect(rehearsed.map(({ plan }) => actionKindsOf(plan))).toEqual(real.map(({ plan }) => actionKindsOf(plan)));
 });

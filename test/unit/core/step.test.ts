@@ -11,7 +11,7 @@ describe('a healthy cluster', () => {
   it('is Quorate once its members have been stable, and is left alone', () => {
     const steps = w.play([{ fromMs: T0, scene: w.HEALTHY_THREE }], T0 + 30_000);
     expect(steps.at(-1)?.cluster.condition).toBe('Quorate');
-    expect(w.sideAfter(steps.at(-1))?.seats).toHaveLength(3);
+    expect(w.activeGroupAfter(steps.at(-1))?.seats).toHaveLength(3);
     expect(steps.every(({ plan }) => plan.kind === 'watch')).toBe(true);
   });
 
@@ -30,8 +30,8 @@ describe('a healthy cluster', () => {
       instances: numbers.map((n) => w.instance(n, n > 3 ? { launchedAtMs: T0 - 60_000 } : {})),
     };
     const steps = w.play([{ fromMs: T0 + 1_000, scene: six }], T0 + 30_000, { state: w.quorate() });
-    expect(w.sideAfter(steps[2])?.seats).toHaveLength(3);
-    expect(w.sideAfter(steps.at(-1))?.seats).toHaveLength(6);
+    expect(w.activeGroupAfter(steps[2])?.seats).toHaveLength(3);
+    expect(w.activeGroupAfter(steps.at(-1))?.seats).toHaveLength(6);
     expect(steps.every(({ cluster }) => cluster.condition === 'Quorate')).toBe(true);
   });
 
@@ -48,7 +48,7 @@ describe('a healthy cluster', () => {
     expect(steps.at(-1)?.cluster).toMatchObject({ core: ['i-1', 'i-2', 'i-4'] });
     expect(
       w
-        .sideAfter(steps.at(-1))
+        .activeGroupAfter(steps.at(-1))
         ?.seats.map(({ instanceId }) => instanceId)
         .sort(),
     ).toEqual(['i-1', 'i-2', 'i-4']);
@@ -62,11 +62,11 @@ describe('a healthy cluster', () => {
     const lost = w.play([{ fromMs: T0 + 1_000, scene: two(3) }], T0 + 10_000, {
       state: w.quorate(),
     });
-    expect(w.sideAfter(lost.at(-1))?.seats).toHaveLength(3);
+    expect(w.activeGroupAfter(lost.at(-1))?.seats).toHaveLength(3);
     const scaledIn = w.play([{ fromMs: T0 + 1_000, scene: two(2) }], T0 + 10_000, {
       state: w.quorate(),
     });
-    expect(w.sideAfter(scaledIn.at(-1))?.seats).toHaveLength(2);
+    expect(w.activeGroupAfter(scaledIn.at(-1))?.seats).toHaveLength(2);
   });
 });
 

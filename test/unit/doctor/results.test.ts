@@ -17,7 +17,7 @@ import {
   verdictOf,
 } from '../../../src/doctor/report.ts';
 import { FLEET } from '../../support/aws/wire-fleet.ts';
-import { quorate, T0, withHere } from '../../support/core/world.ts';
+import { quorate, T0, withActiveGroup } from '../../support/core/world.ts';
 
 const [OK, BROKEN, OPEN] = [passed('a', ''), failed('b', 'broken', 'fix it'), notChecked('c', '')];
 
@@ -81,7 +81,7 @@ it.each([
   ['QuorumLost', 0, true],
   ['QuorumLost', 600_000, false],
 ] as const)('a cluster that was %s %i ms ago is an incident: %s', (cluster, ageMs, expected) => {
-  const state = withHere(quorate(), { cluster, lastTickMs: T0 });
+  const state = withActiveGroup(quorate(), { cluster, lastTickMs: T0 });
   expect(incidentIn(state, T0 + ageMs) !== null).toBe(expected);
 });
 

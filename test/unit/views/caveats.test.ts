@@ -37,12 +37,12 @@ describe('a memory forecast', () => {
   it('is reported as missing by status, if the stored note can be read', async () => {
     const store = new MemoryStore();
     const nowMs = w.T0 + 20 * MINUTE_MS;
-    const state = w.withHere(w.quorate(), { lastTickMs: nowMs });
+    const state = w.withActiveGroup(w.quorate(), { lastTickMs: nowMs });
     const nodes = Object.entries(activeGroupState(state).nodes).map(([id, node]) => [
       id,
       { ...node, filling: { ...completeTrend, heap: [] } },
     ]);
-    await createMemoryTrendStore(store, 'api').note(w.withHere(state, { nodes: Object.fromEntries(nodes) }));
+    await createMemoryTrendStore(store, 'api').note(w.withActiveGroup(state, { nodes: Object.fromEntries(nodes) }));
     const status = statusOf('api', { ...(await store.load('api')), state }, nowMs);
     const statusCaveats = async () => statusReport(await withMemoryCaveats(status, store)).caveats;
 

@@ -8,7 +8,7 @@ import {
   play,
   quorate,
   T0,
-  withHere,
+  withActiveGroup,
   withVictim,
   works,
 } from '../../support/core/world.ts';
@@ -152,7 +152,7 @@ describe('the plan', () => {
       sights: Object.fromEntries(Object.entries(sights).map(([n, sight]) => [n, { ...sight, canary }])),
     };
     const mute = (ms: number) => ({
-      state: withHere(quorate(), { muteSinceMs: T0 - ms }),
+      state: withActiveGroup(quorate(), { muteSinceMs: T0 - ms }),
       nowMs: T0 + 1_000,
     });
 

@@ -306,7 +306,7 @@ const spansUntil = (sum: number, ratio: number): number => {
   return rest <= 0 ? Number.POSITIVE_INFINITY : Math.log(rest) / Math.log(ratio);
 };
 
-type Member = Pick<MemberState, 'filling' | 'condition'>;
+type MemoryTrendState = Pick<MemberState, 'filling' | 'condition'>;
 
 /**
  * The member's earliest forecast memory shortage; `null`: there is none.
@@ -315,7 +315,7 @@ type Member = Pick<MemberState, 'filling' | 'condition'>;
  * required.
  */
 export const shortageOf = (
-  { filling, condition }: Member,
+  { filling, condition }: MemoryTrendState,
   nowMs: number,
   wasForecast = condition === 'Impaired' || condition === 'Retiring',
 ): Shortage | null => {
@@ -335,12 +335,15 @@ export const shortageOf = (
  * Whether load may explain the growth when most members are filling up: only this member's heap is affected, and it
  * still has room.
  */
-export const mayBeLoad = ({ filling = EMPTY_MEMORY_HISTORY, condition }: Member, nowMs: number): boolean =>
+export const mayBeLoad = ({ filling = EMPTY_MEMORY_HISTORY, condition }: MemoryTrendState, nowMs: number): boolean =>
   (filling.heap[0]?.full ?? filling.g1Old?.[0]?.full ?? 0) < HEAP_FLOOR.shared &&
   shortageOf({ filling: { ...filling, heap: [], g1Old: [] }, condition }, nowMs) === null;
 
 /** Whether more than half of the members, and at least two, are forecast to run out of memory. */
-export const areMostRunningOutOfMemory = (judged: readonly { readonly memory: Member }[], nowMs: number): boolean => {
+export const areMostRunningOutOfMemory = (
+  judged: readonly { readonly memory: MemoryTrendState }[],
+  nowMs: number,
+): boolean => {
   const filling = judged.filter(({ memory }) => shortageOf(memory, nowMs, true) !== null).length;
   return filling > 1 && filling * 2 > judged.length;
 };

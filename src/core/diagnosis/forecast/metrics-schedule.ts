@@ -13,27 +13,27 @@ const FAILING_INTERVAL_MS = 5_000;
 /** Growth that was last seen longer ago has ended. */
 const GROWTH_AGE_S = 120;
 
-type Member = Pick<MemberState, 'filling' | 'failingSinceMs' | 'unservedSinceMs'>;
+type MetricsScheduleState = Pick<MemberState, 'filling' | 'failingSinceMs' | 'unservedSinceMs'>;
 
 /**
  * The metrics are due in the first tick of each interval of the clock, so the schedule needs no state of its own.
  *
  * @returns the number of the interval, by which the probers take turns; `null`: the metrics are not due
  */
-export const metricsTurnOf = (member: Member, lastTickMs: number, nowMs: number): number | null => {
+export const metricsTurnOf = (member: MetricsScheduleState, lastTickMs: number, nowMs: number): number | null => {
   const intervalMs = intervalOf(member, nowMs);
   const turn = Math.floor(nowMs / intervalMs);
   return turn === Math.floor(lastTickMs / intervalMs) ? null : turn;
 };
 
-const intervalOf = (member: Member, nowMs: number): number => {
+const intervalOf = (member: MetricsScheduleState, nowMs: number): number => {
   const failingSinceMs = member.failingSinceMs ?? member.unservedSinceMs ?? -Infinity;
   if (nowMs - failingSinceMs < STEADY_INTERVAL_MS) return FAILING_INTERVAL_MS;
   return isGrowing(member, nowMs) ? GROWING_INTERVAL_MS : STEADY_INTERVAL_MS;
 };
 
 /** G1's old generation does not count, because it grows all the time between collections. */
-const isGrowing = ({ filling }: Member, nowMs: number): boolean =>
+const isGrowing = ({ filling }: MetricsScheduleState, nowMs: number): boolean =>
   (['classes', 'heap'] as const).some((pool) => {
     const [last, before] = filling?.[pool] ?? [];
     return (

@@ -16,7 +16,7 @@ const HostReport = v.looseObject({
 export type HostReport = DataOf<typeof HostReport>;
 
 /** One failure of a member, from its first failed probe until it is healthy again. */
-const Outage = v.looseObject({
+const HostOutage = v.looseObject({
   sinceMs: Ms,
   /** What the probes find at the member's port: `open`, `closed` or `unreachable`. */
   port: v.string(),
@@ -33,7 +33,7 @@ const Outage = v.looseObject({
   /** When the startup grace began. */
   graceFromMs: Ms,
 });
-export type Outage = DataOf<typeof Outage>;
+export type HostOutage = DataOf<typeof HostOutage>;
 
 /** One host's pending query, its last report, and the outage of its member (diagnosis/host-reports.ts). */
 export const HostRecord = v.looseObject({
@@ -45,7 +45,7 @@ export const HostRecord = v.looseObject({
   /** The member's JVM has no memory left. */
   isExhausted: v.boolean(),
   report: v.exactOptional(HostReport),
-  outage: v.exactOptional(Outage),
+  outage: v.exactOptional(HostOutage),
   /** The deadline of the last kill command. The member may recover before the host runs it. */
   killDeadlineMs: v.exactOptional(Ms),
 });

@@ -18,9 +18,9 @@ export interface Suspension {
   readonly scheduleMisses?: number;
 }
 
-type Stored = Omit<Suspension, 'owner' | 'untilMs'> & { readonly untilMs?: number };
+type StoredSuspension = Omit<Suspension, 'owner' | 'untilMs'> & { readonly untilMs?: number };
 
-const read = (owner: Owner, stored: Stored | null | undefined): readonly Suspension[] => {
+const read = (owner: Owner, stored: StoredSuspension | null | undefined): readonly Suspension[] => {
   if (stored == null || stored.processes.length === 0) return [];
   const { side, processes, untilMs = 0, scheduleMisses } = stored;
   return [{ owner, side, processes, untilMs, ...(scheduleMisses && { scheduleMisses }) }];
@@ -59,7 +59,7 @@ export const withSuspensions = (state: State, suspensions: readonly Suspension[]
   };
 };
 
-const emptied = <T extends Stored>(stored: T): Omit<T, 'scheduleMisses'> => {
+const emptied = <T extends StoredSuspension>(stored: T): Omit<T, 'scheduleMisses'> => {
   const { scheduleMisses: _, ...record } = stored;
   return { ...record, processes: [] };
 };

@@ -9,7 +9,7 @@ import { isLeaving } from '../../model/observed/lifecycle.ts';
 import { hasRestartFailedSince, isRestarting, unfinishedRestarts } from '../../model/restarts.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
 import type { MemberState } from '../../model/stored/group.ts';
-import type { Outage } from '../../model/stored/host-record.ts';
+import type { HostOutage } from '../../model/stored/host-record.ts';
 import type { MemberFacts } from './facts.ts';
 
 export const mayBeRunning = (
@@ -50,7 +50,7 @@ export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['a
 const isStillListed = (
   { policy, state, observation }: Diagnosed,
   { instanceId }: Diagnosis,
-  outage: Outage,
+  outage: HostOutage,
 ): boolean => {
   const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? null;
   const { masterFailedAtMs = -Infinity } = outage;

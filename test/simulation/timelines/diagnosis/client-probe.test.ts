@@ -23,7 +23,7 @@ const withVictim = (victim: ProbeResponses): w.Scene => ({ sights: { ...THREE.si
 const quorate = (): State => w.play([{ fromMs: T0 - 20_000, scene: THREE }], T0).at(-1)!.state;
 const playOn = (scene: w.Scene, untilS = 400, state = quorate()) =>
   w.play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { policy: ACTS, state });
-const actsIn = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
+const actsIn = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 const firstActS = (victim: ProbeResponses): number | null => {
   const act = playOn(withVictim(victim), 60).find(({ plan }) => plan.kind === 'act');
   return act === undefined ? null : (act.nowMs - T0) / 1_000;

@@ -24,7 +24,7 @@ const joined: w.Scene = {
 type Scenes = Parameters<typeof w.play>[0];
 
 const stateAfter = (scenes: Scenes, untilMs: number, boots: readonly number[] = []): State =>
-  w.play(scenes, untilMs, { state: w.withHere(w.quorate(), { boots }) }).at(-1)!.state;
+  w.play(scenes, untilMs, { state: w.withActiveGroup(w.quorate(), { boots }) }).at(-1)!.state;
 
 const conditionOf = (state: State): string | undefined => activeGroupState(state).nodes[w.idOf(4)]?.condition;
 
@@ -46,7 +46,7 @@ describe('boots', () => {
       { fromMs: T0 - 20_000, scene: w.withVictim(w.killed, [1, 2]) },
       { fromMs: T0 - 10_000, scene: w.HEALTHY_THREE },
     ];
-    expect(w.sideAfter(w.play(scenes, T0).at(-1))?.boots).toEqual([]);
+    expect(w.activeGroupAfter(w.play(scenes, T0).at(-1))?.boots).toEqual([]);
   });
 });
 

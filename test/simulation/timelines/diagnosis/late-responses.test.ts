@@ -4,13 +4,13 @@ import { answersLate } from '../../../../src/core/diagnosis/late-responses.ts';
 import { knownOf } from '../../../../src/core/diagnosis/process.ts';
 import { toEvaluatedRound } from '../../../../src/prober/evaluate/results.ts';
 import {
+  activeGroupAfter,
   hung,
   idOf,
   killed,
   play,
   quorate,
   round,
-  sideAfter,
   T0,
   withVictim,
   works,
@@ -28,5 +28,5 @@ it.each([
     scene,
   }));
   const steps = play(scenes, T0 + 6_000, { state: quorate() });
-  expect(answersLate(sideAfter(steps.at(-1))!.nodes[idOf(3)]!)).toBe(expected);
+  expect(answersLate(activeGroupAfter(steps.at(-1))!.nodes[idOf(3)]!)).toBe(expected);
 });

@@ -1,6 +1,6 @@
 /** Members that are removed or restarted from outside are not judged. */
 import { expect, it } from 'vitest';
-import { actsOf, hung, instance, play, quorate, T0, works } from '../../../support/core/world.ts';
+import { actionKindsOf, hung, instance, play, quorate, T0, works } from '../../../support/core/world.ts';
 
 it.each(['EnteringStandby', 'Detaching', 'ReplacingRootVolume', 'ReplacingRootVolume:Wait'])(
   'a silent member is left alone while it is %s',
@@ -10,7 +10,7 @@ it.each(['EnteringStandby', 'Detaching', 'ReplacingRootVolume', 'ReplacingRootVo
       instances: [instance(1), instance(2), instance(3, { lifecycle })],
     };
     const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + 60_000, { state: quorate() });
-    expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);
+    expect(steps.flatMap(({ plan }) => actionKindsOf(plan))).toEqual([]);
     expect(steps.at(-1)!.nodes[2]).toMatchObject({ condition: 'Unknown' });
   },
 );

@@ -12,7 +12,7 @@ const scene = (first: ProbeResponses, second = first, third = first): w.Scene =>
 });
 /** The stored state after scenes that begin at these seconds. */
 const mutedAfter = (scenes: readonly (readonly [number, w.Scene])[], untilS: number) =>
-  w.sideAfter(
+  w.activeGroupAfter(
     w
       .play(
         scenes.map(([s, each]) => ({ fromMs: T0 + s * 1_000, scene: each })),

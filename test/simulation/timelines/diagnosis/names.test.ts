@@ -76,7 +76,7 @@ describe('a cluster in which one member alone has a public address', () => {
     const act = w.play(story, T0 + 30_000).find(({ plan }) => plan.kind === 'act');
     expect(act?.nodes[2]).toMatchObject({ instanceId: 'i-3', condition: 'Zombie' });
     expect(act?.nowMs).toBe(T0 + 11_000);
-    expect(w.actsOf(act?.plan)).toEqual(['deregister', 'kill']);
+    expect(w.actionKindsOf(act?.plan)).toEqual(['deregister', 'kill']);
   });
 });
 

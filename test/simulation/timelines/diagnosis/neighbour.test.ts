@@ -44,7 +44,7 @@ describe.each([
   });
   const both = [...ONE_EACH, SECOND];
   const at = (s: number, of: w.Scene) => ({ fromMs: T0 + s * 1_000, scene: of });
-  const actsIn = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
+  const actsIn = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 
   it('are left alone when one hangs, also once it is unlisted, and operators are told what to do', () => {
     const steps = w.play(

@@ -17,7 +17,8 @@ const all = (lists: readonly number[], more: Readonly<Record<number, ProbeRespon
 const fiveFor = (seconds: number): State =>
   w.play([{ fromMs: T0 - seconds * 1_000, scene: { sights: all([1, 2, 3, 4, 5]) } }], T0).at(-1)!.state;
 
-const actsOf = (steps: ReturnType<typeof w.play>): readonly string[] => steps.flatMap(({ plan }) => w.actsOf(plan));
+const actionKindsOf = (steps: ReturnType<typeof w.play>): readonly string[] =>
+  steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 
 describe('newcomers that work together after Auto Scaling has replaced all members', () => {
   it('are a cluster that forms, not a lost quorum', () => {
@@ -88,7 +89,7 @@ describe('a member whose zone is cut off', () => {
       T0 + 34_000,
       { state: w.quorate() },
     );
-    expect(actsOf(steps)).toEqual([]);
+    expect(actionKindsOf(steps)).toEqual([]);
   });
 });
 
@@ -100,7 +101,7 @@ describe('a member that no prober reaches', () => {
     return { sights, more: { rounds } };
   };
   const played = (peers: Parameters<typeof withPeers>[0]) =>
-    actsOf(
+    actionKindsOf(
       w.play([{ fromMs: T0 + 1_000, scene: withPeers(peers) }], T0 + 30_000, {
         state: fiveFor(30),
       }),
@@ -182,7 +183,7 @@ describe('a member that is the only one whose application fails requests', () =>
     w.play([{ fromMs: T0 + 1_000, scene: shown }], T0 + untilS * 1_000, { state: w.quorate() });
 
   it('is replaced gracefully after five minutes', () => {
-    expect(actsOf(played(failing(3), 300))).toEqual([]);
+    expect(actionKindsOf(played(failing(3), 300))).toEqual([]);
     const last = played(failing(3), 301).at(-1);
     expect(last?.plan).toMatchObject({
       acts: [{ kind: 'enterStandby', target: { instanceId: 'i-3' } }],
@@ -192,7 +193,7 @@ describe('a member that is the only one whose application fails requests', () =>
   });
 
   it('stays when others fail, too: a new instance would not help', () => {
-    expect(actsOf(played(failing(2, 3), 400))).toEqual([]);
+    expect(actionKindsOf(played(failing(2, 3), 400))).toEqual([]);
   });
 });
 

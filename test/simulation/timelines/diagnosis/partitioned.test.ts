@@ -16,7 +16,7 @@ const from = (scenes: readonly [number, w.Scene][], untilS: number) =>
     { state: w.quorate() },
   );
 const node3 = (steps: ReturnType<typeof w.play>) => steps.at(-1)?.nodes.find(({ instanceId }) => instanceId === 'i-3');
-const kindsOf = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actsOf(plan));
+const kindsOf = (steps: ReturnType<typeof w.play>) => steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 
 /** The same member under another name, after its process has restarted. */
 const renamed = (sight: ProbeResponses): ProbeResponses => {
@@ -163,14 +163,14 @@ describe('a ghost', () => {
     expect(last?.cluster.because).toBe(
       '2 of 3 members healthy (quorum: 2), and i-3 is a member outside the group: stop its service, or attach it again',
     );
-    expect(w.sideAfter(last)?.seats).toContainEqual({ seat: 3, instanceId: null });
+    expect(w.activeGroupAfter(last)?.seats).toContainEqual({ seat: 3, instanceId: null });
   });
 
   it('has released its slot, and is forgotten once no member lists it', () => {
     const steps = from([[1, gone([1, 2])]], 20);
     expect(kindsOf(steps)).toEqual([]);
-    expect(w.sideAfter(steps.at(-1))?.nodes['i-3']).toBeUndefined();
-    expect(w.sideAfter(steps.at(-1))?.seats).toContainEqual({ seat: 3, instanceId: null });
+    expect(w.activeGroupAfter(steps.at(-1))?.nodes['i-3']).toBeUndefined();
+    expect(w.activeGroupAfter(steps.at(-1))?.seats).toContainEqual({ seat: 3, instanceId: null });
   });
 
   it('is not a member whose address EC2 has given to another instance (I12)', () => {

@@ -51,11 +51,11 @@ describe('a member that responds every other second', () => {
     });
     const calm = w.play([{ fromMs: atS(-20), scene: scene({}) }], T0).at(-1)!.state;
     const begun = until(calm, [1, 20], () => scene({ 3: w.hung }))!;
-    expect(w.actsOf(begun.plan)).toEqual(['deregister', 'kill']);
+    expect(w.actionKindsOf(begun.plan)).toEqual(['deregister', 'kill']);
     const shown = (s: number): w.Scene =>
       scene({ 3: s % 2 === 0 ? w.hung : w.works(...ALL), ...(s > 60 ? { 5: w.zombie } : {}) });
     const back = until(begun.state, [40, 60], shown)!;
-    expect(w.actsOf(back.plan)).toEqual(['register']);
+    expect(w.actionKindsOf(back.plan)).toEqual(['register']);
     const other = until({ ...back.state, aside: [] }, [back.s + 1, 120], shown);
     expect(inFlightOf(other!.state)?.instanceId).toBe('i-5');
   });
@@ -72,7 +72,7 @@ describe('a member that responds every other second', () => {
     const before = step(POLICY, w.quorate(), w.observationAt(atS(1), withVictim(w.hung)));
     const scene = { ...w.HEALTHY_THREE, more: { orders: [order] } };
     const { plan, state } = step(POLICY, before.state, w.observationAt(atS(2), scene));
-    expect(w.actsOf(plan)).toEqual(['enterStandby']);
+    expect(w.actionKindsOf(plan)).toEqual(['enterStandby']);
     // No spare arrives, so the member is returned to service in the end.
     const standing = (s: number): w.Scene => ({
       ...fickle(s),

@@ -9,7 +9,7 @@ import {
   type Story,
   takes,
 } from '../../../support/core/cluster.ts';
-import { crossing, firstAct, round, works } from '../../../support/core/world.ts';
+import { crossing, firstActionStep, round, works } from '../../../support/core/world.ts';
 
 const ACT = { failover: 'act', confirmMs: 10_000 } as const;
 const slowOnes = ({ last }: ReturnType<typeof play>) =>
@@ -61,7 +61,7 @@ describe('late replies', () => {
     };
     const crossings = [crossing(1, 3, 'silent'), crossing(2, 3, 'silent')];
     const rounds = ['probe-a', 'probe-b'].map((name) => ({ ...round(name, sights), crossings }));
-    expect(firstAct({ sights, more: { rounds } })).toBeUndefined();
+    expect(firstActionStep({ sights, more: { rounds } })).toBeUndefined();
   });
 
   it.each([0, 1])('of all members cost none, with the probers %i s apart', (shift) => {

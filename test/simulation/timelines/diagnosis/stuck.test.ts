@@ -21,7 +21,7 @@ const from = (scenes: readonly [number, w.Scene][], untilS: number) =>
 
 describe('a member that is stuck', () => {
   it('is diagnosed after the tolerance for wrong responses, and is evicted', () => {
-    const act = w.firstAct(w.withVictim(stuck));
+    const act = w.firstActionStep(w.withVictim(stuck));
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.faultToleranceMs);
     expect(act?.plan).toMatchObject({ acts: [{ kind: 'deregister' }, { kind: 'kill' }] });
     expect(act?.nodes[2]).toMatchObject({
@@ -86,7 +86,7 @@ describe('a member that is stuck', () => {
 
   it('is a Zombie, not stuck, when it is out of memory', () => {
     const canary: Canary = { answer: 'outOfMemory', partition: 17, detail: 'Metaspace' };
-    const act = w.firstAct(w.withVictim({ ...works, canary }));
+    const act = w.firstActionStep(w.withVictim({ ...works, canary }));
     expect(act?.nowMs).toBe(T0 + 1_000 + POLICY.faultToleranceMs);
     expect(act?.nodes[2]).toMatchObject({ condition: 'Zombie' });
   });

@@ -3,15 +3,15 @@ import type { ProbeResponses } from '../../../../src/prober/evaluate/responses.t
 import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
-const { T0, POLICY, firstAct, withVictim } = w;
+const { T0, POLICY, firstActionStep, withVictim } = w;
 
 describe('tolerances', () => {
   it('acts on silence after 10 s and not before', () => {
-    expect(firstAct(withVictim(w.hung))?.nowMs).toBe(T0 + 11_000);
+    expect(firstActionStep(withVictim(w.hung))?.nowMs).toBe(T0 + 11_000);
   });
 
   it('acts on wrong answers after 5 s', () => {
-    expect(firstAct(withVictim(w.zombie))?.nowMs).toBe(T0 + 6_000);
+    expect(firstActionStep(withVictim(w.zombie))?.nowMs).toBe(T0 + 6_000);
   });
 
   /** Member 3 hangs from 1 s on and responds in the given seconds. @returns the time of the first action, in s */

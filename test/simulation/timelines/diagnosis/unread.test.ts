@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { activeGroupState } from '../../../../src/core/model/state.ts';
 import {
-  actsOf,
+  actionKindsOf,
   EVICTIONS_ONLY,
   HEALTHY_THREE,
   hung,
@@ -29,12 +29,12 @@ it('keeps its slot and is no ghost, although the others list it', () => {
   expect(activeGroupState(state).seats).toHaveLength(3);
   expect(nodes.map(({ instanceId }) => instanceId)).toEqual([idOf(1), idOf(2)]);
   expect(cluster.condition).toBe('Degraded');
-  expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);
+  expect(steps.flatMap(({ plan }) => actionKindsOf(plan))).toEqual([]);
 });
 
 it('is no evidence of a quorum loss, and does not count as healthy beside an unhealthy member', () => {
   const scene = lacking({ sights: { 1: works(1, 2, 3), 2: hung } });
   const steps = play(from(scene), UNTIL_MS, { state: quorate(), policy: EVICTIONS_ONLY });
   expect(steps.at(-1)!.cluster.condition).toBe('Unknown');
-  expect(steps.flatMap(({ plan }) => actsOf(plan))).toEqual([]);
+  expect(steps.flatMap(({ plan }) => actionKindsOf(plan))).toEqual([]);
 });

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { requestsFailingSince } from '../../../../src/core/diagnosis/request-failures.ts';
 import { INITIAL_STATE } from '../../../../src/core/model/state.ts';
 import {
+  activeGroupAfter,
   HEALTHY_THREE,
   hung,
   instance,
@@ -10,7 +11,6 @@ import {
   play,
   quorate,
   type Scene,
-  sideAfter,
   T0,
   viewOf,
   withVictim,
@@ -28,7 +28,7 @@ const ONE: Scene = { sights: { ...HEALTHY_THREE.sights, 3: unserved } };
 const reportedAfterS = (scene: Scene, state = quorate(), untilS = 300): number | null => {
   const steps = play([{ fromMs: T0 + 1_000, scene }], T0 + untilS * 1_000, { state });
   expect(steps.filter(({ plan }) => plan.kind === 'act')).toEqual([]);
-  const first = steps.find((each) => requestsFailingSince(sideAfter(each)!) !== null);
+  const first = steps.find((each) => requestsFailingSince(activeGroupAfter(each)!) !== null);
   return first === undefined ? null : (first.nowMs - T0 - 1_000) / 1_000;
 };
 
@@ -84,7 +84,7 @@ describe('failing requests with healthy members are reported', () => {
     const steps = play([{ fromMs: T0 + 1_000, scene: { sights } }], T0 + 100_000, {
       state: quorate(),
     });
-    expect(steps.every((each) => requestsFailingSince(sideAfter(each)!) === null)).toBe(true);
+    expect(steps.every((each) => requestsFailingSince(activeGroupAfter(each)!) === null)).toBe(true);
   });
 
   it('no longer when requests succeed again', () => {
@@ -93,7 +93,7 @@ describe('failing requests with healthy members are reported', () => {
       { fromMs: T0 + 60_000, scene: HEALTHY_THREE },
     ];
     const steps = play(scenes, T0 + 61_000, { state: quorate() });
-    expect(requestsFailingSince(sideAfter(steps.at(-3))!)).toBe(T0 + 1_000);
-    expect(requestsFailingSince(sideAfter(steps.at(-1))!)).toBeNull();
+    expect(requestsFailingSince(activeGroupAfter(steps.at(-3))!)).toBe(T0 + 1_000);
+    expect(requestsFailingSince(activeGroupAfter(steps.at(-1))!)).toBeNull();
   });
 });

@@ -8,7 +8,7 @@ import { describeTick } from '../../../../src/text/tick.ts';
 import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
-const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
+const { T0, POLICY, actionKindsOf: acts, firstActionStep, withVictim } = w;
 
 const done = (kind: ActionOutcome['kind'], more: Partial<ActionOutcome> = {}): ActionOutcome => ({
   kind,
@@ -37,7 +37,7 @@ const describeProgress = ({ nodes, cluster, symptoms, plan, state }: StepResult)
   });
 
 describe('the eviction sequence', () => {
-  const start = () => firstAct(withVictim(w.hung))!;
+  const start = () => firstActionStep(withVictim(w.hung))!;
   const confirmed = (outcomes: ActionOutcome[] = [done('deregister'), done('kill')]): State =>
     recordOutcome(POLICY, start().state, { kind: 'acted', confirmed: true, outcomes }, T0 + 12_000);
   const next = (state: State, atMs: number, scene: w.Scene) => step(POLICY, state, w.observationAt(atMs, scene));
@@ -217,7 +217,7 @@ describe('the eviction sequence', () => {
 
   it('terminates by force when replacing was refused or takes too long', () => {
     expect(acts(next(replacing('failed'), T0 + 15_000, going({})).plan)).toEqual(['terminate']);
-    const overdue = w.withHere(replacing(), { lastTickMs: T0 + 620_000 });
+    const overdue = w.withActiveGroup(replacing(), { lastTickMs: T0 + 620_000 });
     expect(acts(next(overdue, T0 + 621_000, going({ lifecycle: 'Terminating:Wait' })).plan)).toEqual(['terminate']);
   });
 

@@ -30,7 +30,7 @@ const play = (
     const seen = s >= healsAtS ? w.works(1, 2, 3) : s < silentS ? unserved(s) : sight;
     const scene = { ...w.withVictim(seen), more: { commands } };
     const stepped = step(policy, state, w.observationAt(T0 + s * 1_000, scene));
-    if (w.actsOf(stepped.plan).includes('kill')) return { askedS, killedS: s };
+    if (w.actionKindsOf(stepped.plan).includes('kill')) return { askedS, killedS: s };
     const names = stepped.questions.map(({ target }) => [target.instanceId, `command-${s}`]);
     if (names.length > 0) askedS.push(s);
     state = withQueryCommandIds(stepped.state, Object.fromEntries(names));

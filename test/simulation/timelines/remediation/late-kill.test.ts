@@ -6,7 +6,7 @@ import { recordOutcome } from '../../../../src/core/record-outcome.ts';
 import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
-const { T0, POLICY, firstAct, withVictim } = w;
+const { T0, POLICY, firstActionStep, withVictim } = w;
 
 const taken: ActionOutcome = {
   kind: 'kill',
@@ -25,7 +25,7 @@ const deregistered: ActionOutcome = { ...taken, kind: 'deregister', commandId: n
 const confirmed = (): State =>
   recordOutcome(
     POLICY,
-    firstAct(withVictim(w.hung))!.state,
+    firstActionStep(withVictim(w.hung))!.state,
     { kind: 'acted', confirmed: true, outcomes: [deregistered, throttled] },
     T0 + 12_000,
   );
@@ -37,7 +37,7 @@ const asked = (lastS: number, answer: (atS: number) => ActionOutcome): Readonly<
     const atMs = T0 + s * 1_000;
     const stepped = step(POLICY, state, w.observationAt(atMs, withVictim(w.hung)));
     plans[s] = stepped.plan;
-    const outcomes = w.actsOf(stepped.plan).includes('kill') ? [{ ...answer(s), finishedAtMs: atMs }] : [];
+    const outcomes = w.actionKindsOf(stepped.plan).includes('kill') ? [{ ...answer(s), finishedAtMs: atMs }] : [];
     state = recordOutcome(POLICY, stepped.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
   }
   return plans;
@@ -51,15 +51,15 @@ describe('a kill that SSM accepted late', () => {
         acts: [{ kind: 'kill', notAfterMs: T0 + s * 1_000 + POLICY.killDeadlineMs }],
       });
     }
-    expect([17, 18, 19, 20, 21].map((s) => w.actsOf(plans[s]))).toEqual([[], [], [], [], []]);
-    expect(w.actsOf(plans[22])).toEqual(['fence']);
+    expect([17, 18, 19, 20, 21].map((s) => w.actionKindsOf(plans[s]))).toEqual([[], [], [], [], []]);
+    expect(w.actionKindsOf(plans[22])).toEqual(['fence']);
   });
 
   it('delays the fence as long as a kill that was accepted at once', () => {
     const plans = asked(18, (s) => (s < 14 ? throttled : taken));
-    const kinds = [13, 14, 15, 16, 17].map((s) => w.actsOf(plans[s]).join());
+    const kinds = [13, 14, 15, 16, 17].map((s) => w.actionKindsOf(plans[s]).join());
     expect(kinds).toEqual(['kill', 'kill', '', '', '']);
-    expect(w.actsOf(plans[18])).toEqual(['fence']);
+    expect(w.actionKindsOf(plans[18])).toEqual(['fence']);
   });
 });
 
@@ -67,7 +67,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
   const sentAt = (atS: number): State => {
     const finishedAtMs = T0 + atS * 1_000;
     const outcomes = [deregistered, { ...taken, finishedAtMs }];
-    const { state } = firstAct(withVictim(w.hung))!;
+    const { state } = firstActionStep(withVictim(w.hung))!;
     return recordOutcome(POLICY, state, { kind: 'acted', confirmed: true, outcomes }, finishedAtMs);
   };
   /** The first actions, and their second. Each round begins a second before its tick, as with a silent member. */
@@ -77,7 +77,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
       const startedAtMs = T0 + (s - 1) * 1_000;
       const observation = w.observationAt(T0 + s * 1_000, sceneAt(s));
       const stepped = step(policy, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
-      if (stepped.plan.kind === 'act') return `${s} ${w.actsOf(stepped.plan).join()}`;
+      if (stepped.plan.kind === 'act') return `${s} ${w.actionKindsOf(stepped.plan).join()}`;
       state = stepped.state;
     }
     return null;
@@ -109,7 +109,7 @@ describe('the fence after a kill that was planned at 11 s', () => {
       ...withVictim(w.killed),
       more: { commands },
     });
-    expect(w.actsOf(step(policy, sentAt(11), observation).plan)).toEqual(['fence']);
+    expect(w.actionKindsOf(step(policy, sentAt(11), observation).plan)).toEqual(['fence']);
   });
 
   describe.each([

@@ -152,7 +152,7 @@ describe('a member whose process restarts', () => {
   it('is not killed when it was never observed before', () => {
     const scene = w.withVictim(w.killed, [1, 2]);
     const steps = w.play([{ fromMs: T0, scene }], T0 + 60_000);
-    expect(steps.flatMap(({ plan }) => w.actsOf(plan))).not.toContain('kill');
+    expect(steps.flatMap(({ plan }) => w.actionKindsOf(plan))).not.toContain('kill');
   });
 
   it('is registered again in a fleet of two', () => {

@@ -9,7 +9,7 @@ import { hostsThat } from '../../../support/core/hosts.ts';
 import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
-const { T0, POLICY, actsOf: acts, firstAct, withVictim } = w;
+const { T0, POLICY, actionKindsOf: acts, firstActionStep, withVictim } = w;
 
 const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
   kind,
@@ -24,7 +24,7 @@ const done = (kind: ActionOutcome['kind']): ActionOutcome => ({
 });
 
 /** An eviction that was decided at T0 + 11 s. Whether any action was performed is unknown. */
-const committed = (): State => firstAct(withVictim(w.hung))!.state;
+const committed = (): State => firstActionStep(withVictim(w.hung))!.state;
 /** The same eviction after its final check, at T0 + 12 s. */
 const confirmed = (): State => {
   const outcomes = [done('deregister'), done('kill')];
@@ -136,7 +136,8 @@ describe('an eviction whose host finds another process', () => {
 
 describe('an eviction that was interrupted after the final check', () => {
   const later = T0 + 60_000;
-  const unpaused = (scene: w.Scene) => next(w.withHere(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
+  const unpaused = (scene: w.Scene) =>
+    next(w.withActiveGroup(confirmed(), { lastTickMs: later - 1_000 }), later, scene);
   const stoodDown: PlanOutcome = { kind: 'stoodDown', reason: 'works', untouched: false };
 
   it('repeats the final check before it continues', () => {
@@ -192,7 +193,7 @@ describe('an eviction that was interrupted after the final check', () => {
       },
       later,
     );
-    const back = next(w.withHere(fenced, { lastTickMs: later + 59_000 }), later + 60_000, {
+    const back = next(w.withActiveGroup(fenced, { lastTickMs: later + 59_000 }), later + 60_000, {
       ...w.HEALTHY_THREE,
       sights: { 1: w.works(1, 2), 2: w.works(1, 2), 3: w.works(3) },
     });
@@ -226,7 +227,7 @@ describe('an instance that the inventory leaves out', () => {
     });
     const ended = steps.find(({ state }) => evictionsOf(state).length === 0);
     expect(ended?.nowMs).toBe(T0 + 18_000);
-    expect(w.sideAfter(ended)?.seats.map(({ instanceId }) => instanceId)).toContain(null);
+    expect(w.activeGroupAfter(ended)?.seats.map(({ instanceId }) => instanceId)).toContain(null);
     expect(steps.every(({ plan }) => plan.kind === 'watch')).toBe(true);
   });
 });

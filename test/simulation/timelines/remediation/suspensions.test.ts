@@ -153,7 +153,7 @@ describe("Auto Scaling's health checks", () => {
     }
     const { nodes } = activeGroupState(w.quorate());
     const filling = { ...nodes['i-2']!, filling: { classes, heap: [] } };
-    const before = w.withHere(w.quorate(), { nodes: { ...nodes, 'i-2': filling } });
+    const before = w.withActiveGroup(w.quorate(), { nodes: { ...nodes, 'i-2': filling } });
     const [stepped] = w.play([{ fromMs: atS(1), scene: w.HEALTHY_THREE }], atS(1), {
       state: before,
     });
@@ -177,7 +177,7 @@ describe("Auto Scaling's health checks", () => {
       inventory: { isCheckedByBalancer: true },
     };
     const steps = w.play([{ fromMs: atS(1), scene }], atS(13), { state: w.quorate() });
-    const asked = steps.filter(({ plan }) => w.actsOf(plan).includes('suspend'));
+    const asked = steps.filter(({ plan }) => w.actionKindsOf(plan).includes('suspend'));
     expect(asked.map(({ nowMs }) => nowMs)).toEqual([atS(2), atS(7), atS(12)]);
   });
 

@@ -46,22 +46,22 @@ const EXHAUSTED = {
 };
 
 /** The actions without host queries, which change nothing. */
-const actsOf = (pair: Pair): readonly string[] =>
+const actionKindsOf = (pair: Pair): readonly string[] =>
   w
     .play([{ fromMs: T0 + 1_000, scene: sceneOf(pair) }], T0 + 60_000, {
       state: pair.isExhausted ? { ...established, asked: [EXHAUSTED] } : established,
     })
-    .flatMap(({ plan }) => w.actsOf(plan))
+    .flatMap(({ plan }) => w.actionKindsOf(plan))
     .filter((kind) => kind !== 'ask');
 
 describe('one of two members', () => {
   it('that hangs is killed when the other one works and does not reach it', () => {
-    expect(actsOf({ second: w.hung }).slice(0, 2)).toEqual(['deregister', 'kill']);
+    expect(actionKindsOf({ second: w.hung }).slice(0, 2)).toEqual(['deregister', 'kill']);
   });
 
   it("of Hazelcast 2.x or 3.x, which have no peer check, is killed on its host's report", () => {
     const pair: Pair = { second: w.hung, peer: 'none', isExhausted: true };
-    expect(actsOf(pair).slice(0, 2)).toEqual(['deregister', 'kill']);
+    expect(actionKindsOf(pair).slice(0, 2)).toEqual(['deregister', 'kill']);
   });
 
   it("without either confirmation is killed on an operator's command", () => {
@@ -108,7 +108,7 @@ describe('one of two members', () => {
     ['that works alone, like the other one', { first: w.works(1), second: w.works(2) }],
     ['while both hang', { first: w.hung, second: w.hung }],
   ])('is left alone %s', (_, pair) => {
-    expect(actsOf(pair)).toEqual([]);
+    expect(actionKindsOf(pair)).toEqual([]);
   });
 
   it('is registered again when it recovers and the kill had no effect', () => {
@@ -118,7 +118,7 @@ describe('one of two members', () => {
   });
 
   it('is never fenced by its peer: hosts refuse that in so small a cluster', () => {
-    expect(actsOf({ second: w.hung })).not.toContain('fence');
+    expect(actionKindsOf({ second: w.hung })).not.toContain('fence');
   });
 
   it("whose instance is gone is left to its peer's heartbeat timeout, and that is reported", () => {
@@ -130,7 +130,7 @@ describe('one of two members', () => {
     const steps = w.play([{ fromMs: T0 + 1_000, scene: gone }], T0 + 60_000, {
       state: established,
     });
-    expect(steps.flatMap(({ plan }) => w.actsOf(plan))).toEqual([]);
+    expect(steps.flatMap(({ plan }) => w.actionKindsOf(plan))).toEqual([]);
     expect(steps.at(-1)?.state.fence).toBe(established.fence);
     expect(steps.at(-1)?.plan).toMatchObject({
       holds: expect.arrayContaining([

@@ -7,7 +7,7 @@ import type { CommandStatus } from '../../../../src/core/model/observed/commands
 import { activeGroupState, type State, withNode } from '../../../../src/core/model/state.ts';
 import type { Eviction, EvictionStep } from '../../../../src/core/model/stored/eviction.ts';
 import type { FailureDebt, MemberState, Streak } from '../../../../src/core/model/stored/group.ts';
-import type { HostRecord, HostReport, Outage } from '../../../../src/core/model/stored/host-record.ts';
+import type { HostOutage, HostRecord, HostReport } from '../../../../src/core/model/stored/host-record.ts';
 import { withFacts } from '../../../../src/core/safety/facts/compute.ts';
 import { quorumThatDropped } from '../../../../src/core/safety/facts/dropped-member.ts';
 import type { MemberFacts } from '../../../../src/core/safety/facts/facts.ts';
@@ -19,7 +19,7 @@ import { blocksDuringRestart } from '../../../../src/core/safety/restart-grace.t
 import { blocksUntilRechecked } from '../../../../src/core/safety/silent-member.ts';
 import { blocksDroppedMember } from '../../../../src/core/safety/stale-member.ts';
 import { PARTLY_STALLED, play, STALLED, type Story } from '../../../support/core/cluster.ts';
-import { addressOf, idOf, instance, inventoryOf, result, T0, withHere } from '../../../support/core/world.ts';
+import { addressOf, idOf, instance, inventoryOf, result, T0, withActiveGroup } from '../../../support/core/world.ts';
 
 type Change = (situation: Assessment) => Assessment;
 
@@ -66,7 +66,7 @@ const thirdInstance = (change: Parameters<typeof instance>[1]): Change =>
     inventory: { ok: true, value: inventoryOf([instance(1), instance(2), instance(3, change)]) },
   });
 const host =
-  (change: Partial<HostRecord>, outage: Partial<Outage> = {}): Change =>
+  (change: Partial<HostRecord>, outage: Partial<HostOutage> = {}): Change =>
   (each) =>
     state({
       asked: each.state.asked!.map((one) => ({
@@ -104,7 +104,7 @@ describe('a stalled member may hold the last copy', () => {
   const stalled = assessmentAfter({ 3: { 1: STALLED } });
   const forgotten: Change = (each) => {
     const { 'i-2': _, ...nodes } = activeGroupState(each.state).nodes;
-    return { ...each, state: withHere(each.state, { nodes }) };
+    return { ...each, state: withActiveGroup(each.state, { nodes }) };
   };
 
   it.each<[string, boolean, Change]>([
@@ -397,7 +397,7 @@ describe('a peer that has stalled since the drop counts towards the quorum that 
 
   it('but a fleet of two has no such quorum, even with a member that is no longer in it', () => {
     const { seats } = activeGroupState(stalled.state);
-    const two = { ...stalled, state: withHere(stalled.state, { seats: seats.slice(0, 2) }) };
+    const two = { ...stalled, state: withActiveGroup(stalled.state, { seats: seats.slice(0, 2) }) };
     expect(quorumThatDropped(two, 'i-3')).toEqual([]);
   });
 });
@@ -407,7 +407,7 @@ describe('no old member can be read', () => {
   const down = assessmentAfter({ 1: HUNG, 2: HUNG, 3: HUNG });
   const unsure: Change = (each) => ({
     ...each,
-    state: withHere(each.state, { loss: { sinceMs: T0, sureSinceMs: null } }),
+    state: withActiveGroup(each.state, { loss: { sinceMs: T0, sureSinceMs: null } }),
   });
 
   it.each<[string, boolean, Assessment]>([

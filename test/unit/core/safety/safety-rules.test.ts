@@ -4,7 +4,7 @@ import { DEFAULT_POLICY, type Policy } from '../../../../src/core/policy.ts';
 import * as w from '../../../support/core/world.ts';
 import { step } from '../../../support/members/evaluated.ts';
 
-const { T0, POLICY, firstAct, withVictim } = w;
+const { T0, POLICY, firstActionStep, withVictim } = w;
 
 describe('safety rules', () => {
   const ripe = T0 + 15_000;
@@ -90,8 +90,8 @@ describe('safety rules', () => {
         },
       };
     };
-    expect(firstAct(one('healthy'))).toBeUndefined();
-    expect(firstAct(one('unhealthy'))).toBeDefined();
+    expect(firstActionStep(one('healthy'))).toBeUndefined();
+    expect(firstActionStep(one('unhealthy'))).toBeDefined();
   });
 
   it('I3: two unhealthy members of three is no quorum', () => {
@@ -145,7 +145,7 @@ describe('safety rules', () => {
     const pause = { by: 'ops', reason: 'release', atMs: T0, untilMs: T0 + 20_000 };
     const scene = { ...withVictim(w.hung), more: { pause } };
     expect(holdsOf(scene)).toEqual(['I5']);
-    expect(firstAct(scene)?.nowMs).toBe(T0 + 20_000);
+    expect(firstActionStep(scene)?.nowMs).toBe(T0 + 20_000);
   });
 
   it('I9: a slot gets no second kill within its window', () => {
