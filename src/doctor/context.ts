@@ -1,11 +1,11 @@
 /** What the checks of one run share. */
 
+import { readingOf } from '../aws/sdk/call.ts';
 import type { FleetParts } from '../aws/sdk/clients.ts';
 import { forManualRetry } from '../aws/sdk/failure.ts';
 import type { DeployConfig } from '../config/deploy-field.ts';
 import type { DoctorSettings } from '../config/doctor-settings.ts';
 import type { Fleet } from '../config/fleet.ts';
-import { QuorateError } from '../controller/errors.ts';
 import type { Deps, Row } from '../controller/ports.ts';
 import type { GroupColor } from '../core/model/observed/identity.ts';
 import type { Instance, Inventory } from '../core/model/observed/inventory.ts';
@@ -53,12 +53,8 @@ export const unread = (id: string, error: string): Check => ({
 
 /** An AWS call that fails costs only the check that made it, which is then reported as not checked. */
 export const attempt = async (id: string, checks: Promise<readonly Check[]>): Promise<readonly Check[]> => {
-  try {
-    return await checks;
-  } catch (error) {
-    if (!(error instanceof QuorateError)) throw error;
-    return [unread(id, error.message)];
-  }
+  const result = await readingOf(checks);
+  return result.ok ? result.value : [unread(id, result.error)];
 };
 
 /** Runs independent checks at the same time. Each key is the id under which an error is reported. */

@@ -2,7 +2,7 @@
 
 import { GroupGone } from '../aws/inventory/group.ts';
 import { createRouter } from '../aws/routing/router.ts';
-import { CallFailed } from '../aws/sdk/call.ts';
+import { isTransient, recover } from '../aws/sdk/call.ts';
 import { type Fleet, fleetOn } from '../config/fleet.ts';
 import { QuorateError } from '../controller/errors.ts';
 import { oppositeGroup } from '../core/model/observed/identity.ts';
@@ -32,8 +32,7 @@ const checkRouting = async (context: CheckContext): Promise<readonly Check[]> =>
   const router = createRouter({ ...context, clock: deps.clock });
   const routing = await router?.read(signal).catch((error: unknown) => {
     // Throttling and timeouts pass by themselves; every other error also blocks a failover.
-    const isTemporary = error instanceof CallFailed && error.failure.kind !== 'refused';
-    if (isTemporary || !(error instanceof QuorateError)) throw error;
+    if (isTransient(error) || !(error instanceof QuorateError)) throw error;
     return error.message;
   });
   if (typeof routing !== 'object') {
@@ -75,11 +74,8 @@ const checkVerification = async (context: CheckContext): Promise<readonly Check[
 
 const checkStandby = async (context: CheckContext, fleet: Fleet): Promise<readonly Check[]> => {
   const { clients, signal, group } = context;
-  let standby: GroupSetup;
-  try {
-    standby = await readGroupSetup(clients, fleet, signal);
-  } catch (error) {
-    if (!(error instanceof GroupGone)) throw error;
+  const standby = await recover(readGroupSetup(clients, fleet, signal), (error) => error instanceof GroupGone, null);
+  if (standby === null) {
     const fix = `create it (npx --no-install quorate init --standby), or correct the fleets file and ${REDEPLOY}`;
     return [failed('standby', `the standby group ${fleet.group} does not exist`, fix)];
   }

@@ -1,6 +1,7 @@
 /** Checks of an Auto Scaling group that the active group and the standby have in common. */
 
 import { FLEET_TAG } from '../aws/inventory/group.ts';
+import { REQUIRED_PROCESSES } from '../aws/inventory/group-settings.ts';
 import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
 import type { CheckContext } from './context.ts';
@@ -9,12 +10,12 @@ import { type Check, failed } from './report.ts';
 
 const lacksTag = ({ fleet }: CheckContext): string => `no tag ${FLEET_TAG}=${fleet.name}`;
 
-export const groupTagProblems = (context: CheckContext, { name, tag }: GroupSetup): readonly Check[] => {
-  if (tag === 'propagated') return [];
-  const detail =
-    tag === 'missing'
-      ? `group ${name}: ${lacksTag(context)}`
-      : `group ${name} does not pass the tag ${FLEET_TAG} on to new instances`;
+export const groupTagProblems = (context: CheckContext, { name, tag, propagated }: GroupSetup): readonly Check[] => {
+  const isTagged = tag === context.fleet.name;
+  if (isTagged && propagated.includes(FLEET_TAG)) return [];
+  const detail = isTagged
+    ? `group ${name} does not pass the tag ${FLEET_TAG} on to new instances`
+    : `group ${name}: ${lacksTag(context)}`;
   return [failed('group-tag', detail, tagGroup(context, name))];
 };
 
@@ -33,11 +34,8 @@ export const targetGroupTagProblems = (context: CheckContext, { targetGroups }: 
   return [failed('target-group-tags', detail, tagBalancing(context, arns))];
 };
 
-/** Without these processes a terminated instance gets no successor, or its successor gets no traffic. */
-const NEEDED_PROCESSES: readonly string[] = ['Launch', 'Terminate', 'AddToLoadBalancer'];
-
 export const suspensionProblems = (context: CheckContext, { name, suspended }: GroupSetup): readonly Check[] => {
-  const processes = suspended.filter((each) => NEEDED_PROCESSES.includes(each));
+  const processes = suspended.filter((each) => REQUIRED_PROCESSES.includes(each));
   if (processes.length === 0) return [];
   const command = `autoscaling resume-processes --auto-scaling-group-name ${quoted(name)} --scaling-processes ${processes.join(' ')}`;
   const fix = { fix: 'resume the processes', commands: [aws(context, command)] };

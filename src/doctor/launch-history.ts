@@ -38,13 +38,13 @@ export const checkHooks = async (context: CheckContext, group: GroupSetup): Prom
 /** @throws CallFailed */
 export const checkLastLaunch = async (
   { clients, signal }: CheckContext,
-  { name, isShort }: GroupSetup,
+  { name, instances, desired }: GroupSetup,
 ): Promise<readonly Check[]> => {
   const reason = await readLaunchFailure(clients, name, signal);
   if (reason === null) return [];
   const detail = `the last launch of group ${name} failed: ${reason}`;
   // A group that needs no instance does not try again, so the cause may be gone.
-  return isShort
+  return instances.length < desired
     ? [failed('last-launch', detail, 'remove that cause; Auto Scaling keeps trying')]
     : [{ ...notChecked('last-launch', detail), fix: `remove that cause, and ${PROVE_LAUNCH}` }];
 };

@@ -88,11 +88,11 @@ const lostConnections = async (
       groupIdsOf(model),
       members.map(({ address }) => address),
     ),
-    ...context.group.targetGroups.map(async ({ balancers: arns, ports }) => {
+    ...context.group.targetGroups.map(async ({ balancers: arns, traffic, checked }) => {
       const ids = await readBalancerGroups(clients, arns, signal);
       return {
         ...(await endOf('the load balancer', ids, inventory.balancerAddresses ?? [])),
-        ports,
+        ports: [...new Set([traffic, checked].flatMap((each) => each?.port ?? []))],
       };
     }),
   ]);

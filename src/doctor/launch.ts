@@ -1,7 +1,9 @@
 /** Would the next instance work? What a group would launch is compared with the running members and the fleets file. */
+
 import type { Instance as Described } from '@aws-sdk/client-ec2';
 import { instancesById } from '../aws/inventory/instances.ts';
 import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
+import type { TargetGroupSettings } from '../aws/inventory/target-group-settings.ts';
 import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
 import {
@@ -93,13 +95,13 @@ const keepTagProblems = (context: CheckContext, { name, propagated }: GroupSetup
 
 /** A new instance receives traffic only if it passes its target group's health check, and only the active group's are proven. */
 const healthCheckProblems = (active: GroupSetup, next: GroupSetup): readonly Check[] => {
-  const proven = active.targetGroups.map(({ healthCheck }) => healthCheck);
+  const proven = active.targetGroups.map(describeHealthCheck);
   return next.targetGroups
-    .filter(({ healthCheck }) => proven.length > 0 && !proven.includes(healthCheck))
-    .map(({ name, healthCheck }) => ({
+    .filter((targetGroup) => proven.length > 0 && !proven.includes(describeHealthCheck(targetGroup)))
+    .map((targetGroup) => ({
       ...notChecked(
         'launch-health-check',
-        `target group ${name} has the health check ${healthCheck}, which no running member is known to pass`,
+        `target group ${targetGroup.name} has the health check ${describeHealthCheck(targetGroup)}, which no running member is known to pass`,
       ),
       fix: `give it the active group's health check (${listed(proven)})`,
     }));
@@ -127,3 +129,7 @@ const hostProblems = (
       change('launch-protection', 'sets termination protection, which blocks a forced termination', 'turn it off'),
   ].filter((check) => check !== false);
 };
+
+/** For example `HTTP:8080/health`. */
+const describeHealthCheck = ({ checked, path }: TargetGroupSettings): string =>
+  checked === null ? 'none' : `${checked.protocol}:${checked.port}${path ?? ''}`;

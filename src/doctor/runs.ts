@@ -2,7 +2,6 @@
 import * as v from 'valibot';
 import { type ApiRefusal, fleetIn, invalidRequest, storeRefusal } from '../api/reply.ts';
 import { readingOf } from '../aws/sdk/call.ts';
-import { QuorateError } from '../controller/errors.ts';
 import type { Doctor } from './context.ts';
 import { type Configuration, configurationOf } from './drift.ts';
 import { incidentIn } from './incident.ts';
@@ -43,11 +42,8 @@ export const answerDoctor = async (
 export const runDaily = async (doctors: readonly Named[]): Promise<readonly string[]> => {
   const results: string[] = [];
   for (const doctor of doctors) {
-    const result = await runDailyFor(doctor).catch((error: unknown) => {
-      if (error instanceof QuorateError) return error.message;
-      throw error;
-    });
-    results.push(`${doctor.name}: ${result}`);
+    const result = await readingOf(runDailyFor(doctor));
+    results.push(`${doctor.name}: ${result.ok ? result.value : result.error}`);
   }
   return results;
 };

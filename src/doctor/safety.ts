@@ -82,7 +82,7 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
 };
 
 /**
- * Assumes that every observer finds the member unhealthy but that it still responds. Most rules apply to that case,
+ * Assumes that every prober finds the member unhealthy but that it still responds. Most rules apply to that case,
  * because the member's data is protected.
  */
 const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => {

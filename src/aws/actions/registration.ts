@@ -1,10 +1,12 @@
 /** Registers and deregisters an instance in every target group of its Auto Scaling group. */
+
 import { DeregisterTargetsCommand, RegisterTargetsCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { readGroup } from '../inventory/group.ts';
 import { isGoneTargetGroup } from '../inventory/target-groups.ts';
 import { readTargetHealth, type TargetEntry } from '../inventory/target-health.ts';
 import { afterReading, done, doneIfAlready, mutate, type Result, skipped, worstOf } from '../sdk/action-result.ts';
+import { recover } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
 interface TargetGroup {
@@ -85,12 +87,8 @@ const readArns = async ({ clients, fleet }: FleetParts, signal: AbortSignal) =>
 const readTargetGroups = async (parts: FleetParts, signal: AbortSignal): Promise<readonly TargetGroup[]> => {
   const arns = await readArns(parts, signal);
   const groups = arns.map(async (arn): Promise<TargetGroup> => {
-    try {
-      return { arn, entries: await readTargetHealth(parts.clients.retried.balancing, arn, signal) };
-    } catch (error) {
-      if (isGoneTargetGroup(error)) return { arn, entries: [] };
-      throw error;
-    }
+    const health = readTargetHealth(parts.clients.retried.balancing, arn, signal);
+    return { arn, entries: await recover(health, isGoneTargetGroup, []) };
   });
   return await Promise.all(groups);
 };

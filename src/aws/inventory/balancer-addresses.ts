@@ -10,7 +10,7 @@ import { type EC2Client, paginateDescribeNetworkInterfaces } from '@aws-sdk/clie
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Clock } from '../../controller/ports.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
-import { CallFailed, pagesOf } from '../sdk/call.ts';
+import { isTransient, pagesOf, recover } from '../sdk/call.ts';
 import { cacheResponses } from '../sdk/response-cache.ts';
 import { readTargetGroups } from './target-groups.ts';
 
@@ -34,14 +34,7 @@ export type BalancerAddresses = (
 
 export const createBalancerAddresses = (clients: BalancerClients, clock: Clock): BalancerAddresses => {
   const read = cacheResponses(clock, CACHE_AGES, async (arns, signal) => await readAddresses(clients, arns, signal));
-  return async (targetGroupArns, abortSignal) => {
-    try {
-      return await read(targetGroupArns, abortSignal);
-    } catch (error) {
-      if (error instanceof CallFailed && error.failure.kind !== 'refused') return null;
-      throw error;
-    }
-  };
+  return async (targetGroupArns, abortSignal) => await recover(read(targetGroupArns, abortSignal), isTransient, null);
 };
 
 const readAddresses = async (

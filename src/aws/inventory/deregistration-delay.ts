@@ -1,17 +1,13 @@
 /** How long Auto Scaling lets a terminating instance drain: the longest deregistration delay of its target groups. */
-import {
-  DescribeTargetGroupAttributesCommand,
-  type ElasticLoadBalancingV2Client,
-} from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Clock } from '../../controller/ports.ts';
 import type { Inventory } from '../../core/model/observed/inventory.ts';
-import { call, readingOf } from '../sdk/call.ts';
+import { readingOf, recover } from '../sdk/call.ts';
 import { cacheResponses } from '../sdk/response-cache.ts';
 import type { Group } from './group.ts';
-import { isGoneTargetGroup } from './target-groups.ts';
+import { DEREGISTRATION_DELAY, isGoneTargetGroup, readTargetGroupAttributes } from './target-groups.ts';
 
 const CACHE_AGES = { freshMs: 300_000, usableMs: 3_600_000 };
-const ATTRIBUTE = 'deregistration_delay.timeout_seconds';
 
 /**
  * Calls AWS only while an instance is terminating, so a normal tick costs no call. Never rejects because of an AWS
@@ -43,14 +39,10 @@ const readDelayS = async (
   TargetGroupArn: string,
   abortSignal: AbortSignal,
 ): Promise<number> => {
-  try {
-    const { Attributes = [] } = await call(
-      'elasticloadbalancing:DescribeTargetGroupAttributes',
-      client.send(new DescribeTargetGroupAttributesCommand({ TargetGroupArn }), { abortSignal }),
-    );
-    return Number(Attributes.find(({ Key }) => Key === ATTRIBUTE)?.Value);
-  } catch (error) {
-    if (isGoneTargetGroup(error)) return 0;
-    throw error;
-  }
+  const attributes = await recover(
+    readTargetGroupAttributes(client, TargetGroupArn, abortSignal),
+    isGoneTargetGroup,
+    null,
+  );
+  return attributes === null ? 0 : Number(attributes.get(DEREGISTRATION_DELAY));
 };

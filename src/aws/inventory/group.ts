@@ -2,6 +2,7 @@
 import {
   type AutoScalingClient,
   type AutoScalingGroup,
+  type DescribeAutoScalingGroupsCommandInput,
   paginateDescribeAutoScalingGroups,
   type TagDescription,
 } from '@aws-sdk/client-auto-scaling';
@@ -57,20 +58,27 @@ export interface Group {
 export const readGroup = async (client: AutoScalingClient, fleet: Fleet, abortSignal: AbortSignal): Promise<Group> =>
   groupOf(await describeGroup(client, fleet, abortSignal), fleet);
 
+/** Every page of the groups that match the query. @throws CallFailed */
+export const describeGroups = async (
+  client: AutoScalingClient,
+  query: DescribeAutoScalingGroupsCommandInput,
+  abortSignal: AbortSignal,
+): Promise<readonly AutoScalingGroup[]> => {
+  const pages = await pagesOf(
+    'autoscaling:DescribeAutoScalingGroups',
+    paginateDescribeAutoScalingGroups({ client }, query, { abortSignal }),
+  );
+  return pages.flatMap((page) => page.AutoScalingGroups ?? []);
+};
+
 /** @throws CallFailed, GroupGone */
 export const describeGroup = async (
   client: AutoScalingClient,
   fleet: Fleet,
   abortSignal: AbortSignal,
 ): Promise<AutoScalingGroup> => {
-  const input = { AutoScalingGroupNames: [fleet.group] };
-  const pages = await pagesOf(
-    'autoscaling:DescribeAutoScalingGroups',
-    paginateDescribeAutoScalingGroups({ client }, input, { abortSignal }),
-  );
-  const found = pages
-    .flatMap((page) => page.AutoScalingGroups ?? [])
-    .find((group) => group.AutoScalingGroupName === fleet.group);
+  const groups = await describeGroups(client, { AutoScalingGroupNames: [fleet.group] }, abortSignal);
+  const found = groups.find((group) => group.AutoScalingGroupName === fleet.group);
   if (found === undefined) {
     throw new GroupGone(
       `there is no Auto Scaling group "${fleet.group}" in this account and region: correct \`group\` of fleet "${fleet.name}" or create the group`,

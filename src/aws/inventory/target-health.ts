@@ -5,7 +5,7 @@ import {
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import type { TargetState } from '../../core/model/observed/inventory.ts';
-import { CallFailed, call } from '../sdk/call.ts';
+import { call, isTransient, recover } from '../sdk/call.ts';
 import { isGoneTargetGroup } from './target-groups.ts';
 
 export interface TargetEntry {
@@ -59,13 +59,9 @@ export const readTargets = async (
   abortSignal: AbortSignal,
 ): Promise<readonly (readonly TargetEntry[])[]> => {
   const groups = targetGroupArns.map(async (arn): Promise<readonly (readonly TargetEntry[])[]> => {
-    try {
-      return [await readTargetHealth(client, arn, abortSignal)];
-    } catch (error) {
-      if (isGoneTargetGroup(error)) return [];
-      if (error instanceof CallFailed && error.failure.kind !== 'refused') return [[]];
-      throw error;
-    }
+    const orUnknown = recover(readTargetHealth(client, arn, abortSignal), isTransient, []);
+    const entries = await recover(orUnknown, isGoneTargetGroup, null);
+    return entries === null ? [] : [entries];
   });
   const all = (await Promise.all(groups)).flat();
   // Ignore unused target groups if another is in use. An example is the admin port's target group while a new group is

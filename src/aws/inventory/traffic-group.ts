@@ -1,12 +1,13 @@
 /** Finds which of the Auto Scaling groups with a fleet's tag receives traffic. */
-import { type AutoScalingGroup, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
+
+import type { AutoScalingGroup } from '@aws-sdk/client-auto-scaling';
 import { BY_TAG, type Fleet } from '../../config/fleet.ts';
 import type { Followed } from '../../core/group-by-tag.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { TargetState } from '../../core/model/observed/inventory.ts';
-import { pagesOf } from '../sdk/call.ts';
+import { recover } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
-import { FLEET_TAG, targetGroupArnsOf, UnusableResponse } from './group.ts';
+import { describeGroups, FLEET_TAG, targetGroupArnsOf, UnusableResponse } from './group.ts';
 import { isGoneTargetGroup } from './target-groups.ts';
 import { readTargetHealth } from './target-health.ts';
 
@@ -22,15 +23,8 @@ const readTaggedGroups = async (
   abortSignal: AbortSignal,
 ): Promise<readonly AutoScalingGroup[]> => {
   const Filters = [{ Name: `tag:${FLEET_TAG}`, Values: [name] }];
-  const client = retried.autoScaling;
-  const pages = await pagesOf(
-    'autoscaling:DescribeAutoScalingGroups',
-    paginateDescribeAutoScalingGroups({ client }, { Filters }, { abortSignal }),
-  );
-  return pages
-    .flatMap((page) => page.AutoScalingGroups ?? [])
-    .filter(({ Status }) => Status === undefined)
-    .toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)));
+  const groups = await describeGroups(retried.autoScaling, { Filters }, abortSignal);
+  return groups.filter(({ Status }) => Status === undefined).toSorted((a, b) => nameOf(a).localeCompare(nameOf(b)));
 };
 
 const nameOf = ({ AutoScalingGroupName = '' }: AutoScalingGroup): string => AutoScalingGroupName;
@@ -78,11 +72,7 @@ const readServingInstances = async (
   signal: AbortSignal,
 ): Promise<ReadonlySet<string>> => {
   const entries = [...new Set(groups.flatMap(targetGroupArnsOf))].map(
-    async (arn) =>
-      await readTargetHealth(retried.balancing, arn, signal).catch((error: unknown) => {
-        if (isGoneTargetGroup(error)) return [];
-        throw error;
-      }),
+    async (arn) => await recover(readTargetHealth(retried.balancing, arn, signal), isGoneTargetGroup, []),
   );
   const targets = (await Promise.all(entries)).flat();
   return new Set(targets.filter(({ state }) => RECEIVING.includes(state)).map(({ instanceId }) => instanceId));

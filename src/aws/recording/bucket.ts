@@ -9,7 +9,7 @@ import {
 } from '@aws-sdk/client-s3';
 import { QuorateError, StoreUnavailable } from '../../controller/errors.ts';
 import type { SegmentReader } from '../../incidents/recording/segments.ts';
-import { CallFailed, call, pagesOf, slicesOf } from '../sdk/call.ts';
+import { CallFailed, call, hasCode, pagesOf, recover, slicesOf } from '../sdk/call.ts';
 import { createConnections } from '../sdk/connections.ts';
 import { ofTable } from '../store/table-call.ts';
 
@@ -45,11 +45,7 @@ export const openBuckets = (): Buckets => {
       get: async (name) => await ofBucket(bucket, call('s3:GetObject', download(s3, bucket, name))),
     }),
     remove: async (bucket) => {
-      try {
-        await removeBucket(s3, bucket);
-      } catch (error) {
-        if (!(error instanceof CallFailed && error.failure.code === 'NoSuchBucket')) throw error;
-      }
+      await recover(removeBucket(s3, bucket), hasCode(/^NoSuchBucket$/), null);
     },
     close: destroy,
   };

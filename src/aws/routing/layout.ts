@@ -13,7 +13,7 @@ import {
 import type { Clock } from '../../controller/ports.ts';
 import { FLEET_TAG } from '../inventory/group.ts';
 import { readTargetGroups } from '../inventory/target-groups.ts';
-import { CallFailed, call, pagesOf, slicesOf } from '../sdk/call.ts';
+import { call, hasCode, isRefused, pagesOf, recover, slicesOf } from '../sdk/call.ts';
 import { cacheResponses } from '../sdk/response-cache.ts';
 
 /** Each method rejects with `CallFailed`. */
@@ -52,21 +52,15 @@ const readListeners = async (
   LoadBalancerArn: string,
   abortSignal: AbortSignal,
 ): Promise<readonly Listener[]> => {
-  try {
-    const pages = await pagesOf(
-      'elasticloadbalancing:DescribeListeners',
-      paginateDescribeListeners({ client }, { LoadBalancerArn }, { abortSignal }),
-    );
-    return pages.flatMap(({ Listeners = [] }) => Listeners);
-  } catch (error) {
-    if (error instanceof CallFailed && error.failure.kind === 'refused') return [];
-    throw error;
-  }
+  const pages = pagesOf(
+    'elasticloadbalancing:DescribeListeners',
+    paginateDescribeListeners({ client }, { LoadBalancerArn }, { abortSignal }),
+  );
+  return (await recover(pages, isRefused, [])).flatMap(({ Listeners = [] }) => Listeners);
 };
 
 /** A deploy tool deletes rules and listeners at any time. */
-export const isGoneRule = (error: unknown): boolean =>
-  error instanceof CallFailed && /^(Rule|Listener)NotFound(Exception)?$/.test(error.failure.code);
+export const isGoneRule = hasCode(/^(Rule|Listener)NotFound(Exception)?$/);
 
 const readTagged = async (
   client: ElasticLoadBalancingV2Client,
@@ -74,16 +68,13 @@ const readTagged = async (
   { fleet, signal: abortSignal }: { readonly fleet: string; readonly signal: AbortSignal },
 ): Promise<ReadonlySet<string>> => {
   const describe = async (ResourceArns: readonly string[]): Promise<readonly TagDescription[]> => {
-    try {
-      const command = new DescribeTagsCommand({ ResourceArns: [...ResourceArns] });
-      const response = client.send(command, { abortSignal });
-      return (await call('elasticloadbalancing:DescribeTags', response)).TagDescriptions ?? [];
-    } catch (error) {
-      if (!isGoneRule(error)) throw error;
-      // One deleted resource fails the whole request, so each is retried separately.
-      if (ResourceArns.length === 1) return [];
-      return (await Promise.all(ResourceArns.map(async (arn) => await describe([arn])))).flat();
-    }
+    const command = new DescribeTagsCommand({ ResourceArns: [...ResourceArns] });
+    const response = call('elasticloadbalancing:DescribeTags', client.send(command, { abortSignal }));
+    const found = await recover(response, isGoneRule, null);
+    if (found !== null) return found.TagDescriptions ?? [];
+    // One deleted resource fails the whole request, so each is retried separately.
+    if (ResourceArns.length === 1) return [];
+    return (await Promise.all(ResourceArns.map(async (arn) => await describe([arn])))).flat();
   };
   const tagged = (await Promise.all(slicesOf(arns, ARNS_MAX).map(describe)))
     .flat()

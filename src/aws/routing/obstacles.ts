@@ -3,7 +3,7 @@ import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf } from '../../config/balancer-arn.ts';
 import type { VerificationObstacle } from '../../core/model/observed/failover.ts';
 import { type VerificationRequest, verificationRequestOf } from '../../prober/verification-request.ts';
-import { CallFailed } from '../sdk/call.ts';
+import { readingOf } from '../sdk/call.ts';
 import { type AlbRoutingParts, authenticates, forwardedTo, type ListenerRules } from './routing.ts';
 import { limitsSource, tokenOf } from './rule-guards.ts';
 import { mayMatch, onlyPathOf } from './rule-match.ts';
@@ -109,15 +109,11 @@ const findOtherPort = async (
   signal: AbortSignal,
 ): Promise<string | null> => {
   if (application === null || routing.verify?.path !== undefined) return null;
-  try {
-    const groups = await layout.targetGroups(forwardedTo(users), signal);
-    const other = groups.find(({ Port = application.port }) => Port !== application.port);
-    return other === undefined
-      ? null
-      : `${application.path} is served on port ${application.port}, but the load balancer forwards to port ${other.Port}: set routing.verify.path to a page on that port`;
-  } catch (error) {
-    // The port only explains a response. Without it the request is judged as usual, and the routing is still known.
-    if (error instanceof CallFailed) return null;
-    throw error;
-  }
+  const groups = await readingOf(layout.targetGroups(forwardedTo(users), signal));
+  // The port only explains a response. Without it the request is judged as usual, and the routing is still known.
+  if (!groups.ok) return null;
+  const other = groups.value.find(({ Port = application.port }) => Port !== application.port);
+  return other === undefined
+    ? null
+    : `${application.path} is served on port ${application.port}, but the load balancer forwards to port ${other.Port}: set routing.verify.path to a page on that port`;
 };

@@ -10,7 +10,7 @@ import {
   type Rule,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf, isNetworkListener } from '../../config/balancer-arn.ts';
-import { call } from '../sdk/call.ts';
+import { call, recover } from '../sdk/call.ts';
 import { isGoneRule } from './layout.ts';
 import { type AlbRoutingParts, forwardedTo, isPreview, type ListenerRules, rulesOf } from './routing.ts';
 import type { TargetsByGroup } from './target-pairs.ts';
@@ -74,14 +74,10 @@ const readListenerRules = async (
   arn: string,
   signal: AbortSignal,
 ): Promise<ReturnType<typeof withModifiableArns>> => {
-  try {
-    return isNetworkListener(arn)
-      ? await defaultOf(client, arn, signal)
-      : withModifiableArns(arn, await rulesOf(client, arn, signal));
-  } catch (error) {
-    if (isGoneRule(error)) return [];
-    throw error;
-  }
+  const rules = isNetworkListener(arn)
+    ? defaultOf(client, arn, signal)
+    : rulesOf(client, arn, signal).then((found) => withModifiableArns(arn, found));
+  return await recover(rules, isGoneRule, []);
 };
 
 /** A Network Load Balancer listener has only a default action. */

@@ -1,6 +1,6 @@
 /** Classifies the result of an action: done, deferred, failed or unknown. */
 import type { ActionResult } from '../../core/model/actions.ts';
-import { CallFailed, call } from './call.ts';
+import { CallFailed, call, isTransient } from './call.ts';
 import type { AwsFailure } from './failure.ts';
 
 export type Result = Pick<ActionResult, 'outcome' | 'detail' | 'commandId' | 'needsSchedule' | 'wasUnregistered'> & {
@@ -47,9 +47,8 @@ export const afterReading = async <T>(reading: Promise<T>, act: (known: T) => Pr
   try {
     known = await reading;
   } catch (error) {
-    const isTransient = error instanceof CallFailed && error.failure.kind !== 'refused';
     const why = error instanceof Error ? error.message : String(error);
-    return (isTransient ? deferred : failed)(`nothing done: ${why}`);
+    return (isTransient(error) ? deferred : failed)(`nothing done: ${why}`);
   }
   return await act(known);
 };

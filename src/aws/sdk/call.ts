@@ -1,4 +1,7 @@
-/** Wraps an AWS call, so that a failure becomes a `CallFailed` that names the action, the cause and the fix. */
+/**
+ * The one place that turns an SDK error into a result. `call` wraps it in a `CallFailed` that names the action, the
+ * cause and the fix. `readingOf` makes that a `Fallible`, and `recover` a value that the caller chooses.
+ */
 
 import { QuorateError } from '../../controller/errors.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
@@ -14,6 +17,18 @@ export class CallFailed extends QuorateError {
     this.failure = failure;
   }
 }
+
+/** Returns a test for AWS's error code. */
+export const hasCode =
+  (code: RegExp) =>
+  (error: unknown): boolean =>
+    error instanceof CallFailed && code.test(error.failure.code);
+
+/** AWS rejected the call, and would reject it again. */
+export const isRefused = (error: unknown): boolean => error instanceof CallFailed && error.failure.kind === 'refused';
+
+/** The call was throttled, timed out or lost its response, so a later one may succeed. */
+export const isTransient = (error: unknown): boolean => error instanceof CallFailed && error.failure.kind !== 'refused';
 
 /** Whether the error or one of its causes means that a resource, such as a table or function, does not exist. */
 export const isAbsent = (error: unknown): boolean =>
@@ -46,6 +61,20 @@ export const readingOf = async <T>(response: Promise<T>): Promise<Fallible<T>> =
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
     return { ok: false, error: error.message };
+  }
+};
+
+/** Returns `fallback` if the call fails in an expected way, for example because a resource is gone. Rethrows the rest. */
+export const recover = async <T, const Fallback>(
+  response: Promise<T>,
+  isExpected: (error: unknown) => boolean,
+  fallback: Fallback,
+): Promise<T | Fallback> => {
+  try {
+    return await response;
+  } catch (error) {
+    if (isExpected(error)) return fallback;
+    throw error;
   }
 };
 

@@ -8,7 +8,7 @@ import {
 } from '@aws-sdk/client-ssm';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { UnusableResponse } from '../inventory/group.ts';
-import { CallFailed, call, pagesOf } from '../sdk/call.ts';
+import { call, hasCode, pagesOf, recover } from '../sdk/call.ts';
 
 export interface DocumentRun {
   readonly document: string;
@@ -41,10 +41,8 @@ export const runDocument = async (
     Comment: comment,
     Parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, [`${value}`]])),
   });
-  const sent = await call('ssm:SendCommand', client.send(command)).catch((error: unknown) => {
-    if (!(error instanceof CallFailed) || error.failure.code !== 'InvalidDocument') throw error;
-    throw new UnusableResponse(`there is no document ${document} yet: deploy this version`);
-  });
+  const sent = await recover(call('ssm:SendCommand', client.send(command)), hasCode(/^InvalidDocument$/), null);
+  if (sent === null) throw new UnusableResponse(`there is no document ${document} yet: deploy this version`);
   const listInput = { CommandId: sent.Command?.CommandId ?? '', Details: true };
   const untilMs = performance.now() + WAIT_TIMEOUT_MS;
   for (;;) {

@@ -1,6 +1,6 @@
 /** Whole-table operations for the CLI. No Lambda function uses them. */
 import { DeleteTableCommand, type DynamoDBClient, paginateScan } from '@aws-sdk/client-dynamodb';
-import { call, isAbsent, pagesOf, within } from '../sdk/call.ts';
+import { call, isAbsent, pagesOf, recover, within } from '../sdk/call.ts';
 import { ofTable } from './table-call.ts';
 
 const PREFIX = 'fleet#';
@@ -21,9 +21,5 @@ export const readFleetNames = async (TableName: string, client: DynamoDBClient):
 
 /** Succeeds if the table is already gone. @throws CallFailed */
 export const deleteTable = async (TableName: string, client: DynamoDBClient): Promise<void> => {
-  try {
-    await call('dynamodb:DeleteTable', client.send(new DeleteTableCommand({ TableName })));
-  } catch (error) {
-    if (!isAbsent(error)) throw error;
-  }
+  await recover(call('dynamodb:DeleteTable', client.send(new DeleteTableCommand({ TableName }))), isAbsent, null);
 };

@@ -3,7 +3,7 @@ import { join, resolve } from 'node:path';
 import { refusal } from '../../api/reply.ts';
 import { createFunctionCaller } from '../../aws/lambda/function-call.ts';
 import { openBuckets } from '../../aws/recording/bucket.ts';
-import { isAbsent, readingOf } from '../../aws/sdk/call.ts';
+import { isAbsent, readingOf, recover } from '../../aws/sdk/call.ts';
 import { createTableClients, findCredentialsProblem } from '../../aws/sdk/connections.ts';
 import { deleteTable } from '../../aws/store/state-table.ts';
 import type { DeployConfig } from '../../config/deploy-field.ts';
@@ -201,10 +201,7 @@ const deleteState = async (table: string): Promise<void> => {
   const buckets = openBuckets();
   const { retried, destroy } = createTableClients();
   try {
-    const bucket = await buckets.find(table).catch((error: unknown) => {
-      if (isAbsent(error)) return null;
-      throw error;
-    });
+    const bucket = await recover(buckets.find(table), isAbsent, null);
     if (bucket !== null) await buckets.remove(bucket);
     await deleteTable(table, retried.dynamo);
   } finally {

@@ -2,8 +2,7 @@
 
 import { pausesInForce } from '../../api/pause-list.ts';
 import { readConcurrency } from '../../aws/lambda/concurrency.ts';
-import { isAbsent } from '../../aws/sdk/call.ts';
-import type { Row } from '../../controller/ports.ts';
+import { isAbsent, recover } from '../../aws/sdk/call.ts';
 import { activeGroupState } from '../../core/model/state.ts';
 import type { Silences } from '../../core/model/stored/restart.ts';
 import { canaryCaveat } from '../../views/caveats.ts';
@@ -15,13 +14,8 @@ const ABSENT: ControllerFacts = { isDeployed: false, idleFor: null, isMute: fals
 /** @throws QuorateError */
 export const readController = async (sources: AuditSources, signal: AbortSignal): Promise<ControllerFacts> => {
   const { fleet, store, nowMs } = sources;
-  let row: Row;
-  try {
-    row = await store.load(fleet.name, signal);
-  } catch (error) {
-    if (isAbsent(error)) return ABSENT;
-    throw error;
-  }
+  const row = await recover(store.load(fleet.name, signal), isAbsent, null);
+  if (row === null) return ABSENT;
   const status = statusOf(fleet.name, row, nowMs);
   const [pause] = pausesInForce(row.pause, nowMs);
   const off = await readDisabledFunctions(sources, signal);
@@ -56,13 +50,8 @@ const readDisabledFunctions = async (
 ): Promise<readonly string[]> => {
   const reads = FUNCTIONS.map(async (part) => {
     const name = `quorate-${stage}-${part}`;
-    try {
-      return (await readConcurrency(clients.once.lambda, name, signal)) === 0 ? [name] : [];
-    } catch (error) {
-      // The fleet may be watched by a process instead.
-      if (isAbsent(error)) return [];
-      throw error;
-    }
+    // Without the function, the fleet may be watched by a process instead.
+    return (await recover(readConcurrency(clients.once.lambda, name, signal), isAbsent, null)) === 0 ? [name] : [];
   });
   return (await Promise.all(reads)).flat();
 };

@@ -2,12 +2,14 @@
  * The facts that the audit reads about a fleet. Each part is read independently: a failed read records its error, and
  * the others continue.
  */
+
+import type { GroupSettings } from '../../aws/inventory/group-settings.ts';
+import type { TargetGroupSettings } from '../../aws/inventory/target-group-settings.ts';
 import type { AwsClients } from '../../aws/sdk/clients.ts';
 import type { Fleet } from '../../config/fleet.ts';
 import type { StateStore } from '../../controller/ports.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
-import type { TargetHealthCheck } from './recovery-settings.ts';
 
 /** Dependencies for reading the facts. */
 export interface AuditSources {
@@ -35,33 +37,17 @@ export interface AuditFacts {
   readonly controller: Fallible<ControllerFacts>;
 }
 
-export interface GroupFacts {
-  readonly instances: readonly {
-    readonly instanceId: InstanceId;
-    readonly zone: string;
-    readonly isProtected: boolean;
-  }[];
-  /** Value of the group's `quorate:fleet` tag. */
-  readonly tag: string | null;
-  readonly desired: number;
-  readonly min: number;
-  /** `EC2`, `ELB` and others. */
-  readonly checkTypes: readonly string[];
-  readonly graceS: number;
-  readonly suspended: readonly string[];
-}
+export type GroupFacts = Pick<
+  GroupSettings,
+  'instances' | 'tag' | 'desired' | 'min' | 'checkTypes' | 'graceS' | 'suspended'
+>;
 
 export interface HookFacts {
   readonly isTermination: boolean;
   readonly timeoutS: number;
 }
 
-export interface TargetGroupFacts {
-  readonly arn: string;
-  readonly name: string;
-  readonly check: TargetHealthCheck;
-  /** `null`: the health check requests no path. */
-  readonly path: string | null;
+export interface TargetGroupFacts extends Pick<TargetGroupSettings, 'arn' | 'name' | 'check' | 'path'> {
   readonly deregistrationS: number;
   /** Minimum healthy targets, as a count and as a percentage. */
   readonly healthyCount: number;

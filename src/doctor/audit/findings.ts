@@ -3,10 +3,11 @@
  * because a finding's cost is the difference between the worst cases with the current and the recommended setting.
  */
 
+import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
 import { DEFAULT_POLICY, PROFILES } from '../../core/policy.ts';
 import { shellWord } from '../../text/shell-word.ts';
 import type { RemedyNames } from './part.ts';
-import type { RecoverySettings, TargetHealthCheck } from './recovery-settings.ts';
+import type { RecoverySettings } from './recovery-settings.ts';
 
 export interface AuditRule {
   /** The rule's row in docs/audit.md. */

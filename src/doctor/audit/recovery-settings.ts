@@ -2,6 +2,7 @@
  * The settings, from Hazelcast to the fleets file, that determine how long a fault affects users and how many sessions
  * it costs. Each has the value of the worst member, host or target group. Times are in seconds.
  */
+import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
 import { DEFAULT_POLICY, type Policy } from '../../core/policy.ts';
 
 export interface RecoverySettings {
@@ -83,19 +84,6 @@ export interface RecoverySettings {
   readonly hookS: number;
   /** Instances of a warm pool, which start the member and are stopped again. */
   readonly pooled: number;
-}
-
-/** Health checks of a target group. */
-export interface TargetHealthCheck {
-  readonly intervalS: number;
-  readonly timeoutS: number;
-  /** Failures in a row until a target is unhealthy. */
-  readonly failures: number;
-  /**
-   * Consecutive successes until an unhealthy target receives traffic. A booting instance is unhealthy by the time its
-   * member starts.
-   */
-  readonly successes: number;
 }
 
 /**

@@ -2,6 +2,7 @@
  * Derives the recovery settings and their descriptions from the facts. Each setting has the value of the worst host or
  * target group.
  */
+import { REQUIRED_PROCESSES } from '../../aws/inventory/group-settings.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import type { AuditFacts, ControllerFacts, GroupFacts, HookFacts, TargetGroupFacts } from './facts.ts';
@@ -121,15 +122,12 @@ const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerF
 /** The 90th percentile of boot times, as for the startup grace period (core/diagnosis/timers.ts). */
 const SLOW_BOOT_QUANTILE = 0.9;
 
-/** Without these processes a member is not replaced, or its replacement receives no traffic. */
-const NEEDED = ['Launch', 'Terminate', 'AddToLoadBalancer'];
-
 const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
   const { instances, tag, desired, min, checkTypes, graceS, suspended } = group;
   const zones = Map.groupBy(instances, ({ zone }) => zone);
   const sizes = [...zones.values()].map(({ length }) => length);
   const isProtected = instances.every((each) => each.isProtected);
-  const missing = suspended.filter((each) => NEEDED.includes(each));
+  const missing = suspended.filter((each) => REQUIRED_PROCESSES.includes(each));
   return mergeParts(
     {
       chain: {

@@ -4,7 +4,9 @@
  * stages, and the fastest path counts. `test/unit/doctor/audit/worst-cases.test.ts` checks that the totals are within
  * 20% of the lab's measurements.
  */
-import type { RecoverySettings, TargetHealthCheck } from './recovery-settings.ts';
+
+import type { TargetHealthCheck } from '../../aws/inventory/target-group-settings.ts';
+import type { RecoverySettings } from './recovery-settings.ts';
 
 export const FAULTS = {
   hangs: 'a member hangs',

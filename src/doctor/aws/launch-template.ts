@@ -6,7 +6,7 @@ import {
   DescribeKeyPairsCommand,
   DescribeLaunchTemplateVersionsCommand,
 } from '@aws-sdk/client-ec2';
-import { CallFailed, call } from '../../aws/sdk/call.ts';
+import { call, hasCode, recover } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import type { GroupSetup } from './group-setup.ts';
 
@@ -144,7 +144,4 @@ const keyRefusals = async (
 const ABSENT = /NotFound|\.Unavailable$/;
 
 const unlessAbsent = async <T>(response: Promise<T>): Promise<T | undefined> =>
-  await response.catch((error: unknown) => {
-    if (error instanceof CallFailed && ABSENT.test(error.failure.code)) return undefined;
-    throw error;
-  });
+  await recover(response, hasCode(ABSENT), undefined);

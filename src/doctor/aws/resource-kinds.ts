@@ -5,7 +5,7 @@ import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { GetScheduleCommand } from '@aws-sdk/client-scheduler';
 import { DescribeDocumentCommand } from '@aws-sdk/client-ssm';
 import { readConcurrency } from '../../aws/lambda/concurrency.ts';
-import { CallFailed, call } from '../../aws/sdk/call.ts';
+import { call, hasCode, recover } from '../../aws/sdk/call.ts';
 import type { FleetParts } from '../../aws/sdk/clients.ts';
 import { field } from '../../config/field.ts';
 import { parseJson } from '../../text/parse-json.ts';
@@ -148,15 +148,10 @@ export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; re
   'AWS::Events::Connection': { noun: 'connection', read: readConnection },
 };
 
-const ABSENT: readonly string[] = ['ResourceNotFoundException', 'InvalidDocument'];
+const ABSENT = /^(ResourceNotFoundException|InvalidDocument)$/;
 
 /** `null`: the resource does not exist. @throws CallFailed */
 export const readLive: ReadLiveResource = async (resource, reading) => {
-  try {
-    const kind = RESOURCE_KINDS[resource.type];
-    return kind === undefined ? [] : await kind.read(resource, reading);
-  } catch (error) {
-    if (error instanceof CallFailed && ABSENT.includes(error.failure.code)) return null;
-    throw error;
-  }
+  const kind = RESOURCE_KINDS[resource.type];
+  return kind === undefined ? [] : await recover(kind.read(resource, reading), hasCode(ABSENT), null);
 };

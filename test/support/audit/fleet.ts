@@ -30,6 +30,7 @@ export const GROUP = {
   instances: IDS.map((instanceId, index) => ({
     instanceId,
     zone: `eu-central-1${'abc'[index]}`,
+    lifecycle: 'InService',
     isProtected: false,
   })),
   tag: FLEET.name,

@@ -1,5 +1,7 @@
 /** A group that was made by hand: its Graviton override has a launch template of its own, and members discover each other by tag. */
+
 import type { AutoScalingGroup } from '@aws-sdk/client-auto-scaling';
+import { groupSettingsOf } from '../../../src/aws/inventory/group-settings.ts';
 import { type StandbyTemplate, standbyTemplate } from '../../../src/cli/setup/init/standby-template.ts';
 import { useWire } from '../aws/use-wire.ts';
 import { ec2Xml, type WireAnswer } from '../aws/wire-server.ts';
@@ -50,6 +52,9 @@ export const useMixedStandby = (): ((launchTemplate?: string) => Promise<Standby
     answer({ DescribeLaunchTemplateVersions: [version(X86, 3), version(ARM, 7)] });
     const none = { vpc: '', networks: [], subnets: [], hosts: [], targetGroups: [], routes: [] };
     const names = { fleet: 'api', group: 'api-standby', cluster: 'green', liveCluster: 'blue' };
-    return await standbyTemplate({ ...none, clients: clients(), group: GROUP }, { ...names, launchTemplate });
+    return await standbyTemplate(
+      { ...none, clients: clients(), group: groupSettingsOf(GROUP) },
+      { ...names, launchTemplate },
+    );
   };
 };

@@ -1,7 +1,9 @@
 /** The user's repository, as `quorate init` generates it. */
+
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';
+import { targetGroupSettingsOf } from '../../../src/aws/inventory/target-group-settings.ts';
 import { run } from '../../../src/cli/program.ts';
 import { healthCheckOf, proposeHealth } from '../../../src/cli/setup/init/endpoints.ts';
 import { discoveryScript, parseHostReport } from '../../../src/cli/setup/init/host.ts';
@@ -181,7 +183,7 @@ describe('the proposed health endpoint', () => {
   ] as const)('for %j, where the host found %s, is %s', (own, answering, proposal, noted) => {
     const notes: string[] = [];
 
-    expect(proposeHealth(healthCheckOf({ ...group, ...own }), answering, notes)).toBe(proposal);
+    expect(proposeHealth(healthCheckOf(targetGroupSettingsOf({ ...group, ...own })), answering, notes)).toBe(proposal);
     expect(notes).toHaveLength(noted);
   });
 });

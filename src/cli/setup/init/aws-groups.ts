@@ -1,12 +1,10 @@
 /**
  * Reads an account's Auto Scaling groups and a group's related resources, from which `quorate init` proposes defaults.
  */
-import { type AutoScalingGroup, paginateDescribeAutoScalingGroups } from '@aws-sdk/client-auto-scaling';
 import { DescribeInstancesCommand, DescribeSecurityGroupsCommand, DescribeSubnetsCommand } from '@aws-sdk/client-ec2';
-import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
-import { targetGroupArnsOf } from '../../../aws/inventory/group.ts';
-import { readTargetGroups } from '../../../aws/inventory/target-groups.ts';
-import { call, pagesOf, readingOf, within } from '../../../aws/sdk/call.ts';
+import { type GroupSettings, listGroupSettings } from '../../../aws/inventory/group-settings.ts';
+import { readTargetGroupSettings, type TargetGroupSettings } from '../../../aws/inventory/target-group-settings.ts';
+import { call, readingOf, within } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
 import { forManualRetry } from '../../../aws/sdk/failure.ts';
 import { type ListenerRoute, readRoutes } from './aws-routes.ts';
@@ -16,7 +14,7 @@ export interface Account {
   readonly region: string;
   /** Taken from a group's ARN, so empty if the account has no groups. */
   readonly id: string;
-  readonly groups: readonly AutoScalingGroup[];
+  readonly groups: readonly GroupSettings[];
 }
 
 export interface Host {
@@ -28,7 +26,7 @@ export interface Host {
 /** A group and its related resources. A field is empty if the resource does not exist or AWS denies the read. */
 export interface GroupResources {
   readonly clients: AwsClients;
-  readonly group: AutoScalingGroup;
+  readonly group: GroupSettings;
   readonly vpc: string;
   /** IPv4 blocks of the group's subnets. */
   readonly networks: readonly string[];
@@ -36,22 +34,19 @@ export interface GroupResources {
   readonly subnets: readonly string[];
   /** Instances that are in service. */
   readonly hosts: readonly Host[];
-  readonly targetGroups: readonly TargetGroup[];
+  readonly targetGroups: readonly TargetGroupSettings[];
   /** The route most likely to serve user requests comes first. */
   readonly routes: readonly ListenerRoute[];
 }
 
-const DEADLINE_MS = 10_000;
+/** For each of init's reads. */
+export const DEADLINE_MS = 10_000;
 
 /** @throws CallFailed, whose message names what is missing: credentials, a region or a permission */
 export const readAccount = async (clients: AwsClients): Promise<Account> => {
   const client = clients.retried.autoScaling;
-  const pages = await pagesOf(
-    'autoscaling:DescribeAutoScalingGroups',
-    paginateDescribeAutoScalingGroups({ client }, {}, { abortSignal: within(DEADLINE_MS) }),
-  );
-  const groups = pages.flatMap((page) => page.AutoScalingGroups ?? []);
-  const id = groups[0]?.AutoScalingGroupARN?.split(':')[4] ?? '';
+  const groups = await listGroupSettings(client, within(DEADLINE_MS));
+  const id = groups[0]?.arn.split(':')[4] ?? '';
   return { clients, region: await client.config.region(), id, groups };
 };
 
@@ -69,14 +64,13 @@ export const readGroupResources = async (
   name: string,
   notes: string[],
 ): Promise<GroupResources | null> => {
-  const group = groups.find(({ AutoScalingGroupName }) => AutoScalingGroupName === name);
+  const group = groups.find((each) => each.name === name);
   if (group === undefined) return null;
   const { balancing } = clients.retried;
-  const arns = targetGroupArnsOf(group);
   const [network, hosts, targetGroups] = await Promise.all([
     orElse(readNetwork(group, clients), NO_NETWORK, notes),
     orElse(readHosts(group, clients), [], notes),
-    orElse(readTargetGroups(balancing, arns, within(DEADLINE_MS)), [], notes),
+    orElse(readTargetGroupSettings(balancing, group, within(DEADLINE_MS)), [], notes),
   ]);
   const routes = await orElse(readRoutes(balancing, targetGroups, within(DEADLINE_MS)), [], notes);
   return { clients, group, ...network, hosts, targetGroups, routes };
@@ -85,15 +79,11 @@ export const readGroupResources = async (
 type GroupNetwork = Pick<GroupResources, 'vpc' | 'networks' | 'subnets'>;
 const NO_NETWORK: GroupNetwork = { vpc: '', networks: [], subnets: [] };
 
-const readNetwork = async (
-  { VPCZoneIdentifier = '' }: AutoScalingGroup,
-  { retried }: AwsClients,
-): Promise<GroupNetwork> => {
-  const SubnetIds = VPCZoneIdentifier.split(',').filter((id) => id !== '');
-  if (SubnetIds.length === 0) return NO_NETWORK;
+const readNetwork = async ({ subnets }: GroupSettings, { retried }: AwsClients): Promise<GroupNetwork> => {
+  if (subnets.length === 0) return NO_NETWORK;
   const { Subnets = [] } = await call(
     'ec2:DescribeSubnets',
-    retried.ec2.send(new DescribeSubnetsCommand({ SubnetIds })),
+    retried.ec2.send(new DescribeSubnetsCommand({ SubnetIds: [...subnets] })),
   );
   const zones = Map.groupBy(Subnets, ({ AvailabilityZone }) => AvailabilityZone);
   return {
@@ -103,9 +93,9 @@ const readNetwork = async (
   };
 };
 
-const readHosts = async ({ Instances = [] }: AutoScalingGroup, { retried }: AwsClients): Promise<readonly Host[]> => {
-  const serving = Instances.filter(({ LifecycleState }) => LifecycleState === 'InService');
-  const InstanceIds = serving.flatMap(({ InstanceId }) => InstanceId ?? []);
+const readHosts = async ({ instances }: GroupSettings, { retried }: AwsClients): Promise<readonly Host[]> => {
+  const serving = instances.filter(({ lifecycle }) => lifecycle === 'InService');
+  const InstanceIds = serving.map(({ instanceId }) => instanceId);
   if (InstanceIds.length === 0) return [];
   const { Reservations = [] } = await call(
     'ec2:DescribeInstances',

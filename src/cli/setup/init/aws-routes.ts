@@ -4,8 +4,8 @@ import {
   DescribeLoadBalancersCommand,
   type ElasticLoadBalancingV2Client,
   type Listener,
-  type TargetGroup,
 } from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { TargetGroupSettings } from '../../../aws/inventory/target-group-settings.ts';
 import { forwardedTo, rulesOf } from '../../../aws/routing/routing.ts';
 import { call } from '../../../aws/sdk/call.ts';
 import { isNetworkListener } from '../../../config/balancer-arn.ts';
@@ -26,12 +26,12 @@ export interface ListenerRoute {
  */
 export const readRoutes = async (
   client: ElasticLoadBalancingV2Client,
-  targetGroups: readonly TargetGroup[],
+  targetGroups: readonly TargetGroupSettings[],
   abortSignal: AbortSignal,
 ): Promise<readonly ListenerRoute[]> => {
-  const ours = new Set(targetGroups.map(({ TargetGroupArn }) => TargetGroupArn));
+  const ours = new Set(targetGroups.map(({ arn }) => arn));
   const routes: ListenerRoute[] = [];
-  for (const balancer of new Set(targetGroups.flatMap((each) => each.LoadBalancerArns ?? []))) {
+  for (const balancer of new Set(targetGroups.flatMap((each) => each.balancers))) {
     const { Listeners = [] } = await call(
       'elasticloadbalancing:DescribeListeners',
       client.send(new DescribeListenersCommand({ LoadBalancerArn: balancer }), { abortSignal }),

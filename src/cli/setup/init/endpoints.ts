@@ -2,7 +2,7 @@
  * The application's health and metrics endpoints: their syntax in answers, and defaults derived from the load
  * balancer's health check.
  */
-import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
+import type { TargetEndpoint, TargetGroupSettings } from '../../../aws/inventory/target-group-settings.ts';
 import type { GroupResources } from './aws-groups.ts';
 import { NONE, type Syntax } from './dialogue.ts';
 
@@ -36,8 +36,8 @@ export const METRICS: Syntax<Metrics> = {
 };
 
 /** The target group that serves user requests. */
-export const mainTargetGroup = ({ routes, targetGroups }: GroupResources): TargetGroup | undefined =>
-  targetGroups.find(({ TargetGroupArn }) => TargetGroupArn === routes[0]?.targetGroups[0]) ?? targetGroups[0];
+export const mainTargetGroup = ({ routes, targetGroups }: GroupResources): TargetGroupSettings | undefined =>
+  targetGroups.find(({ arn }) => arn === routes[0]?.targetGroups[0]) ?? targetGroups[0];
 
 export interface HealthCheck {
   /** `PROTOCOL:PORT` of the health check, then of the traffic. */
@@ -48,20 +48,20 @@ export interface HealthCheck {
   readonly matcher: string;
 }
 
-export const healthCheckOf = (group: TargetGroup | undefined): HealthCheck => {
-  if (group?.Port === undefined) return { endpoints: [], path: '', matcher: '' };
-  const { Port, Protocol, HealthCheckProtocol = Protocol, HealthCheckPath: path = '' } = group;
-  const endpoint = (protocol: string | undefined, port: number): string =>
+export const healthCheckOf = (group: TargetGroupSettings | undefined): HealthCheck => {
+  if (!group?.traffic || !group.checked) return { endpoints: [], path: '', matcher: '' };
+  const endpoint = ({ protocol, port }: TargetEndpoint): string =>
     `${protocol === 'HTTPS' || protocol === 'TLS' ? 'https' : 'http'}:${port}`;
-  const checked = endpoint(HealthCheckProtocol, Number(group.HealthCheckPort) || Port);
-  const traffic = endpoint(Protocol, Port);
+  const checked = endpoint(group.checked);
+  const traffic = endpoint(group.traffic);
+  const path = group.path ?? '';
   // Hazelcast's own health path hangs on every member while any one is unresponsive, so it does not indicate the
   // application's health.
   if (path.startsWith('/hazelcast/')) return { endpoints: [traffic], path: '', matcher: '' };
   return {
     endpoints: [...new Set([checked, traffic])],
-    path: group.ProtocolVersion === 'GRPC' ? '' : path,
-    matcher: group.Matcher?.HttpCode ?? '200',
+    path: group.description.ProtocolVersion === 'GRPC' ? '' : path,
+    matcher: group.description.Matcher?.HttpCode ?? '200',
   };
 };
 

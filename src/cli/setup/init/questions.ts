@@ -63,7 +63,7 @@ export const NEW = 'new';
 export const askGroup = async (dialogue: Dialogue, account: Account | null): Promise<string> => {
   const { ask, options, terminal, isInteractive } = dialogue;
   const groups = (account?.groups ?? [])
-    .map((each) => ({ name: each.AutoScalingGroupName ?? '', size: each.Instances?.length ?? 0 }))
+    .map(({ name, instances }) => ({ name, size: instances.length }))
     .toSorted((a, b) => b.size - a.size);
   const listed = groups.map(({ name, size }) => `${name} (${size})`).join(', ') || 'none';
   const touches = [options.yes, options.tag, options.readHost].includes(true);
@@ -140,12 +140,7 @@ const canRestart = (
  * @throws WrongUsage
  */
 const askName = async ({ ask, options }: Dialogue, { account, group }: Discovered): Promise<string> => {
-  const names = new Map(
-    (account?.groups ?? []).map(({ AutoScalingGroupName, Tags = [] }) => [
-      AutoScalingGroupName,
-      Tags.find(({ Key }) => Key === FLEET_TAG)?.Value,
-    ]),
-  );
+  const names = new Map((account?.groups ?? []).map(({ name, tag }) => [name, tag ?? undefined]));
   const own = names.get(group);
   const fallback = options.staging === true ? 'api-staging' : 'api';
   const name = await ask(options.fleet, 'A short name for it', own ?? fallback);
@@ -164,8 +159,8 @@ const askName = async ({ ask, options }: Dialogue, { account, group }: Discovere
  * `name_prefix`.
  */
 const isReplacedByDeployments = ({ group }: GroupResources): boolean =>
-  /\d{18}[0-9a-f]{8}$/.test(group.AutoScalingGroupName ?? '') ||
-  (group.Tags ?? []).some(({ Key = '' }) => /^(CodeDeploy|elasticbeanstalk:)/.test(Key));
+  /\d{18}[0-9a-f]{8}$/.test(group.name) ||
+  (group.description.Tags ?? []).some(({ Key = '' }) => /^(CodeDeploy|elasticbeanstalk:)/.test(Key));
 
 const askFollow = async ({ ask, options, notes }: Dialogue, around: GroupResources | null): Promise<boolean> => {
   const isLikely = around !== null && isReplacedByDeployments(around) && options.standbyGroup === undefined;

@@ -24,7 +24,7 @@ interface ResolvedLaunchTemplate {
 
 /**
  * @param other the id or name of a launch template to use instead of the live group's
- * @throws CallFailed, AnswerUnusable
+ * @throws CallFailed, UnusableResponse
  */
 export const copyLaunch = async (
   clients: AwsClients,

@@ -1,11 +1,12 @@
 /** The CloudFormation template of an empty standby group and its target groups, copied from the live ones. */
 import type { AutoScalingGroup } from '@aws-sdk/client-auto-scaling';
-import { DescribeTargetGroupAttributesCommand, type TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { stringify } from 'yaml';
 import { FLEET_TAG } from '../../../aws/inventory/group.ts';
-import { call } from '../../../aws/sdk/call.ts';
+import type { TargetGroupSettings } from '../../../aws/inventory/target-group-settings.ts';
+import { readTargetGroupAttributes } from '../../../aws/inventory/target-groups.ts';
+import { within } from '../../../aws/sdk/call.ts';
 import type { AwsClients } from '../../../aws/sdk/clients.ts';
-import type { GroupResources } from './aws-groups.ts';
+import { DEADLINE_MS, type GroupResources } from './aws-groups.ts';
 import { copyLaunch } from './standby-launch.ts';
 import { copiedTags, omissionLines } from './standby-omissions.ts';
 
@@ -30,10 +31,10 @@ export interface StandbyTemplate {
 
 /**
  * Fails on any read error, because a partial copy is worse than none.
- * @throws CallFailed, AnswerUnusable
+ * @throws CallFailed, UnusableResponse
  */
 export const standbyTemplate = async (
-  { clients, group, targetGroups }: GroupResources,
+  { clients, group: { description: group }, targetGroups }: GroupResources,
   options: StandbyTemplateOptions,
 ): Promise<StandbyTemplate> => {
   const launch = await copyLaunch(clients, group, options.launchTemplate);
@@ -58,16 +59,12 @@ export const standbyTemplate = async (
 const pick = <T extends object>(from: T, names: readonly (keyof T)[]): object =>
   Object.fromEntries(names.flatMap((name) => (from[name] ? [[name, from[name]]] : [])));
 
-const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroup, fleet: string): Promise<object> => {
-  const request = new DescribeTargetGroupAttributesCommand({ TargetGroupArn: live.TargetGroupArn });
-  const { Attributes = [] } = await call(
-    'elasticloadbalancing:DescribeTargetGroupAttributes',
-    retried.balancing.send(request),
-  );
+const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroupSettings, fleet: string): Promise<object> => {
+  const attributes = await readTargetGroupAttributes(retried.balancing, live.arn, within(DEADLINE_MS));
   return {
     Type: 'AWS::ElasticLoadBalancingV2::TargetGroup',
     Properties: {
-      ...pick(live, [
+      ...pick(live.description, [
         'VpcId',
         'TargetType',
         'Protocol',
@@ -83,7 +80,7 @@ const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroup, fleet
         'Matcher',
       ]),
       // AWS reports an unset attribute as an empty string, but rejects that value as input.
-      TargetGroupAttributes: Attributes.filter(({ Value = '' }) => Value !== ''),
+      TargetGroupAttributes: [...attributes].flatMap(([Key, Value]) => (Value === '' ? [] : [{ Key, Value }])),
       Tags: [{ Key: FLEET_TAG, Value: fleet }],
     },
   };

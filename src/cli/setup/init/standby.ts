@@ -64,7 +64,7 @@ const generate = async (context: StandbyInitContext, clients: AwsClients, dialog
     throw new QuorateError(`nothing was written: ${problem}`);
   }
   const group = await ask(flags.standbyGroup, 'A name for the new group', `${fleet.group}-standby`);
-  if (account.groups.some(({ AutoScalingGroupName }) => AutoScalingGroupName === group)) {
+  if (account.groups.some(({ name }) => name === group)) {
     throw new WrongUsage(`${group} exists already: choose another name with --standby-group`);
   }
   const host = flags.maps === undefined ? await readHost(around, dialogue, `${fleet.member.port}`) : UNREAD_HOST;

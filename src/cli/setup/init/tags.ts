@@ -26,12 +26,12 @@ export interface TagPlan {
 }
 
 export const resourcesOf = (all: readonly GroupResources[]): Pick<TagPlan, 'groups' | 'instances' | 'balancing'> => ({
-  groups: all.flatMap(({ group }) => group.AutoScalingGroupName ?? []),
+  groups: all.map(({ group }) => group.name),
   instances: all
-    .flatMap(({ group }) => group.Instances ?? [])
-    .filter(({ LifecycleState = '' }) => !LifecycleState.startsWith('Terminat'))
-    .flatMap(({ InstanceId }) => InstanceId ?? []),
-  balancing: all.flatMap(({ targetGroups }) => targetGroups).flatMap(({ TargetGroupArn }) => TargetGroupArn ?? []),
+    .flatMap(({ group }) => group.instances)
+    .filter(({ lifecycle }) => !lifecycle.startsWith('Terminat'))
+    .map(({ instanceId }) => instanceId),
+  balancing: all.flatMap(({ targetGroups }) => targetGroups).map(({ arn }) => arn),
 });
 
 /** A failover also switches every other route to the group, but only if that route is tagged. */

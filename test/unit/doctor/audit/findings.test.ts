@@ -61,7 +61,7 @@ const PLANTED: Readonly<Record<string, Partial<AuditFacts>>> = {
   'short grace period': goodFactsWith.group({ graceS: 60 }),
   'suspended processes': goodFactsWith.group({ suspended: ['Launch', 'AZRebalance'] }),
   'one zone': goodFactsWith.group({
-    instances: IDS.map((instanceId) => ({ instanceId, zone: shared, isProtected: false })),
+    instances: IDS.map((instanceId) => ({ instanceId, zone: shared, lifecycle: 'InService', isProtected: false })),
   }),
   'warm pool': { pooled: known(2) },
 };

@@ -1,0 +1,104 @@
+/**
+ * The settings of an Auto Scaling group, as doctor, audit and init read them. Unlike `readGroup`, which feeds the
+ * decisions, this accepts any group: these commands exist to report what is wrong with one.
+ */
+import type { AutoScalingClient, AutoScalingGroup, LaunchTemplateSpecification } from '@aws-sdk/client-auto-scaling';
+import type { Fleet } from '../../config/fleet.ts';
+import type { InstanceId } from '../../core/model/observed/identity.ts';
+import { describeGroup, describeGroups, FLEET_TAG, targetGroupArnsOf } from './group.ts';
+
+export interface GroupSettings {
+  readonly name: string;
+  readonly arn: string;
+  readonly min: number;
+  readonly max: number;
+  readonly desired: number;
+  readonly instances: readonly GroupInstance[];
+  readonly subnets: readonly string[];
+  /** The value of the tag `quorate:fleet`. */
+  readonly tag: string | null;
+  /** The keys of the tags that new instances get. */
+  readonly propagated: readonly string[];
+  /** `EC2`, `ELB` and others. */
+  readonly checkTypes: readonly string[];
+  readonly graceS: number;
+  readonly suspended: readonly string[];
+  /** May include target groups that were deleted. */
+  readonly targetGroupArns: readonly string[];
+  readonly classicBalancers: readonly string[];
+  readonly launchTemplates: readonly TemplateUse[];
+  readonly launchConfiguration: string | null;
+  /** AWS's own description, from which init copies a standby group. */
+  readonly description: AutoScalingGroup;
+}
+
+interface GroupInstance {
+  readonly instanceId: InstanceId;
+  readonly zone: string;
+  readonly lifecycle: string;
+  /** Protected from scale-in. */
+  readonly isProtected: boolean;
+}
+
+interface TemplateUse {
+  readonly template: LaunchTemplateSpecification;
+  /** The overrides' instance types. Absent: the template's own type applies. */
+  readonly instanceTypes?: readonly string[];
+}
+
+/** Without these processes a terminated instance is not replaced, or its replacement receives no traffic. */
+export const REQUIRED_PROCESSES: readonly string[] = ['Launch', 'Terminate', 'AddToLoadBalancer'];
+
+/** @throws CallFailed, GroupGone */
+export const readGroupSettings = async (
+  client: AutoScalingClient,
+  fleet: Fleet,
+  signal: AbortSignal,
+): Promise<GroupSettings> => groupSettingsOf(await describeGroup(client, fleet, signal));
+
+/** Every group of the account and region. @throws CallFailed */
+export const listGroupSettings = async (
+  client: AutoScalingClient,
+  signal: AbortSignal,
+): Promise<readonly GroupSettings[]> => (await describeGroups(client, {}, signal)).map(groupSettingsOf);
+
+export const groupSettingsOf = (group: AutoScalingGroup): GroupSettings => ({
+  name: group.AutoScalingGroupName ?? '',
+  arn: group.AutoScalingGroupARN ?? '',
+  min: group.MinSize ?? 0,
+  max: group.MaxSize ?? 0,
+  desired: group.DesiredCapacity ?? 0,
+  instances: (group.Instances ?? []).map((instance) => ({
+    instanceId: instance.InstanceId ?? '',
+    zone: instance.AvailabilityZone ?? '',
+    lifecycle: instance.LifecycleState ?? '',
+    isProtected: instance.ProtectedFromScaleIn === true,
+  })),
+  subnets: group.VPCZoneIdentifier?.match(/subnet-\w+/g) ?? [],
+  tag: group.Tags?.find(({ Key }) => Key === FLEET_TAG)?.Value ?? null,
+  propagated: (group.Tags ?? []).flatMap(({ Key = '', PropagateAtLaunch }) => (PropagateAtLaunch === true ? Key : [])),
+  checkTypes: (group.HealthCheckType ?? 'EC2').split(','),
+  graceS: group.HealthCheckGracePeriod ?? 0,
+  suspended: (group.SuspendedProcesses ?? []).map(({ ProcessName = '' }) => ProcessName),
+  targetGroupArns: targetGroupArnsOf(group),
+  classicBalancers: group.LoadBalancerNames ?? [],
+  launchTemplates: templatesOf(group),
+  launchConfiguration: group.LaunchConfigurationName ?? null,
+  description: group,
+});
+
+/**
+ * Returns each template once. The group's own template is used only if there are no overrides, or by overrides without
+ * a template.
+ */
+const templatesOf = (group: AutoScalingGroup): readonly TemplateUse[] => {
+  const { LaunchTemplateSpecification, Overrides = [] } = group.MixedInstancesPolicy?.LaunchTemplate ?? {};
+  const base = group.LaunchTemplate ?? LaunchTemplateSpecification;
+  if (base === undefined) return [];
+  if (Overrides.length === 0) return [{ template: base }];
+  const byTemplate = Map.groupBy(Overrides, (each) => JSON.stringify(each.LaunchTemplateSpecification ?? base));
+  return [...byTemplate.values()].map((overrides) => ({
+    template: overrides[0]?.LaunchTemplateSpecification ?? base,
+    instanceTypes: overrides.flatMap(({ InstanceType }) => InstanceType ?? []),
+  }));
+};
