@@ -132,7 +132,8 @@ functions:
       maximumEventAge: 60
       environment: { TABLE: !Ref StateTable }
       package: { patterns: ['dist/pause/*'] }
-    # quorate doctor, after each deploy and once a day. Its role only reads: the command function makes the calls that need an acting role.
+    # quorate doctor, after each deploy and once a day. Its role is read-only: the command function makes the calls that
+    # need write permissions.
     doctor:
       description: Checks that every emergency path would work
       handler: dist/doctor/index.handler

@@ -5,13 +5,13 @@
 /** @import { AlarmProperties, Fleet, LogicalIdOf, StackContext, TemplateResource, TemplateResources } from './types.d.ts' */
 
 /** For metrics that are sent only when there is something to report. */
-const FINE_WHEN_MISSING = 'notBreaching';
+const OK_WHEN_MISSING = 'notBreaching';
 
 /**
  * Fires when three consecutive heartbeats are missing.
  * @param {string} name the fleet's name
  */
-const silentOf = (name) => ({
+const heartbeatAlarmOf = (name) => ({
   AlarmDescription: `critical: Quorate is not running for fleet ${name}. docs/runbook.md, "silent"`,
   MetricName: 'Heartbeat',
   Statistic: 'SampleCount',
@@ -26,7 +26,7 @@ const silentOf = (name) => ({
 
 /** @param {string} name the fleet's name */
 const alarmsOf = (name) => ({
-  silent: silentOf(name),
+  silent: heartbeatAlarmOf(name),
   /** No evaluation succeeded for two heartbeats. A late heartbeat can leave a minute without a data point. */
   blind: {
     AlarmDescription: `critical: Quorate cannot evaluate fleet ${name} or store its state, and takes no action. docs/runbook.md, "blind"`,
@@ -37,7 +37,7 @@ const alarmsOf = (name) => ({
     Period: 60,
     EvaluationPeriods: 3,
     DatapointsToAlarm: 2,
-    TreatMissingData: FINE_WHEN_MISSING,
+    TreatMissingData: OK_WHEN_MISSING,
   },
   /** Ten minutes is twice the slowest normal boot (policy.ts, startupGraceMs): enough for a replacement. */
   'quorum-at-risk': {
@@ -49,7 +49,7 @@ const alarmsOf = (name) => ({
     Period: 60,
     EvaluationPeriods: 10,
     DatapointsToAlarm: 8,
-    TreatMissingData: FINE_WHEN_MISSING,
+    TreatMissingData: OK_WHEN_MISSING,
   },
   /** The metric is sent only after the failures have persisted (diagnosis/request-failures.ts). */
   'users-fail': {
@@ -60,7 +60,7 @@ const alarmsOf = (name) => ({
     Threshold: 1,
     Period: 60,
     EvaluationPeriods: 1,
-    TreatMissingData: FINE_WHEN_MISSING,
+    TreatMissingData: OK_WHEN_MISSING,
   },
 });
 
@@ -70,9 +70,9 @@ const alarmsOf = (name) => ({
  * fleet's cost.
  * @param {string} name the fleet's name
  */
-const frugalAlarmsOf = (name) => ({
+const lowCostAlarmsOf = (name) => ({
   silent: {
-    ...silentOf(name),
+    ...heartbeatAlarmOf(name),
     AlarmDescription: `critical: Quorate is not running for fleet ${name}, or no prober can see it. docs/runbook.md, "silent" and "blind"`,
     Statistic: 'Maximum',
     Period: 300,
@@ -95,7 +95,7 @@ const proberAlarmOf = (zone) => ({
   Threshold: 3,
   Period: 300,
   EvaluationPeriods: 1,
-  TreatMissingData: FINE_WHEN_MISSING,
+  TreatMissingData: OK_WHEN_MISSING,
 });
 
 /**
@@ -115,7 +115,7 @@ const pascal = (text) => text.replaceAll(/(^|-)([a-z])/g, (_, _dash, letter) => 
  * `prod-2`.
  * @type {(stack: string, name: string, properties: AlarmProperties) => TemplateResource<AlarmProperties>}
  */
-const told = (stack, name, properties) => ({
+const alarmResourceOf = (stack, name, properties) => ({
   Type: 'AWS::CloudWatch::Alarm',
   Properties: {
     AlarmName: `${stack}-${name}`,
@@ -130,11 +130,11 @@ const told = (stack, name, properties) => ({
 const fleetAlarms = ({ fleets, idOf, stack }) =>
   Object.fromEntries(
     fleets.flatMap((fleet) => {
-      const alarms = (isFrugal(fleet) ? frugalAlarmsOf : alarmsOf)(fleet.name);
+      const alarms = (isFrugal(fleet) ? lowCostAlarmsOf : alarmsOf)(fleet.name);
       return Object.entries(alarms).map(([kind, alarm]) => [
         idOf(`${pascal(kind)}Alarm`, fleet.name),
         {
-          ...told(stack, `${fleet.name}-${kind}`, {
+          ...alarmResourceOf(stack, `${fleet.name}-${kind}`, {
             Namespace: 'Quorate',
             Dimensions: [{ Name: 'Fleet', Value: fleet.name }],
             ...alarm,
@@ -157,7 +157,7 @@ const proberAlarms = ({ fleets, stack }) =>
     : Object.fromEntries(
         ['a', 'b'].map((zone) => [
           `Prober${zone.toUpperCase()}Alarm`,
-          told(stack, `prober-${zone}`, proberAlarmOf(zone)),
+          alarmResourceOf(stack, `prober-${zone}`, proberAlarmOf(zone)),
         ]),
       );
 

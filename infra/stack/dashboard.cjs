@@ -86,11 +86,11 @@ module.exports = ({ fleets, alarmIdsOf, stack }) => {
   );
   const text = JSON.stringify({ widgets });
   // CloudFormation fills in the region and the alarm ARNs; the pieces between them are plain text.
-  const known = new Map([
+  const substitutions = new Map([
     /** @type {[string, TemplateString]} */ (['$REGION', { Ref: 'AWS::Region' }]),
     ...alarmIds.map((id) => /** @type {const} */ ([`$${id}`, { 'Fn::GetAtt': [id, 'Arn'] }])),
   ]);
-  const pieces = text.split(/(\$[A-Z]\w*)/).map((piece) => known.get(piece) ?? piece);
+  const pieces = text.split(/(\$[A-Z]\w*)/).map((piece) => substitutions.get(piece) ?? piece);
   return {
     Dashboard: {
       Type: 'AWS::CloudWatch::Dashboard',

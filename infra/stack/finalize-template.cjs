@@ -6,7 +6,7 @@
 /** @import { BuiltFleets, CompiledResources, IngressRule, PropertiesByType, Serverless } from './types.d.ts' */
 /** @import { TemplateResource, TemplateResources } from './types.d.ts' */
 const { createHash } = require('node:crypto');
-const doctorReads = require('./doctor-permissions.cjs');
+const doctorStackPolicy = require('./doctor-permissions.cjs');
 const { isFrugal } = require('./alarms.cjs');
 const { readBuilt } = require('./preflight.cjs');
 
@@ -86,7 +86,7 @@ const applyDeploySettings = (resources, { fleets = [], deploy = {}, ingress = []
   }
   if (vpc !== undefined) addSecurityGroup(resources, vpc, ingress);
   Object.assign(resources, Object.fromEntries(email.map(subscriptionOf)));
-  resources.DoctorRole.Properties.Policies.push(doctorReads(resources));
+  resources.DoctorRole.Properties.Policies.push(doctorStackPolicy(resources));
   if (permissionsBoundary === undefined) return;
   for (const role of ofType(resources, 'AWS::IAM::Role')) {
     role.Properties.PermissionsBoundary = permissionsBoundary;

@@ -4,7 +4,7 @@
  * loads that format.
  */
 /** @import { BuiltOrEmpty, Fleet, LogicalIdOf, TemplateResource, TemplateString } from './types.d.ts' */
-const announcing = require('./webhooks.cjs');
+const webhookResources = require('./webhooks.cjs');
 const { fleetAlarms, isFrugal, proberAlarms } = require('./alarms.cjs');
 const { aliasArnOf, aliasesOf } = require('./checks-alias.cjs');
 const dashboardOf = require('./dashboard.cjs');
@@ -71,15 +71,21 @@ const awakeOf = (Arn) => ({
  * The functions that are seldom called and can change something.
  * @type {(fleets: readonly Fleet[]) => string[]}
  */
-const guarded = (fleets) => ['Alarm', 'Command', 'Pause', 'Doctor', ...(courierName(fleets) === '' ? [] : ['Courier'])];
+const aliasedFunctions = (fleets) => [
+  'Alarm',
+  'Command',
+  'Pause',
+  'Doctor',
+  ...(courierName(fleets) === '' ? [] : ['Courier']),
+];
 
 /**
  * The functions that are seldom called, each with the ARN that the scheduler may invoke.
  * @type {(fleets: readonly Fleet[]) => { name: string; arn: TemplateString }[]}
  */
-const seldom = (fleets) => [
+const rarelyInvokedFunctions = (fleets) => [
   { name: 'Query', arn: arnOf('QueryLambdaFunction') },
-  ...guarded(fleets).map((name) => ({ name, arn: aliasArnOf(name) })),
+  ...aliasedFunctions(fleets).map((name) => ({ name, arn: aliasArnOf(name) })),
 ];
 
 const ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'DoctorRole'];
@@ -114,22 +120,22 @@ module.exports = async ({ resolveVariable }) => {
   const { fleets, deploy = {} } = readBuilt() ?? { fleets: [] };
   const stack = `${await resolveVariable('self:service')}-${await resolveVariable('sls:stage')}`;
   const alarms = fleetAlarms({ fleets, idOf: logicalIdOf, stack });
-  const watched = fleets.filter((fleet) => !isFrugal(fleet));
-  const isWanted = deploy.dashboard === true || (await resolveVariable('param:dashboard')) === 'yes';
-  const isDrawn = watched.length > 0 && isWanted;
+  const dashboardFleets = fleets.filter((fleet) => !isFrugal(fleet));
+  const isDashboardRequested = deploy.dashboard === true || (await resolveVariable('param:dashboard')) === 'yes';
+  const hasDashboard = dashboardFleets.length > 0 && isDashboardRequested;
   const acting = fleets.filter(({ policy }) => policy.mode === 'act').map(({ name }) => name);
   return {
     schedules: Object.fromEntries([
       ...fleets.map((fleet) => [logicalIdOf('Schedule', fleet.name), scheduleOf(fleet)]),
-      ...seldom(fleets).map(({ name, arn }) => [`Awake${name}LambdaFunction`, awakeOf(arn)]),
+      ...rarelyInvokedFunctions(fleets).map(({ name, arn }) => [`Awake${name}LambdaFunction`, awakeOf(arn)]),
     ]),
     /** The ARNs that the schedules may invoke. */
-    scheduled: [arnOf('ScheduleLambdaFunction'), ...seldom(fleets).map(({ arn }) => arn)],
-    aliases: aliasesOf(guarded(fleets)),
+    scheduled: [arnOf('ScheduleLambdaFunction'), ...rarelyInvokedFunctions(fleets).map(({ arn }) => arn)],
+    aliases: aliasesOf(aliasedFunctions(fleets)),
     alarms: { ...alarms, ...proberAlarms({ fleets, stack }) },
-    dashboard: isDrawn
+    dashboard: hasDashboard
       ? dashboardOf({
-          fleets: watched,
+          fleets: dashboardFleets,
           stack,
           alarmIdsOf: (name) =>
             Object.keys(alarms).filter((id) => alarms[id]?.Properties.Dimensions[0]?.Value === name),
@@ -155,7 +161,7 @@ module.exports = async ({ resolveVariable }) => {
       kind: deploy.reserveConcurrency === false ? 'shared' : 'reserved',
     },
     tags: { app: 'quorate', ...deploy.tags },
-    announcing: announcing({
+    announcing: webhookResources({
       fleets,
       idOf: logicalIdOf,
       people: deploy,

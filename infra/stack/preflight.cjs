@@ -21,14 +21,14 @@ const readBuilt = () => (existsSync(BUILT) ? JSON.parse(readFileSync(BUILT, 'utf
  * The region and account of each ARN in any field of the fleets.
  * @param {readonly Fleet[]} fleets
  */
-const placesOf = (fleets) =>
+const arnLocationsOf = (fleets) =>
   Array.from(JSON.stringify(fleets).matchAll(/"arn:[^:"]+:[^:"]+:([^:"]+):([^:"]+):/g), ([, region, account]) => ({
     region,
     account,
   }));
 
 /** @type {(built: BuiltFleets) => boolean} */
-const isAsBuilt = ({ source, path: builtFrom = source, sha256 }) => {
+const isSourceUnchanged = ({ source, path: builtFrom = source, sha256 }) => {
   const file = path.resolve(SERVICE, builtFrom);
   return existsSync(file) && createHash('sha256').update(readFileSync(file)).digest('hex') === sha256;
 };
@@ -52,18 +52,18 @@ const deployProblem = (built, { provider, custom }) => {
   if (source === 'fleets.example.yml') {
     return 'deploying needs a fleets.yml: copy fleets.example.yml, change it, npm run package';
   }
-  if (!isAsBuilt(built)) {
+  if (!isSourceUnchanged(built)) {
     return `${source} is not the one that was built: npm run package comes first`;
   }
   if (OTHER_PARTITION.test(provider.region)) {
     return `${provider.region} is in a partition of its own, where Quorate was never tried: deploy to another region`;
   }
-  const places = placesOf(fleets);
-  const elsewhere = places.find(({ region }) => region !== provider.region);
-  if (elsewhere !== undefined) {
-    return `${source} names what is in ${elsewhere.region}, and this deploys to ${provider.region}: write region: ${elsewhere.region} under deploy: there`;
+  const locations = arnLocationsOf(fleets);
+  const inOtherRegion = locations.find(({ region }) => region !== provider.region);
+  if (inOtherRegion !== undefined) {
+    return `${source} names what is in ${inOtherRegion.region}, and this deploys to ${provider.region}: write region: ${inOtherRegion.region} under deploy: there`;
   }
-  const accounts = [...new Set(places.map(({ account }) => account))];
+  const accounts = [...new Set(locations.map(({ account }) => account))];
   if (accounts.length > 1) {
     return `${source} names what is in the accounts ${accounts.join(' and ')}: a deployment reaches one`;
   }
@@ -86,12 +86,12 @@ const deployProblem = (built, { provider, custom }) => {
 const accountProblem = async (serverless) => {
   /** @type {BuiltOrEmpty} */
   const { source, fleets, deploy = {} } = readBuilt() ?? { fleets: [] };
-  const meant = deploy.account ?? placesOf(fleets)[0]?.account;
-  if (meant === undefined) return null;
+  const expectedAccount = deploy.account ?? arnLocationsOf(fleets)[0]?.account;
+  if (expectedAccount === undefined) return null;
   const account = await serverless.getProvider('aws').getAccountId();
-  return account === meant
+  return account === expectedAccount
     ? null
-    : `${source} is for account ${meant}, and these credentials are of ${account}: set AWS_PROFILE`;
+    : `${source} is for account ${expectedAccount}, and these credentials are of ${account}: set AWS_PROFILE`;
 };
 
 /**
@@ -113,12 +113,12 @@ const UNRESERVED = 100;
  * error only after minutes and a rollback.
  *
  * @param {number} needed the concurrency that this deployment's functions reserve
- * @param {number | null} held their current reservations; `null`: unreadable, so Lambda checks other functions' share
+ * @param {number | null} reserved their current reservations; `null`: unreadable, so Lambda checks the others' share
  * @param {AccountLimit} limits
  */
-const quotaProblem = (needed, held, { ConcurrentExecutions, UnreservedConcurrentExecutions }) => {
+const quotaProblem = (needed, reserved, { ConcurrentExecutions, UnreservedConcurrentExecutions }) => {
   if (ConcurrentExecutions === undefined || UnreservedConcurrentExecutions === undefined) return null;
-  const others = held === null ? 0 : Math.max(0, ConcurrentExecutions - UnreservedConcurrentExecutions - held);
+  const others = reserved === null ? 0 : Math.max(0, ConcurrentExecutions - UnreservedConcurrentExecutions - reserved);
   if (ConcurrentExecutions - others >= needed + UNRESERVED) return null;
   const taken = others === 0 ? '' : `, of which other functions reserve ${others}`;
   return `this needs ${needed + UNRESERVED} concurrent executions, and the account has ${ConcurrentExecutions}${taken}: ask for more in Service Quotas (AWS Lambda, "Concurrent executions"), or for a trial set reserveConcurrency: false under deploy:`;
@@ -140,7 +140,7 @@ const findQuotaProblem = async (serverless) => {
   );
   const client = new LambdaClient(await serverless.getProvider('aws').getAwsSdkV3Config());
   /** @type {(fn: ServerlessFunction) => Promise<number | null>} */
-  const heldBy = async ({ name: FunctionName }) => {
+  const reservationOf = async ({ name: FunctionName }) => {
     try {
       const response = await client.send(new GetFunctionConcurrencyCommand({ FunctionName }));
       return response.ReservedConcurrentExecutions ?? 0;
@@ -151,9 +151,9 @@ const findQuotaProblem = async (serverless) => {
   const functions = Object.values(serverless.service.functions);
   const settings = await client.send(new GetAccountSettingsCommand({})).catch(() => null);
   if (settings?.AccountLimit === undefined) return null;
-  const held = await Promise.all(functions.map(heldBy));
+  const reserved = await Promise.all(functions.map(reservationOf));
   const needed = sum(functions.map(({ reservedConcurrency = 0 }) => reservedConcurrency));
-  return quotaProblem(needed, held.every((each) => each !== null) ? sum(held) : null, settings.AccountLimit);
+  return quotaProblem(needed, reserved.every((each) => each !== null) ? sum(reserved) : null, settings.AccountLimit);
 };
 
 // oxlint-disable-next-line typescript/no-extraneous-class -- Serverless requires a plugin to be a class.

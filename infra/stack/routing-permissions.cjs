@@ -55,7 +55,7 @@ const zoneOf = ({ routing }) => ({
 });
 
 /** The IAM actions that read the routing, by kind. They have no resource-level permissions, so they need `*`. */
-const SEEN = {
+const READ_ACTIONS = {
   // routing.ts readRules, other-rules.ts readOtherRules.
   application: [
     'elasticloadbalancing:DescribeRules',
@@ -70,13 +70,15 @@ const SEEN = {
 
 /** @param {readonly RoutedFleet[]} fleets the fleets with routing, in act or shadow mode */
 const seeRouting = (fleets) => {
-  const inUse = Object.entries(SEEN).filter(([kind]) => fleets.some(({ routing }) => routing.kind === kind));
+  const inUse = Object.entries(READ_ACTIONS).filter(([kind]) => fleets.some(({ routing }) => routing.kind === kind));
   const actions = unique(inUse.flatMap(([, ofThisKind]) => ofThisKind));
-  const named = ofKind(fleets, 'record');
+  const recordFleets = ofKind(fleets, 'record');
   return [
     ...(actions.length === 0 ? [] : [allow('SeeRouting', actions, '*')]),
     // record-routing.ts readRecordRouting.
-    ...(named.length === 0 ? [] : [allow('SeeRecords', ['route53:ListResourceRecordSets'], named.map(zoneOf))]),
+    ...(recordFleets.length === 0
+      ? []
+      : [allow('SeeRecords', ['route53:ListResourceRecordSets'], recordFleets.map(zoneOf))]),
   ];
 };
 
@@ -87,8 +89,8 @@ const seeRouting = (fleets) => {
 const changeApplication = (fleets) => {
   const arns = fleets.map(({ routing }) => routing.arn);
   const listeners = unique(arns.map(listenerOf));
-  const led = arns.filter((arn) => listenerOf(arn) === arn);
-  const ruled = arns.filter((arn) => listenerOf(arn) !== arn);
+  const listenerArns = arns.filter((arn) => listenerOf(arn) === arn);
+  const ruleArns = arns.filter((arn) => listenerOf(arn) !== arn);
   return [
     // routing-actions.ts preview: creates a rule on the listener.
     allow('Preview', ['elasticloadbalancing:CreateRule'], listeners),
@@ -109,8 +111,8 @@ const changeApplication = (fleets) => {
     // endPreview: only a rule with that tag can be deleted.
     allow('EndPreview', ['elasticloadbalancing:DeleteRule'], listeners.map(rulesOf), taggedAs(fleets)),
     // routing-actions.ts switchTo.
-    ...(led.length === 0 ? [] : [allow('Switch', ['elasticloadbalancing:ModifyListener'], led)]),
-    ...(ruled.length === 0 ? [] : [allow('SwitchRule', ['elasticloadbalancing:ModifyRule'], ruled)]),
+    ...(listenerArns.length === 0 ? [] : [allow('Switch', ['elasticloadbalancing:ModifyListener'], listenerArns)]),
+    ...(ruleArns.length === 0 ? [] : [allow('SwitchRule', ['elasticloadbalancing:ModifyRule'], ruleArns)]),
     // Other rules and listeners opt in to the switch by carrying the fleet's tag.
     allow(
       'SwitchAlong',
@@ -122,7 +124,7 @@ const changeApplication = (fleets) => {
 };
 
 /** @type {{ [Kind in RoutingKind]: (fleets: readonly RoutedFleet<Kind>[]) => PolicyStatement[] }} */
-const CHANGED = {
+const WRITE_STATEMENTS = {
   application: changeApplication,
   // network-routing.ts switchNetwork.
   network: (fleets) => [
@@ -160,16 +162,16 @@ const CHANGED = {
 
 /** @param {readonly RoutedFleet[]} fleets the fleets in act mode */
 const changeRouting = (fleets) => {
-  /** @type {<Kind extends RoutingKind>(kind: Kind, change: (typeof CHANGED)[Kind]) => PolicyStatement[]} */
+  /** @type {<Kind extends RoutingKind>(kind: Kind, change: (typeof WRITE_STATEMENTS)[Kind]) => PolicyStatement[]} */
   const forKind = (kind, change) => {
     const routed = ofKind(fleets, kind);
     return routed.length === 0 ? [] : change(routed);
   };
   return [
-    ...forKind('application', CHANGED.application),
-    ...forKind('network', CHANGED.network),
-    ...forKind('classic', CHANGED.classic),
-    ...forKind('record', CHANGED.record),
+    ...forKind('application', WRITE_STATEMENTS.application),
+    ...forKind('network', WRITE_STATEMENTS.network),
+    ...forKind('classic', WRITE_STATEMENTS.classic),
+    ...forKind('record', WRITE_STATEMENTS.record),
   ];
 };
 

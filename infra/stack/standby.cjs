@@ -8,21 +8,23 @@
 const { aliasArnOf } = require('./checks-alias.cjs');
 const { allow, changeRouting, GROUPS, seeRouting, taggedAs } = require('./routing-permissions.cjs');
 
-const LEADERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
-const COURIER = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] };
+const CONTROLLER_ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
+const REPLICATION_FUNCTION_ARN = { 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] };
 
 /**
  * Failover permissions: on groups with the tag of a fleet in act mode, and on the routing (routing-permissions.cjs).
- * @type {(moving: readonly RoutedFleet[]) => PolicyStatement[]}
+ * @type {(failoverFleets: readonly RoutedFleet[]) => PolicyStatement[]}
  */
-const leadStatements = (moving) => {
-  const tagged = taggedAs(moving);
+const failoverStatements = (failoverFleets) => {
+  const tagged = taggedAs(failoverFleets);
   return [
     // group-actions.ts changeGroup.
     allow('Scale', ['autoscaling:UpdateAutoScalingGroup'], GROUPS, tagged),
-    ...changeRouting(moving),
-    // start-replication.ts callCourier.
-    ...(moving.some(({ sessions }) => sessions !== null) ? [allow('Carry', ['lambda:InvokeFunction'], COURIER)] : []),
+    ...changeRouting(failoverFleets),
+    // start-replication.ts invokeReplication.
+    ...(failoverFleets.some(({ sessions }) => sessions !== null)
+      ? [allow('Carry', ['lambda:InvokeFunction'], REPLICATION_FUNCTION_ARN)]
+      : []),
   ];
 };
 
@@ -36,9 +38,9 @@ const policy = (PolicyName, Statement) => ({
  * Appends a policy to a role of roles.yml. The lists are merged by index, so each `{}` keeps an existing policy.
  * @type {(added: InlinePolicy, ...first: object[]) => object}
  */
-const beside = (added, ...first) => ({ Properties: { Policies: [{}, ...first, added] } });
+const appendPolicy = (added, ...first) => ({ Properties: { Policies: [{}, ...first, added] } });
 
-const INTERFACES = [
+const NETWORK_INTERFACE_ACTIONS = [
   'ec2:AssignPrivateIpAddresses',
   'ec2:CreateNetworkInterface',
   'ec2:DeleteNetworkInterface',
@@ -51,7 +53,7 @@ const INTERFACES = [
  * @param {SessionFleet} fleet
  * @returns {fleet is SnapshotFleet}
  */
-const hasVault = (fleet) => fleet.sessions.vault !== null;
+const hasSnapshots = (fleet) => fleet.sessions.vault !== null;
 
 /**
  * @param {Fleet} fleet
@@ -67,25 +69,25 @@ const hasRouting = (fleet) => fleet.routing !== null;
 
 /**
  * snapshot-bucket.ts: objects under the fleet's prefix, and the fleet's KMS key only through S3.
- * @type {(fleet: SnapshotFleet, place: number) => PolicyStatement[]}
+ * @type {(fleet: SnapshotFleet, index: number) => PolicyStatement[]}
  */
-const vaultStatements = ({ name, sessions: { vault } }, place) => {
+const snapshotStatements = ({ name, sessions: { vault } }, index) => {
   const bucket = { 'Fn::Sub': `arn:\${AWS::Partition}:s3:::${vault.bucket}` };
   const objects = { 'Fn::Sub': `arn:\${AWS::Partition}:s3:::${vault.bucket}/quorate/${name}/*` };
   return [
-    allow(`Keep${place}`, ['s3:PutObject', 's3:GetObject', 's3:DeleteObject'], objects),
-    allow(`List${place}`, ['s3:ListBucket'], bucket, {
+    allow(`Keep${index}`, ['s3:PutObject', 's3:GetObject', 's3:DeleteObject'], objects),
+    allow(`List${index}`, ['s3:ListBucket'], bucket, {
       StringLike: { 's3:prefix': `quorate/${name}/*` },
     }),
     // S3 makes these calls on behalf of the function.
-    allow(`Seal${place}`, ['kms:GenerateDataKey', 'kms:Decrypt'], vault.key, {
+    allow(`Seal${index}`, ['kms:GenerateDataKey', 'kms:Decrypt'], vault.key, {
       StringEquals: { 'kms:ViaService': { 'Fn::Sub': `s3.\${AWS::Region}.amazonaws.com` } },
     }),
   ];
 };
 
-/** @type {(carrying: readonly SessionFleet[], stack: string) => TemplateResource} */
-const courierRole = (carrying, stack) => ({
+/** @type {(sessionFleets: readonly SessionFleet[], stack: string) => TemplateResource} */
+const replicationRole = (sessionFleets, stack) => ({
   Type: 'AWS::IAM::Role',
   Properties: {
     AssumeRolePolicyDocument: {
@@ -111,19 +113,19 @@ const courierRole = (carrying, stack) => ({
           { 'Fn::GetAtt': ['StateTable', 'Arn'] },
           {
             'ForAllValues:StringLike': {
-              'dynamodb:LeadingKeys': carrying.flatMap(({ name }) => [`courier#${name}`, `courier#${name}#*`]),
+              'dynamodb:LeadingKeys': sessionFleets.flatMap(({ name }) => [`courier#${name}`, `courier#${name}#*`]),
             },
           },
         ),
-        ...carrying.filter(hasVault).flatMap(vaultStatements),
+        ...sessionFleets.filter(hasSnapshots).flatMap(snapshotStatements),
         // The Lambda service attaches the function to the VPC. `*`: it checks these permissions before the network
         // interface exists.
-        allow('Attach', INTERFACES, '*'),
+        allow('Attach', NETWORK_INTERFACE_ACTIONS, '*'),
         // The function's own code is denied the same actions.
         {
           Sid: 'NotFromCode',
           Effect: 'Deny',
-          Action: INTERFACES,
+          Action: NETWORK_INTERFACE_ACTIONS,
           Resource: '*',
           Condition: {
             ArnLike: {
@@ -143,32 +145,35 @@ const courierRole = (carrying, stack) => ({
  * @returns resources by logical id, merged with those of roles.yml
  */
 const sideResources = ({ fleets, stack }) => {
-  const moving = fleets.filter(hasRouting).filter(({ policy: { mode } }) => mode === 'act');
-  const carrying = fleets.filter(hasSessions);
+  const failoverFleets = fleets.filter(hasRouting).filter(({ policy: { mode } }) => mode === 'act');
+  const sessionFleets = fleets.filter(hasSessions);
   const routed = fleets.filter(hasRouting);
-  const see = seeRouting(routed);
+  const readStatements = seeRouting(routed);
   // check-replication.ts: a failover dry run calls the replication function's read-only check.
   const check =
-    carrying.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))] : [];
-  const lead = policy('lead', [...see, ...(moving.length > 0 ? leadStatements(moving) : [])]);
+    sessionFleets.length > 0 ? [allow('CheckReplication', ['lambda:InvokeFunction'], aliasArnOf('Courier'))] : [];
+  const failoverPolicy = policy('lead', [
+    ...readStatements,
+    ...(failoverFleets.length > 0 ? failoverStatements(failoverFleets) : []),
+  ]);
   return {
     ...(routed.length > 0
       ? {
-          ...Object.fromEntries(LEADERS.map((role) => [role, beside(lead)])),
-          QueryRole: beside(policy('routing', [...see, ...check])),
+          ...Object.fromEntries(CONTROLLER_ROLES.map((role) => [role, appendPolicy(failoverPolicy)])),
+          QueryRole: appendPolicy(policy('routing', [...readStatements, ...check])),
           // This role has a second policy in roles.yml, for the daily audit.
-          DoctorRole: beside(policy('routing', [...see, ...check]), {}),
+          DoctorRole: appendPolicy(policy('routing', [...readStatements, ...check]), {}),
         }
       : {}),
-    ...(carrying.length > 0 ? { CourierRole: courierRole(carrying, stack) } : {}),
+    ...(sessionFleets.length > 0 ? { CourierRole: replicationRole(sessionFleets, stack) } : {}),
   };
 };
 
 /**
  * The function runs in the VPC. It reaches the members of both groups, and the state table through a gateway endpoint.
- * @type {(carrying: readonly SessionFleet[], network: ProberNetwork) => object}
+ * @type {(sessionFleets: readonly SessionFleet[], network: ProberNetwork) => object}
  */
-const courierFunction = (carrying, { securityGroup, subnets }) => ({
+const replicationFunction = (sessionFleets, { securityGroup, subnets }) => ({
   description: 'Carries sessions to the other side, while a fleet moves',
   handler: 'dist/courier/index.handler',
   role: 'CourierRole',
@@ -177,7 +182,7 @@ const courierFunction = (carrying, { securityGroup, subnets }) => ({
   // Tracking a million entries takes 200 MB.
   memorySize: 1024,
   // For each fleet: the running invocation, its successor, and one for snapshots if the fleet takes them.
-  reservedConcurrency: 2 * carrying.length + carrying.filter(hasVault).length,
+  reservedConcurrency: 2 * sessionFleets.length + sessionFleets.filter(hasSnapshots).length,
   // The controller repeats the request when the function does not report.
   maximumRetryAttempts: 0,
   maximumEventAge: 60,
@@ -188,8 +193,8 @@ const courierFunction = (carrying, { securityGroup, subnets }) => ({
 
 /** @type {(fleets: readonly Fleet[], network: ProberNetwork) => { courier?: object }} */
 const couriers = (fleets, network) => {
-  const carrying = fleets.filter(hasSessions);
-  return carrying.length > 0 ? { courier: courierFunction(carrying, network) } : {};
+  const sessionFleets = fleets.filter(hasSessions);
+  return sessionFleets.length > 0 ? { courier: replicationFunction(sessionFleets, network) } : {};
 };
 
 /**

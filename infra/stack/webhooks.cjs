@@ -16,10 +16,10 @@ const arnOf = (id) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 const secret = (name) => `{{resolve:secretsmanager:${name}}}`;
 
 /** @type {(ApiKeyName: string, ApiKeyValue: string) => object} */
-const keyed = (ApiKeyName, ApiKeyValue) => ({ ApiKeyAuthParameters: { ApiKeyName, ApiKeyValue } });
+const apiKeyAuth = (ApiKeyName, ApiKeyValue) => ({ ApiKeyAuthParameters: { ApiKeyName, ApiKeyValue } });
 
 /** The events of a failover from start to end: receivers must also learn that it was rolled back. */
-const TOLD = ['FailoverStarted', 'UsersMoving', 'UsersMoved', 'FailoverEnded'];
+const FAILOVER_EVENTS = ['FailoverStarted', 'UsersMoving', 'UsersMoved', 'FailoverEnded'];
 
 /** @type {(fleet: WebhookFleet, idOf: LogicalIdOf) => WebhookSpec} */
 const webhookOf = ({ name, announce }, idOf) => ({
@@ -29,18 +29,18 @@ const webhookOf = ({ name, announce }, idOf) => ({
     `Is told of failovers of fleet ${name}`,
     `What the webhook of fleet ${name} is told`,
   ],
-  auth: keyed('x-quorate-key', secret(announce.secret)),
+  auth: apiKeyAuth('x-quorate-key', secret(announce.secret)),
   address: announce.webhook,
-  pattern: { 'detail-type': TOLD, detail: { fleet: [name], mode: ['act'] } },
+  pattern: { 'detail-type': FAILOVER_EVENTS, detail: { fleet: [name], mode: ['act'] } },
   input: {},
   marks: { Metadata: { fleet: name } },
 });
 
 /** EventBridge requires an authorization header, but Slack authenticates by URL and PagerDuty by a key in the body. */
-const SENDER = keyed('x-sender', 'quorate');
+const SENDER = apiKeyAuth('x-sender', 'quorate');
 
 /** @type {(name: string) => WebhookSpec} */
-const chatOf = (name) => ({
+const slackWebhookOf = (name) => ({
   ids: ['SlackKey', 'Slack', 'SlackRule'],
   descriptions: ['Names the sender to Slack', 'Shows messages in Slack', 'What Slack shows'],
   auth: SENDER,
@@ -50,7 +50,7 @@ const chatOf = (name) => ({
 });
 
 /** @type {(name: string, region: Deployment['pagerdutyRegion']) => WebhookSpec} */
-const pagerOf = (name, region) => ({
+const pagerDutyWebhookOf = (name, region) => ({
   ids: ['PagerDutyKey', 'PagerDuty', 'PagerDutyRule'],
   descriptions: ['The routing key of PagerDuty', 'Pages people', 'What people are paged for'],
   auth: {
@@ -112,7 +112,7 @@ const alarmHelpOf = (stack) =>
 const ALARM_KEY = '<region>/<alarm>';
 
 /** @type {(stack: string) => AlarmForwarding} */
-const chatAlarmsOf = (stack) => ({
+const slackAlarmsOf = (stack) => ({
   id: 'Slack',
   descriptionPrefix: `[${stack}] `,
   raised: { text: `*${ALARM_TITLE}* is firing. ${alarmHelpOf(stack)}` },
@@ -123,7 +123,7 @@ const chatAlarmsOf = (stack) => ({
  * Only critical alarms page. The others duplicate a page from a notification, or are not urgent.
  * @type {(stack: string) => AlarmForwarding}
  */
-const pagerAlarmsOf = (stack) => ({
+const pagerDutyAlarmsOf = (stack) => ({
   id: 'PagerDuty',
   descriptionPrefix: `[${stack}] critical: `,
   raised: {
@@ -253,20 +253,20 @@ const deadLettersPolicy = (rules) => ({
  */
 module.exports = ({ fleets, idOf, stack, people: { slack, pagerduty, pagerdutyRegion } }) => {
   const withWebhook = fleets.filter(/** @returns {fleet is WebhookFleet} */ (fleet) => fleet.announce !== null);
-  const posts = [
+  const webhooks = [
     ...withWebhook.map((fleet) => webhookOf(fleet, idOf)),
-    ...(slack === undefined ? [] : [chatOf(slack)]),
-    ...(pagerduty === undefined ? [] : [pagerOf(pagerduty, pagerdutyRegion)]),
+    ...(slack === undefined ? [] : [slackWebhookOf(slack)]),
+    ...(pagerduty === undefined ? [] : [pagerDutyWebhookOf(pagerduty, pagerdutyRegion)]),
   ];
   const alarmRules = [
-    ...(slack === undefined ? [] : [chatAlarmsOf(stack)]),
-    ...(pagerduty === undefined ? [] : [pagerAlarmsOf(stack)]),
+    ...(slack === undefined ? [] : [slackAlarmsOf(stack)]),
+    ...(pagerduty === undefined ? [] : [pagerDutyAlarmsOf(stack)]),
   ].flatMap(alarmRulesOf);
-  const rules = [...posts.map(({ ids }) => ids[2]), ...alarmRules.map(([id]) => id), 'PeopleRule', 'MailFailedRule'];
+  const rules = [...webhooks.map(({ ids }) => ids[2]), ...alarmRules.map(([id]) => id), 'PeopleRule', 'MailFailedRule'];
   return {
-    ...Object.assign({}, ...posts.map(resourcesOf)),
+    ...Object.assign({}, ...webhooks.map(resourcesOf)),
     ...Object.fromEntries(alarmRules),
-    ...(posts.length > 0 && { WebhookRole: webhookRole(posts.map(({ ids }) => ids[1])) }),
+    ...(webhooks.length > 0 && { WebhookRole: webhookRole(webhooks.map(({ ids }) => ids[1])) }),
     DeadLettersPolicy: deadLettersPolicy(rules),
   };
 };

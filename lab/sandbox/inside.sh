@@ -6,12 +6,12 @@ set -eu
 # An ordinary user's PATH on Debian lacks iptables and tc.
 export PATH=$PATH:/usr/sbin:/sbin
 
-# A /run of the lab's own: the real one belongs to the machine (and to its root).
+# The lab needs its own /run, because the machine's belongs to root.
 mount -t tmpfs -o mode=755 lab /run
 mkdir -p /run/netns /run/lab/hosts
 
-# An EC2 host has /var/lib/cloud and a place of Quorate's own beside it. The machine may have neither, and an
-# ordinary user can make none. So /var/lib becomes a directory of links to the machine's, plus these two.
+# An EC2 host has /var/lib/cloud and /var/lib/quorate. The machine may have neither, and an ordinary user cannot create
+# them. So /var/lib becomes a directory with these two, plus links to the machine's entries.
 mkdir /run/lab/var-lib
 mount -t tmpfs -o mode=755 lab /run/lab/var-lib
 mkdir /run/lab/var-lib/.machine
@@ -30,6 +30,6 @@ rmdir /run/lab/var-lib
 ip link set lo up
 
 code=0
-# In the foreground: it keeps the terminal, and bash reaps every orphan meanwhile.
+# The program runs in the foreground, so that it keeps the terminal. Meanwhile bash reaps orphans.
 "$@" || code=$?
 exit "$code"

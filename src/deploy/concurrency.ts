@@ -1,6 +1,8 @@
-/** What Quorate says about the account's Lambda quota *Concurrent executions*. */
+/** The threshold and the warning for the account's Lambda quota *Concurrent executions*. */
 
-/** One fleet without a standby reserves 26, and Lambda keeps 100 for functions that reserve nothing. */
+/**
+ * One fleet without a standby reserves 26 executions, and Lambda keeps 100 for functions without reserved concurrency.
+ */
 export const LEAST_CONCURRENCY = 126;
 
 export const UNRESERVED_WARNING =

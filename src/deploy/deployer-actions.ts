@@ -1,13 +1,17 @@
 /**
- * The IAM actions that deploying and removing need: those of the tools, and those that CloudFormation calls in the deployer's name
- * for each resource type. The names are checked against AWS's service reference; the list was never tried in an AWS account.
+ * The IAM actions needed to deploy and remove the stack: those that the tools call, and those that CloudFormation calls
+ * on the deployer's behalf for each resource type. The names are checked against the AWS Service Authorization
+ * Reference, but the list has never been tested in an AWS account.
  */
 
 export interface Grant {
   readonly service: string;
   /** Separated by spaces. */
   readonly actions: string;
-  /** The end of each ARN after the account, with `STACK` for the stack's name. `*` alone stands where AWS has no resource level. */
+  /**
+   * The part of each ARN after the account, with `STACK` as a placeholder for the stack's name. A bare `*` is used
+   * where AWS has no resource-level permissions.
+   */
   readonly on: readonly string[];
   /** A condition key, and the value that it must have. */
   readonly when?: readonly [key: string, value: string];
@@ -30,7 +34,7 @@ const TAGS = 'TagResource UntagResource';
 const BUCKET = 'BUCKET';
 const FUNCTION = 'function:STACK-*';
 
-/** What the Serverless Framework and the `quorate` command call themselves. */
+/** The calls that the Serverless Framework and the `quorate` command make directly. */
 export const TOOL_GRANTS: readonly Grant[] = [
   grant(
     'cloudformation',
@@ -83,7 +87,8 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       'connection/CONNECTIONS',
     ),
   ],
-  // A connection keeps its credentials in a secret that a service-linked role manages. The team's own secrets are read to fill it.
+  // A connection stores its credentials in a secret that a service-linked role manages. The values are read from the
+  // team's own secrets.
   'AWS::Events::Connection': [
     grant('events', 'CreateConnection UpdateConnection DeleteConnection DescribeConnection', 'connection/CONNECTIONS'),
     grant(
@@ -101,7 +106,7 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       'event-bus/STACK',
     ),
   ],
-  // These actions have no resource level, so they are allowed only as part of a stack operation.
+  // These actions have no resource-level permissions, so they are allowed only as part of a stack operation.
   'AWS::Events::EventBusPolicy': [
     only('aws:CalledViaFirst', 'cloudformation.amazonaws.com', grant('events', 'PutPermission RemovePermission', '*')),
   ],
@@ -184,7 +189,10 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
 };
 
-/** The actions that decide what a role may do. With a permissions boundary they are allowed only for roles that have it. */
+/**
+ * The actions that set a role's permissions. With a permissions boundary, they are allowed only on roles that have that
+ * boundary.
+ */
 export const ROLE_WRITING = grant(
   'iam',
   'CreateRole PutRolePolicy DeleteRolePolicy PutRolePermissionsBoundary',

@@ -30,7 +30,7 @@ const generatedNames = (resources: Resources, type: string): readonly string[] =
     .filter(([, { Type }]) => Type === type)
     .map(([id]) => (id.length > KEPT_ID_CHARS ? `${id.slice(0, KEPT_ID_CHARS)}*` : `${id}-*`));
 
-/** What the capitalised words in a grant stand for. A word with several values gives several ARNs. */
+/** The values of the upper-case placeholders in a grant. A placeholder with several values expands to several ARNs. */
 const wordsOf = (resources: Resources, { vpc = '*' }: DeployConfig) => {
   const stack = stackNameOf(resources);
   const prefix = stack.slice(0, KEPT_CHARS);

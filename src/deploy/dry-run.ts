@@ -1,4 +1,4 @@
-/** Reads the deployed stack, and compares it with a package. It changes nothing in AWS. */
+/** Reads the deployed stack and compares it with a package, without changing anything in AWS. */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import * as v from 'valibot';
@@ -19,7 +19,10 @@ export interface DryRun extends StackChanges {
   readonly isNew: boolean;
 }
 
-/** @param options for the Serverless Framework: stage and params. @throws QuorateError */
+/**
+ * @param options the Serverless Framework's options: stage and params
+ * @throws QuorateError
+ */
 export const compareWithDeployed = async (options: readonly string[], running: Running): Promise<DryRun> => {
   await framework(['deployed', ...options], running);
   const read = async (name: string): Promise<unknown> => parseJson(await readFile(join(running.folder, name), 'utf8'));

@@ -1,4 +1,4 @@
-/** The Serverless Framework (osls), which makes the template of serverless.yml and deploys it. */
+/** Runs the Serverless Framework (osls), which builds the template from serverless.yml and deploys it. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createRequire } from 'node:module';
@@ -6,21 +6,24 @@ import { dirname, join } from 'node:path';
 import { QuorateError } from '../controller/errors.ts';
 import { remedyFor } from './remedies.ts';
 
-/** Beside Quorate in node_modules, or nested in it where a team has another one of its own. */
+/** The framework is next to Quorate in node_modules, or nested inside Quorate if the team has installed another one. */
 const programOf = (): string => {
   const manifest = createRequire(import.meta.url).resolve('serverless/package.json');
   return join(dirname(manifest), 'bin/serverless.js');
 };
 
 export interface Running {
-  /** With serverless.yml. */
+  /** The folder that contains serverless.yml. */
   readonly folder: string;
   readonly signal?: AbortSignal;
-  /** Its own output goes to stderr as it comes. */
+  /** Streams the framework's output to stderr. */
   readonly isVerbose?: boolean;
 }
 
-/** @returns what it printed. @throws QuorateError with its reason and a remedy, in one sentence */
+/**
+ * @returns the framework's output
+ * @throws QuorateError with the reason and a remedy, in one sentence
+ */
 export const framework = async (
   args: readonly string[],
   { folder, signal, isVerbose = false }: Running,
@@ -48,12 +51,12 @@ export const framework = async (
   return output;
 };
 
-/** It writes its version, links and then `Error:` with what matters. */
+/** The framework prints its version and links first; the reason follows `Error:`. */
 const reasonIn = (output: string, command: string): string => {
   const told = output.split(/^\s*(?:✖ )?Error:?\s*$/m).at(-1) ?? output;
   const lines = told.split('\n').map((line) => line.trim());
   const [first = `${command} ended without a word`, second] = lines.filter((line) => line !== '');
-  // One mistake is told once for each place that it spoils.
+  // The framework repeats one error for each place that it affects.
   const isHeading = first.endsWith('errored with:') && second !== undefined;
   return remedyFor(isHeading ? second.replace(/^- Cannot resolve [^:]*: |,$/g, '') : first);
 };

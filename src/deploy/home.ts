@@ -1,12 +1,12 @@
-/** Where Quorate itself is: a checkout, or the package in a team's node_modules. */
+/** Quorate's own location: a checkout, or the package in a team's node_modules. */
 import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as v from 'valibot';
 
-/** Sources and what is built of them lie equally deep. */
+/** The source file and its build output are at the same folder depth. */
 export const HOME = resolve(import.meta.dirname, '../..');
 
-/** Here the source runs as it is, and may have changed since anything was built. */
+/** In a checkout the source runs directly, and may have changed since the last build. */
 export const IS_CHECKOUT = import.meta.filename.endsWith('.ts');
 
 const Manifest = v.object({ version: v.string() });

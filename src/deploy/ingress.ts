@@ -1,4 +1,6 @@
-/** The ingress rules that let the probers in: one list for the template, for `init`'s preview and for its Terraform snippet. */
+/**
+ * The ingress rules that admit the probers. The template, `init`'s preview and its Terraform snippet share this list.
+ */
 import type { Fleet } from '../config/fleet.ts';
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
 
@@ -9,7 +11,9 @@ export interface IngressRule {
   readonly toPort: number;
 }
 
-/** A restarted member takes the next port while its own is still in use, and the probers follow it this far. */
+/**
+ * A restarted member binds the next port while its usual one is still in use. The probers try this many further ports.
+ */
 const SPARE_MEMBER_PORTS = 7;
 const LAST_PORT = 65_535;
 
@@ -26,7 +30,10 @@ const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
   ];
 };
 
-/** The listener's port for the verification request, and the ports of the probers' self-test unless that is one of them. */
+/**
+ * The listener's port for the verification request, plus the ports of the probers' self-test unless the listener uses
+ * one of them.
+ */
 const balancerPorts = ({ routing }: Fleet): readonly number[] => {
   const listener = routing?.kind === 'application' ? [routing.port] : [];
   return listener.some((port) => SELF_TEST_PORTS.includes(port)) ? listener : [...listener, ...SELF_TEST_PORTS];

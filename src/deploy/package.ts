@@ -1,4 +1,4 @@
-/** Packages for deployment, offline and without credentials. */
+/** Builds the deployment package, offline and without credentials. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
@@ -13,19 +13,20 @@ import { readResources } from './template.ts';
 import { putFleets, type WatchedFleets } from './watched-fleets.ts';
 
 export interface Packaging extends Running {
-  /** For the Serverless Framework: stage and params. */
+  /** The Serverless Framework's options: stage and params. */
   readonly options: readonly string[];
-  /** Puts the functions into a folder, and what they watch. */
+  /** Writes the function bundles and their fleet configuration to a folder. */
   readonly putFunctions?: (watched: WatchedFleets, dir: string) => Promise<unknown>;
 }
 
-/** It takes some seconds. */
+/** Packaging normally takes a few seconds. */
 const PACKAGE_TIMEOUT_MS = 120_000;
 export const TEMPLATE = 'cloudformation-template-update-stack.json';
 
 /**
- * In Quorate's own folder: bundles in dist, zips and template in .serverless. Elsewhere a service folder of its own, so that two
- * of them never meet: dist, template and zips side by side, and the plain template in `cloudformation`.
+ * In Quorate's own folder, the bundles go to dist, and the zips and the template to .serverless. Any other folder
+ * becomes a separate service folder, so that two packages never interfere: it holds dist, the template and the zips at
+ * the top level, and the plain template in `cloudformation`.
  *
  * @throws QuorateError
  */
@@ -48,14 +49,16 @@ export const packageService = async (
   await writeFile(join(folder, DEPLOYER_POLICY), `${policy}\n`);
 };
 
-/** Functions that are built already, with what they watch. */
+/** Copies prebuilt functions and adds their fleet configuration. */
 export const copyFunctions = async (from: string, watched: WatchedFleets, dir: string): Promise<void> => {
   await rm(dir, { recursive: true, force: true });
   await cp(from, dir, { recursive: true });
   await putFleets(watched, dir);
 };
 
-/** As the package has them. In a checkout the source may have changed, so they are built anew. */
+/**
+ * Uses the functions shipped in the npm package. In a checkout they are rebuilt, because the source may have changed.
+ */
 const putBuilt = async (watched: WatchedFleets, dir: string): Promise<void> => {
   if (!IS_CHECKOUT) return await copyFunctions(join(HOME, 'lib/functions'), watched, dir);
   const build = [join(HOME, 'tools/build.ts'), '--fleets', watched.path, '--out', dir];

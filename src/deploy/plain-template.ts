@@ -1,6 +1,7 @@
 /**
- * The same deployment as a plain CloudFormation template, for teams without the Serverless Framework: where the code lies and where
- * the probers run are parameters. Code is named after its content, so that a new version is a new name, which CloudFormation needs.
+ * Writes the same deployment as a plain CloudFormation template, for teams without the Serverless Framework. The code's
+ * location and the probers' network are parameters. Zips are named by content hash, because CloudFormation only updates
+ * code whose name has changed.
  */
 import { createHash } from 'node:crypto';
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -23,13 +24,13 @@ const Network = v.object({
   SubnetIds: v.array(v.string()),
 });
 
-/** The Serverless Framework's own bucket, which the code goes through. */
+/** The Serverless Framework's own deployment bucket, to which it uploads the code. */
 const isBucket = (id: string): boolean => id.startsWith('ServerlessDeploymentBucket');
 
 const without = <T>(entries: Readonly<Record<string, T>>): Record<string, T> =>
   Object.fromEntries(Object.entries(entries).filter(([id]) => !isBucket(id)));
 
-/** @param folder of a package: its template and its zips */
+/** @param folder a package folder, with its template and zips */
 export const writePlainTemplate = async (
   folder: string,
   { subnets = [], securityGroup, vpc }: DeployConfig,
@@ -67,7 +68,7 @@ export const writePlainTemplate = async (
     ),
     Outputs: without(template.Outputs),
   };
-  // Without white space: CloudFormation takes 1 MB, and people read serverless.yml.
+  // No whitespace: CloudFormation limits a template to 1 MB, and serverless.yml is the readable version.
   await writeFile(join(out, 'template.json'), `${JSON.stringify(plain)}\n`);
 };
 
@@ -77,7 +78,10 @@ const subnet = (where: string, standard: string | undefined) => ({
   ...(standard === undefined ? {} : { Default: standard }),
 });
 
-/** Copies each zip to its new name. @returns these by the old ones */
+/**
+ * Copies each zip to a name that contains its content hash.
+ * @returns the new names, keyed by the old names
+ */
 const nameByContent = async (
   { Resources }: Template,
   folder: string,
@@ -108,7 +112,7 @@ const withParameters = (
   const name = zips.get(zipOf(Properties)) ?? '';
   const network = v.safeParse(Network, Properties['VpcConfig']);
   const subnets = network.success ? network.output.SubnetIds.length : 0;
-  // The first prober runs in the first subnet, the second one in the second, a courier in both.
+  // The first prober runs in the first subnet, the second prober in the second, and session replication in both.
   const both = [{ Ref: 'SubnetA' }, { Ref: 'SubnetB' }];
   const isSecond = String(Properties['FunctionName']).endsWith('-probe-b');
   return {
@@ -118,7 +122,7 @@ const withParameters = (
       Code: { S3Bucket: { Ref: 'CodeBucket' }, S3Key: { 'Fn::Sub': `\${CodePrefix}${name}` } },
       ...(network.success && {
         VpcConfig: {
-          // A group that the stack creates is a reference already.
+          // A security group that the stack creates is already a reference.
           SecurityGroupIds: network.output.SecurityGroupIds.map((group) =>
             typeof group === 'string' ? { Ref: 'SecurityGroup' } : group,
           ),

@@ -1,4 +1,4 @@
-/** What stands in the way of a deployment, by AWS's own words, and what helps. */
+/** Maps AWS's error messages for a failed deployment to remedies. */
 const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [
     /credentials (were )?not found|Could not load credentials|missing credentials/i,
@@ -20,17 +20,17 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
   [/ENOTFOUND|EAI_AGAIN/, 'is the region one, and is there a network?'],
 ];
 
-/** AWS's own sentence about a name that is taken has over 300 characters, and only the name matters. */
+/** AWS's message about a name conflict has over 300 characters, of which only the name matters. */
 const TAKEN = /already ?exists|ResourceExistenceCheck/i;
 
 const takenRemedy = (name: string | undefined): string =>
   `${name ?? 'a resource'} already exists. After a remove, delete the state that it kept: npx --no-install quorate remove --state. If another stack owns it, deploy another --stage. To see the owner: aws cloudformation describe-stack-resources --physical-resource-id ${name ?? 'NAME'}`;
 
-/** @returns the same reason in one line, with a remedy where one is known */
+/** @returns the reason on one line, followed by a remedy if one is known */
 export const remedyFor = (reason: string): string => {
   if (TAKEN.test(reason)) return takenRemedy(/([\w./-]+)'? already ?exists/i.exec(reason)?.[1]);
   const [, remedy] = REMEDIES.find(([when]) => when.test(reason)) ?? [];
-  // The Serverless Framework names a page of its own where ours is nearer.
+  // Removes the link to the Serverless Framework's own documentation, because our remedy is more specific.
   const plain = reason
     .replace(/ Learn how to .*$/, '')
     .replace(/ \[[^\]]{200,}\]$/, '')

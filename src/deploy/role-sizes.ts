@@ -1,9 +1,12 @@
-/** Checks that IAM will accept the roles of a template. It refuses a role that is too long, in the middle of a deployment. */
+/**
+ * Checks the size of a template's roles in advance. IAM would otherwise reject an oversized role in the middle of a
+ * deployment.
+ */
 import * as v from 'valibot';
 import { QuorateError } from '../controller/errors.ts';
 import { type Resources, stackNameOf } from './template.ts';
 
-/** Of all inline policies of a role together, without white space (IAM quotas). */
+/** The limit for all inline policies of a role together, not counting whitespace (IAM quotas). */
 const ROLE_CHARS_MAX = 10_240;
 
 const Policies = v.optional(v.array(v.object({ PolicyDocument: v.unknown() })), []);
@@ -11,7 +14,7 @@ const Policies = v.optional(v.array(v.object({ PolicyDocument: v.unknown() })), 
 const Alias = v.object({ FunctionName: v.object({ Ref: v.string() }), Name: v.string() });
 
 const ACCOUNT = '123456789012';
-/** No region has a longer name. It is assumed where the fleets file names none. */
+/** The longest region name, assumed if the fleets file names no region. */
 const LONGEST_REGION = 'ap-southeast-2';
 /** CloudFormation ends a name that it generates with 12 or 13 random characters. */
 const RANDOM_SUFFIX = 'x'.repeat(13);
@@ -71,7 +74,7 @@ export const roleSizes = (resources: Resources, region = LONGEST_REGION): Readon
   );
 };
 
-/** @throws QuorateError when a role is too long, with what helps. */
+/** @throws QuorateError with a remedy, if a role exceeds the limit */
 export const checkRoles = (resources: Resources, region: string | undefined): void => {
   for (const [name, chars] of roleSizes(resources, region)) {
     if (chars <= ROLE_CHARS_MAX) continue;

@@ -68,7 +68,7 @@ const settingChanges = (before: StackVersion['tags'], after: StackVersion['tags'
     .filter((name) => before[name] !== after[name])
     .map((name) => ({ name, from: before[name] ?? null, to: after[name] ?? null }));
 
-/** Every version describes a fleet's schedule in these words (infra/stack/fleets.cjs). */
+/** Every version uses this description for a fleet's schedule (infra/stack/fleets.cjs). */
 const SCHEDULE = /^Quorate watches fleet (\S+) \((\w+)\)$/;
 
 const modesOf = (resources: Resources): StackVersion['tags'] =>
@@ -104,7 +104,7 @@ const permissionChanges = (holder: string, before: Resource, after: Resource): r
   ];
 };
 
-/** These resources are a permission as a whole. */
+/** Each resource of these types is itself one permission. */
 const GRANTING_TYPES = new Set(['AWS::Lambda::Permission', 'AWS::EC2::SecurityGroupIngress']);
 
 const permissionsOf = (resource: Resource): readonly string[] => {

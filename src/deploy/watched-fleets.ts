@@ -1,4 +1,7 @@
-/** The fleets that a deployment is made for, beside its functions: the bundles hold none, so that they are the same for everybody. */
+/**
+ * The fleet configuration of a deployment. It is written next to the function bundles, so that the bundles are
+ * identical for all users.
+ */
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { readdir, writeFile } from 'node:fs/promises';
@@ -9,10 +12,10 @@ import { readDeployment, readFleetsFile } from '../config/read-fleets.ts';
 import { ingressRules } from './ingress.ts';
 
 export interface WatchedFleets {
-  /** Name of the file, for people. */
+  /** The fleets file's name, for display. */
   readonly source: string;
   readonly path: string;
-  /** Of the file: deploying refuses when it changed since. */
+  /** The hash of the fleets file. A deployment is refused if the file has changed since. */
   readonly sha256: string;
   readonly fleets: readonly Fleet[];
   readonly deploy: DeployConfig;
@@ -25,7 +28,7 @@ export const watchedFleets = (file: string, source = file): WatchedFleets => {
   return { source, path: resolve(file), sha256, fleets, deploy: readDeployment(file) };
 };
 
-/** `fleets.js` for each function in `dir`, and `fleets.json` for the template and the tool that deploys it. */
+/** Writes `fleets.js` for each function in `dir`, and `fleets.json` for the template and the tool that deploys it. */
 export const putFleets = async (
   watched: Omit<WatchedFleets, 'deploy'> & Partial<WatchedFleets>,
   dir: string,
@@ -40,7 +43,8 @@ export const putFleets = async (
   for (const each of functions) {
     if (each.isDirectory()) await writeFile(join(dir, each.name, 'fleets.js'), module);
   }
-  // Deploying looks whether the file is still the same: from the service's folder, on whichever machine that is.
+  // The path is relative to the service folder, so that a deployment can check on any machine whether the file has
+  // changed.
   const path = relative(dirname(dir), watched.path);
   const built = { ...watched, path, ingress: ingressRules(watched.fleets) };
   await writeFile(join(dir, 'fleets.json'), `${JSON.stringify(built, null, 2)}\n`);

@@ -15,7 +15,10 @@ import { wrong } from './failure.ts';
 import { type HttpProbeRequest, type HttpProbeResponse, probeHttp } from './http-probe.ts';
 import { within } from './within.ts';
 
-/** Since 3.12 the status alone gives the answer. 3.10 answers with a text, and its status is not known to be reliable. */
+/**
+ * Since 3.12 the status code alone is the result. 3.10 responds with a text body, and its status code is not known to
+ * be reliable.
+ */
 const readSafe = ({ status, body }: HttpProbeResponse): ProbeOutcome<boolean> =>
   body === '' ? { answer: 'ok', value: status === 200 } : wrong('garbage', 'not a status alone');
 
@@ -35,7 +38,7 @@ interface OpenRequest {
   readonly answer: Promise<Probe<boolean>>;
 }
 
-/** By address and port. */
+/** The pending requests, by address and port. */
 const requests = new Map<string, OpenRequest>();
 
 /** The result's `tookMs` counts from the request, so it is an upper bound of the response's age. */

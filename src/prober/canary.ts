@@ -44,7 +44,7 @@ const WIDEN_AFTER_MS = 100;
 const RESAMPLE_SLOW_MS = 10_000;
 /** Each new connection may leave more reads queued on the member. */
 const RECONNECT_EVERY_MS = 30_000;
-/** Members that are gone leave their records behind. */
+/** The state of a member that is no longer probed is dropped after this long. */
 const FORGET_MS = 600_000;
 
 interface CanaryState {
@@ -118,7 +118,7 @@ const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRou
   const hasReplied = sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
   if (hasReplied !== true) {
     for (const partition of more) void reads.send(connection, partition);
-    // No partition thread takes part in this request, so its answer shows that the connection works.
+    // No partition thread takes part in this request, so a response shows that the connection works.
     void connection.state();
   }
   await within(reads.allEnded(), leftMs());
@@ -162,7 +162,10 @@ const connect = async (
   return fresh;
 };
 
-/** An answer on the new connection shows that the old one was broken, and the next broken one is replaced without a pause. */
+/**
+ * A response on the new connection shows that the old connection was broken, so the next broken one is replaced without
+ * a delay.
+ */
 const allowReconnectOnAnswer = async (member: CanaryState, connection: MemberConnection): Promise<void> => {
   if ((await connection.state()).says !== 'lost') member.reconnectAfterMs = 0;
 };

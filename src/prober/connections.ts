@@ -28,7 +28,7 @@ export interface FleetConnections {
     bounds: { readonly port: number; readonly deadlineMs: number },
   ) => Promise<PeerCheck>;
   readonly unserved: UnservedProbe;
-  /** Closes every connection. A process can end without it. */
+  /** Closes every connection. The process can exit without this call. */
   readonly close: () => void;
 }
 

@@ -1,4 +1,4 @@
-/** The headers of `HEAD /hazelcast/health`. The body of a GET would wait for other members; never ask for it. */
+/** Parses the headers of `HEAD /hazelcast/health`. Never use GET, because its body waits for other members. */
 import type { IncomingHttpHeaders } from 'node:http';
 import type { ProbeOutcome } from './attempt.ts';
 import type { MemberHealth } from './evaluate/responses.ts';

@@ -1,6 +1,6 @@
 /**
- * Backs off from a path that asks for a login. Spring Security and its like create a session for each such request, so a
- * probe every few seconds fills the session map (measured: 96 sessions in 8 rounds).
+ * Backs off from a path that requires a login. Spring Security and similar frameworks create a session for each such
+ * request, so a probe every few seconds fills the session map (measured: 96 sessions in 8 rounds).
  */
 import type { Probe } from '../core/model/observed/probes.ts';
 import { attempt, type Endpoint, type ProbeLimits } from './attempt.ts';
@@ -50,7 +50,10 @@ export const probeWithLoginBackoff = async <T>(
   return probe;
 };
 
-/** The wait is as long as the path has asked for a login so far, so a brief redirect delays the next good answer only briefly. */
+/**
+ * The backoff equals the time for which the path has required a login, so a brief redirect delays the next successful
+ * probe only briefly.
+ */
 const nextRequestAtMs = ({ sinceMs, askedAtMs }: Backoff): number =>
   askedAtMs + Math.min(WAIT_MS.max, Math.max(WAIT_MS.min, askedAtMs - sinceMs));
 
@@ -72,6 +75,6 @@ const recognisingLogins = <T>(spec: HttpProbeRequest<T>): HttpProbeRequest<T> =>
   },
 });
 
-/** An answer that sets a cookie has probably created a session, wherever it leads. */
+/** A response that sets a cookie has probably created a session, wherever it redirects to. */
 const isLogin = ({ headers }: HttpProbeResponse): boolean =>
   headers['set-cookie'] !== undefined || LOGIN_LOCATION.test(headers.location ?? '');

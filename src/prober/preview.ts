@@ -37,7 +37,7 @@ export const preview = async (
   const expected = routing.verify?.status;
   const question = {
     ...usual,
-    // The status decides, so a page of any size will do.
+    // Only the status code counts, so a page of any size is accepted.
     isExpected: () => true,
     readsBody: false,
     read: ({ status }: HttpProbeResponse) => ({ answer: 'ok', value: status }) as const,

@@ -27,7 +27,7 @@ export interface InstanceProbeOptions extends MemberProbeOptions {
   readonly isLast?: boolean;
 }
 
-/** Never rejects. A fleet without an application to call gives `ok` after 0 ms for it. */
+/** Never rejects. If the fleet has no application check, that probe is reported as `ok` after 0 ms. */
 export const probeInstance = async (
   fleet: ProbedFleet,
   address: Address,

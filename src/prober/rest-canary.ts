@@ -59,7 +59,7 @@ interface RestCanaryState {
   readonly hanging: Set<HangingRead>;
   /** By key, when the member last answered it. */
   readonly answered: Map<number, number>;
-  /** The last answer that was not reported yet. */
+  /** The latest reply that has not been reported yet. */
   heard: { readonly key: number; readonly tookMs: number } | null;
   /** How long the latest replies took. */
   recentMs: readonly number[];
@@ -94,7 +94,7 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
   };
   const isSuspended = (): boolean =>
     [...members.values()].some(({ isSilent, lookedAtMs }) => isSilent && nowMs() - lookedAtMs < SILENCE_MS);
-  /** Keys that others have answered since the first read began to hang here; the latest answer first. */
+  /** The keys that other members have answered since this member's first read began to hang, latest reply first. */
   const answeredElsewhere = (member: RestCanaryState): readonly number[] => {
     const sinceMs = firstOf(member)?.askedAtMs ?? nowMs();
     const answers = [...members.values()]

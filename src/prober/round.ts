@@ -96,7 +96,7 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
 export const clampDeadline = (wantedMs: number): number =>
   Math.min(DEADLINE_MS.max, Math.max(DEADLINE_MS.min, wantedMs));
 
-/** A mistake in the fleets file, which must not look like a cluster that is down. */
+/** Reports a mistake in the fleets file, which must not look like a cluster outage. */
 const allRefused = (fleet: Fleet, [first]: readonly InstanceRef[]): ProbeReply => ({
   failed: `every node is outside the networks of fleet ${fleet.name} (${fleet.networks[0]}), for example ${first?.address}`,
 });
@@ -182,7 +182,7 @@ const runPeerChecks = async (
     ),
   );
 
-/** Resolves at the first answer of any address, or when all have failed. */
+/** Resolves when any address responds, or when all have failed. */
 const canReachAny = async (addresses: readonly Address[], bounds: ProbeLimits): Promise<boolean> => {
   const answers = addresses
     .flatMap((address) => SELF_TEST_PORTS.map((port) => ({ address, port })))

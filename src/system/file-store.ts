@@ -1,6 +1,6 @@
 /**
- * The state row in a local SQLite file, for `quorate watch` off Lambda. Same promises as the DynamoDB store: every
- * write is one atomic statement that raises `version`, and several processes may use the file at once.
+ * The state row in a local SQLite file, for `quorate watch` outside Lambda. The guarantees are those of the DynamoDB
+ * store: every write is one atomic statement that increments `version`, and several processes may use the file at once.
  */
 import { DatabaseSync } from 'node:sqlite';
 import { withQueuedCommand } from '../controller/command-queue.ts';
@@ -93,7 +93,7 @@ export interface FileStore extends StateStore {
   close(): void;
 }
 
-/** @param path of the file; it is created when missing, its folder is not. */
+/** @param path the file's path. A missing file is created, but a missing folder is not. */
 export const createFileStore = (path: string): FileStore => {
   const opened = opener(path);
   const run = async (sql: string, values: Values): Promise<number> =>

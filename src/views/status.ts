@@ -1,4 +1,4 @@
-/** `status`: the state at the last tick. It needs only the row, so it works while everything else is down. */
+/** `status`: the state at the last tick. The report needs only the row, so it works while everything else is down. */
 
 import { isLive } from '../controller/lease.ts';
 import { withMemoryTrends } from '../controller/memory-trends.ts';

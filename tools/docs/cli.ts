@@ -42,10 +42,12 @@ const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${tex
 
 type Row = readonly string[];
 
-/** An option that this many commands describe in the same words is described once. */
+/** An option with the same description in at least this many commands is listed once, as a shared option. */
 const SHARED_BY = 3;
 
-/** A flag that has two such descriptions stays with its commands, or the reader could not tell which one applies. */
+/**
+ * A flag with two frequent descriptions is listed under its commands, or the reader could not tell which one applies.
+ */
 const sharedRows = (commands: readonly Command[]): readonly Row[] => {
   const frequent = [...Map.groupBy(commands.flatMap(optionRows), String).values()].flatMap((rows) =>
     rows.length >= SHARED_BY ? rows.slice(0, 1) : [],

@@ -233,7 +233,10 @@ const FULL: readonly Job[] = [
   },
 ];
 
-/** With `VERSIONS`, these files play all their cases (test/e2e/hazelcast/selection.ts). A freeze of 65 s outlasts the client's heartbeat timeout. */
+/**
+ * With `VERSIONS`, these files run all their cases (test/e2e/hazelcast/selection.ts). A freeze of 65 s outlasts the
+ * client's heartbeat timeout.
+ */
 const EVERY_VERSION = {
   VERSIONS: RELEASES.map(({ version }) => version).join(','),
   FREEZE_S: '65',
@@ -246,7 +249,7 @@ const EXTRA_NEEDS: Readonly<Record<string, readonly Requirement[]>> = {
   'test/e2e/fleet/hosts.test.ts': ['filters'],
 };
 
-/** One job for each file, because each takes minutes. */
+/** One job for each file, because each file takes minutes. */
 const versionJobs = (project: 'versions' | 'lab', exclude: readonly string[] = []): readonly Job[] =>
   filesIn({ ...PROJECTS[project], exclude }).map((file) => ({
     name: `${project}.${basename(file, '.test.ts')}`,

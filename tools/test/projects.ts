@@ -1,4 +1,7 @@
-/** The folders of each vitest project. A project says how its tests run (vitest.config.ts); a job says when (jobs.ts). */
+/**
+ * The folders of each vitest project. A project defines how its tests run (vitest.config.ts); a job defines when
+ * (jobs.ts).
+ */
 import { globSync } from 'node:fs';
 import { matchesGlob, resolve } from 'node:path';
 
@@ -19,7 +22,7 @@ export const PROJECTS = {
   decisions: testsIn('test/simulation/stories'),
   /** Real sockets, threads and child processes, with deadlines in real time. */
   process: testsIn('test/integration/{aws-calls,commands,package,probes,report-page,templates}', 'lab/test/process'),
-  /** What needs Linux: the scripts that run on hosts, JVMs, namespaces, and loopback addresses other than 127.0.0.1. */
+  /** Tests that need Linux: host scripts, JVMs, namespaces, and loopback addresses other than 127.0.0.1. */
   host: testsIn('test/integration/host', 'lab/test/host'),
   contract: testsIn('test/integration/{aws,eviction,state-table}', 'lab/test/emulator'),
   fence: testsIn('test/integration/fence'),

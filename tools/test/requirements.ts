@@ -1,4 +1,4 @@
-/** What a test job can need of the machine: how to find what is missing, and what to download or build first. */
+/** The prerequisites of test jobs: how to detect missing tools, and what to download or build first. */
 import { join } from 'node:path';
 import { mustRun } from '../../lab/sandbox/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
@@ -41,9 +41,9 @@ const REQUIREMENTS = {
 export type Requirement = keyof typeof REQUIREMENTS;
 
 /**
- * Installs missing packages where no password is needed, and then downloads and builds.
- * @returns what is still missing
- * @throws Error with the words of the download or build that failed
+ * Installs missing packages if no password is needed, and then runs the downloads and builds.
+ * @returns the tools that are still missing
+ * @throws Error with the message of the download or build that failed
  */
 export type Provide = (needs: readonly Requirement[]) => Promise<readonly MissingTool[]>;
 

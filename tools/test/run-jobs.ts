@@ -1,4 +1,4 @@
-/** Runs test jobs one after the other, and each of them once. Tests with real deadlines must have the machine to themselves. */
+/** Runs test jobs sequentially, each of them once. Tests with real-time deadlines need exclusive use of the machine. */
 import { join } from 'node:path';
 import { reasonOf } from '../../lab/sandbox/command.ts';
 import { PATHS } from '../../lab/setup/paths.ts';
@@ -9,9 +9,9 @@ import { type Options, runScript } from './run-script.ts';
 import { closingLines, hasFailed, type JobResult } from './tally.ts';
 
 export interface RunOptions {
-  /** A job that lacks a tool fails. Otherwise it is left out. */
+  /** If set, a job that lacks a tool fails. Otherwise the job is skipped. */
   readonly isStrict: boolean;
-  /** Gets each result at once, with all that the job printed. It returns the result to report. */
+  /** Called as soon as a job ends, with its result and its full output. Returns the result to report. */
   readonly store?: (result: JobResult, log: string) => JobResult;
 }
 
@@ -88,7 +88,7 @@ const runJob = async (job: Job, { provide, isStrict, ...context }: JobContext): 
   return isComplete ? { ...NONE, passed: 1 } : { ...NONE, failed: 1 };
 };
 
-/** A run that ends badly without a failed test, or without its result, counts as one failure. */
+/** A run that exits with an error but no failed test, or that prints no tally, counts as one failure. */
 const runVitest = async (selection: readonly string[], options: Options): Promise<Counts> => {
   const reporters = REPORTERS.map((reporter) => `--reporter=${reporter}`);
   // Vitest writes to a pipe here. FORCE_COLOR would also reach the programs whose output the tests read.

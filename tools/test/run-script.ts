@@ -1,17 +1,17 @@
-/** Runs one test job in a process of its own, which cannot hold up the others for ever. */
+/** Runs one test job in its own process, with a timeout so that it cannot block the other jobs indefinitely. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { CHECKOUT } from './projects.ts';
 
-/** Against a job that hangs; the longest one takes about 15 minutes on two cores. */
+/** Ends a job that hangs. The longest job takes about 15 minutes on two cores. */
 const RUN_TIMEOUT_MS = 2_400_000;
-/** How long the output of a script that has exited may take to arrive. */
+/** How long to wait for the remaining output after a script has exited. */
 const OUTPUT_WITHIN_MS = 5_000;
 
 export interface Options {
   readonly environment?: Readonly<Record<string, string>>;
-  /** Gets both output streams as they come. */
+  /** Receives stdout and stderr as they arrive. */
   readonly onOutput?: (text: string) => void;
   /** Interrupts the script, as Ctrl+C does. */
   readonly signal?: AbortSignal;

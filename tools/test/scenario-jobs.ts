@@ -1,9 +1,9 @@
-/** One job for each lab scenario, so that hours of them can be interrupted and resumed. */
+/** One job for each lab scenario, so that a run of several hours can be interrupted and resumed. */
 import { join } from 'node:path';
 import { SCENARIOS } from '../../lab/scenarios/all.ts';
 import type { Job } from './jobs.ts';
 
-/** The file in which a scenario's job leaves what it measured. */
+/** The file to which a scenario's job writes its measurements. */
 export const measurementsOf = (folder: string, scenario: string): string =>
   join(folder, `scenario.${scenario}.measured.json`);
 

@@ -1,4 +1,4 @@
-/** The results of `npm run test:full`, in one folder for each state of the source. */
+/** Stores the results of `npm run test:full`, in one folder for each revision of the source. */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
@@ -8,7 +8,8 @@ import { parseJson } from '../../src/text/parse-json.ts';
 import { hasFailed, JobResult } from './tally.ts';
 
 /**
- * The commit, followed by a digest of the uncommitted changes if there are any. A result never counts for other source than it tested.
+ * The commit, followed by a digest of any uncommitted changes, so that a result counts only for the source that it
+ * tested.
  * @throws Error outside a git checkout
  */
 export const revisionOf = (checkout: string): string => {
@@ -33,7 +34,10 @@ export const readResult = (folder: string, job: string): JobResult | null => {
   return parsed.success ? parsed.output : null;
 };
 
-/** A later pass does not hide a failure: the result counts the earlier ones, and their logs stay. @returns the stored result */
+/**
+ * A later pass does not hide a failure: the result counts earlier failures, and their logs are kept.
+ * @returns the stored result
+ */
 export const storeResult = (folder: string, result: JobResult, log: string): JobResult => {
   const before = readResult(folder, result.job);
   const failedBefore = before !== null && hasFailed(before) && before.missing === undefined;

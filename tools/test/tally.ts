@@ -1,4 +1,4 @@
-/** The results of test jobs, and the table with which a run ends. Pure. */
+/** The results of test jobs, and the summary table at the end of a run. Pure. */
 import * as v from 'valibot';
 
 /** `npm run test:full` stores this. */
@@ -8,7 +8,7 @@ export const JobResult = v.object({
   failed: v.number(),
   /** The tests that skipped themselves, as `FILE > NAME`. */
   skipped: v.array(v.string()),
-  /** The failed tests, likewise. A job can also fail without one, in a hook or a build. */
+  /** The failed tests, in the same format. A job can also fail without a failed test, in a hook or a build. */
   failures: v.array(v.string()),
   seconds: v.number(),
   /** The tools without which the job could not run. */
@@ -46,7 +46,7 @@ const skippedLines = (results: readonly JobResult[]): readonly string[] => {
     results.flatMap(({ skipped }) => skipped),
     (test) => test.split(' > ')[0],
   );
-  // The title of a test that can skip itself says what it needs.
+  // The title of a test that can skip itself names its prerequisite.
   return [...byFile.values()].map(
     ([first, ...more]) => `Skipped: ${first}${more.length > 0 ? ` (and ${more.length} more in this file)` : ''}`,
   );

@@ -1,4 +1,7 @@
-/** `node unused-permissions.ts FOLDER`: the check with which `npm run lab -- all` ends, on the stored results of the scenario jobs. */
+/**
+ * `node unused-permissions.ts FOLDER`: runs the final check of `npm run lab -- all` on the stored results of the
+ * scenario jobs.
+ */
 import { existsSync, readFileSync } from 'node:fs';
 import { validate } from '../../lab/measure/result.ts';
 import { unusedPermissions } from '../../lab/measure/unused-permissions.ts';

@@ -12,10 +12,10 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- The line of Hazelcast: src/main is for all of them, src/line-LINE for one. lab/setup/prepare.ts gives both. -->
+    <!-- The Hazelcast release line: src/main is shared, src/line-LINE is specific. lab/setup/prepare.ts sets both. -->
     <hazelcast.version>5.7.0</hazelcast.version>
     <lab.line>5.7</lab.line>
-    <!-- Where lab/setup/prepare.ts wants member.jar and lib/. -->
+    <!-- The output directory for member.jar and lib/, set by lab/setup/prepare.ts. -->
     <lab.output>${project.build.directory}</lab.output>
   </properties>
 
@@ -29,7 +29,7 @@
 
   <build>
     <finalName>member</finalName>
-    <!-- Each line for itself: classes of another one would get into the jar. -->
+    <!-- One directory per release line, or another line's classes would end up in the jar. -->
     <directory>${project.basedir}/target/${lab.line}</directory>
     <plugins>
       <plugin>
@@ -79,7 +79,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- No unit tests here: the lab's checks run the real thing. Kept out of the life cycle so that nothing more is downloaded. -->
+      <!-- There are no unit tests (the lab's checks run the real server), so their plugin need not be downloaded. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-surefire-plugin</artifactId>

@@ -1,5 +1,5 @@
-// The function's side of the lab's Lambda: loads the built bundle and answers one event at a time.
-// It stands where AWS's runtime interface client stands, and knows nothing of the rest of the lab.
+// The function runtime of the emulated Lambda: loads the built bundle and handles one event at a time.
+// This file replaces AWS's runtime interface client, and is independent of the rest of the lab.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { performance } from 'node:perf_hooks';

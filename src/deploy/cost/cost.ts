@@ -1,6 +1,6 @@
 /**
- * What a fleet costs in a month while all is well: prices x quantities, each with its arithmetic. An incident adds cents: a
- * minute of ticks every second is a few hundred more probes.
+ * The monthly cost of a healthy fleet, as prices x quantities, each with its calculation. An incident adds only cents:
+ * a minute with a tick every second is a few hundred more probes.
  */
 import type { Fleet } from '../../config/fleet.ts';
 import { RETENTION_DAYS } from '../../incidents/recording/segments.ts';
@@ -28,13 +28,15 @@ import type { Deployed } from './template.ts';
 
 export interface CostLine {
   readonly what: string;
-  /** For people: the product whose result is `usd`. */
+  /** The human-readable multiplication whose result is `usd`. */
   readonly arithmetic: string;
-  /** A month. */
+  /** US dollars per month. */
   readonly usd: number;
 }
 
-/** A fleet that is looked at once a minute and not watched in between (controller/loop.ts). */
+/**
+ * Whether the fleet is in low-cost mode: it is probed once a minute and not watched in between (controller/loop.ts).
+ */
 export const isFrugal = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
 
 /** In low-cost mode the reads would cost more than everything else together. infra/stack/finalize-template.cjs repeats this rule. */
@@ -53,13 +55,13 @@ export const fleetCost = (about: Fleetwise): readonly CostLine[] => [
   ...storeCost(about),
   ...tellingCost(about),
   ...(readsBalancerMetrics(about.fleet) ? [balancerMetricsCost(about)] : []),
-  // A frugal fleet stores only its incidents.
+  // In low-cost mode only incidents are recorded.
   ...(isFrugal(about.fleet)
     ? []
     : recordingCost(1, ticksAMinute(about.fleet) * recordedBytes(about.nodes), about.prices)),
 ];
 
-/** The stored amount is that of a bucket in which as much expires as is added. */
+/** Storage is calculated for the steady state, in which as much data expires as is added. */
 export const recordingCost = (writesPerMinute: number, bytesPerMinute: number, prices: Prices): readonly CostLine[] => [
   line('recordings, writes', [[MINUTES_A_MONTH, 'minutes'], [writesPerMinute]], prices.s3PutPer1000, THOUSAND),
   line(
@@ -73,7 +75,7 @@ export const recordingCost = (writesPerMinute: number, bytesPerMinute: number, p
   ),
 ];
 
-/** What is there once, however many fleets there are. */
+/** The cost of the resources that exist once per deployment, however many fleets it has. */
 export const sharedCost = (deployed: Deployed, prices: Prices): readonly CostLine[] => [
   line('dashboard', [[deployed.dashboards]], prices.dashboard),
   line('alarms of the deployment', [[deployed.sharedAlarms]], prices.alarm),
@@ -151,7 +153,7 @@ const tellingCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly Co
   ];
 };
 
-/** For one target group: three metrics of its own, and one of its load balancer. */
+/** Assumes one target group: three metrics of the target group, and one of its load balancer. */
 const BALANCER_METRICS = 4;
 
 const balancerMetricsCost = ({ prices }: Fleetwise): CostLine =>
@@ -173,5 +175,5 @@ const line = (
   };
 };
 
-/** Six digits are as precise as the inputs. */
+/** Six significant digits match the precision of the inputs. */
 const text = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 6 });

@@ -1,28 +1,29 @@
 /**
- * AWS list prices in US dollars, without any free tier: other things in the account may use that up. Read in November 2026
- * from AWS's price pages and from published copies of its price list. Those of eu-central-1 that differ, DynamoDB and logs,
- * are AWS's prices of before November 2024, halved as DynamoDB's then were: check them in the AWS pricing calculator.
+ * AWS list prices in US dollars. The free tier is ignored, because other workloads in the account may use it up. Read
+ * in November 2026 from AWS's pricing pages and from published copies of its price list. The eu-central-1 prices that
+ * differ (DynamoDB and logs) are AWS's prices from before November 2024, with the halving that AWS then applied to
+ * DynamoDB: check them in the AWS Pricing Calculator.
  */
 export interface Prices {
   readonly lambdaPerMillionRequests: number;
   /** arm64, first tier. */
   readonly lambdaPerGbSecond: number;
-  /** On demand: one for each KB of the item that is written. */
+  /** On-demand capacity: one write unit for each KB of the written item. */
   readonly dynamoPerMillionWrites: number;
-  /** On demand, strongly consistent: one for each 4 KB of the item that is read. */
+  /** On-demand capacity, strongly consistent: one read unit for each 4 KB of the item read. */
   readonly dynamoPerMillionReads: number;
-  /** A month, and by the hour in which it is sent. */
+  /** Per metric and month, prorated by the hours in which the metric is sent. */
   readonly metric: number;
   readonly metricCallPer1000: number;
-  /** GetMetricData, by the metrics in each request. */
+  /** GetMetricData, billed by the number of metrics in each request. */
   readonly metricReadPer1000: number;
-  /** Of standard resolution, a month. */
+  /** Per standard-resolution alarm and month. */
   readonly alarm: number;
   readonly dashboard: number;
-  /** Written. Kept for 30 days it costs less than a cent. */
+  /** Ingestion only. Storing the logs for 30 days costs less than a cent. */
   readonly logsPerGb: number;
   readonly schedulePerMillion: number;
-  /** S3 Standard: a thousand PUT requests, and a GB for a month. */
+  /** S3 Standard: per thousand PUT requests, and per GB-month. */
   readonly s3PutPer1000: number;
   readonly s3PerGb: number;
 }

@@ -1,15 +1,15 @@
-/** What of a packaged template costs money: memory of functions, alarms, dashboards. */
+/** Reads the parts of a packaged template that affect cost: function memory, alarms and dashboards. */
 import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { fileInvalid } from '../../controller/errors.ts';
 
 export interface Deployed {
   readonly scheduleMb: number;
-  /** One number for each prober. */
+  /** The memory size of each prober. */
   readonly probersMb: readonly number[];
-  /** Alarms by the name of their fleet. */
+  /** The number of alarms, by fleet name. */
   readonly alarms: Readonly<Record<string, number>>;
-  /** Alarms of the deployment as a whole. */
+  /** The number of alarms that belong to no single fleet. */
   readonly sharedAlarms: number;
   readonly dashboards: number;
 }
@@ -37,7 +37,10 @@ const Alarm = v.looseObject({
   Dimensions: v.array(v.looseObject({ Name: v.string(), Value: v.unknown() })),
 });
 
-/** @param file as packaging leaves it. @throws ConfigInvalid */
+/**
+ * @param file the path of a packaged template
+ * @throws ConfigInvalid
+ */
 export const readDeployed = (file: string): Deployed => {
   let text: string;
   try {
@@ -60,7 +63,7 @@ export const readDeployed = (file: string): Deployed => {
   return {
     scheduleMb: schedule.MemorySize,
     probersMb: functions
-      // A courier is in the VPC too, and costs nothing but while a fleet moves.
+      // The session replication function also runs in the VPC, but costs nothing except during a failover.
       .filter(({ FunctionName }) => FunctionName.includes('-probe-'))
       .map(({ MemorySize }) => MemorySize),
     alarms: countsOf(fleets.filter((fleet) => fleet !== null)),

@@ -60,7 +60,7 @@ interface OpenSegment {
   readonly fromMs: number;
   toMs: number;
   isTroubled: boolean;
-  /** The segment has a suspect member or is part of an incident, including the quiet minutes at its end. */
+  /** The segment has a suspect member or is part of an incident, including the quiet minutes at the incident's end. */
   isWanted: boolean;
   text: string;
   readonly parts: Promise<Uint8Array>[];

@@ -44,7 +44,7 @@ export type ReadOutcome =
   /** The member replied with a value, or with any error other than out of memory. */
   | { readonly outcome: 'replied'; readonly tookMs: number }
   | { readonly outcome: 'outOfMemory'; readonly detail: string }
-  /** The connection closed, or the partition changed its owner, before an answer came. */
+  /** The connection closed, or the partition changed its owner, before a response arrived. */
   | { readonly outcome: 'lost' };
 
 /** A member's response to the cluster state request. */
@@ -80,7 +80,7 @@ export interface MemberConnection {
   readonly measured: () => Promise<MigrationMetrics | null>;
   /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
   readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
-  /** Never rejects. Stays open as long as the member does not answer and the connection lasts. */
+  /** Never rejects. Stays pending until the member responds or the connection closes. */
   readonly read: (partition: number) => Promise<ReadOutcome>;
   /** Like `read`, for any map. */
   readonly serviceOf: (map: string, partition: number) => Promise<Service>;

@@ -14,7 +14,7 @@ export interface MigrationMetrics {
 
 /** Members measure every 5 s by default. */
 const MEASURED_EVERY_MS = 5_000;
-/** An answer that took this long waited for a new measurement. A quicker one may have been stored already. */
+/** A response that took this long waited for a new measurement. A faster response may hold a stored measurement. */
 const WAITED_FROM_MS = 1_000;
 /** A member with metrics off logs a stack trace at level SEVERE for each request (measured on 4.2 and 5.7). */
 const PAUSE_AFTER_ERROR_MS = 600_000;
@@ -41,7 +41,7 @@ export const createMetricsReader = (
     const answeredAtMs = askedAtMs + stop();
     const metrics = answer && metricsIn(answer);
     const hasWaited = next > 0n && answeredAtMs - askedAtMs >= WAITED_FROM_MS;
-    // A member answers only with a measurement that is newer than its previous answer.
+    // A member responds only with a measurement that is newer than its previous response.
     const storedSinceMs = Math.max(askedAtMs - MEASURED_EVERY_MS, last?.answeredAtMs ?? -Infinity);
     if (metrics !== null) next = metrics.next;
     last = {

@@ -177,7 +177,10 @@ export const errorIn = (answer: ProtocolMessage): string | null =>
 export const outOfMemoryDetail = (error: string): string | null => OUT_OF_MEMORY.exec(error)?.[0] ?? null;
 
 const REFUSED = /SplitBrainProtectionException/;
-/** The errors of a read that no owner served. Any other error, such as a missing permission, says nothing about the data. */
+/**
+ * The errors of a read that no owner served. Any other error, such as a missing permission, is no evidence about the
+ * data.
+ */
 const UNREACHABLE =
   /(NoDataMemberInCluster|WrongTarget|TargetNotMember|MemberLeft|OperationTimeout)Exception|OutOfMemoryError/;
 

@@ -1,7 +1,7 @@
-/** A request that is not sent again while it is unanswered: later callers wait for the same answer. */
+/** A request that is not sent again while it is pending: later callers wait for the same response. */
 export interface SingleRequest<T> {
   readonly ask: () => Promise<T>;
-  /** How long the request has been unanswered; 0 when none is open. */
+  /** How long the request has been pending, or 0 if none is. */
   readonly openMs: () => number;
 }
 

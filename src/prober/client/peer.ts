@@ -6,7 +6,7 @@ import { failureOf, type ProbeFailure, wrong } from '../failure.ts';
 import { correlationOf, createReader, encode, type ProtocolMessage, type Request, typeOf } from './frames.ts';
 
 export interface Peer {
-  /** Never rejects. `null`: the connection ended before an answer came. */
+  /** Never rejects. Returns `null` if the connection ended before a response arrived. */
   readonly ask: (request: Request) => Promise<ProtocolMessage | null>;
   /** Why the connection ended, or `null` while it is open. */
   readonly failure: () => ProbeFailure | null;

@@ -39,7 +39,7 @@ export interface ConnectionPool {
   readonly close: () => void;
 }
 
-/** @param open never rejects. */
+/** @param open must not reject */
 export const createPool = (
   open: (hostPort: HostPort) => Promise<MemberConnection | ConnectFailure>,
   nowMs: () => number,

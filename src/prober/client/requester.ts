@@ -23,7 +23,7 @@ export type SendResult =
   | { readonly absent: CanaryAbsence };
 
 export interface Requester {
-  /** Never rejects. Takes some seconds at most: connecting has a deadline of its own. */
+  /** Never rejects. Takes a few seconds at most, because connecting has its own timeout. */
   readonly ask: (question: PeerCheckRequest) => Promise<SendResult>;
 }
 

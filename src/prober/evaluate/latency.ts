@@ -1,4 +1,7 @@
-/** How long a member's canary replies took. A late reply is never a failure by itself: the core decides what lasting latency means. */
+/**
+ * Evaluates the latency of a member's canary replies. A late reply is never a failure by itself: the core decides what
+ * sustained latency means.
+ */
 import type { Failure, ProbeResult } from '../../core/model/observed/probes.ts';
 import type { Canary } from './responses.ts';
 

@@ -1,6 +1,7 @@
 /**
- * Which of the named maps the application has created. Only those are read: to look up a map's split-brain protection, a member fixes the
- * map's configuration and initializes its MapStore, unless a request has done so before (measured on 4.2, 5.0 and 5.7).
+ * Finds which of the named maps the application has created. Only those maps are read: to look up a map's split-brain
+ * protection, a member fixes the map's configuration and initializes its MapStore, unless an earlier request has done
+ * so (measured on 4.2, 5.0 and 5.7).
  */
 import type { Endpoint } from '../attempt.ts';
 import { type ClientSettings, type ClusterLayout, isOpenConnection, openConnection } from '../client/connection.ts';

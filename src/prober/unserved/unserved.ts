@@ -1,6 +1,7 @@
 /**
- * Can the cluster serve its data? The canaries cover the partitions that the group's members own. This probe covers the other partitions
- * and the session maps, with the canary's read, through one healthy member. It never connects to a member outside the group (I12).
+ * Checks whether the cluster can serve its data. The canaries cover the partitions that the group's members own. This
+ * probe covers the other partitions and the session maps, using the canary's read through one healthy member. It never
+ * connects to a member outside the group (I12).
  */
 import type { Fleet } from '../../config/fleet.ts';
 import type { ProbeRequest } from '../../controller/ports.ts';
@@ -15,12 +16,12 @@ import { createExistingMaps } from './existing-maps.ts';
 import { createPortionReads, type PortionReads } from './portion-reads.ts';
 import { type GroupNames, mapPortion, type Portion, sumOf, uncoveredPartitions } from './portions.ts';
 
-/** The group's members, and what they answered in this round. */
+/** The group's members, and their responses in this round. */
 export interface ProbedGroup extends Pick<ProbeRequest, 'nodes' | 'known'> {
   readonly sights: ResponsesByMember;
 }
 
-/** Never rejects. `undefined`: the data is served, or no member can be asked. */
+/** Never rejects. Returns `undefined` if the data is served, or if there is no member to read through. */
 export type UnservedProbe = (group: ProbedGroup) => Promise<UnservedData | undefined>;
 
 /** Portions that are read in each round, in addition to the suspect ones. */

@@ -1,9 +1,12 @@
-/** A client of one member, through one connection that is never replaced: see `../../prober/client/connection.ts` for why. */
+/**
+ * A client for a single member, with one connection that is never replaced. `../../prober/client/connection.ts`
+ * explains why.
+ */
 import { Client, type ClientConfig, LifecycleState, ReconnectMode } from 'hazelcast-client';
 import type { Address } from '../../core/model/observed/identity.ts';
 import { type Alone, connectionsOf } from './wire.ts';
 
-/** A member answers within 100 ms (measured); one that hangs accepts and says nothing. */
+/** A healthy member responds within 100 ms (measured). A hung member accepts the connection and never responds. */
 const CONNECT_MS = 3_000;
 const NEVER_MS = 86_400_000;
 
@@ -20,7 +23,7 @@ const configOf = ({ cluster, port }: Cluster, address: Address): ClientConfig =>
     smartRouting: false,
   },
   connectionStrategy: {
-    // The client is ours to close before it is connected.
+    // Returns the client before it has connected, so that it can be shut down at any time.
     asyncStart: true,
     reconnectMode: ReconnectMode.OFF,
     connectionRetry: { clusterConnectTimeoutMillis: 0 },
@@ -29,19 +32,20 @@ const configOf = ({ cluster, port }: Cluster, address: Address): ClientConfig =>
   metrics: { enabled: false },
   properties: {
     'hazelcast.logging.level': 'OFF',
-    // After a frozen minute the client would close good connections before it reads what has arrived.
+    // After the process has been frozen for a minute, the client would close healthy connections before reading the
+    // data that has arrived.
     'hazelcast.client.heartbeat.interval': NEVER_MS,
     'hazelcast.client.heartbeat.timeout': NEVER_MS,
-    // Otherwise it tries to connect to addresses that the member tells.
+    // With this option enabled, the client tries to connect to addresses that the member advertises.
     'hazelcast.discovery.public.ip.enabled': false,
-    // How soon a question ends whose connection broke. The default is 100 ms, for every line.
+    // How soon a request fails after its connection breaks. The default is 100 ms, for every connection.
     'hazelcast.client.internal.clean.resources.millis': 500,
-    // Many small requests at once are written together; costs 64 KiB of buffer.
+    // Batches concurrent small requests into one write, at the cost of a 64 KiB buffer.
     'hazelcast.client.autopipelining.enabled': true,
   },
 });
 
-/** Never rejects: `null` when the member cannot be connected to, whatever the reason. */
+/** Never rejects. Returns `null` if the connection fails for any reason. */
 export const connectAlone = async (cluster: Cluster, address: Address): Promise<Alone | null> => {
   const connected = Promise.withResolvers<boolean>();
   const timer = setTimeout(() => connected.resolve(false), CONNECT_MS);
@@ -56,7 +60,7 @@ export const connectAlone = async (cluster: Cluster, address: Address): Promise<
     if (connection !== undefined) return { client, connection };
     await client.shutdown();
   } catch {
-    // A configuration that the client refuses, or an error of its own: there is no connection.
+    // The client rejected the configuration or failed internally. Either way there is no connection.
   } finally {
     clearTimeout(timer);
   }

@@ -1,4 +1,4 @@
-/** Connects a courier to the side that it reads and the one that it writes to. */
+/** Connects the replication function to its source and target clusters. */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../../core/model/replication-check.ts';
 import type { Change, KeptSource, SchemaText, Source, Target } from '../replication/ports.ts';
@@ -14,7 +14,7 @@ export interface Endpoints {
   readonly maps: readonly string[];
 }
 
-/** Never rejects. Takes some seconds at most: a member that hangs costs its own deadline. */
+/** Never rejects. Takes a few seconds at most, because each member's connection attempt has its own timeout. */
 export const connectSides = async (
   { from, to, maps }: Endpoints,
   hear: (change: Change) => void,
@@ -31,7 +31,7 @@ export const connectSides = async (
   return { ok: true, value: { source, target: await targetOf(members.value, maps, schemas) } };
 };
 
-/** The side that a generation of the vault is taken from. Never rejects. */
+/** Connects to the cluster that a snapshot is taken from. Never rejects. */
 export const connectKept = async (side: Side, maps: readonly string[]): Promise<Fallible<KeptSource>> => {
   const opened = await openSource(side, maps, null);
   if (!opened.ok) return opened;
@@ -40,7 +40,7 @@ export const connectKept = async (side: Side, maps: readonly string[]): Promise<
   return { ok: true, value: { ...source, learn: book.bring, schemas: book.all } };
 };
 
-/** The side that a generation is restored to, connected once it has the entries' schemas. Never rejects. */
+/** Connects to the cluster that a snapshot is restored to, and sends it the entries' schemas first. Never rejects. */
 export const connectRestored = async (
   side: Side,
   maps: readonly string[],
@@ -54,7 +54,7 @@ export const connectRestored = async (
   return sent;
 };
 
-/** Connects to a side, lists its maps and disconnects. Never rejects. */
+/** Connects to a cluster, lists its maps and disconnects. Never rejects. */
 export const checkSide = async (
   side: Side,
   maps: readonly string[],

@@ -1,9 +1,9 @@
 /**
- * Deadlines of many short requests. A timer for each would cost as much as the request itself; one check of all of them every
- * 200 ms is precise enough for deadlines of seconds.
+ * Tracks the deadlines of many short requests. One timer per request would cost as much as the request itself, and
+ * checking all of them every 200 ms is precise enough for deadlines measured in seconds.
  */
 export interface Deadlines {
-  /** What `promise` resolves with, or `late` some time after `ms`. Rejects with it. */
+  /** Settles as `promise` does, or resolves with `late` shortly after `ms` has elapsed. */
   readonly within: <T>(promise: Promise<T>, ms: number) => Promise<T | 'late'>;
   readonly close: () => void;
 }
@@ -20,7 +20,7 @@ export const createDeadlines = (): Deadlines => {
   const look = (): void => {
     const nowMs = performance.now();
     const late = [...waiting].filter(({ untilMs }) => untilMs < nowMs);
-    // A busy process runs late timers before it reads what has arrived.
+    // A busy process runs overdue timers before it reads pending responses, so those are read first.
     setImmediate(() => {
       for (const each of late) if (waiting.delete(each)) each.late();
     });
@@ -31,7 +31,7 @@ export const createDeadlines = (): Deadlines => {
       const first = Promise.withResolvers<T | 'late'>();
       const own = { untilMs: performance.now() + ms, late: () => first.resolve('late') };
       waiting.add(own);
-      // Cheaper than a race, which makes three promises more.
+      // Cheaper than `Promise.race`, which creates three more promises.
       promise.then(first.resolve, first.reject);
       try {
         return await first.promise;
@@ -41,7 +41,7 @@ export const createDeadlines = (): Deadlines => {
     },
     close: () => {
       clearInterval(timer);
-      // Once it is closed, no deadline is checked any more.
+      // No deadline is checked after closing, so all pending requests time out now.
       for (const each of waiting) each.late();
       waiting.clear();
     },

@@ -1,4 +1,7 @@
-/** Source and target by the fleets file. The request names nodes and sides, never ports, cluster names or networks (I12). */
+/**
+ * Resolves source and target from the fleets file. A request names only members and groups, never ports, cluster names
+ * or networks (I12).
+ */
 import { describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { networksOf } from '../../prober/networks.ts';
@@ -17,7 +20,7 @@ export const endpointsOf = (fleet: Fleet, { from, to }: CarryRequest): Fallible<
   return { ok: true, value: { from: source.value, to: target.value, maps } };
 };
 
-/** The one side of a vault's generation: taken from it, or put there. */
+/** Resolves the one cluster that a snapshot is taken from or restored to. */
 export const vaultEndpointOf = (
   fleet: Fleet,
   end: End,

@@ -1,9 +1,9 @@
-/** Reads one entry with its times from a member's answer to `Map.GetEntryView`. */
+/** Decodes one entry and its expiry times from a member's response to `Map.GetEntryView`. */
 import { lifeLeft } from '../replication/expiry.ts';
 import type { Entry, Stored } from '../replication/ports.ts';
 import type { Message } from './wire.ts';
 
-/** Offsets of the entry's version, and of the times that decide how long it lives. */
+/** Byte offsets of the entry's version and of the times that determine its expiry. */
 const AT = { endsAt: 16, updatedAt: 48, version: 56, ttl: 64, maxIdle: 72 };
 
 const longAt = (content: Buffer, at: number): number =>
@@ -12,10 +12,10 @@ const longAt = (content: Buffer, at: number): number =>
 const viewIn = (answer: Message): { readonly content: Buffer; readonly value: Buffer } | null => {
   answer.nextFrame();
   if (answer.peekNextFrame().isNullFrame()) return null;
-  // Begin of the view.
+  // Skips the begin frame of the entry view.
   answer.nextFrame();
   const { content } = answer.nextFrame();
-  // The key, which we asked for.
+  // Skips the key, which the caller already has.
   answer.nextFrame();
   return { content, value: answer.nextFrame().content };
 };

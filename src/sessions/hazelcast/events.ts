@@ -1,17 +1,20 @@
-/** Reads a member's events about entries that it owns itself. */
+/** Decodes the events that a member sends for the entries it owns. */
 import type { Change } from '../replication/ports.ts';
 import type { Message } from './wire.ts';
 
 const EVENT_TYPE = 0x01_19_02;
 const KIND_AT = 16;
 
-/** Bits of `EntryEventType`. An eviction for want of memory, or of a whole map, is no log-out. */
+/**
+ * Bits of `EntryEventType`. Evictions (under memory pressure, or of a whole map) are omitted because they are not
+ * logouts.
+ */
 const KINDS: Readonly<Record<number, Change['what']>> = {
   1: 'put',
   2: 'gone',
   4: 'put',
   16: 'ended',
-  // Merged after a split, and loaded from a store.
+  // 128: merged after a split-brain. 512: loaded from a MapStore.
   128: 'put',
   512: 'put',
 };

@@ -1,11 +1,13 @@
-/** A map's in-memory format, which hazelcast-client has no codec for: `MC.GetMapConfig` of the client protocol 2.x. */
+/**
+ * Reads a map's in-memory format with `MC.GetMapConfig` (client protocol 2.x), for which hazelcast-client has no codec.
+ */
 import { type Member, tryAsk } from './members.ts';
 import { library } from './wire.ts';
 
 const REQUEST_TYPE = 0x20_03_00;
-/** Type, correlation id and partition. */
+/** The message type, correlation ID and partition ID. */
 const INITIAL_BYTES = 16;
-/** The first field of the answer. */
+/** The format is the first field of the response. */
 const FORMAT_AT = 13;
 /** The id of `InMemoryFormat.OBJECT`. BINARY and NATIVE both store the bytes. */
 const OBJECT = 1;

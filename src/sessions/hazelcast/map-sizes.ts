@@ -6,14 +6,17 @@ import type { Member } from './members.ts';
 import { ask, library, type Message } from './wire.ts';
 
 const MAP_SERVICE = 'hz:impl:mapService';
-/** Hazelcast's own maps, such as `__sql.catalog`, begin with this. */
+/** The prefix of Hazelcast's internal maps, such as `__sql.catalog`. */
 const INTERNAL_PREFIX = '__';
-/** A size is counted by every member, so it never arrives while one of them hangs. */
+/** Every member takes part in a size request, so the response never arrives while any member hangs. */
 const DEADLINE_MS = 2_000;
-/** Limits the requests that are sent at once. Maps beyond the limit are listed with an unknown size. */
+/** Limits the number of concurrent size requests. Maps beyond the limit are listed with an unknown size. */
 const SIZED_MAX = 500;
 
-/** Never rejects. @param named the maps of the fleets file, which are listed first, whether they exist or not */
+/**
+ * Never rejects.
+ * @param named the maps in the fleets file, which are listed first whether or not they exist
+ */
 export const readMapSizes = async (member: Member, named: readonly string[]): Promise<Fallible<readonly MapSize[]>> => {
   const codec = library.ClientGetDistributedObjectsCodec;
   const answer = await answerTo(member, codec.encodeRequest());
@@ -39,7 +42,7 @@ const sizeOf = async (member: Member, name: string): Promise<number | null> => {
   return answer === null ? null : library.MapSizeCodec.decodeResponse(answer);
 };
 
-/** Unlike `tryAsk`, a late answer does not suspend the member, because it may be waiting for another one. */
+/** Unlike in `tryInvoke`, a timeout does not suspend the member, because it may be waiting for another member. */
 const answerTo = async (member: Member, request: Message): Promise<Message | null> => {
   const answer = await within(
     ask(member, request, -1).catch(() => null),

@@ -1,6 +1,6 @@
 /**
- * Connections to the members of one side: one to each member that the request names, and to no other, reopened when it breaks
- * or stalls. A connected member itself says which partitions it owns.
+ * Keeps one connection to each member that the request names, and to no other member. A connection is reopened when it
+ * breaks or stalls. Each connected member reports which partitions it owns.
  */
 
 import type { Fallible } from '../../core/model/observed/fallible.ts';
@@ -14,15 +14,15 @@ export interface Member extends Alone {
   readonly number: number;
   readonly uuid: Uuid;
   readonly deadlines: Deadlines;
-  /** It did not answer in time and is not asked before this moment, on `performance.now()`. */
+  /** After a timeout, the member is sent no requests until this time (on the `performance.now()` clock). */
   restsUntilMs: number;
-  /** A request has missed its deadline, and it is not known yet whether the connection is the cause. */
+  /** A request has timed out, and it is not yet known whether the connection is the cause. */
   isSuspect: boolean;
 }
 
 export interface Members {
   readonly all: () => readonly Member[];
-  /** The one that says it owns this partition. */
+  /** The member that reports itself as the owner of this partition. */
   readonly ownerOf: (partition: number) => Member | null;
   readonly close: () => void;
 }
@@ -34,16 +34,16 @@ export interface Side {
 }
 
 const REOPEN_MS = 3_000;
-/** How long a member that did not answer is left alone. Its partitions count as unreadable meanwhile. */
+/** How long a member is suspended after a timeout. Its partitions count as unreadable during that time. */
 const REST_MS = 5_000;
-/** A ping needs no partition thread, so a member that has just accepted a connection answers it within milliseconds. */
+/** A ping needs no partition thread, so a member that has just accepted a connection responds within milliseconds. */
 const PING_MS = 500;
 
 let opened = 0;
 
 /**
- * Resolves when every member was tried once. Never rejects.
- * @param prepare makes a member ready; `false`: the member is not used.
+ * Resolves after one connection attempt to every member. Never rejects.
+ * @param prepare sets up a new connection; if it returns `false`, the member is not used
  */
 export const openMembers = async (
   { cluster, port, addresses }: Side,
@@ -72,7 +72,7 @@ export const openMembers = async (
         open.delete(address);
         closeOne(member);
       } else if (!member.isSuspect) {
-        // A stalled connection delivers no events, so no other request would reveal it.
+        // A stalled connection just stops delivering events, so only a ping reveals the stall.
         void ping(member, REOPEN_MS);
       }
     }
@@ -99,7 +99,7 @@ export const openMembers = async (
   };
 };
 
-/** Marks the connection as suspect unless it answers in time. Never rejects. */
+/** Marks the connection as suspect unless the member responds in time. Never rejects. */
 const ping = async (member: Member, deadlineMs: number): Promise<void> => {
   const asked = ask(member, library.ClientPingCodec.encodeRequest(), -1);
   const answer = await member.deadlines.within(asked, deadlineMs).catch(() => 'late');
@@ -107,8 +107,9 @@ const ping = async (member: Member, deadlineMs: number): Promise<void> => {
 };
 
 /**
- * Whether this connection stalls although its member has just answered on a new one. One of a member's output threads can
- * starve its connections while the others work (docs/adr/0019-a-dropped-member-is-killed-while-its-peers-stall.md).
+ * Whether this connection is stalled although its member has just responded on a new one. One of a member's output
+ * threads can starve its connections while the other threads work
+ * (docs/adr/0019-a-dropped-member-is-killed-while-its-peers-stall.md).
  */
 const isStalled = async (member: Member): Promise<boolean> => {
   member.isSuspect = false;
@@ -121,13 +122,13 @@ const closeOne = ({ client }: Member): void => void client.shutdown().catch(() =
 const isUsable = ({ connection, restsUntilMs }: Member): boolean =>
   connection.isAlive() && restsUntilMs <= performance.now();
 
-/** Undefined while no member owns the partition, although the client's types say otherwise. */
+/** Returns `undefined` while no member owns the partition, although the client's types do not declare that. */
 const ownerUuid = ({ client }: Member, partition: number): Uuid | undefined =>
   client.getPartitionService().getPartitionOwner(partition);
 
 const owns = (member: Member, partition: number): boolean => ownerUuid(member, partition)?.equals(member.uuid) ?? false;
 
-/** One request with a deadline: a member that misses it rests. Never rejects. */
+/** Sends one request with a deadline, and suspends the member if it times out. Never rejects. */
 export const tryAsk = async (
   member: Member,
   request: Message,
@@ -144,7 +145,7 @@ export const tryAsk = async (
   }
 };
 
-/** Of a key, in the members' own numbering; their partition count is the same on all of them. */
+/** The partition of a key, as the cluster numbers it. All members have the same partition count. */
 export const partitionOf = ({ client }: Member, key: Buffer): number =>
   Math.abs(dataOf(key).getPartitionHash()) % client.getPartitionService().getPartitionCount();
 

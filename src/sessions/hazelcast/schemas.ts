@@ -1,6 +1,7 @@
 /**
- * Compact values name their schema by a number, and a cluster without that schema cannot read them. So each schema is sent to the
- * new side before the first value that needs it, with the schemas of nested records, which only the record itself names.
+ * A Compact value refers to its schema by ID, and a cluster without that schema cannot read the value. Each schema is
+ * therefore sent to the target before the first value that needs it. So are the schemas of nested records, whose IDs
+ * appear only in the record itself.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Bytes, SchemaText } from '../replication/ports.ts';
@@ -8,7 +9,7 @@ import { type Member, type Members, tryAsk } from './members.ts';
 import { dataOf, insideOf, type Long, library, type Schema } from './wire.ts';
 
 export interface Schemas {
-  /** Never rejects. An error: the schema could not be sent, and no value that needs it may be written. */
+  /** Delivers the schemas that an entry needs. After an error the entry must not be written. Never rejects. */
   readonly bring: (key: Bytes, value: Bytes) => Promise<Fallible<null>>;
 }
 
@@ -18,12 +19,12 @@ type Deliver = (schema: Schema) => Promise<Fallible<null>>;
 const TYPE_AT = 4;
 const COMPACT = -55;
 const SCHEMA_AT = 8;
-/** Of `FieldKind`: a record, and an array of them. */
+/** The `FieldKind` values for a nested record and for an array of records. */
 const RECORDS = new Set([29, 30]);
 const DEADLINE_MS = 3_000;
-/** A member that has just joined may be missing from the first answer. */
+/** Sending is retried because a member that has just joined may be missing from the first response. */
 const SEND = { tries: 10, pauseMs: 200 };
-/** Sessions are not nested more deeply than this. */
+/** Sessions are assumed not to be nested more deeply than this. */
 const DEPTH_MAX = 64;
 
 const DONE = { ok: true, value: null } as const;
@@ -32,7 +33,7 @@ const DONE = { ok: true, value: null } as const;
 export const createSchemas = (source: Members, target: Members): Schemas =>
   schemasOf(source, async (schema) => await sendSchema(target, schema));
 
-/** Collects schemas of the source, to be stored with a generation. */
+/** Collects the source's schemas, which are stored with a snapshot. */
 export const createSchemaBook = (source: Members): Schemas & { readonly all: () => readonly SchemaText[] } => {
   const found: SchemaText[] = [];
   const schemas = schemasOf(source, async ({ typeName, fields }) => {
@@ -53,7 +54,7 @@ export const sendSchemas = async (target: Members, schemas: readonly SchemaText[
 };
 
 const schemasOf = (source: Members, deliver: Deliver): Schemas => {
-  /** Schemas without records inside, by the bytes of their number: seen once is enough. */
+  /** The IDs (as bytes) of delivered schemas without nested records. Their values need not be inspected again. */
   const flat = new Set<string>();
   const bringing = new Map<string, Promise<Fallible<Schema>>>();
   const bringOne = async (reader: Member, id: Long): Promise<Fallible<Schema>> => {
@@ -92,7 +93,9 @@ const schemasOf = (source: Members, deliver: Deliver): Schemas => {
   };
 };
 
-/** The first schema that the client lacks to read the value. The value itself is discarded. */
+/**
+ * The ID of the first schema that the client needs to deserialize the value and does not have. The value is discarded.
+ */
 const missingIn = ({ client }: Member, bytes: Bytes): Long | null => {
   try {
     insideOf(client).getSerializationService().toObject(dataOf(bytes));
@@ -102,7 +105,7 @@ const missingIn = ({ client }: Member, bytes: Bytes): Long | null => {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- SchemaNotFoundError, undeclared
       return error.schemaId as Long;
     }
-    // Any other read error does not call for a schema.
+    // No other deserialization error indicates a missing schema.
     return null;
   }
 };
@@ -126,7 +129,7 @@ const sendSchema = async (target: Members, schema: SchemaText): Promise<Fallible
   return { ok: false, error: `the new side does not take the schema of ${schema.typeName}` };
 };
 
-/** By every member of its cluster. */
+/** Sends the schema, and returns whether every member of the target cluster has it. */
 const isKnownTo = async (writer: Member, schema: SchemaText): Promise<boolean> => {
   const request = library.ClientSendSchemaCodec.encodeRequest(schema);
   const sent = await tryAsk(writer, request, { partition: -1, deadlineMs: DEADLINE_MS });

@@ -1,4 +1,6 @@
-/** The side that is read. Only connections with a change listener are used, so that no change after a read is missed. */
+/**
+ * Reads the source cluster. Only connections with an entry listener are used, so that no change after a read is missed.
+ */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { within } from '../../prober/within.ts';
 import type { Change, Source } from '../replication/ports.ts';
@@ -9,10 +11,10 @@ import { readMapSizes } from './map-sizes.ts';
 import { assignPartitions, type Member, type Members, openMembers, partitionOf, type Side, tryAsk } from './members.ts';
 import { ask, dataOf, library } from './wire.ts';
 
-/** A healthy member answers within 10 ms, one in a garbage collection within a second. */
+/** A healthy member responds within 10 ms, or within a second during a garbage collection. */
 const READ_MS = 3_000;
 const LISTEN_MS = 3_000;
-/** A page of 200 keys of 50 bytes is 10 KB; the entries are read one by one. */
+/** A page of 200 keys of 50 bytes each is 10 KB. The entries are then read one by one. */
 const PAGE_KEYS = 200;
 
 export interface OpenSource {
@@ -21,8 +23,8 @@ export interface OpenSource {
 }
 
 /**
- * Never rejects. An error: no member could be connected to and listened to.
- * @param hear `null`: changes are not listened for
+ * Never rejects. Returns an error if no member accepted both a connection and the listeners.
+ * @param onChange `null` registers no listeners
  */
 export const openSource = async (
   side: Side,
@@ -54,7 +56,8 @@ const listenAll = async (member: Member, maps: readonly string[], hear: (change:
   try {
     await Promise.all(
       maps.map(async (name, map) => {
-        // Only for the member's own entries: a listener for all of them would wait for every member, including sick ones.
+        // Listens only to the member's own entries. A cluster-wide listener would wait for every member, including
+        // unresponsive ones.
         const request = library.MapAddEntryListenerCodec.encodeRequest(name, false, EVENT_FLAGS, true);
         await ask(member, request, -1, (message) => {
           const event = eventIn(message);
@@ -70,7 +73,7 @@ const listenAll = async (member: Member, maps: readonly string[], hear: (change:
 
 const NO_OWNER = { ok: false, error: 'no member that can be read owns it' } as const;
 
-/** Pages of keys, each from the member that owns the partition. */
+/** Reads pages of keys, each from the member that owns the partition. */
 export const pagesOf =
   (members: Members, maps: readonly string[]): Source['page'] =>
   async (map, partition, place) => {

@@ -1,4 +1,4 @@
-/** The side that is written to. Every write is conditional and atomic. */
+/** Writes to the target cluster. Every write is conditional and atomic. */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Attempt, Bytes, Condition, Entry, Stored, Target } from '../replication/ports.ts';
 import { storedIn } from './entry.ts';
@@ -8,17 +8,20 @@ import type { Schemas } from './schemas.ts';
 import { pagesOf } from './source.ts';
 import { dataOf, library, type Message } from './wire.ts';
 
-/** A backup that does not answer is waited for 5 s by the member itself. */
+/** The member itself waits 5 s for a backup that does not respond. */
 const WRITE_MS = 8_000;
-/** The lock expires by itself if we crash. Longer than the three requests under it may take. */
+/**
+ * The lock expires by itself if this process crashes. The lease outlasts the three requests that are sent under the
+ * lock.
+ */
 const LEASE_MS = 30_000;
 const LOCK_WAIT_MS = 1_000;
-/** Locks belong to a client and a thread. Each key is used by one task at a time, so one thread id is enough. */
+/** A lock belongs to a client and a thread. Only one task uses a key at a time, so one thread ID is enough. */
 const THREAD = 1;
-/** Offset of the value in an answer. */
+/** The byte offset of the value in a response. */
 const VALUE_AT = 13;
 
-/** Never rejects. An error: no member could be connected to. */
+/** Never rejects. Returns an error if no member accepted a connection. */
 export const openTarget = async (side: Side, maps: readonly string[]): Promise<Fallible<Members>> => {
   const members = await openMembers(side, async (member) => {
     await assignPartitions(member, maps[0] ?? '');
@@ -76,7 +79,7 @@ export const targetOf = async (members: Members, maps: readonly string[], schema
 type Send = (request: Message) => Promise<Fallible<Message>>;
 
 interface Keyed {
-  /** Requests about one key, all over one connection. */
+  /** Runs `work`, whose requests all concern one key and use one connection. */
   readonly at: <T>(key: Bytes, work: (send: Send) => Promise<Fallible<T>>) => Promise<Fallible<T>>;
   /** Locks the entry against other writers, reads it, and sends the change if the condition holds. */
   readonly changeIf: (map: number, key: Bytes, condition: Condition, change: Message) => Promise<Fallible<Attempt>>;
@@ -94,7 +97,7 @@ const keyed = (members: Members, nameOf: (map: number) => string): Keyed => {
     const [any] = members.all();
     if (any === undefined) return { ok: false, error: 'no member of the new side can be reached' };
     const partition = partitionOf(any, key);
-    // The owner if it is connected, else any member, which forwards the request to the owner.
+    // Prefers the partition's owner. Any other member forwards the request to the owner.
     const member = members.ownerOf(partition) ?? any;
     return await work(async (request) => await tryAsk(member, request, { partition, deadlineMs: WRITE_MS }));
   };

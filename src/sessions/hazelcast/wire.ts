@@ -1,8 +1,9 @@
 /**
- * The requests that a courier sends, over one connection each, with keys and values as the bytes they are.
+ * Sends replication requests, each over a specific connection, with keys and values as raw bytes.
  *
- * These are parts of hazelcast-client 5.7.0 that it does not declare; what it lacks (pages of
- * keys, a map's format) is written as the protocol has it. `test/e2e/hazelcast` runs all of it against real members.
+ * This file types internals of hazelcast-client 5.7.0 that the package does not declare. Codecs that it lacks (pages of
+ * keys, a map's format) are written from the protocol definition. `test/e2e/hazelcast` runs all of them against real
+ * members.
  */
 import type { Client } from 'hazelcast-client';
 import * as fetchSchema from 'hazelcast-client/lib/codec/ClientFetchSchemaCodec.js';
@@ -34,7 +35,7 @@ interface Connection {
   getRemoteUuid(): Uuid;
 }
 
-/** A client of one member, with its one connection. */
+/** A client with exactly one connection, to one member. */
 export interface Alone {
   readonly client: Client;
   readonly connection: Connection;
@@ -60,7 +61,7 @@ export interface Data {
   getPartitionHash(): number;
 }
 
-/** A 64 bit number of the client's own. */
+/** The client library's 64-bit integer. */
 export interface Long {
   toString(): string;
 }
@@ -159,14 +160,18 @@ export const library = {
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- undeclared, see above
 export const insideOf = (client: Client): Inside => client as unknown as Inside;
 
-/** Connections that are authenticated; of a client to one member at most one. */
+/** The authenticated connections. A single-member client has at most one. */
 export const connectionsOf = (client: Client): readonly Connection[] =>
   insideOf(client).getConnectionManager().getConnectionRegistry().getConnections();
 
-/** A deadline in the past: errors that the client would retry for two minutes are returned at once. */
+/** A deadline in the past makes the client return errors at once, instead of retrying for two minutes. */
 const NO_RETRY_MS = -1;
 
-/** One request over this connection, tried once. `partition` -1: of none. @param hear of events that follow. */
+/**
+ * Sends one request over this connection, without retries.
+ * @param partition -1 if the request concerns no partition
+ * @param onEvent receives the events that follow the request
+ */
 export const ask = (
   { client, connection }: Alone,
   request: Message,

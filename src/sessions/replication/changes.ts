@@ -1,6 +1,6 @@
 /**
- * Keys that changed on the old side and are not carried yet, each once, oldest first. What they changed to is read when it
- * is carried: an event tells no time to live, and only the last state matters.
+ * A queue of keys that changed on the source and are not yet replicated: each key once, oldest first. The value is read
+ * when the change is replicated, because an event has no time to live and only the latest state matters.
  */
 import type { Change, Place } from './ports.ts';
 
@@ -15,12 +15,12 @@ type IsReady = (changed: Changed) => boolean;
 
 export interface Changes {
   readonly hear: (change: Change, nowMs: number) => void;
-  /** Takes up to `count` that are ready, oldest first. Each is then settled or put back. */
+  /** Takes up to `count` ready changes, oldest first. The caller must settle each one or put it back. */
   readonly take: (count: number, isReady: IsReady) => readonly Changed[];
   readonly settle: (changed: Changed) => void;
-  /** For a change that is not carried completely: it keeps its age, and newer changes of the key come after it. */
+  /** Requeues a change that was not fully replicated. It keeps its age, and newer changes to the key apply after it. */
   readonly putBack: (changed: Changed, left: Pick<Changed, 'wasRemoved' | 'wasPut'>) => void;
-  /** How many changes are not settled, and since when the oldest ready one waits; `null`: none is ready. */
+  /** Counts the unsettled changes. `oldestMs` is when the oldest ready change arrived, or `null` if none is ready. */
   readonly waiting: (isReady: IsReady) => {
     readonly ready: number;
     readonly stuck: number;
@@ -37,7 +37,7 @@ export const createChanges = (): Changes => {
     hear: ({ map, partition, key, what }, nowMs) => {
       const id = idOf({ map, key });
       const before = queue.get(id);
-      // A copy: what arrives is a part of a larger buffer.
+      // The key is copied because it is a slice of a larger buffer.
       const place = before ?? { map, partition, key: Buffer.from(key), sinceMs: nowMs };
       const wasRemoved = (before?.wasRemoved ?? false) || what === 'gone';
       if (what === 'put' || wasRemoved) {

@@ -1,14 +1,18 @@
 /**
- * Which courier may write. One courier holds the row. Another invocation of the same job takes it over when the holder is silent,
- * or is past its time and waits for a successor. A newer job takes it over at once. A job that is told to end is not begun; one
- * that has begun is finished. Clocks of two couriers are never compared.
+ * Decides which invocation of the replication function may write: the one that holds the replication row. Another
+ * invocation of the same job takes over when the holder stops reporting, or has used up its time and is waiting for a
+ * successor. A newer job takes over at once. A job that was asked to end is not started, but is finished if it has
+ * already started. The clocks of two invocations are never compared.
  */
 import type { Clock } from '../../controller/ports.ts';
 import type { CourierRow, Standing } from './ports.ts';
 
-/** A live courier reports every second. One that could not for `HELD_MS` stops writing, so this must be longer than that. */
+/**
+ * A live holder reports every second and stops writing after `WRITE_LEASE_MS` without a successful report, so this must
+ * be longer.
+ */
 export const SILENCE_MS = 5_000;
-/** How long a courier goes on writing without an answer from its row. */
+/** How long the holder keeps writing without confirmation that it still holds the row. */
 export const HELD_MS = 3_000;
 const LOOK_MS = 500;
 
@@ -20,11 +24,11 @@ interface Claiming {
   readonly row: CourierRow;
   readonly clock: Pick<Clock, 'nowMs' | 'sleep'>;
   readonly job: number;
-  /** The row that this courier writes, made from the one that it finds. */
+  /** Builds the record that this invocation writes from the record that it found. */
   readonly own: (before: Standing | null) => Standing;
 }
 
-/** Never rejects, and takes some seconds at most. */
+/** Never rejects, and takes a few seconds at most. */
 export const claim = async ({ row, clock, job, own }: Claiming): Promise<Claimed> => {
   const untilMs = clock.nowMs() + SILENCE_MS;
   let first: Standing | null = null;
@@ -32,7 +36,7 @@ export const claim = async ({ row, clock, job, own }: Claiming): Promise<Claimed
     const read = await row.read();
     if (!read.ok) return { claimed: false, why: `its row cannot be read: ${read.error}` };
     const { standing, instruction } = read.value;
-    // The successor of a dead courier finishes the job that it had begun.
+    // A job that a dead invocation had started is finished by its successor.
     const isBegun = standing?.job === job;
     const refused =
       refusalOf(job, standing) ?? (instruction.endJob >= job && !isBegun ? `job ${job} was asked to end` : null);
@@ -40,7 +44,8 @@ export const claim = async ({ row, clock, job, own }: Claiming): Promise<Claimed
     const isSilent = clock.nowMs() >= untilMs;
     if (standing === null || standing.job < job || standing.isResting || isSilent) {
       const taken = await take(row, own, standing);
-      // Written between our read and our claim. Only a newer job or a live holder matters.
+      // `changed` means that the row was written between the read and the claim. Only a newer job or a live holder
+      // stops the takeover.
       if (taken !== 'changed') return taken;
       if (isSilent) return { claimed: false, why: 'another one was faster' };
       continue;

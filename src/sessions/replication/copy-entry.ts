@@ -1,16 +1,16 @@
 /**
- * The rules by which one entry is carried. They follow from four promises:
+ * The rules for copying one entry. They follow from four guarantees:
  *
- * - what was changed on the new side is never overwritten: every write is conditional on what we wrote before;
- * - a user who logged out on the new side stays logged out: an entry that we wrote and that is missing there is not written again;
- * - a user who logged out on the old side is logged out on the new one; only an event counts as a log-out, because a missing
- *   key may belong to a lost partition;
- * - every other entry of the old side reaches the new one, and expires at the same time.
+ * - A change made on the target is never overwritten: every write is conditional on what replication wrote before.
+ * - A user who logged out on the target stays logged out: a copied entry that is missing there is not written again.
+ * - A user who logged out on the source is logged out on the target. Only an event counts as a logout, because a
+ * missing key may belong to a lost partition.
+ * - Every other entry of the source reaches the target, and expires at the same time.
  *
- * A MapStore that both sides share puts entries into the new side that nobody there wrote. They may be outdated, and have no
- * expiry. Such an entry still has version 0, and is treated like a missing one: see `isLoaded`.
+ * A MapStore that both clusters share loads entries into the target that no user wrote there. They may be outdated, and
+ * have no expiry. Such an entry still has version 0, and is treated as missing: see `isLoaded`.
  *
- * Each key is worked on by one task at a time: see `key-locks.ts`.
+ * Only one task works on a key at a time: see `key-locks.ts`.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { type Digest, digestOf, isSame } from './digest.ts';
@@ -26,44 +26,53 @@ export interface Tally {
 
 export interface Carrying {
   readonly target: Target;
-  /** One for each map. */
+  /** One ledger per map. */
   readonly ledgers: readonly Ledger[];
-  /** Told of every change of a ledger. */
+  /** Called for every change to a ledger. */
   readonly note: (map: number, key: Digest, written: Written) => void;
   /** Resolves when everything noted so far is in the journal. */
   readonly journaled: () => Promise<Fallible<unknown>>;
   readonly tally: Tally;
   readonly nowMs: () => number;
-  /** An entry that ends sooner is not carried. */
+  /** An entry that expires sooner than this is not copied. */
   readonly leastTtlMs: number;
-  /** Called right before each write. `true`: the row is certainly ours. `false`: another courier has it, for good. */
+  /**
+   * Called just before each write. `true`: this invocation still holds the row. `false`: it has lost the row
+   * permanently.
+   */
   readonly mayWrite: () => Promise<boolean>;
-  /** This is the first pass from a live cluster to a new one, so an entry that is found there does not come from a user. */
+  /**
+   * True during the first pass from a live cluster to a new one, when an entry found on the target cannot come from a
+   * user.
+   */
   readonly isTargetUnused: () => boolean;
   /** The job copies back after an abort, so the target has real entries of its own. */
   readonly isFailback: boolean;
 }
 
-/** An error: it is not known whether the entry was written. The write may be tried again. */
+/** After an error it is unknown whether the entry was written. The write may be retried. */
 type Done = Fallible<null>;
 
 export interface Carrier {
-  /** @param isNew a user put it there just now: it may replace an entry that was removed before. */
+  /** @param isNew a user has just put the entry on the source, so it may replace an entry that was removed earlier */
   readonly put: (map: number, key: Bytes, entry: Entry, isNew: boolean) => Promise<Done>;
-  /** For an entry that was removed on the old side. */
+  /** Replicates the removal of an entry from the source. */
   readonly remove: (map: number, key: Bytes) => Promise<Done>;
-  /** The new side was seen to load entries of this map by itself. */
+  /** Whether the target has been seen to load entries of this map from a MapStore. */
   readonly loadsEntries: (map: number) => boolean;
 }
 
 const DONE: Done = { ok: true, value: null };
 const NOT_OURS: Done = { ok: false, error: 'another courier has taken over' };
 const NOTHING: Digest = { high: 0, low: 0 };
-/** Covers clock differences and the time of a write: an entry that expired must not look like a log-out. */
+/** Covers clock skew and write latency, so that an expired entry is not mistaken for a logout. */
 export const ENDED_MARGIN_MS = 2_000;
-/** Each write restarts an entry's idle time. It is written again when this part (1/4) of the idle time has passed. */
+/**
+ * Each write restarts an entry's idle time. The entry is rewritten when this fraction (1/4) of the idle time has
+ * passed.
+ */
 const IDLE_PART = 4;
-/** Expiry times closer than this are equal: members tell them in ms, the ledger keeps them in s. */
+/** Expiry times closer than this count as equal: members report milliseconds, and the ledger stores seconds. */
 const MOVED_END_MS = 2_000;
 
 export const createCarrier = (carrying: Carrying): Carrier => {
@@ -76,11 +85,11 @@ export const createCarrier = (carrying: Carrying): Carrier => {
 };
 
 interface Work extends Carrying {
-  /** The maps in which the first pass found entries that we had not written. */
+  /** The maps in which the first pass found entries that replication had not written. */
   readonly loading: Set<number>;
 }
 
-/** An entry of the old side, with the digest of its value. */
+/** A source entry, with the digest of its value. */
 interface Copy {
   readonly entry: Entry;
   readonly value: Digest;
@@ -97,7 +106,8 @@ const put = async (work: Work, locked: Locked, entry: Entry, isNew: boolean): Pr
   const copy = { entry, value: digestOf(entry.value) };
   if (locked.isUpToDate(copy)) return DONE;
   if (fate !== 'written') {
-    // The intent is journaled before the first write, so that after a crash the next courier recognizes the entry as ours.
+    // The intent is journaled before the first write, so that after a crash the successor recognizes the entry as a
+    // copy.
     if (fate !== 'unsure') locked.settle('unsure', copy);
     const kept = await work.journaled();
     if (!kept.ok) return kept;
@@ -117,7 +127,7 @@ const insert = async (work: Work, locked: Locked, copy: Copy): Promise<Done> => 
   return there.value === null ? inserted(work, locked, copy, 0) : await insertLocked(work, locked, copy, false);
 };
 
-/** @param mayBeAbsent `false`: the entry was there a moment ago, so its absence is a logout */
+/** @param mayBeAbsent `false` if the entry existed a moment ago, so that its absence means a logout */
 const insertLocked = async (work: Work, locked: Locked, copy: Copy, mayBeAbsent: boolean): Promise<Done> => {
   const { before } = locked;
   const version = await writeIf(work, locked, copy, (found) =>
@@ -136,7 +146,7 @@ const inserted = ({ tally }: Work, locked: Locked, copy: Copy, version: number):
   return locked.settle('written', copy, version);
 };
 
-/** The new side loaded the entry by itself, and nobody has updated it since. */
+/** Whether the target loaded the entry from a MapStore, and nobody has updated it since. */
 const isLoaded = (work: Work, { map }: Locked, found: Stored): boolean => {
   if (work.isTargetUnused()) work.loading.add(map);
   return work.loading.has(map) && found.version === 0;
@@ -145,7 +155,7 @@ const isLoaded = (work: Work, { map }: Locked, found: Stored): boolean => {
 const replace = async (work: Work, locked: Locked, copy: Copy): Promise<Done> => {
   const { before } = locked;
   const version = await writeIf(work, locked, copy, (found) =>
-    // An entry that is missing before its time was ended by a logout.
+    // An entry that is missing before its expiry time was removed by a logout.
     found === null ? locked.endedThere() : before !== null && isOurWrite(found, before),
   );
   if (!version.ok) return version;
@@ -153,10 +163,10 @@ const replace = async (work: Work, locked: Locked, copy: Copy): Promise<Done> =>
 };
 
 /**
- * Writes the copy if the condition holds. An entry that has the copy's bytes is always accepted, and is written again if it
- * must expire, because an entry that was loaded has lost its expiry.
+ * Writes the copy if the condition holds. An entry that already has the copy's bytes is always accepted. It is
+ * rewritten if it must expire, because an entry loaded from a MapStore has lost its expiry.
  *
- * @returns the entry's version on the new side; `null`: the entry there is not ours, and stays
+ * @returns the entry's version on the target, or `null` if the entry there is not a copy and is left unchanged
  */
 const writeIf = async (
   { target }: Work,
@@ -174,7 +184,7 @@ const writeIf = async (
     return isWritten;
   });
   if (attempt.ok) return { ok: true, value: decided.version };
-  // The write may have happened although its answer was lost.
+  // The write may have succeeded although its response was lost.
   const there = decided.version === null ? null : await target.get(map, key);
   const found = there?.ok === true ? there.value : null;
   const isDone = target.keepsBytes(map)
@@ -204,15 +214,18 @@ const conflict = ({ tally }: Work, locked: Locked): Done => {
   return locked.settle('theirs');
 };
 
-/** One key, while its task holds the courier's own lock on it. */
+/** One key, while a task holds the in-process lock on it. */
 interface Locked {
   readonly map: number;
   readonly key: Bytes;
   readonly before: Written | null;
-  /** The entry has expired on the new side, as far as we know. */
+  /** Whether the entry has expired on the target, according to the ledger. */
   readonly endedThere: () => boolean;
   readonly isUpToDate: (copy: Copy) => boolean;
-  /** Records the entry's fate. @param version the entry's version on the new side */
+  /**
+   * Records the entry's outcome in the ledger.
+   * @param version the entry's version on the target
+   */
   readonly settle: (fate: Fate, copy?: Copy, version?: number) => Done;
 }
 
@@ -241,7 +254,7 @@ const lockedEntry = ({ ledgers, note, nowMs, target }: Work, map: number, key: B
   };
 };
 
-/** On the old side the entry expires noticeably later than the copy that we wrote. */
+/** Whether the entry expires noticeably later on the source than its copy does on the target. */
 const isStretched = ({ maxIdleMs, endsInMs }: Entry, endsThereMs: number): boolean => {
   const slackMs = Math.max(MOVED_END_MS, maxIdleMs / IDLE_PART);
   return endsThereMs !== Infinity && endsInMs > endsThereMs + slackMs;

@@ -1,10 +1,10 @@
-/** Fingerprints of keys and values: 64 bits of a SHA-256, as two unsigned numbers of 32. */
+/** Digests of keys and values: 64 bits of a SHA-256 hash, as two unsigned 32-bit numbers. */
 import { hash } from 'node:crypto';
 import type { Bytes } from './ports.ts';
 
 /**
- * Two of 1,000,000 keys share a digest with a chance of 1 in 30 million. It cannot be forced: finding a value with the digest of
- * another one takes 2^64 tries.
+ * Among 1,000,000 keys, the chance of any collision is 1 in 30 million. A collision cannot be forced: finding a value
+ * with a given digest takes 2^64 attempts.
  */
 export interface Digest {
   readonly high: number;
@@ -12,12 +12,12 @@ export interface Digest {
 }
 
 export const digestOf = (bytes: Bytes): Digest => {
-  // A string of bytes takes a quarter of the time of a buffer: 0.7 instead of 2.6 µs (Node 24.21.0), twice for each entry.
+  // A binary string takes a quarter of the time of a buffer: 0.7 instead of 2.6 µs (Node 24.21.0), twice per entry.
   const digest = hash('sha256', bytes, 'binary');
   return { high: numberAt(digest, 0), low: numberAt(digest, 4) };
 };
 
-/** Four bytes, the lowest first. */
+/** Reads four bytes, little-endian. */
 const numberAt = (digest: string, at: number): number =>
   (digest.charCodeAt(at) |
     (digest.charCodeAt(at + 1) << 8) |

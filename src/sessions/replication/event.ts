@@ -1,4 +1,7 @@
-/** The courier's request. It is checked here, because other callers could invoke the function too. */
+/**
+ * The requests of the replication function. They are validated here, because callers other than the controller could
+ * invoke it.
+ */
 import * as v from 'valibot';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { GroupColor } from '../../core/model/observed/identity.ts';
@@ -13,7 +16,7 @@ const Node = v.strictObject({
 });
 const End = v.strictObject({
   side: GroupColor,
-  /** The members to connect to: of the old side only those that can be read. */
+  /** The members to connect to. For the source, only the readable members are listed. */
   nodes: v.pipe(v.array(Node), v.minLength(1), v.maxLength(NODES_MAX)),
 });
 export type End = DataOf<typeof End>;
@@ -27,22 +30,22 @@ const CarryRequest = v.pipe(
     job: Job,
     from: End,
     to: End,
-    /** The earlier job that this one undoes; `null`: none. */
+    /** The earlier job that this job rolls back, or `null`. */
     undoes: v.optional(v.nullable(Job), null),
   }),
   v.check(({ from, to }) => from.side !== to.side, 'both ends are the same side'),
 );
 export type CarryRequest = DataOf<typeof CarryRequest>;
 
-/** Restores the vault's last generation, when no member can be read. */
+/** Restores the latest snapshot, when no member of the source can be read. */
 const RestoreRequest = v.strictObject({ fleet: Fleet, job: Job, restore: End });
 export type RestoreRequest = DataOf<typeof RestoreRequest>;
 
-/** Takes a generation for the vault. */
+/** Takes a session snapshot. */
 const KeepRequest = v.strictObject({ fleet: Fleet, keep: End });
 export type KeepRequest = DataOf<typeof KeepRequest>;
 
-/** Checks, without writing anything, that the courier reaches its row, these members and the snapshot bucket. */
+/** Checks, without writing anything, that the function can reach its row, these members and the snapshot bucket. */
 const CheckRequest = v.strictObject({
   fleet: Fleet,
   check: v.strictObject({

@@ -1,13 +1,16 @@
-/** How long an entry has left, from the times that the old side reports. Pure. */
+/** Computes an entry's remaining lifetime from the times that the source reports. Pure. */
 import type { Life } from './ports.ts';
 
-/** Times of an entry as a member reports them, in ms since the epoch on its own clock; `Long.MAX_VALUE` stands for never. */
+/**
+ * An entry's times as a member reports them, in ms. Timestamps count from the epoch on the member's clock.
+ * `Long.MAX_VALUE` means never.
+ */
 export interface Times {
   readonly ttlMs: number;
   readonly maxIdleMs: number;
-  /** By time to live or by idle time, whichever comes first. */
+  /** The expiry by time to live or by idle time, whichever comes first. */
   readonly endsAtMs: number;
-  /** Not positive where the map keeps no statistics and the entry never ends. */
+  /** Zero or negative if the map keeps no statistics and the entry never expires. */
   readonly updatedAtMs: number;
 }
 
@@ -17,8 +20,9 @@ const NEVER_MS = 2 ** 62;
 const ends = (ms: number): boolean => ms > 0 && ms < NEVER_MS;
 
 /**
- * The time to live that is left, the full idle time (a cluster cannot be told when an entry was last read), and when it ends.
- * Clocks of two hosts differ by some ms; an entry that is about to expire is not carried anyway.
+ * Returns the remaining time to live, the full idle time (an entry's last access time cannot be set on a cluster), and
+ * the time until expiry. Host clocks differ by a few ms, which is harmless because an entry that is about to expire is
+ * not copied.
  */
 export const lifeLeft = (times: Times, nowMs: number): Life & { readonly endsInMs: number } => {
   const endsInMs = ends(times.endsAtMs) ? times.endsAtMs - nowMs : Infinity;
@@ -30,11 +34,11 @@ export const lifeLeft = (times: Times, nowMs: number): Life & { readonly endsInM
 };
 
 const ttlLeft = ({ ttlMs, maxIdleMs, endsAtMs, updatedAtMs }: Times, nowMs: number): number => {
-  // Without an idle time the end is all that is needed.
+  // Without an idle time, the expiry time alone gives the remaining time to live.
   if (!ends(maxIdleMs) && ends(endsAtMs)) return endsAtMs - nowMs;
   return updatedAtMs > 0 ? ttlMs - (nowMs - updatedAtMs) : ttlMs;
 };
 
-/** Time until the entry expires on the new side if it is not used there. `Infinity`: never. */
+/** The time until the entry expires on the target if it is not used there. `Infinity` means never. */
 export const endsThereInMs = ({ ttlMs, maxIdleMs }: Life): number =>
   Math.min(ttlMs > 0 ? ttlMs : Infinity, maxIdleMs > 0 ? maxIdleMs : Infinity);

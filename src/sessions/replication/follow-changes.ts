@@ -1,4 +1,4 @@
-/** Carries changes of the old side as their events arrive. */
+/** Replicates changes from the source as their events arrive. */
 
 import { type Changed, type Changes, idOf } from './changes.ts';
 import type { Carrier } from './copy-entry.ts';
@@ -15,13 +15,16 @@ export interface Following {
 
 const WIDTH = 64;
 
-/** A removal can be carried at once; for an entry that was put, its partition must be readable. */
+/** A removal can be replicated at once. A put needs its partition to be readable. */
 export const readyWith =
   (source: Pick<Source, 'readerOf'>) =>
   ({ wasRemoved, wasPut, partition }: Changed): boolean =>
     wasRemoved || (wasPut && source.readerOf(partition) !== null);
 
-/** Carries what is ready now. @returns whether anything was carried. Never rejects. */
+/**
+ * Replicates the changes that are ready now. Never rejects.
+ * @returns whether any change was completed
+ */
 export const follow = async (following: Following): Promise<boolean> => {
   const taken = following.changes.take(WIDTH, readyWith(following.source));
   let isAny = false;
@@ -39,7 +42,7 @@ export const follow = async (following: Following): Promise<boolean> => {
 
 type Left = Pick<Changed, 'wasRemoved' | 'wasPut'>;
 
-/** @returns the part that is still to be carried; `null`: all is done. */
+/** @returns the part of the change that remains to be replicated, or `null` if it is complete */
 const carryChange = async ({ source, carrier }: Following, changed: Changed): Promise<Left | null> => {
   const { map, key, wasPut } = changed;
   if (changed.wasRemoved) {

@@ -4,37 +4,37 @@ import type { ReadBack, ReplicationReport } from '../../core/model/observed/fail
 
 export interface CourierJob {
   readonly job: number;
-  /** The earlier job that this one undoes; `null`: none. */
+  /** The earlier job that this job rolls back, or `null`. */
   readonly undoes: number | null;
-  /** The entries come from the vault: which of them the other side holds is not known. */
+  /** The entries come from a snapshot, so it is unknown which of them the other group holds. */
   readonly isRestoring?: true;
   /** Instance ids of the members that are read (`from`) and written to (`to`). */
   readonly from: readonly string[];
   readonly to: readonly string[];
   /** Unique for each invocation. */
   readonly holder: string;
-  /** At most 200. */
+  /** At most 200 maps. */
   readonly maps: readonly string[];
   readonly entriesPerS: number;
   readonly leastTtlMs: number;
-  /** From this time on it waits for a successor. It ends `REST_MS` later at the latest. */
+  /** From this time on, the invocation waits for a successor. It ends at most `HANDOVER_WAIT_MS` later. */
   readonly untilMs: number;
 }
 
-/** How long a courier past its time goes on until its successor has taken over. */
+/** How long an invocation keeps working after `untilMs` while it waits for its successor to take over. */
 export const REST_MS = 45_000;
 
 /** Progress of the two loops, for the report. */
 export interface Status {
   passes: number;
-  /** Where the entries come from, when it is not the other side. */
+  /** Describes where the entries come from, if not from the other group. */
   readonly origin: string;
   isFirstOver: boolean;
-  /** Of the last partition that could not be read, or the last entry that could not be written. */
+  /** The error of the last partition that could not be read, or of the last entry that could not be written. */
   lastError: string;
   journalError: string;
   readBack: ReadBack | null;
-  /** The old cluster's maps, while nothing was found to copy. */
+  /** The source cluster's maps, as long as nothing has been found to copy. */
   maps: readonly MapSize[] | null;
   idleMinMs: number;
 }

@@ -1,20 +1,20 @@
 /**
- * What was written to the new side: digest of the key -> digest of the value, and the entry's fate. A hash table in typed arrays with
- * open addressing: 25 bytes a slot, so that 1,000,000 entries take 52 MB.
+ * Records what was written to the target: for each key's digest, the value's digest and the outcome. The ledger is an
+ * open-addressing hash table in typed arrays, with 25 bytes per slot, so 1,000,000 entries take 52 MB.
  */
 import { type Digest, digestOf, isSame } from './digest.ts';
 import type { Stored } from './ports.ts';
 
 export type Fate =
-  /** The new side holds what we wrote, unless a user changed it there. */
+  /** The target holds the copy, unless a user has changed it there. */
   | 'written'
-  /** We may have written it: the answer was lost. */
+  /** The entry may have been written, but the response was lost. */
   | 'unsure'
-  /** Changed on the new side, or ended there by a log-out: never written again. */
+  /** A user changed the entry or logged out on the target. The entry is never written again. */
   | 'theirs'
-  /** Removed on the old side, and by us on the new one. Only a new `put` brings it back. */
+  /** The entry was removed on the source, and then from the target. Only a new `put` brings it back. */
   | 'gone'
-  /** Was about to end, and was not carried. */
+  /** The entry was about to expire, and was not copied. */
   | 'ending';
 
 const FATES: readonly Fate[] = ['written', 'unsure', 'theirs', 'gone', 'ending'];
@@ -22,13 +22,13 @@ const FATES: readonly Fate[] = ['written', 'unsure', 'theirs', 'gone', 'ending']
 export interface Written {
   readonly fate: Fate;
   readonly value: Digest;
-  /** When it ends on the new side by itself, in whole seconds since the epoch, rounded down; 0: never, or does not matter. */
+  /** When the entry expires on the target, in seconds since the epoch, rounded down. 0 means never, or irrelevant. */
   readonly endsAtS: number;
-  /** The entry's version after our write. Present only for maps that do not keep the bytes that were written. */
+  /** The entry's version after the write. Present only for maps that do not keep the bytes that were written. */
   readonly version?: number;
 }
 
-/** The entry that was found is the one that we wrote. */
+/** Whether the entry found on the target is the one that replication wrote. */
 export const isOurWrite = (found: Stored, { value, version }: Written): boolean =>
   found.version === version || isSame(digestOf(found.value), value);
 
@@ -39,14 +39,14 @@ export interface Ledger {
 }
 
 const FIRST_CAPACITY = 1_024;
-/** A fuller table becomes slow. */
+/** The table becomes slow above this load factor. */
 const FULL = 0.7;
 
 interface Table {
   readonly mask: number;
-  /** Key high, key low, value high, value low, end, and the version plus one (0: none). */
+  /** Per slot: key high, key low, value high, value low, expiry, and the version plus one (0 for none). */
   readonly numbers: Uint32Array;
-  /** 0: free; else one more than the place in `FATES`. */
+  /** Per slot: 0 if free, otherwise the index in `OUTCOMES` plus one. */
   readonly fates: Uint8Array;
 }
 const WIDTH = 6;
@@ -57,7 +57,7 @@ const tableOf = (capacity: number): Table => ({
   fates: new Uint8Array(capacity),
 });
 
-/** The slot that has the key, or the free one where it belongs. */
+/** Returns the slot that holds the key, or the free slot where it belongs. */
 const slotOf = ({ mask, numbers, fates }: Table, { high, low }: Digest): number => {
   let slot = (high ^ low) & mask;
   while (fates[slot] !== 0 && (numbers[slot * WIDTH] !== high || numbers[slot * WIDTH + 1] !== low)) {
@@ -108,7 +108,7 @@ export const createLedger = (): Ledger => {
   };
 };
 
-/** One line of the journal. */
+/** The size of one journal line. */
 export const LINE_BYTES = 22;
 
 export interface Line {
@@ -117,10 +117,16 @@ export interface Line {
   readonly written: Written;
 }
 
-/** In place of a fate, this marks a line that adds a version to the line before it. Earlier releases skip such a line. */
+/**
+ * Written in place of an outcome, this marks a line that adds a version to the previous line. Earlier releases skip
+ * such a line.
+ */
 const VERSION_MARK = 255;
 
-/** Writes one line, or two for an entry with a version. @returns where the next line begins. */
+/**
+ * Writes one line, or two for an entry with a version.
+ * @returns the offset of the next line
+ */
 export const writeLine = (lines: Buffer, at: number, { map, key, written }: Line): number => {
   lines.writeUInt8(map, at);
   lines.writeUInt8(FATES.indexOf(written.fate), at + 1);
@@ -137,7 +143,7 @@ export const writeLine = (lines: Buffer, at: number, { map, key, written }: Line
   return next + LINE_BYTES;
 };
 
-/** Reads lines of the journal back into the ledgers, one for each map. Lines of an unknown map or fate are skipped. */
+/** Replays journal lines into the ledgers, one ledger per map. Lines with an unknown map or outcome are skipped. */
 export const replay = (ledgers: readonly Ledger[], lines: Buffer): void => {
   for (let at = 0; at + LINE_BYTES <= lines.length; at += LINE_BYTES) {
     const number = (n: number): number => lines.readUInt32LE(at + 2 + n * 4);

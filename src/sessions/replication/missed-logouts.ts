@@ -1,7 +1,7 @@
 /**
- * Log-outs on the side that is read, made while no courier listened. Such an entry was carried, is still on the other side, and is
- * missing here. It counts as a log-out only where the entry cannot have been lost. The same can happen to an entry that the other side
- * loaded from a shared MapStore when it started.
+ * Replicates logouts that happened on the source while no invocation was listening. Such an entry was copied and is
+ * still on the target, but is missing on the source. That counts as a logout only where the entry cannot have been
+ * lost. The same can happen to an entry that the target loaded from a shared MapStore at startup.
  */
 
 import { idOf } from './changes.ts';
@@ -13,7 +13,7 @@ import { inParallel } from './parallel.ts';
 import type { Part } from './partitions.ts';
 import type { PagePlace, Place, Source, Target } from './ports.ts';
 
-/** Whether entries that are missing in this partition were ended, and not lost. */
+/** Whether entries that are missing from this partition were removed by a logout, rather than lost. */
 export type WasEnded = (map: number, partition: number) => boolean;
 
 interface Sides {
@@ -33,13 +33,16 @@ type Visit = (place: Place) => Promise<boolean>;
 
 const WIDTH = { partitions: 8, keys: 64 };
 
-/** Never rejects. @returns whether all of it was looked at */
+/**
+ * Never rejects.
+ * @returns whether every key could be checked
+ */
 export const carryMissedLogOuts = async (ending: Ending): Promise<boolean> =>
   await visitTargetKeys(ending, [...ending.ledgers.keys()], async (key) => await endKey(ending, key));
 
 /**
- * Evicts the entries that the new side has loaded, and that the old side does not have. The MapStore is not changed, so an
- * entry that is still valid is loaded again on use. Never rejects.
+ * Evicts the entries that the target has loaded from a MapStore and that the source does not have. The MapStore is not
+ * changed, so an entry that is still valid is loaded again on use. Never rejects.
  * @returns whether every entry could be checked
  */
 export const evictLoadedLeftovers = async (sides: Sides): Promise<boolean> => {
@@ -58,7 +61,7 @@ export const evictLoadedLeftovers = async (sides: Sides): Promise<boolean> => {
 
 const visitTargetKeys = async ({ source, target }: Sides, maps: readonly number[], visit: Visit): Promise<boolean> => {
   const partitions = Array.from({ length: target.partitionCount() }, (_, partition) => partition);
-  // With equal partition counts a key has the same partition on both sides. Otherwise its owner is not known.
+  // With equal partition counts, a key has the same partition in both clusters. Otherwise its owner is unknown.
   if (source.partitionCount() !== partitions.length) return true;
   let isAll = true;
   for (const map of maps) {
@@ -90,7 +93,7 @@ const endKey = async ({ source, carrier, locks, ledgers, hasEnded }: Ending, pla
     if (fate !== 'written' && fate !== 'unsure') return true;
     const entry = await source.entry(place);
     if (!entry.ok) return false;
-    // Checked after the read, so that it held during the read.
+    // `hasEnded` is checked after the read, to be sure that it held during the read.
     if (entry.value !== null || !hasEnded(map, partition)) return true;
     return (await carrier.remove(map, key)).ok;
   });

@@ -1,4 +1,4 @@
-/** Does `work` for each item, `width` at a time. `work` must not reject. */
+/** Runs `work` for each item, at most `concurrency` at a time. `work` must not reject. */
 export const inParallel = async <T>(
   items: readonly T[],
   width: number,

@@ -1,4 +1,4 @@
-/** Which partitions of which maps were carried, and how. */
+/** Tracks which partitions of which maps have been copied, and from which member. */
 import type { Cursor, Source } from './ports.ts';
 
 /** One partition of one map. */
@@ -8,26 +8,29 @@ export interface Part {
 }
 
 export interface Work {
-  /** Not yet read from the member that can be read now. */
+  /** Partitions that have not yet been read over the current connection to their owner. */
   readonly urgent: readonly Part[];
   /**
-   * Since when entries of the urgent partitions may be missing on the new side: since they were last carried, or since the
-   * beginning. `null`: nothing is missing, apart from partitions that could not be read.
+   * Since when entries of the urgent partitions may be missing on the target: the time of their last copy, or the
+   * start. `null` means that nothing is missing, apart from unreadable partitions.
    */
   readonly behindSinceMs: number | null;
-  /** Read long ago: reading an entry extends its life but sends no event, so these are read again. */
+  /**
+   * Partitions that were read long ago. They are read again, because an access extends an entry's life without sending
+   * an event.
+   */
   readonly old: readonly Part[];
 }
 
 interface PartitionState {
-  /** The connection over which it was read completely; `null`: by an earlier courier, or never. */
+  /** The connection over which the partition was fully read. `null` if an earlier invocation read it, or none has. */
   reader: number | null;
-  /** The member that it was read from, or will be; empty: not known. */
+  /** The member that the partition was or will be read from. Empty if unknown. */
   owner: string;
   atMs: number;
   wasCarried: boolean;
   entries: number;
-  /** The last try to read it failed. */
+  /** When the last read attempt failed, or `null` if it did not. */
   failedAtMs: number | null;
 }
 
@@ -40,23 +43,23 @@ export interface ReadFrom {
 export interface Partitions {
   readonly carried: (part: Part, from: ReadFrom, entries: number, nowMs: number) => void;
   readonly failed: (part: Part, nowMs: number) => void;
-  /** What to read now: first what was never carried, last what failed. */
+  /** The partitions to read now. Those never copied come first, and those that failed come last. */
   readonly work: (nowMs: number) => Work;
-  /** Entries on partitions that were never carried and cannot be read: an estimate. */
+  /** Estimates the number of entries in partitions that were never copied and are unreadable. */
   readonly unreachable: () => { readonly partitions: number; readonly entries: number };
   readonly parts: () => { readonly carried: number; readonly all: number };
-  /** For the cursor. */
+  /** Serializes the progress for the checkpoint. */
   readonly text: () => Pick<Cursor, 'carried' | 'owners'>;
 }
 
 interface PartitionsOptions {
-  /** Of an earlier courier. */
+  /** The progress of an earlier invocation. */
   readonly before: Pick<Cursor, 'carried' | 'owners'>;
   readonly repassMs: () => number;
   readonly nowMs: number;
 }
 
-/** Wait after a failure: with a member that hangs, every task would run into its deadline. */
+/** The delay after a failure. Without it, every task would run into its timeout while a member hangs. */
 const RETRY_MS = 2_000;
 
 export const createPartitions = (
@@ -68,7 +71,8 @@ export const createPartitions = (
   const states = Array.from({ length: maps * count }, (_, n): PartitionState => {
     const [map, partition] = [Math.floor(n / count), n % count];
     const wasCarried = before.carried[map]?.[partition] === '1';
-    // The present owner has owned it since we began to listen. A successor needs to know that, also if we crash at once.
+    // The current owner has owned the partition since listening began. A successor needs to know that, even after an
+    // immediate crash.
     const owner = before.owners[map]?.[partition] ?? source.ownerOf(partition) ?? '';
     return { reader: null, owner, atMs: startedAtMs, wasCarried, entries: 0, failedAtMs: null };
   });
@@ -116,7 +120,7 @@ export const createPartitions = (
         const each = known.length === 0 ? 1 : sum / known.length;
         const lacking = own.filter((state, n) => !state.wasCarried && !isReadable(state, n)).length;
         partitions += lacking;
-        // Never 0 while a partition is unread: the controller takes 0 for a complete copy.
+        // Never 0 while a partition is unread, because the controller treats 0 as a complete copy.
         entries += Math.max(Math.ceil(lacking * each), Math.min(lacking, 1));
       }
       return { partitions, entries };

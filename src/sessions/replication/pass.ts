@@ -1,4 +1,4 @@
-/** One pass: reads partitions page by page and carries their entries. Only entries in flight are held in memory. */
+/** One pass reads partitions page by page and copies their entries. Only entries in flight are held in memory. */
 
 import { idOf } from './changes.ts';
 import type { Carrier } from './copy-entry.ts';
@@ -13,17 +13,17 @@ export interface Passing {
   readonly carrier: Carrier;
   readonly locks: KeyLocks;
   readonly rate: Rate;
-  /** `true`: we may write. `false`: another courier has the row, for good. */
+  /** `true`: this invocation may write. `false`: it has lost the row permanently. */
   readonly mayWrite: () => Promise<boolean>;
-  /** Called for every entry that was carried: the sample is taken from these. */
+  /** Called for every copied entry. The read-back sample is drawn from these entries. */
   readonly saw: (map: number, key: Bytes, entry: Entry) => void;
   readonly carried: (part: Part, from: ReadFrom, entries: number) => void;
   readonly failed: (part: Part, error: string) => void;
 }
 
 /**
- * Requests made at the same time reach a member in one network write, which costs most of the CPU, and wait for one item of the
- * journal together. A page has 200 keys.
+ * Concurrent requests share one network write, which accounts for most of the CPU time, and wait together for one
+ * journal item. A page has 200 keys.
  */
 const WIDTH = { partitions: 8, keys: 200 };
 
@@ -52,11 +52,11 @@ const carryPart = async (passing: Passing, part: Part): Promise<void> => {
     entries += page.value.keys.length;
     place = page.value.next;
   } while (place !== null);
-  // Marked with the connection that was used: if another one serves the partition by now, it is read again.
+  // Records the connection that was used. If another connection serves the partition by now, it is read again.
   passing.carried(part, { reader, owner }, entries);
 };
 
-/** @returns the first error, after which the rest of the page is skipped; `null`: all went well. */
+/** @returns the first error, after which the rest of the page is skipped, or `null` on success */
 const carryKeys = async (passing: Passing, part: Part, keys: readonly Bytes[]): Promise<string | null> => {
   const { source, carrier, locks, saw } = passing;
   let error: string | null = null;

@@ -1,4 +1,7 @@
-/** What a courier needs: two clusters, a row for its reports, and a journal. All bytes are raw: nothing is deserialised. */
+/**
+ * The ports of the replication function: two clusters, a row for its reports, and a journal. Keys and values stay raw
+ * bytes and are never deserialized.
+ */
 import * as v from 'valibot';
 import type { MapSize } from '../../core/model/map-sizes.ts';
 import { ReplicationReport, type SnapshotReport } from '../../core/model/observed/failover.ts';
@@ -7,7 +10,7 @@ import { Count, type DataOf } from '../../core/model/stored/fields.ts';
 
 export type Bytes = Buffer;
 
-/** How long an entry may live, in the form that a cluster takes. 0: for ever. */
+/** An entry's expiry settings, in the form that a cluster accepts. 0 means no limit. */
 export interface Life {
   readonly ttlMs: number;
   readonly maxIdleMs: number;
@@ -15,45 +18,48 @@ export interface Life {
 
 export interface Entry extends Life {
   readonly value: Bytes;
-  /** Time until the entry expires where it was read if it is not used there; `Infinity`: never. */
+  /** The time until the entry expires on the source if it is not used there. `Infinity` means never. */
   readonly endsInMs: number;
 }
 
-/** Where the next page begins; opaque. */
+/** An opaque token that marks where the next page begins. */
 export type PagePlace = Bytes;
 
 export interface Page {
   readonly keys: readonly Bytes[];
-  /** `null`: that was the last page. */
+  /** `null` on the last page. */
   readonly next: PagePlace | null;
 }
 
-/** A change that the old side reported. `map` is the map's place in the job's list. */
+/** A change that the source reported. `map` is the map's index in the job's list. */
 export interface Change {
   readonly map: number;
   readonly partition: number;
   readonly key: Bytes;
-  /** `gone`: removed by a user or program, not expired or lost. `ended`: expired. */
+  /** `gone`: removed by a user or program, rather than expired or lost. `ended`: expired. */
   readonly what: 'put' | 'gone' | 'ended';
 }
 
-/** The side that is read. Only members that report changes to us are read, so that no change after a read is missed. */
+/** The cluster that is read. Only members with an entry listener are read, so that no change after a read is missed. */
 export interface Source {
   readonly partitionCount: () => number;
   /**
-   * The connection over which this partition can be read now, as a number that stands for one unbroken connection to its owner.
-   * `null`: there is none. A new number means that changes may have been missed, so the partition must be read again.
+   * Identifies the uninterrupted connection to the partition's owner, or returns `null` if there is none. A new number
+   * means that changes may have been missed, so the partition must be read again.
    */
   readonly readerOf: (partition: number) => number | null;
-  /** The uuid of the owner's process, whatever the connection. The same uuid has kept its partitions all along. `null`: not known. */
+  /**
+   * The UUID of the owner's process, which is independent of the connection, or `null` if unknown. An unchanged UUID
+   * means that the member has kept its partitions throughout.
+   */
   readonly ownerOf: (partition: number) => string | null;
-  /** One page of keys. Never rejects, has a deadline of its own. */
+  /** Reads one page of keys. Never rejects, and has its own timeout. */
   readonly page: (map: number, partition: number, place: PagePlace | null) => Promise<Fallible<Page>>;
-  /** `null`: there is no such entry. Never rejects, has a deadline of its own. */
+  /** Returns `null` if there is no such entry. Never rejects, and has its own timeout. */
   readonly entry: (place: Place) => Promise<Fallible<Entry | null>>;
-  /** The cluster's maps; absent when the source is a snapshot. Never rejects, has a deadline of its own. */
+  /** Lists the cluster's maps. Absent when the source is a snapshot. Never rejects, and has its own timeout. */
   readonly mapSizes?: () => Promise<Fallible<readonly MapSize[]>>;
-  /** The reader is finished with this partition of this map, completely or not: buffers for it can be freed. */
+  /** Signals that the reader has finished or abandoned this partition of this map, so its buffers can be freed. */
   readonly leave?: (map: number, partition: number) => void;
   readonly close: () => void;
 }
@@ -64,14 +70,17 @@ export interface Place {
   readonly key: Bytes;
 }
 
-/** An entry in the memory of the side that is written to. */
+/** An entry in the target cluster's memory. */
 export interface Stored {
   readonly value: Bytes;
-  /** 0 when the entry is created or loaded from a MapStore, and one more with each update. It survives migrations. */
+  /**
+   * Starts at 0 when the entry is created or loaded from a MapStore, and increases with each update. Migrations
+   * preserve it.
+   */
   readonly version: number;
 }
 
-/** Decides under the entry's lock whether a change is made. `null`: the entry is not in memory. */
+/** Decides, under the entry's lock, whether a change is made. `found` is `null` if the entry is not in memory. */
 export type Condition = (found: Stored | null) => boolean;
 
 /** The outcome of a conditional change. */
@@ -81,11 +90,14 @@ export interface Attempt {
 }
 
 /**
- * The side that is written to. Nothing here rejects. An error means that it is not known whether the write happened.
- * Only `putIfAbsent` makes a member load the entry from its MapStore.
+ * The cluster that is written to. No method rejects. After an error it is unknown whether the write happened. Only
+ * `putIfAbsent` makes a member load the entry from its MapStore.
  */
 export interface Target {
-  /** Takes one request instead of four. @returns the value that was found or loaded, which stays; `null`: ours was put. */
+  /**
+   * Takes one request instead of four.
+   * @returns the value that was found or loaded, which is left unchanged, or `null` if the entry was written
+   */
   readonly putIfAbsent: (map: number, key: Bytes, entry: Entry) => Promise<Fallible<Bytes | null>>;
   readonly putIf: (map: number, key: Bytes, entry: Entry, condition: Condition) => Promise<Fallible<Attempt>>;
   readonly removeIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
@@ -95,44 +107,44 @@ export interface Target {
   /** Whether the map is known to return the bytes that were written. With `in-memory-format: OBJECT` it serializes them anew. */
   readonly keepsBytes: (map: number) => boolean;
   readonly partitionCount: () => number;
-  /** One page of this side's keys. */
+  /** Reads one page of the target's keys. */
   readonly page: Source['page'];
   readonly close: () => void;
 }
 
-/** How far one courier's journal goes. */
+/** The number of journal items that one invocation has written. */
 const Segment = v.looseObject({ holder: v.string(), items: Count });
 export type Segment = DataOf<typeof Segment>;
 
-/** From this another courier goes on after a crash. */
+/** The checkpoint from which a successor resumes after a crash. */
 const Cursor = v.looseObject({
-  /** The journal's segments, oldest first: everything that was written to the new side. */
+  /** The journal's segments, oldest first. Together they record every write to the target. */
   segments: v.array(Segment),
-  /** For each map one character a partition: `1` when it was carried. Empty before the first. */
+  /** For each map, one character per partition: `1` if it has been copied. Empty at first. */
   carried: v.array(v.pipe(v.string(), v.regex(/^[01]*$/))),
-  /** For each map and partition the member that it was read from, or would have been; empty: not known. */
+  /** For each map and partition, the member that it was or would have been read from. Empty if unknown. */
   owners: v.optional(v.array(v.array(v.string())), []),
 });
 export type Cursor = DataOf<typeof Cursor>;
 
-/** The earlier job that is undone. */
+/** The earlier job that is being rolled back. */
 const EarlierJob = v.looseObject({
   job: Count,
   segments: v.array(Segment),
-  /** Every member that the job wrote to is read now, so entries that are missing there were ended, not lost. */
+  /** Every member that the job wrote to is now being read, so missing entries were logged out rather than lost. */
   isWhole: v.boolean(),
-  /** The job restored a generation of the vault: the other side may hold that entry, a newer one, or none. */
+  /** The job restored a snapshot, so the other group may hold the same entry, a newer one, or none. */
   isRestored: v.exactOptional(v.literal(true)),
 });
 export type EarlierJob = DataOf<typeof EarlierJob>;
 
-/** A courier's row. */
+/** The contents of the replication row. */
 export const Standing = v.looseObject({
   job: Count,
   holder: v.string(),
   word: ReplicationReport,
   cursor: Cursor,
-  /** It is past its time and waits for its successor, which can take over at once. */
+  /** The holder has used up its time and is waiting for a successor, which may take over at once. */
   isResting: v.boolean(),
   /** Instance ids of the members that are written to. */
   members: v.optional(v.array(v.string()), []),
@@ -142,70 +154,73 @@ export const Standing = v.looseObject({
 export type Standing = DataOf<typeof Standing>;
 
 export interface Instruction {
-  /** Jobs up to this number are told to end. */
+  /** Jobs up to this number have been asked to end. */
   readonly endJob: number;
 }
 
-/** Nothing here rejects; every write is conditional on the holder. */
+/** No method rejects. Every write is conditional on the holder. */
 export interface CourierRow {
   readonly read: () => Promise<Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }>>;
-  /** Takes the row over if it is still as `before`. `false`: another courier was faster, or the holder is alive after all. */
+  /**
+   * Takes over the row if it still matches `before`. Returns `false` if another invocation was faster, or the holder is
+   * still alive.
+   */
   readonly claim: (own: Standing, before: Standing | null) => Promise<Fallible<boolean>>;
-  /** `lost`: another courier holds the row now. */
+  /** Returns `lost` if another invocation now holds the row. */
   readonly report: (own: Standing) => Promise<Fallible<Instruction | 'lost'>>;
 }
 
-/** What was written to the new side, so that a successor knows it. Nothing here rejects. */
+/** Records the writes to the target, for a successor to read. No method rejects. */
 export interface Journal {
   readonly append: (segment: string, item: number, bytes: Bytes) => Promise<Fallible<null>>;
-  /** `null`: there is no such item. */
+  /** Returns `null` if there is no such item. */
   readonly read: (segment: string, item: number) => Promise<Fallible<Bytes | null>>;
 }
 
 export interface VaultObject {
-  /** Within the fleet's part of the vault. */
+  /** The name relative to the fleet's prefix in the snapshot bucket. */
   readonly name: string;
   readonly bytes: number;
   readonly modifiedAtMs: number;
 }
 
-/** `isPassing`: the read failed, and may work in a moment. Otherwise the object is unusable. */
+/** `isPassing` marks a transient read failure. Any other failure means that the object is unusable. */
 export type StoredObject =
   | { readonly ok: true; readonly value: Bytes }
   | { readonly ok: false; readonly error: string; readonly isPassing?: true };
 
-/** A store of encrypted objects, for generations of the maps. Nothing here rejects, and everything has a deadline. */
+/** Stores session snapshots as encrypted objects. No method rejects, and each has a timeout. */
 export interface Vault {
   readonly list: () => Promise<Fallible<readonly VaultObject[]>>;
-  /** An error, too, when it is not encrypted with our key. */
+  /** Also returns an error if the object is not encrypted with the expected key. */
   readonly get: (name: string) => Promise<StoredObject>;
   readonly put: (name: string, bytes: Bytes) => Promise<Fallible<null>>;
   readonly remove: (names: readonly string[]) => Promise<Fallible<null>>;
 }
 
-/** The row of the function that takes a generation: one at a time. Nothing here rejects. */
+/** The row that ensures only one snapshot is taken at a time. No method rejects. */
 export interface KeeperRow {
-  /** Held until `untilMs` at the latest. `taken`: another function is taking one now. */
+  /** Claims the row until `untilMs` at the latest. Returns `taken` if another invocation is taking a snapshot. */
   readonly claim: (
     holder: string,
     nowMs: number,
     untilMs: number,
   ) => Promise<Fallible<'taken' | { readonly before: SnapshotReport | null }>>;
-  /** Writes the result, and frees the row. */
+  /** Writes the result and releases the row. */
   readonly finish: (holder: string, word: SnapshotReport) => Promise<Fallible<null>>;
 }
 
-/** A schema of compact values, stored with the entries. */
+/** The schema of Compact values, which is stored with the entries. */
 export const SchemaText = v.looseObject({
   typeName: v.string(),
   fields: v.array(v.looseObject({ fieldName: v.string(), kind: v.number() })),
 });
 export type SchemaText = DataOf<typeof SchemaText>;
 
-/** The side that a generation is taken from: read once, without listening for changes. */
+/** The cluster that a snapshot is taken from. It is read once, without listening for changes. */
 export interface KeptSource extends Source {
-  /** Fetches the schemas that an entry needs. An error: one of them could not be read. */
+  /** Fetches the schemas that an entry needs. Returns an error if any of them cannot be read. */
   readonly learn: (key: Bytes, value: Bytes) => Promise<Fallible<null>>;
-  /** All that were found so far. */
+  /** All schemas found so far. */
   readonly schemas: () => readonly SchemaText[];
 }

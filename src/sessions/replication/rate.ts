@@ -1,15 +1,15 @@
-/** How fast entries are read: the old cluster is sick, and the new one is young. */
+/** Limits how fast entries are read, because the source cluster is unhealthy and the target has only just started. */
 import type { Clock } from '../../controller/ports.ts';
 
 export interface Rate {
-  /** Resolves when `count` more may be read. */
+  /** Resolves when `count` more entries may be read. */
   readonly take: (count: number) => Promise<void>;
 }
 
 /** Unused allowance is kept for this long, so that a pause is not followed by a burst. */
 const BURST_MS = 100;
 
-/** @param entriesPerS `Infinity`: as fast as it goes. */
+/** @param entriesPerS `Infinity` for no limit */
 export const createRate = (entriesPerS: number, clock: Pick<Clock, 'nowMs' | 'sleep'>): Rate => {
   let freeAtMs = -Infinity;
   return {

@@ -1,7 +1,7 @@
 /**
- * Keeps the journal: every change of a ledger is a line. An entry's first write is journaled before it happens, later changes once
- * a second. A successor reads the lines back. Changes in the last second before a crash have an outdated line: see
- * `docs/adr/0008`.
+ * Writes the journal, with one line for every change to a ledger. An entry's first write is journaled before it
+ * happens, and later changes are journaled once a second. A successor replays the lines. Entries that changed in the
+ * last second before a crash have an outdated line: see `docs/adr/0008`.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Digest } from './digest.ts';
@@ -10,12 +10,15 @@ import type { Journal, Segment } from './ports.ts';
 
 export interface Recorder {
   readonly note: (map: number, key: Digest, written: Written) => void;
-  /** Writes what was noted so far, in one go for all callers. Never rejects; what cannot be written is tried again the next time. */
+  /**
+   * Writes everything noted so far, in one batch for all callers. Never rejects. Lines that cannot be written are
+   * retried on the next call.
+   */
   readonly flush: () => Promise<Fallible<null>>;
   readonly segments: () => readonly Segment[];
 }
 
-/** DynamoDB takes 400 KB an item. */
+/** DynamoDB limits an item to 400 KB. */
 const ITEM_BYTES = Math.floor((380 * 1024) / LINE_BYTES) * LINE_BYTES;
 
 export const createRecorder = (journal: Journal, holder: string, before: readonly Segment[]): Recorder => {
@@ -48,7 +51,7 @@ export const createRecorder = (journal: Journal, holder: string, before: readonl
       end = writeLine(lines, end, { map, key, written });
     },
     flush: async () => {
-      // One write at a time. Callers that come during it share the next one.
+      // Only one write runs at a time. Callers that arrive during a write share the next one.
       next ??= running.then(() => {
         next = null;
         running = write();
@@ -61,9 +64,9 @@ export const createRecorder = (journal: Journal, holder: string, before: readonl
 };
 
 /**
- * Reads all segments back into the ledgers, with the lines that a holder wrote after its last report, so that they are not written
- * again.
- * @returns an error when a part of it is missing: going on without it could bring log-outs back.
+ * Replays all segments into the ledgers. This includes the lines that a holder wrote after its last report, so that
+ * those entries are not written again.
+ * @returns an error if part of the journal is missing, because continuing without it could restore logged-out sessions
  */
 export const readJournal = async (
   journal: Journal,

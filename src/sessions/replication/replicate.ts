@@ -1,8 +1,9 @@
 /**
- * One invocation of the courier, which carries a fleet's sessions from one side to the other: takes the row, listens for changes,
- * carries everything once, keeps both sides level, and ends when it is told to, or when its time is over and a successor has come.
+ * One invocation of the replication function, which copies a fleet's sessions from one group to the other. It claims
+ * the row, listens for changes, copies everything once, and keeps the target in sync. It ends on request, or when its
+ * time is up and a successor has taken over.
  *
- *   listen for changes -> take the row -> read the journal -> passes, changes and reports, in parallel -> end
+ * Order: listen for changes -> claim the row -> read the journal -> passes, changes and reports, in parallel -> end
  */
 
 import type { Clock } from '../../controller/ports.ts';
@@ -29,9 +30,9 @@ import { createSample, type Sample } from './sample.ts';
 export interface CourierParts {
   readonly clock: Clock;
   readonly row: CourierRow;
-  /** Each job has its own. */
+  /** Each job has its own journal. */
   readonly journalOf: (job: number) => Journal;
-  /** Resolves when every member that answers is connected and reports its changes. Never rejects. */
+  /** Resolves when every responsive member is connected and reports its changes. Never rejects. */
   readonly connect: (hear: (change: Change) => void) => Promise<Fallible<Ends> | Nothing>;
   readonly random: () => number;
 }
@@ -39,28 +40,31 @@ export interface CourierParts {
 export interface Ends {
   readonly source: Source;
   readonly target: Target;
-  /** Where the entries come from, when it is not the other side. For people. */
+  /** Describes for operators where the entries come from, if not from the other group. */
   readonly origin?: string;
 }
 
-/** There is nothing to carry, and a retry would find nothing either. */
+/** There is nothing to copy, and a retry would find nothing either. */
 export interface Nothing {
   readonly ok: false;
   readonly error: string;
   readonly isFinal: true;
 }
 
-/** For work in progress when the courier is told to end. */
+/** The time allowed for pending changes after the job is asked to end. */
 const DRAIN_MS = 10_000;
 const PAUSE_MS = { changes: 20, passes: 200 };
-/** Longer than most moves take; shorter where the shortest idle time asks for it. */
+/**
+ * The interval between reads of a partition. It is longer than most failovers take, unless the shortest idle time
+ * requires less.
+ */
 const REPASS_MS = { min: 20_000, max: 300_000 };
-/** Partitions without a member that answers are retried all the time. After this long they count as passed over. */
+/** Partitions without a responsive owner are retried continuously. After this long, the retries count as a pass. */
 const UNREADABLE_PASS_MS = 15_000;
-/** Old partitions read again in one go: urgent ones must not wait for all of them. */
+/** How many old partitions are read again in one batch, so that urgent partitions do not wait for all of them. */
 const OLD_PARTS = 32;
 
-/** The courier's last report, or why it carried nothing. */
+/** The invocation's last report, or the reason why it copied nothing. */
 export type Carried = ReplicationReport | { readonly stoodBack: string };
 
 /** Never rejects. */
@@ -88,8 +92,8 @@ export const carry = async (parts: CourierParts, job: CourierJob): Promise<Carri
 };
 
 /**
- * Part of this job was carried, and no courier has listened for changes since. A courier that waits for its successor still
- * listens; one that failed does not.
+ * Whether part of this job was copied and no invocation has listened for changes since. An invocation that is waiting
+ * for its successor still listens, but one that failed does not.
  */
 const missedChanges = ({ job }: CourierJob, before: Standing | null): boolean => {
   if (before?.job !== job) return false;
@@ -140,7 +144,7 @@ interface Slice extends CourierParts, Ends {
   readonly changes: Changes;
   readonly job: CourierJob;
   readonly journal: Journal;
-  /** The last courier of this job is gone, so changes between the two were missed. */
+  /** The job's previous invocation is gone, so changes between the two invocations were missed. */
   readonly isUnheard: boolean;
 }
 
@@ -154,7 +158,10 @@ interface Work {
   readonly reporter: CourierReporter;
   readonly status: Status;
   readonly tally: Tally;
-  /** Tells whether an entry that is missing on this side was ended by a user while no courier listened; `null`: no change was missed. */
+  /**
+   * Whether an entry that is missing on the source was logged out while no invocation was listening. `null` if no
+   * change was missed.
+   */
   readonly hasEnded: WasEnded | null;
 }
 
@@ -168,7 +175,7 @@ const carryOn = async (slice: Slice, standing: Standing): Promise<ReplicationRep
   const isOver = (): boolean => reporter.isOver();
   await Promise.all([telling, follows(slice, work, isOver), passes(slice, work, isOver)]);
   if (reporter.why() === 'lost') {
-    // The successor waits `HELD_MS` before it reads the journal, so work in progress is in it by then.
+    // The successor waits `WRITE_LEASE_MS` before it reads the journal, so work in progress is journaled by then.
     await work.recorder.flush();
     return reporter.word();
   }
@@ -180,7 +187,7 @@ const carryOn = async (slice: Slice, standing: Standing): Promise<ReplicationRep
   return await reporter.end('ended', slice.origin ?? 'replication ended on request');
 };
 
-/** A member that owned a partition all along cannot have lost entries of it: what is missing there was ended. */
+/** A member that has owned a partition throughout cannot have lost its entries, so a missing entry means a logout. */
 const hasEndedOf = ({ source, isUnheard }: Slice, { back, cursor }: Standing): WasEnded | null => {
   if (back?.isWhole === true) return () => true;
   if (!isUnheard) return null;
@@ -281,7 +288,8 @@ const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<
     await pass(passing, urgent.length > 0 ? urgent : old.slice(0, OLD_PARTS));
     if (hasEnded !== null && (await carryMissedLogOuts({ ...slice, ...work, hasEnded }))) hasEnded = null;
     if (isOver()) return;
-    // Later, a leftover cannot be told from a new login. So an incomplete sweep is not repeated, and leaves the copy unverified.
+    // Later, a leftover cannot be distinguished from a new login. An incomplete sweep is therefore not repeated, and
+    // leaves the copy unverified.
     if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...work }))) work.tally.conflicts += 1;
     if (urgent.length > 0) {
       status.readBack = await sample.readBack(clock.nowMs(), status.readBack);

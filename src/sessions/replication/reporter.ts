@@ -1,4 +1,7 @@
-/** Writes the courier's report about once a second, and reads the answer from the row: go on, end, or another courier holds it. */
+/**
+ * Writes the replication report about once a second. The row's response decides whether to continue, to end, or to stop
+ * because another invocation holds the row.
+ */
 
 import type { Clock } from '../../controller/ports.ts';
 import type { ReplicationReport } from '../../core/model/observed/failover.ts';
@@ -13,20 +16,20 @@ import type { Recorder } from './recorder.ts';
 import { sentenceOf } from './sample.ts';
 
 export interface CourierReporter {
-  /** Reports until the courier is over. Never rejects. */
+  /** Reports until the invocation stops. Never rejects. */
   readonly run: () => Promise<void>;
-  /** Reports now, or right after the present report: the controller waits for this news. */
+  /** Reports at once, or right after the report in progress, because the controller is waiting for the update. */
   readonly reportNow: () => void;
   readonly isOver: () => boolean;
   readonly why: () => Over | null;
-  /** `true`: the row is certainly ours. `false`: this courier is over. */
+  /** `true`: this invocation still holds the row. `false`: it has stopped. */
   readonly mayWrite: () => Promise<boolean>;
   readonly word: () => ReplicationReport;
   /** Writes the last report. */
   readonly end: (phase: 'ended' | 'failed' | 'rest', detail: string) => Promise<ReplicationReport>;
 }
 
-/** `end`: it was told to. `lost`: another courier holds the row. `time`: no successor came in time. */
+/** `end`: the job was asked to end. `lost`: another invocation holds the row. `time`: no successor arrived in time. */
 type Over = 'end' | 'lost' | 'time';
 
 interface ReporterParts {
@@ -57,7 +60,10 @@ export const createCourierReporter = (telling: ReporterParts): CourierReporter =
     cursor: { segments: recorder.segments(), ...partitions.text() },
     isResting,
   });
-  /** Its time is over: it stops reporting, so that a successor is sent, and works on until that one has the row. */
+  /**
+   * When its time is up, the invocation stops reporting so that a successor is started. It keeps working until the
+   * successor holds the row.
+   */
   const rest = async (): Promise<void> => {
     const read = await row.read();
     if (!read.ok) return;
@@ -68,7 +74,7 @@ export const createCourierReporter = (telling: ReporterParts): CourierReporter =
   };
   const tell = async (isResting: boolean): Promise<void> => {
     const askedAtMs = clock.nowMs();
-    // Before the row says how long the journal is.
+    // The journal is flushed before the row records its length.
     const kept = await recorder.flush();
     telling.status.journalError = kept.ok ? '' : kept.error;
     beat += 1;
@@ -77,7 +83,8 @@ export const createCourierReporter = (telling: ReporterParts): CourierReporter =
     if (!told.ok) return;
     if (told.value === 'lost') over = 'lost';
     else if (told.value.endJob >= job.job) over = 'end';
-    // Counted from the request, because the answer may have taken long. Without a journal nothing more is written.
+    // The lease counts from the request, because the response may have been slow. It is not renewed if the journal
+    // cannot be written.
     else if (kept.ok) heldAtMs = askedAtMs;
   };
   let pause = new AbortController();
@@ -112,7 +119,7 @@ export const createCourierReporter = (telling: ReporterParts): CourierReporter =
       beat += 1;
       const word = wordOf(telling, beat);
       last = { ...word, phase: phase === 'rest' ? word.phase : phase, detail };
-      // From here on changes are missed, and a later courier must know that.
+      // Changes are missed from here on, and a later invocation must know that.
       await row.report(standingOf(last, false));
       return last;
     },

@@ -1,8 +1,10 @@
 /**
- * Carries sessions back after an abort. What the earlier job carried is on both sides, and users have changed it since on the
- * side that is read now. The earlier job's ledger tells what the other side holds: changed sessions are replaced there, and
- * sessions that users ended are removed. Sessions from the vault were never read on the other side: they are written where they
- * are missing, and replaced or removed only where the other side still has the exact bytes of the generation.
+ * Copies sessions back after an abort. The sessions that the earlier job copied exist in both groups, and users have
+ * since changed them in the group that is now the source. The earlier job's ledger shows what the target holds: changed
+ * sessions are replaced there, and logged-out sessions are removed.
+ *
+ * Sessions restored from a snapshot were never read from the group that is now the target. They are written where they
+ * are missing, and replaced or removed only where the target still has the snapshot's exact bytes.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { CourierJob } from './job.ts';
@@ -10,7 +12,7 @@ import type { Ledger, Written } from './ledger.ts';
 import type { EarlierJob, Journal, Standing } from './ports.ts';
 import { readJournal } from './recorder.ts';
 
-/** The earlier job that is undone, from the row as it was found. */
+/** Derives the earlier job that is being rolled back from the row as it was found. */
 export const earlierJobOf = ({ job, undoes, from }: CourierJob, before: Standing | null): EarlierJob | null => {
   if (before === null || before.job === job) return before?.back ?? null;
   if (before.job !== undoes) return null;
@@ -20,7 +22,7 @@ export const earlierJobOf = ({ job, undoes, from }: CourierJob, before: Standing
   return { job: before.job, segments, isWhole, ...more };
 };
 
-/** The earlier job wrote to the other side what it had read on this one, so its ledger holds for both directions. */
+/** The earlier job wrote to one group what it had read from the other, so its ledger is valid in both directions. */
 export const recallLedgers = async (
   journal: Journal,
   { segments, isRestored }: EarlierJob,
@@ -31,10 +33,10 @@ export const recallLedgers = async (
   return await readJournal(journal, segments, mirrors);
 };
 
-/** Takes over the entries that both sides held, or may have held. A later change shows on the side where it was made. */
+/** Adopts the entries that both groups held, or may have held. A later change shows in the group where it was made. */
 const mirroredLedger = (ledger: Ledger, mirror: (written: Written) => Written | null): Ledger => ({
   ...ledger,
-  // A version describes the side that the earlier job wrote to, which is now the source.
+  // A version refers to the group that the earlier job wrote to, which is now the source.
   set: (key, { version: _version, ...written }) => {
     const own = mirror(written);
     if (own !== null) ledger.set(key, own);
@@ -44,6 +46,6 @@ const mirroredLedger = (ledger: Ledger, mirror: (written: Written) => Written | 
 const ofSide = (written: Written): Written | null =>
   written.fate === 'written' || written.fate === 'unsure' ? written : null;
 
-/** An entry whose write may never have happened can be missing here without a log-out. */
+/** An entry that may never have been written to the target can be missing there without a logout. */
 const ofVault = (written: Written): Written | null =>
   written.fate === 'written' ? { ...written, fate: 'unsure' } : null;

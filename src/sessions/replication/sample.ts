@@ -1,4 +1,4 @@
-/** Some of what was carried is read back, and compared with what we wrote. */
+/** Reads a sample of the copied entries back from the target, and compares them with what was written. */
 import type { ReadBack } from '../../core/model/observed/failover.ts';
 import { idOf } from './changes.ts';
 import { ENDED_MARGIN_MS } from './copy-entry.ts';
@@ -10,11 +10,11 @@ import type { Bytes, Target } from './ports.ts';
 
 export interface Sample {
   readonly saw: (map: number, key: Bytes) => void;
-  /** Reads the present sample back, adds its counts to the earlier ones, and starts a new sample. Never rejects. */
+  /** Reads the current sample back, adds its counts to the earlier ones, and starts a new sample. Never rejects. */
   readonly readBack: (nowMs: number, earlier: ReadBack | null) => Promise<ReadBack>;
 }
 
-/** With 100 equal entries, fewer than 3 % of all are wrong, with 95 % confidence. */
+/** If 100 sampled entries are equal, fewer than 3% of all entries are wrong, with 95% confidence. */
 const SIZE = 100;
 const WIDTH = 10;
 
@@ -46,7 +46,7 @@ export const createSample = (
     saw: (map, key) => {
       seen += 1;
       const place = sampled.length < SIZE ? sampled.length : Math.floor(random() * seen);
-      // A copy: what was read is a part of a larger buffer.
+      // The key is copied because it is a slice of a larger buffer.
       if (place < SIZE) sampled[place] = { map, key: Buffer.from(key) };
     },
     readBack: async (nowMs, earlier) => {
@@ -55,7 +55,7 @@ export const createSample = (
       seen = 0;
       const counts = { equal: 0, different: 0, missing: 0, unanswered: 0, ...earlier };
       await inParallel(chosen, WIDTH, async (each) => {
-        // The lock keeps our own next write from looking like a difference.
+        // The lock prevents replication's own next write from appearing as a difference.
         const found = await locks.withKey(idOf(each), async () => await compare(each, nowMs));
         if (found !== null) counts[found] += 1;
       });

@@ -1,11 +1,11 @@
-/** How long one invocation of a courier works. */
+/** Limits how long one invocation of the replication function runs. */
 import { REST_MS } from './job.ts';
 
-/** Lambda allows 15 minutes. Shorter slices let the controller notice a dead courier sooner. */
+/** Lambda allows 15 minutes. Shorter slices let the controller notice a dead invocation sooner. */
 const SLICE_MS = 540_000;
-/** After `REST_MS`: for a clean end before Lambda ends the process. */
+/** The time left after `HANDOVER_WAIT_MS` to shut down cleanly before Lambda ends the process. */
 const MARGIN_MS = 15_000;
 
-/** When it begins to wait for a successor. */
+/** The time at which the invocation starts to wait for a successor. */
 export const sliceUntilMs = (nowMs: number, remainingMs: number): number =>
   nowMs + Math.min(SLICE_MS, remainingMs - REST_MS - MARGIN_MS);

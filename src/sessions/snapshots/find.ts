@@ -1,4 +1,7 @@
-/** Finds the newest usable generation: complete, undamaged, ours, and not too old. Each one that is skipped is named. */
+/**
+ * Finds the newest usable snapshot: complete, undamaged, written by Quorate, and not too old. Every skipped snapshot is
+ * reported.
+ */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { seconds } from '../../core/seconds.ts';
 import { inParallel } from '../replication/parallel.ts';
@@ -7,9 +10,9 @@ import { type Manifest, manifestName, type Part, partName, readManifest, sha256O
 import { type Generation, generationsIn } from './snapshots.ts';
 
 export interface Found {
-  /** `null`: there is none that can be used. */
+  /** `null` if no snapshot is usable. */
   readonly generation: { readonly name: string; readonly manifest: Manifest } | null;
-  /** For people: which one and how old, or that there is none, and why others were skipped. */
+  /** Text for operators: the chosen snapshot and its age, or that there is none, and why others were skipped. */
   readonly told: string;
 }
 
@@ -19,8 +22,8 @@ export interface Wanted {
 }
 
 /**
- * Never rejects. An error: the vault, or the generation that may be the newest, cannot be read now. An older one would lose more of
- * the users' work, so it is not used instead.
+ * Never rejects. Returns an error if the bucket, or the snapshot that may be the newest, cannot be read now. An older
+ * snapshot is not used instead, because it would lose more of the users' work.
  */
 export const findGeneration = async (vault: Vault, wanted: Wanted): Promise<Fallible<Found>> => {
   const listed = await vault.list();
@@ -59,11 +62,11 @@ const usable = async (
       error: `it is ${seconds(ageMs)} old, more than the ${seconds(maxAgeMs)} up to which one is used`,
     };
   }
-  // All parts are checked before anything is written: half a generation would look complete.
+  // All parts are checked before anything is written, because a half-restored snapshot would look complete.
   return (await failureOf(vault, name, manifest.value.parts)) ?? manifest;
 };
 
-/** Parts in memory at once. */
+/** The number of parts in memory at once. */
 const WIDTH = 4;
 
 const failureOf = async (vault: Vault, generation: string, parts: readonly Part[]): Promise<Failed | null> => {

@@ -1,6 +1,6 @@
 /**
- * A generation consists of parts with entries and a manifest, which is written last and holds each part's size and digest. A
- * generation without a manifest does not count, so the function that takes one may crash at any point.
+ * A snapshot consists of parts, which hold the entries, and a manifest with each part's size and digest. The manifest
+ * is written last, and a snapshot without one is ignored, so the function may safely crash at any point.
  */
 import { hash } from 'node:crypto';
 import * as v from 'valibot';
@@ -18,11 +18,11 @@ const Part = v.looseObject({
 export type Part = DataOf<typeof Part>;
 
 const Manifest = v.looseObject({
-  /** A version that does not know this number does not use the generation. */
+  /** A release that does not know this schema version does not use the snapshot. */
   schema: v.literal(1),
-  /** Just before the first entry was read: later writes may be missing. */
+  /** The time just before the first entry was read. Later writes may be missing. */
   beganAtMs: v.number(),
-  /** In order: part `n` is the object of that number. */
+  /** Ordered by number: element `n` describes the object `part-n`. */
   parts: v.array(Part),
   schemas: v.array(SchemaText),
 });

@@ -6,7 +6,10 @@ const HEAD_BYTES = 40;
 
 export const recordBytes = (key: Bytes, { value }: Entry): number => HEAD_BYTES + key.length + value.length;
 
-/** @param readAtMs when the entry's times were right. @returns where the next record begins */
+/**
+ * @param readAtMs when the entry's remaining times were measured
+ * @returns the offset of the next record
+ */
 export const writeRecord = (
   into: Buffer,
   at: number,
@@ -26,12 +29,12 @@ export const writeRecord = (
 
 export interface Kept {
   readonly key: Bytes;
-  /** With the time that it has left now; negative when it has expired. */
+  /** The entry with its remaining time as of now, which is negative if it has expired. */
   readonly entry: Entry;
   readonly next: number;
 }
 
-/** @returns `null` when there is no whole record */
+/** @returns `null` if there is no complete record at this offset */
 export const readRecord = (from: Bytes, at: number, nowMs: number): Kept | null => {
   if (at + HEAD_BYTES > from.length) return null;
   const keyAt = at + HEAD_BYTES;

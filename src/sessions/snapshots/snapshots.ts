@@ -1,24 +1,24 @@
-/** Which generations exist, and which can be deleted. Pure. */
+/** Determines which snapshots exist, and which can be deleted. Pure. */
 import type { VaultObject } from '../replication/ports.ts';
 import { manifestName } from './manifest.ts';
 
 export interface Generation {
   readonly name: string;
-  /** It has its manifest. */
+  /** The snapshot has its manifest. */
   readonly isWhole: boolean;
-  /** Of its newest object. */
+  /** The modification time of the snapshot's newest object. */
   readonly modifiedAtMs: number;
   readonly objects: readonly VaultObject[];
 }
 
-/** Starts with the time, so that names sort by age; ends with the invocation that took it. */
+/** A name starts with the time, so that names sort by age, and ends with the invocation that took the snapshot. */
 export const generationName = (beganAtMs: number, holder: string): string =>
   `${new Date(beganAtMs).toISOString().replaceAll(/[:.]/g, '')}-${holder.slice(0, 8)}`;
 
 /** Other objects in the bucket are left alone. */
 const OURS = /^\d{4}-\d\d-\d\dT\d{9}Z-[\w-]{1,8}\//;
 
-/** Newest first. */
+/** Groups the objects into snapshots, newest first. */
 export const generationsIn = (objects: readonly VaultObject[]): readonly Generation[] => {
   const own = objects.filter(({ name }) => OURS.test(name));
   const byName = Map.groupBy(own, ({ name }) => name.split('/')[0] ?? '');
@@ -32,12 +32,14 @@ export const generationsIn = (objects: readonly VaultObject[]): readonly Generat
     .toSorted((a, b) => (a.name < b.name ? 1 : -1));
 };
 
-/** Two, because the newest may turn out damaged when it is needed. */
+/** Two snapshots are retained, because the newest may turn out to be damaged when it is needed. */
 const KEPT = 2;
-/** Lambda's longest run: after it no function can be writing the generation any more. */
+/** Lambda's maximum run time. After that, no invocation can still be writing the snapshot. */
 const HALF_WRITTEN_MS = 900_000;
 
-/** @returns names of objects, manifests first: a half-deleted generation must not look complete */
+/**
+ * @returns the names of the objects to delete, manifests first so that a half-deleted snapshot does not look complete
+ */
 export const surplusOf = (objects: readonly VaultObject[], nowMs: number): readonly string[] => {
   const all = generationsIn(objects);
   const kept = all.filter(({ isWhole }) => isWhole).slice(0, KEPT);

@@ -1,7 +1,7 @@
 /**
- * Presents a generation as a side that is read, so that the courier carries it like any other. Each part stands for a partition and
- * is read page by page; the entries of a page are kept until the next page is asked for. A part stays in memory until its reader
- * leaves it, so there are never more parts in memory than readers.
+ * Presents a snapshot as a source, so that replication copies it like a cluster. Each part acts as a partition and is
+ * read page by page. The entries of a page are kept until the next page is requested. A part stays in memory until its
+ * reader leaves it, so there are never more parts in memory than readers.
  */
 import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../controller/ports.ts';
@@ -12,7 +12,7 @@ import { readRecord } from './record.ts';
 
 interface Opened {
   readonly bytes: Bytes;
-  /** Entries of the present page, by key. */
+  /** The entries of the current page, by key. */
   readonly entries: Map<string, Entry>;
 }
 
@@ -22,7 +22,7 @@ interface Generation {
 }
 
 const PAGE_KEYS = 200;
-/** One number for all time: a generation never changes, so no part is read again. */
+/** The reader number is constant: a snapshot never changes, so no part is read again. */
 const READER = 1;
 const PLACE_BYTES = 4;
 
@@ -32,7 +32,7 @@ export const generationSource = (
   { maps, clock }: { readonly maps: readonly string[]; readonly clock: Pick<Clock, 'nowMs'> },
 ): Source => {
   const opened = new Map<number, Opened>();
-  // Never the same as an earlier courier's: an entry that is missing in a generation was not ended by a user.
+  // The owner never matches an earlier invocation's, because an entry that is missing from a snapshot is not a logout.
   const owner = randomUUID();
   const open = async (number: number): Promise<Opened | string> => {
     const read = await readPart(vault, { generation: name, number, part: manifest.parts[number] });

@@ -1,8 +1,9 @@
 /**
- * Takes one generation: reads every partition of every map from the member that owns it, and stores the entries. An entry that
- * changes meanwhile may be stored in its old or its new state, never in one from before the generation began.
+ * Takes one snapshot: reads every partition of every map from the member that owns it, and stores the entries. An entry
+ * that changes meanwhile may be stored in its old or its new state, but never in a state from before the snapshot
+ * began.
  *
- *   take the row -> read and store -> manifest -> delete old generations -> report
+ * Order: claim the row -> read and store -> write the manifest -> delete old snapshots -> report
  */
 
 import type { Clock } from '../../controller/ports.ts';
@@ -19,7 +20,7 @@ export interface KeepParts {
   readonly clock: Clock;
   readonly row: KeeperRow;
   readonly vault: Vault;
-  /** Resolves when every member that answers is connected. Never rejects. */
+  /** Resolves when every responsive member is connected. Never rejects. */
   readonly connect: () => Promise<Fallible<KeptSource>>;
 }
 
@@ -28,20 +29,23 @@ export interface KeepJob {
   readonly maps: readonly string[];
   readonly entriesPerS: number;
   readonly leastTtlMs: number;
-  /** On the clock: then it gives up. */
+  /** The time on `clock` at which the snapshot is abandoned. */
   readonly untilMs: number;
 }
 
-/** Narrower than a courier's: the cluster serves users meanwhile. */
+/** Lower than for replication, because the cluster is serving users meanwhile. */
 const WIDTH = { partitions: 4, keys: 16 };
-/** A partition on its way from one member to another has no owner for a moment. */
+/** A partition that is migrating between members briefly has no owner. */
 const AGAIN_MS = 500;
-/** How long a partition without a readable owner is waited for. After that the generation is given up: it must not lack a partition. */
+/**
+ * How long to wait for a partition without a readable owner. The snapshot is then abandoned, because it must contain
+ * every partition.
+ */
 const PATIENCE_MS = 30_000;
 
 const NOTHING: SnapshotReport = { takenAtMs: null, entries: 0, bytes: 0, tookMs: 0, error: null };
 
-/** The result, or why no generation was taken. Never rejects. */
+/** Returns the report, or the reason why no snapshot was taken. Never rejects. */
 export const keep = async (
   parts: KeepParts,
   job: KeepJob,
@@ -109,7 +113,7 @@ const clear = async (vault: Vault, nowMs: number): Promise<Fallible<null>> => {
   return listed.ok ? await vault.remove(surplusOf(listed.value, nowMs)) : listed;
 };
 
-/** @returns what went wrong, or `null` */
+/** @returns the error, or `null` on success */
 const takeMap = async (taking: Taking, map: number, writer: Writer): Promise<string | null> => {
   const { source, clock, untilMs } = taking;
   const partitions = Array.from({ length: source.partitionCount() }, (_, n) => n);
@@ -119,7 +123,7 @@ const takeMap = async (taking: Taking, map: number, writer: Writer): Promise<str
     while (error === null) {
       const done = await takePartition(taking, { map, partition }, writer);
       if (done.ok) return;
-      // Entries that were read before the failure are stored twice then, which does no harm.
+      // A retry stores the entries from before the failure twice, which is harmless.
       if (!done.isPassing || clock.nowMs() >= giveUpAtMs) error = done.error;
       else await clock.sleep(AGAIN_MS);
     }

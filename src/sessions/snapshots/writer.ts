@@ -5,18 +5,18 @@ import { type Part, partName, sha256Of } from './manifest.ts';
 import { recordBytes, writeRecord } from './record.ts';
 
 export interface Parts {
-  /** In order of their numbers. */
+  /** The parts, ordered by number. */
   readonly all: Part[];
 }
 
 export interface Writer {
-  /** Resolves when there is room for more. An error: a part could not be stored, which ends the generation. */
+  /** Resolves when there is room for more. Returns an error if a part could not be stored, which fails the snapshot. */
   readonly add: (key: Bytes, entry: Entry, readAtMs: number) => Promise<Fallible<null>>;
   /** Stores the last part. Resolves when everything is stored. */
   readonly end: () => Promise<Fallible<null>>;
 }
 
-/** 4 MiB, one request each: a million sessions of 400 bytes are about a hundred parts. */
+/** Each 4 MiB part takes one request. A million sessions of 400 bytes make about a hundred parts. */
 export const PART_BYTES = 4 * 1024 * 1024;
 const WAITING_MAX = 2;
 

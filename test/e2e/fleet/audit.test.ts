@@ -24,7 +24,7 @@ const PATIENCE = { timeout: 60_000, interval: 500 };
 /** Long enough for Quorate to have probed the fleet again. */
 const NEXT_PROBE_MS = 5_000;
 
-describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real region', () => {
+describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a lab region with real members', () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-audit-'));
   const fleets = join(folder, 'fleets.yml');
   const environment = userEnvironment();
@@ -59,7 +59,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('an audit in a real re
     };
   };
 
-  /** Restarts the members as a rolling deployment does: each one once the previous one is back. */
+  /** Restarts the members one at a time, like a rolling deployment: each waits until the previous member is back. */
   const restartWith = async (flags: readonly string[]): Promise<void> => {
     const { autoScaling, ssm } = clients();
     const { AutoScalingGroups = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));

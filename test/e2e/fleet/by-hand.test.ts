@@ -1,6 +1,6 @@
 /**
- * Shadow mode with real members: what `quorate plan` prints is pasted into Bash, with the real AWS CLI. For `npm run test:versions`;
- * test/unit/views/manual.test.ts covers the decisions.
+ * Shadow mode with real members: the output of `quorate plan` is pasted into Bash, with the real AWS CLI. Runs in `npm
+ * run test:versions`; test/unit/views/manual.test.ts covers the decisions.
  */
 import { type ChildProcess, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -24,9 +24,9 @@ const REQUESTS = 20;
 
 const canRun = (): boolean => isThorough && missingTools().length === 0 && spawnSync('aws', ['--version']).status === 0;
 
-describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }, () => {
+describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_000 }, () => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-by-hand-'));
-  // Only the lab's endpoint and keys: no profile of the machine is read.
+  // The AWS CLI gets only the lab's endpoint and keys, and reads none of this machine's profiles.
   const environment = {
     ...userEnvironment(),
     AWS_CONFIG_FILE: join(folder, 'none'),
@@ -123,7 +123,7 @@ describe.skipIf(!canRun())('acting by hand in shadow mode', { timeout: 600_000 }
     expect(await inService()).toContain(victim);
   });
 
-  it("evicts by the runbook's commands", async () => {
+  it("evicts a hung member with the runbook's commands", async () => {
     const [victim = ''] = await untilWhole();
     await hang([victim]);
     const blocks = ['suspend-processes', 'AWS-RunShellScript', 'resume-processes'].map((words) =>

@@ -28,13 +28,13 @@ describe.skipIf(!isThorough || missingTools().length > 0)('a manual switchover',
     found = await move();
   }, 600_000);
 
-  it('goes to members that see only each other', () => {
+  it('goes to new members that list only each other', () => {
     const { newAddresses, newLists } = found;
     expect(newAddresses).toHaveLength(3);
     expect(Object.values(newLists)).toEqual([newAddresses, newAddresses, newAddresses]);
   });
 
-  it('is verified beforehand by requests with the header', () => {
+  it('is verified beforehand by requests with the preview header', () => {
     expect(found.oldAddresses).toContain(found.servedBefore.users);
     expect(found.newAddresses).toContain(found.servedBefore.preview);
   });
@@ -56,12 +56,12 @@ describe.skipIf(!isThorough || missingTools().length > 0)('a manual switchover',
     expect(census.sessions.filter(({ end }) => end?.resurrected)).toEqual([]);
   });
 
-  it('lets functions in the VPC reach DynamoDB, and no other service', () => {
+  it('lets functions in the VPC reach DynamoDB, and no other AWS service', () => {
     expect(found.fromVpc.dynamodb).toBe(400);
     expect(found.fromVpc.others).toBeNull();
   });
 
-  it('lets functions reach what their security group and that of the members allow, and no more', () => {
+  it("lets functions reach only what both their own and the members' security groups allow", () => {
     expect(found.fromVpc).toMatchObject({ application: 200, admin: null, dynamodbShut: null });
   });
 });

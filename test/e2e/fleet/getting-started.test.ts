@@ -81,7 +81,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     expect(await typed(rehearse)).toMatch(/was evicted after/);
   });
 
-  it('generates a standby that takes a planned move', { timeout: 2 * STEP_MS }, async () => {
+  it('generates a standby group that accepts a planned switchover', { timeout: 2 * STEP_MS }, async () => {
     const endpoint = environment['AWS_ENDPOINT_URL'] ?? '';
     const [init = ''] = commandsWith('init --standby');
     const [create = '', deploy = '', doctor = '', move = ''] = commandsWith('failover --planned');
@@ -118,7 +118,10 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
   });
 });
 
-/** What only the team can do: a launch template whose members have another cluster name, and discover only each other. */
+/**
+ * Does the step that only the team can do: creates a launch template whose members have another cluster name and
+ * discover only each other.
+ */
 const separateClusters = async (endpoint: string): Promise<string> => {
   const credentials = { accessKeyId: 'person', secretAccessKey: 'lab' };
   const ec2 = new EC2Client({ endpoint, region: 'eu-central-1', credentials });

@@ -27,7 +27,7 @@ const check = async <T>(name: string): Promise<T> => {
   return JSON.parse(await readFile(result, 'utf8')) as T;
 };
 
-/** Processes of the whole machine whose command line has this word. */
+/** Counts the processes on the whole machine whose command line contains `marker`. */
 const processesWith = async (word: string): Promise<number> => {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const lines = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')));
@@ -41,7 +41,7 @@ it.runIf(process.env['CI'] === 'true')('has every tool that the lab needs', () =
 describe.skipIf(missing.length > 0)('lab', () => {
   beforeAll(async () => await prepare(), 600_000);
 
-  it('ends with the process that entered it, however that ends', async () => {
+  it('exits when its parent process does, even after SIGKILL', async () => {
     const word = randomUUID();
     const inner = JSON.stringify(`console.log('inside'); setInterval(() => {}, 1000);`);
     const outer = `import { enter } from ${JSON.stringify(join(PATHS.lab, 'sandbox/enter.ts'))};
@@ -71,7 +71,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.shares).toEqual({ booting: third, serving: whole });
     });
 
-    it('drop a member that hangs once the master refuses it, and not before', () => {
+    it('drop a hung member once the master fences it, and not before', () => {
       const { fence, master, killed, cut, hung } = found;
       const others = [master, killed, cut].map(({ address }) => address).toSorted();
       expect(fence.whileHung).toEqual(others.map(() => expect.arrayContaining([hung.address])));
@@ -88,7 +88,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.isOn.afterKill).toBe(true);
     });
 
-    it('get no signal from a host whose power is cut: it stays in the list', () => {
+    it('keep listing a member whose host loses power, because nothing signals the loss', () => {
       const { master, cut } = found;
       expect(found.afterCut).toEqual({
         [master.address]: [master.address, cut.address].toSorted(),
@@ -96,7 +96,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       expect(found.isOn.afterCut).toBe(false);
     });
 
-    it('are machines of their own', () => {
+    it('are isolated from each other like separate machines', () => {
       const id = found.master.instanceId;
       expect(found.identity).toBe(`${id}\n${id} eu-central-1 hello`);
       expect([...new Set(found.processes)].sort()).toEqual(['bash', 'java', 'ps']);
@@ -113,7 +113,7 @@ describe.skipIf(missing.length > 0)('lab', () => {
       });
     });
 
-    it('run scripts only while they are on and have an agent, and not longer than asked', () => {
+    it('run scripts only while powered on and with an SSM agent, and abort them at the timeout', () => {
       expect(found.runWithoutAgent).toBe(`no SSM agent runs on ${found.cut.instanceId}`);
       expect(found.runWhenOff).toBe(`host ${found.cut.instanceId} is off`);
       expect(found.abortedRun).toBe('nsenter: given up, 0 left');

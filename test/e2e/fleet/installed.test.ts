@@ -54,7 +54,7 @@ const parentOf = (pid: number): number => {
 const isWithin = (pid: number, ancestor: number): boolean =>
   pid === ancestor || (pid > 1 && isWithin(parentOf(pid), ancestor));
 
-/** The first member process, as the machine sees it from outside the lab. */
+/** Returns the PID of the first member process, as seen from outside the lab. */
 const memberOf = ({ pid: ancestor = 0 }: ChildProcess): number => {
   const member = readdirSync('/proc')
     .map(Number)
@@ -80,7 +80,7 @@ const typed = async (program: string, ...args: readonly string[]) => {
   return { exitCode: ended.exitCode, output: `${ended.stdout}${ended.stderr}` };
 };
 const quorate = async (...args: readonly string[]) => await typed('npx', 'quorate', ...args);
-/** Includes the output, so that a failed assertion shows it. */
+/** Matches a successful command. The matcher includes the output, so that a failed assertion shows it. */
 const fine = { exitCode: 0, output: expect.any(String) as string };
 
 const install = async (): Promise<void> => {
@@ -99,7 +99,7 @@ describe(`The package from ${source}`, () => {
   sameAsSourceCases(folder);
 });
 
-describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own', () => {
+describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repository', () => {
   let region: ChildProcess;
   let told: RegionSettings;
 
@@ -183,7 +183,7 @@ describe.skipIf(missingTools().length > 0)('Quorate in a repository of its own',
 
       if (isThorough) await expectRemediation(isFine);
 
-      // Refused until the restart has ended.
+      // `remove` is refused until the restart has finished.
       const removed = async () => (await quorate('remove', '--state', '--yes')).exitCode;
       await expect.poll(removed, REMEDIATION_POLL).toBe(0);
       expect((await quorate('status')).exitCode).toBe(3);

@@ -16,7 +16,7 @@ import { endRegion, startRegion, userEnvironment } from './region.ts';
 const STEP_MS = 240_000;
 const SOON = { timeout: 120_000, interval: 2_000 };
 
-describe.skipIf(!isThorough || missingTools().length > 0)('members without a unit', () => {
+describe.skipIf(!isThorough || missingTools().length > 0)('members without a systemd unit', () => {
   const environment = userEnvironment();
   let folder = '';
   let region: ChildProcess | undefined;

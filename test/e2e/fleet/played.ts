@@ -1,4 +1,7 @@
-/** Plays a scenario with real members, the AWS wire protocol and the packaged functions, and checks what every run must show. */
+/**
+ * Runs a scenario with real members, the AWS wire protocol and the packaged functions, and makes the assertions that
+ * apply to every run.
+ */
 import { readFileSync } from 'node:fs';
 import { expect } from 'vitest';
 import type { ScenarioResult } from '../../../lab/measure/result.ts';
@@ -10,7 +13,7 @@ import { createPackages } from '../../../lab/setup/packages.ts';
 import { PATHS } from '../../../lab/setup/paths.ts';
 import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';
 
-/** Empty if the lab can run. */
+/** Describes the missing tools. Empty if the lab can run. */
 export const missing = describeMissing(missingTools());
 if (missing !== '') console.warn(`lab scenarios are skipped:\n${missing}`);
 

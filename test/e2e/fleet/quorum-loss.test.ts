@@ -7,13 +7,13 @@ it.runIf(process.env['CI'] === 'true')('has every tool that the scenarios need',
 });
 
 it.skipIf(missing !== '')(
-  'quorum-loss: a new cluster gets the sessions that have a live copy, and then all users',
+  'quorum-loss: a new cluster receives the sessions that have a live copy, and then all traffic',
   async () => {
     const { acts, sessions, forcedLogouts, realMembers } = await played('quorum-loss');
     expect(realMembers).toBe(6);
     expect(sessions).toMatchObject({ lost: 0, unreachable: 0, resurrected: 0 });
     expect(sessions.moved).toBeGreaterThan(0);
-    // Two of three are gone, so some sessions have no copy left: all other users stay logged in.
+    // Two of three members are gone, so some sessions have no copy left. All other users stay logged in.
     expect(forcedLogouts).toBe(sessions.before - sessions.moved - sessions.expired);
     expect(acts.filter(({ outcome }) => outcome === 'done').map(({ kind }) => kind)).toEqual(
       expect.arrayContaining(['scale', 'kill', 'carry', 'switch']),

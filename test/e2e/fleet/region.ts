@@ -11,7 +11,7 @@ export const startRegion = async (
   ...options: readonly string[]
 ): Promise<{ region: ChildProcess; told: RegionSettings }> => {
   const lab = [process.execPath, 'lab/cli/main.ts', 'cloud', '--port', '0', ...options];
-  // The lab ends with this process, however that ends. It is stopped as a process group, as by Ctrl+C.
+  // The lab is killed when this process exits for any reason. `stopRegion` signals its process group, like Ctrl+C.
   const region = spawn('setpriv', ['--pdeathsig', 'KILL', ...lab], {
     stdio: ['ignore', 'pipe', 'inherit'],
     detached: true,
@@ -43,7 +43,7 @@ const withoutNpm = (environment: NodeJS.ProcessEnv): Record<string, string> =>
     ),
   );
 
-/** A user's path has this Node, and nothing of the checkout. */
+/** The environment of a user's shell: PATH has this Node.js binary, and no folder of the checkout. */
 export const userEnvironment = (): Record<string, string> => {
   const own = (process.env['PATH'] ?? '').split(delimiter);
   const others = own.filter((folder) => !folder.includes('node_modules'));
@@ -53,7 +53,7 @@ export const userEnvironment = (): Record<string, string> => {
     AWS_ACCESS_KEY_ID: 'person',
     AWS_SECRET_ACCESS_KEY: 'lab',
     AWS_EC2_METADATA_DISABLED: 'true',
-    // How often the Serverless Framework asks CloudFormation, in ms.
+    // How often the Serverless Framework polls CloudFormation, in ms.
     SLS_AWS_MONITORING_FREQUENCY: '200',
   };
 };

@@ -51,7 +51,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
   const INSTALLED = join(installedIn, 'node_modules/quorate/bin/quorate.js');
   let stores = 0;
 
-  /** @param bootMs how long members have been seen to boot */
+  /** @param bootMs the observed boot time of the members */
   const optionsFor = async (bootMs: number): Promise<readonly string[]> => {
     stores += 1;
     const [fleets, file] = [join(installedIn, '../shop.yml'), join(installedIn, `../${stores}.db`)];
@@ -75,7 +75,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
     return { exitCode, answer: JSON.parse(stdout) as unknown };
   };
 
-  it.each(READ_ONLY)('%s answers as the source does', async (...command) => {
+  it.each(READ_ONLY)('%s prints the same as when run from the source', async (...command) => {
     const args = [...command, ...(await optionsFor(60_000))];
 
     const [source, installed] = await Promise.all([answerOf(SOURCE, args), answerOf(INSTALLED, args)]);
@@ -95,7 +95,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
 
     expect(gracePeriodIn(quickBoot)).toBeUndefined();
     expect(gracePeriodIn(slowBoot)?.read).toContain('HealthCheckGracePeriod is 300 s');
-    // The hook is no finding, but it delays what Auto Scaling does on its own.
+    // The hook is not a finding, but it delays the replacements that Auto Scaling makes without Quorate.
     const seconds = quickBoot.cases.flatMap(({ aloneS, wholeS }) => [aloneS ?? 0, wholeS ?? 0]);
     expect(Math.max(...seconds)).toBeGreaterThan(3_600);
   });

@@ -1,4 +1,7 @@
-/** Upgrades a fleet that the previous release deployed, and rolls it back, as docs/upgrading.md describes. It needs the git history. */
+/**
+ * Upgrades a fleet that the previous release deployed, and rolls it back, as docs/upgrading.md describes. The test
+ * needs the git history.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -44,7 +47,9 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
   const untilHealthy = async (): Promise<void> => {
     await expect.poll(async () => await typed('npx quorate status'), SOON).toContain('Quorate');
   };
-  /** The recording names the version of the function that acted. */
+  /**
+   * Deploys `version` and rehearses an eviction. The recording shows which version of the function evicted the member.
+   */
   const evictsWith = async (version: string, waitMs: number): Promise<void> => {
     await install(version);
     await typed('npx quorate check && npx quorate deploy');
@@ -91,7 +96,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     await evictsWith(manifest.version, OVERLAP_MS);
   });
 
-  it('evicts one after the rollback, and has both incidents', {
+  it('evicts a hung member after the rollback, and keeps both incidents in the history', {
     timeout: 2 * STEP_MS,
   }, async () => {
     await evictsWith(PREVIOUS.version, QUIET_MS);

@@ -1,4 +1,4 @@
-/** The check whether backups are in sync, at startup and after a join. For `npm run test:versions`. */
+/** The probe that checks whether backups are in sync, at startup and after a join. Runs in `npm run test:versions`. */
 import { describe, expect, it } from 'vitest';
 import { eventually, type Member } from './cluster.ts';
 import { healthOf, memberResponsesOf } from './observer.ts';
@@ -20,7 +20,7 @@ const severeIn = (member: Member): readonly string[] => member.log().match(/^SEV
 describe.skipIf(isMissing || !isThorough).each([
   ['by REST', newest, NET],
   ['by client', withoutRest(newest), NET + 1],
-])('members that are asked about backups %s', (_way, release, net) => {
+])('members whose backups are probed %s', (_way, release, net) => {
   const stage = setStage(release, net);
   const untilInSync = async (sinceMs: number): Promise<void> => {
     await eventually(SOON_MS, 'a measurement since then says that backups are in sync', async () =>
@@ -42,7 +42,7 @@ describe.skipIf(isMissing || !isThorough).each([
     expect(severeIn(stage.third())).toEqual([]);
   });
 
-  it('stay responsive beside a hung member, however often they are asked', async () => {
+  it('stay responsive while a peer hangs, however often they are probed', async () => {
     const healthy = [stage.first(), stage.second()];
     stage.third().hang();
     // A member has 16 HTTP threads, and each request would hold one.

@@ -44,7 +44,7 @@ describe.runIf(isThorough)('cfn-lint', () => {
     expect(await errorsIn(join(out, TEMPLATE), join(out, 'cloudformation/template.json'))).toEqual([]);
   });
 
-  it('finds no error in a standby with mixed architectures, but finds a planted one', async () => {
+  it('finds no error in a standby template with mixed architectures, but finds an injected error', async () => {
     const shared = (await generate()).text;
     const own = (await generate('standby')).text;
 

@@ -1,6 +1,6 @@
 /**
- * What a Hazelcast client reads from members with REST off, as by default: beside a hung member, and after one was
- * killed.
+ * What a Hazelcast client reads from members with REST off, which is the default: while one member hangs, and after one
+ * is killed.
  */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
@@ -14,7 +14,7 @@ import { SOON_MS, setStage } from './stage.ts';
 /** The second octet of 127.x.0.0/16. */
 const FIRST_NET = 100;
 
-/** The maps that the members use themselves have no store. */
+/** Configures a MapStore for every map except the two that the test members use themselves. */
 const STORE_ON_DEFAULT = `
   <map name="default">
     <map-store enabled="true"><class-name>quorate.versions.Store</class-name></map-store>
@@ -68,7 +68,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     });
   });
 
-  it('reports the same beside a hung member, which is silent', async () => {
+  it('reports the same while one member hangs, and that member is silent', async () => {
     second().hang();
     const crossings = [crossingOf({ via: first(), to: second() })];
     const seen = await observer().see(all(), { crossings, safety: true });
@@ -84,7 +84,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     await until(all(), 'ACTIVE 3');
   });
 
-  it('has not had its MapStore called by any canary or peer check', async () => {
+  it('gets no MapStore call from any canary or peer check', async () => {
     const storeCalls = () => all().flatMap((member) => member.output().match(/store: .*/g) ?? []);
     expect(storeCalls()).toEqual([]);
     // The store is in effect for a map without a configuration of its own, such as the canary's.
@@ -96,7 +96,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     await expectPartialStall(release, third());
   });
 
-  it('has its stuck member identified by the canary alone', async () => {
+  it('has a stuck member that only the canary identifies', async () => {
     await third().tell('stick', 'stuck');
     const seen = await observer().see(all());
     expect(all().map((member) => clientSummaryOf(memberResponsesOf(seen, member)))).toEqual(
@@ -106,7 +106,7 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
     expect(memberResponsesOf(seen, third()).canary).not.toHaveProperty('fastestMs');
   });
 
-  it('drops a member that is killed from its lists, and its host refuses', async () => {
+  it("drops a killed member from its member lists, and that member's host refuses connections", async () => {
     await third().kill();
     await until([first(), second()], 'ACTIVE 2');
     expect((await see([third()])).map(({ health }) => health)).toMatchObject([{ cause: 'refused' }]);

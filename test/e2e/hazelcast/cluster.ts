@@ -1,4 +1,4 @@
-/** Three real members of one release on loopback addresses. They end with the process that started them. */
+/** Three real members of one release on loopback addresses. The members exit with the process that started them. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -8,14 +8,16 @@ import { join } from 'node:path';
 import { prepareRelease } from './prepare.ts';
 import { PORT, type Release } from './releases.ts';
 
-/** Three members of 2.6 take up to 14 s alone (measured); the machine may be busy. */
+/**
+ * Three 2.6 members take up to 14 s to form a cluster on an idle machine (measured). The margin is for a busy machine.
+ */
 const FORM_MS = 120_000;
 const TELL_MS = 30_000;
 const LOOK_MS = 200;
 
 /**
- * One thread receives the signal and stops the others. On a busy machine they keep running until that thread is
- * scheduled.
+ * Sends SIGSTOP and waits until the process has stopped. One thread receives the signal and stops the others, so on a
+ * busy machine they keep running until that thread is scheduled.
  */
 const hang = (child: ChildProcess): void => {
   const untilMs = Date.now() + TELL_MS;
@@ -28,7 +30,7 @@ const hang = (child: ChildProcess): void => {
 const OPENS = ['java.lang', 'java.nio', 'java.util', 'sun.nio.ch', 'jdk.internal.ref'].map(
   (name) => `--add-opens=java.base/${name}=ALL-UNNAMED`,
 );
-/** A small heap, the serial collector and C1 only: three members beside the tests on two cores. */
+/** A small heap, the serial collector and C1 only, so that three members and the tests fit on two cores. */
 const FLAGS = ['-Xms64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
 const SHAPE = { size: 3, heapMb: 160 };
 
@@ -69,7 +71,11 @@ export const loopbackAddress = (net: number, host: number): string => `127.${net
 /** A host name that only the members of the same cluster can resolve. */
 export const hostNameOf = (address: string): string => `${address.replaceAll('.', '-')}.internal`;
 
-/** @param net second octet of the addresses, so that two clusters never meet. @throws Error when they do not find each other. */
+/**
+ * Starts the members and waits until they form a cluster.
+ * @param net second octet of the addresses, so that two clusters never meet
+ * @throws Error if the members do not find each other
+ */
 export const startCluster = async (release: Release, net: number, { size, heapMb } = SHAPE): Promise<Cluster> => {
   const folder = await mkdtemp(join(tmpdir(), `quorate-${release.version}-`));
   const addresses = Array.from({ length: size }, (_, n) => loopbackAddress(net, n + 1));
@@ -174,7 +180,7 @@ const formed = async (addresses: readonly string[]): Promise<void> => {
   );
 };
 
-/** @throws Error that names what did not come true in time. */
+/** Polls until `isTrue` holds. @throws Error with `what` in its message after `withinMs` */
 export const eventually = async (
   withinMs: number,
   what: string,

@@ -31,7 +31,7 @@ export interface ClusterProber {
   close(): void;
 }
 
-/** @param application the port that users call; `null`: there is none */
+/** @param application the application's port, or `null` if there is no application */
 export const createClusterProber = (
   { line, maps }: Release,
   cluster = CLUSTER,

@@ -1,6 +1,6 @@
 /**
- * Clusters as teams really run them: no healthy member may be touched, and the remedy is reported. For `npm run
- * test:versions`.
+ * Clusters as teams really run them: Quorate must not act on a healthy member, and must report the remedy. Runs in `npm
+ * run test:versions`.
  */
 import { once } from 'node:events';
 import { connect } from 'node:net';
@@ -42,7 +42,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     deployed = rest;
     for (const [n, member] of cluster.members.entries()) {
       await member.kill();
-      // A quick restart may fall between two rounds. The second member's does, and only its new name shows it.
+      // A quick restart may fall between two rounds. The second member's restart does, so only its new UUID reveals it.
       if (n !== 1) expect(actsIn(await watcher.watch(1))).toEqual([]);
       await member.startAgain(configOf(member, rest));
       expect(actsIn(await watcher.watch(12))).toEqual([]);
@@ -50,8 +50,8 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
   };
 
   /**
-   * Sets the cluster state through a member that accepts such requests. Its response shows whether the state has
-   * changed.
+   * Sets the cluster state through a member that accepts such requests, and retries until the response shows the new
+   * state.
    */
   const setState = async (state: string): Promise<void> => {
     const [first] = cluster.members;
@@ -73,7 +73,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     expect(nodesAfter(steps).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Zombie']);
   });
 
-  it('is left alone while operators work on it in a cluster state of their choice', async () => {
+  it('is left alone while operators have set a cluster state for maintenance', async () => {
     const rest = '<rest-api enabled="true"><endpoint-group name="CLUSTER_WRITE" enabled="true"/></rest-api>';
     await deploy(rest);
     const [, , third] = cluster.members as [Member, Member, Member];
@@ -102,7 +102,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     ],
   ] as const;
   it.each(settings)(
-    'is remediated as usual, and a pause is no fault, when it is restarted in place and %s',
+    'tolerates a pause and remediates a hang after a restart in place where %s',
     async (_name, rest) => {
       await deploy(REST_ON);
       expect((await watcher.watch(40)).at(-1)?.cluster.condition).toBe('Quorate');
@@ -125,7 +125,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     },
   );
 
-  it('is left alone when it cannot be read at all: no REST, and another cluster name in the fleets file', async () => {
+  it('is left alone when it is unreadable: REST is off, and the fleets file has the wrong cluster name', async () => {
     await deploy('');
     // The new watcher's applications replace those of the old one.
     await watcher.close();
@@ -155,10 +155,10 @@ const isOpen = async (address: string): Promise<boolean> => {
 };
 
 describe.skipIf(isMissing || !isThorough)(`Hazelcast ${oldest.version}, whose lists have no names`, () => {
-  it('is left alone when a member is started again in place with REST off, and its port was never seen closed', {
+  it('is left alone when a member restarts in place with REST off, and no probe found its port closed', {
     timeout: 1_200_000,
   }, async () => {
-    // The master admits a new member after that time, which is long enough for two rounds with lists that lack it.
+    // The master admits a new member after 5 s, which is long enough for two rounds whose member lists lack it.
     const config = (own: string, all: readonly string[]): string =>
       oldest.config(own, all).replace('before.join">0', 'before.join">5');
     const cluster = await startCluster({ ...oldest, config }, NET + 1);

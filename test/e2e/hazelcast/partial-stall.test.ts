@@ -1,4 +1,4 @@
-/** One stuck partition thread among many. For `npm run test:versions`; client-probe.test.ts has one of two. */
+/** One stuck partition thread among many. Runs in `npm run test:versions`; client-probe.test.ts covers one of two. */
 import { describe, it } from 'vitest';
 import { expectPartialStall } from './cases/stuck.ts';
 import { RELEASES, type Release, withPartitionThreads } from './releases.ts';

@@ -1,4 +1,7 @@
-/** What the members of a release are started from: its jar from Maven Central, and our own few classes compiled against it. */
+/**
+ * Prepares the class path of a release's members: its jar from Maven Central, and the test classes compiled against
+ * that jar.
+ */
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { glob, mkdtemp, readFile, rename, rm } from 'node:fs/promises';
@@ -24,7 +27,7 @@ const prepared = new Map<string, Promise<Prepared>>();
 
 /** Downloads and compiles what is missing, and caches it. @throws Error with the failing tool's output. */
 export const prepareRelease = async (release: Release): Promise<Prepared> => {
-  // Two clusters may start at a time.
+  // Two clusters may start at the same time, so they share one promise.
   const preparing = prepared.get(release.version) ?? prepare(release);
   prepared.set(release.version, preparing);
   return await preparing;
@@ -38,7 +41,7 @@ const prepare = async ({ version, stick }: Release): Promise<Prepared> => {
   return { java: join(jdk.home, 'bin/java'), classPath: `${own}:${jar}` };
 };
 
-/** The jar's name is derived from its inputs. @returns our own classes in a jar */
+/** Compiles the test classes into a jar, which is cached under a hash of its inputs. @returns the jar's path */
 const compiled = async (
   jar: string,
   { version, stick, javaHome }: Pick<Release, 'version' | 'stick'> & { readonly javaHome: string },

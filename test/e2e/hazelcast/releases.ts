@@ -4,11 +4,11 @@ import type { HazelcastLine } from '../../../src/config/fleet.ts';
 export interface Release {
   readonly version: string;
   readonly line: HazelcastLine;
-  /** Folder in `java`: how partition threads are blocked in its API. */
+  /** The folder in `java` with the code that blocks partition threads through this release's API. */
   readonly stick: string;
-  /** Whether the REST API is on, which is not Hazelcast's default. Absent: on. */
+  /** Absent if the REST API is on, which is not Hazelcast's default. */
   readonly hasRest?: false;
-  /** The session maps that the fleets file names; absent: none. */
+  /** The session maps that the fleets file names, if any. */
   readonly maps?: readonly string[];
   /** The configuration of one member of a cluster. */
   readonly config: (own: string, all: readonly string[]) => string;

@@ -34,7 +34,7 @@ const sh = async (script: string): Promise<string> => {
 
 type Given = Readonly<Record<string, string>>;
 
-/** No document starts a member, so the owner's function is called behind the scripts that all documents share. */
+/** No document starts a member, so this script appends a call of `owner start` to the part that all documents share. */
 const START = scriptOf('ask-host').replace(
   /^# Reports the state of the member.*/ms,
   'recall_port; require_member; owner start',
@@ -66,7 +66,7 @@ const output = async (document: DocumentName | 'start', given: Given = {}) => {
   return ran;
 };
 
-/** The exit code and the last line. */
+/** Runs a document, and returns its exit code and last line of output. */
 const send = async (document: DocumentName, given: Given = {}): Promise<string> => {
   const { exitCode, stdout } = await output(document, given);
   return `${exitCode} ${stdout.trim().split('\n').at(-1)}`;
@@ -76,7 +76,7 @@ const restart = async (given: Given = {}): Promise<boolean> => (await output('st
 
 const state = async (given: Given = {}): Promise<string | undefined> => (await send('ask-host', given)).split(' ')[1];
 
-/** The output for doctor, without the preconditions that hold. */
+/** The check-host output that doctor reads, without the preconditions that are met. */
 const doctor = async (given: Given = {}): Promise<readonly string[]> =>
   (await output('check-host', { Port: '5701', ...given })).stdout
     .trim()
@@ -107,7 +107,7 @@ const startUnit = async (name: string, settings: string): Promise<void> => {
   await sh(`systemctl daemon-reload && systemctl start ${name}`);
 };
 
-/** Kill, start, graceful stop and start, each with what must hold afterwards. */
+/** Kills, starts, gracefully stops and starts the member again, and checks the result of each step. */
 const expectFullControl = async (given: Given, others: readonly string[] = []): Promise<void> => {
   const [jvm] = (await jvms()).filter((pid) => !others.includes(pid));
   expect(await send('ask-host', given)).toMatch(/^0 running .*heap=\d+/);
@@ -150,7 +150,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
 
   afterAll(async () => await host?.stop());
 
-  describe('a unit', () => {
+  describe('a systemd unit', () => {
     const unit = { Service: 'api.service' };
 
     it('with Restart=always is killed, started and stopped', async () => {
@@ -189,7 +189,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     });
   });
 
-  describe('a member that user data has started', () => {
+  describe('a member started by EC2 user data', () => {
     const start = async (...ports: readonly number[]): Promise<void> => {
       const commands = ports.map((port) => `${member(port)} &`).join(' ');
       await startUnit('cloud-final', `Type=oneshot\nRemainAfterExit=yes\nExecStart=/bin/sh -c '${commands}'`);
@@ -197,7 +197,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     };
 
     it.each(['none', 'cloud-final.service'])(
-      'is killed alone with Service=%s, and cannot be started',
+      'is killed without its neighbour with Service=%s, and cannot be started',
       async (Service) => {
         await start(5703, 5701);
         expect(await send('kill-member', { Service })).toMatch(/^0 killed pid \d+ \([^,]*, fence 7$/);
@@ -218,7 +218,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       expect(await sh('cat /opt/test/graceful')).toBe('yes');
     });
 
-    it('is not found on another port, and is killed by its record once it has closed its own', async () => {
+    it("is not found on the wrong port, and is killed from the host's record after closing its port", async () => {
       await start(5703);
       expect(await send('kill-member', { Port: '5701' })).toMatch(
         /^24 failed: member not found: nothing listens on port 5701/,
@@ -230,7 +230,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await expectDown();
     });
 
-    it('is listed by init beside a second one', async () => {
+    it('is listed by init together with a second member', async () => {
       await start(5801, 5701);
       expect(await discover()).toBe('member=5701 process\nmember=5801 process');
       expect(parseHostReport(await discover('5801')).port).toBe('5801');
@@ -258,7 +258,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       expect(await tell('', 9000)).toBe(true);
     });
 
-    it('is killed without its engine, if the fleets file names that', async () => {
+    it("is killed without its engine, even if the fleets file names the engine's unit", async () => {
       const named = { Service: `${engine}.service` };
       if (engine === 'podman') await startUnit('podman', 'ExecStart=/usr/bin/podman system service --time 0');
       await start('--restart on-failure --network host');
@@ -301,7 +301,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       expect(await state()).toBe('inactive');
     });
 
-    it('is never taken for failed when a stop has timed out', async () => {
+    it('is not reported as failed after a stop that timed out', async () => {
       await start('--network host');
       expect(await state()).toBe('running');
       await sh(`${engine} stop -t 0 api`);
@@ -309,7 +309,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       expect(await state()).toMatch(engine === 'docker' ? /^inactive$/ : /^(inactive|unknown)$/);
     });
 
-    it('that was run with --rm is killed, and doctor says that it cannot be started', async () => {
+    it('that was run with --rm is killed, and doctor reports that it cannot be started', async () => {
       await start('--rm --network host');
       expect(await doctor()).toEqual([`owner=${engine}`, 'restart=no']);
       expect(await send('kill-member')).toMatch(/^0 killed .*, fence 7$/);
@@ -339,7 +339,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
   });
 
   describe.skipIf(!hasDocker)('Docker', () => {
-    it('tells a container that the kernel has killed from one that was stopped', async () => {
+    it('distinguishes a container that the kernel killed from one that was stopped', async () => {
       await sh(`docker run -d --network host ${IMAGE} ${member()}`);
       await untilServing();
       expect(await state()).toBe('running');
@@ -347,7 +347,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await expect.poll(async () => await state(), SOON).toBe('failed');
     });
 
-    it('does not keep the member alive by hanging', async () => {
+    it('does not prevent the kill when its daemon hangs', async () => {
       await sh(`docker run -d --network host ${IMAGE} ${member()}`);
       await untilServing();
       await sh('systemctl kill --kill-who=main -s STOP docker');

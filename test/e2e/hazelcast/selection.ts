@@ -1,8 +1,8 @@
-/** Which releases a run plays, and whether this machine can play any. */
+/** Which releases a test run covers, and whether this machine can run real members. */
 import { describeMissing, missingTools } from '../../../lab/setup/tools.ts';
 import { RELEASES, type Release } from './releases.ts';
 
-/** What a JVM on this machine needs; of the lab's tools also Maven, for the jars. */
+/** The missing lab tools that real members need: those for running a JVM, and Maven for the jars. */
 const missing = missingTools().filter(({ tool }) => /^(Linux|util-linux|JDK|Maven)/.test(tool));
 
 export const isMissing = missing.length > 0;
@@ -10,13 +10,16 @@ if (isMissing) console.warn(`real members are skipped:\n${describeMissing(missin
 
 const named = process.env['VERSIONS']?.split(',');
 
-/** Whether all set-ups are played, in ten minutes and more: `npm run test:versions` does that. */
+/** Whether all setups are tested, which takes ten minutes or more. `npm run test:versions` turns this on. */
 export const isThorough = named !== undefined;
 
-/** The releases that `npm run test:versions` names. @param everyday the versions that `test:full -- --fast` plays */
+/**
+ * The releases that `npm run test:versions` selects.
+ * @param defaultVersions the versions to test otherwise, as in `test:full -- --fast`
+ */
 export const chosen = (everyday: readonly string[]): readonly Release[] =>
   RELEASES.filter(({ version }) => (named ?? everyday).includes(version));
 
-/** Like `chosen`, but only the release lines whose client protocol Quorate supports. */
+/** Like `selectedReleases`, but only the release lines whose client protocol Quorate supports. */
 export const chosenWithClient = (everyday: readonly string[]): readonly Release[] =>
   chosen(everyday).filter(({ line }) => line === '4.x' || line === '5.x');

@@ -62,7 +62,10 @@ const within = async (
   }
 };
 
-/** The cluster is healthy for a while; then one member hangs and is killed. @returns the decisions made meanwhile */
+/**
+ * Expects no action while the cluster is healthy, and a kill once a member hangs. @returns the decisions during the
+ * hang
+ */
 const expectRemediation = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
   const well = await watcher.watch(40);
   expect(actsIn(well)).toEqual([]);
@@ -96,7 +99,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members shuts down gracefully is left alone until it is gone', async () => {
+  it('is left alone while a member shuts down gracefully', async () => {
     await within(newest, { net: NET + 3 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
@@ -111,11 +114,11 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members had to take the next port, because its own was still held, is quorate, and is remediated', async () => {
+  it('is quorate, and is remediated, when a member took the next port because its own was still in use', async () => {
     await within(newest, { net: NET + 5 }, async (watcher, cluster) => {
       const [, , third] = cluster.members as [Member, Member, Member];
       await third.kill();
-      // An outgoing connection holds that port, and accepts no connections.
+      // An outgoing connection occupies the member's usual port, and accepts no connections.
       const own = { localAddress: third.address, localPort: PORT };
       const holder = connect({ host: third.address, port: APPLICATION_PORT, ...own });
       await once(holder, 'connect');
@@ -130,7 +133,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members is much slower than the others reports it as slow, and does not kill it', async () => {
+  it('reports a member that is much slower than the others as slow, and does not kill it', async () => {
     await within(twoThreads, { net: NET + 4 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
@@ -146,7 +149,7 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     });
   });
 
-  it('one of whose members stalls spares it while one thread runs, and kills it once both are stuck', async () => {
+  it('spares a stalled member while one partition thread runs, and kills it once both are stuck', async () => {
     await within(twoThreads, { net: NET + 6 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');

@@ -19,11 +19,14 @@ export interface Stage {
   readonly first: () => Member;
   readonly second: () => Member;
   readonly third: () => Member;
-  /** @throws Error with the actual canary results. */
+  /** Waits until the canary of each member has this result. @throws Error with the actual canary results */
   readonly untilCanaries: (members: readonly Member[], answer: string) => Promise<void>;
 }
 
-/** Call this inside a `describe`. @param net second octet of the members' addresses. */
+/**
+ * Registers the hooks that start and stop the cluster. Call it inside a `describe`.
+ * @param net second octet of the members' addresses
+ */
 export const setStage = (release: Release, net: number): Stage => {
   let cluster: Cluster | null = null;
   let observer: ClusterProber | null = null;

@@ -67,7 +67,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       expect(await judgementsOf(observer(), [first()])).toEqual(['works']);
     });
 
-    it("has a hung owner's share unserved in every round, unless that owner is in the group", async () => {
+    it("reports a hung owner's share as unserved in every round, unless that owner is in the group", async () => {
       const inGroup = createClusterProber(release);
       third().hang();
       await untilCause(observer(), [first()], 'outsideOwner');
@@ -82,7 +82,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       await untilCause(observer(), [first()], undefined);
     });
 
-    it('has its data served through a crash, a join and a graceful stop', async () => {
+    it('keeps serving its data through a crash, a join and a graceful stop', async () => {
       const restarts = async (): Promise<void> => {
         await startAgain(third());
         await sleep(STEADY_MS);
@@ -92,7 +92,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       expect(await resultsOf(observer(), [first()], restarts())).toEqual([undefined]);
     });
 
-    it('has all data unserved without data members, also for a prober that starts then', async () => {
+    it('reports all data as unserved without data members, also to a prober that starts afterwards', async () => {
       await Promise.all([second().kill(), third().kill()]);
       const late = createClusterProber(release);
       for (const each of [observer(), late]) {
@@ -105,7 +105,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       await untilCause(observer(), [first()], undefined);
     });
 
-    it("has a lost owner's share unserved while the cluster is frozen", async () => {
+    it("reports a lost owner's share as unserved while the cluster is frozen", async () => {
       await first().tell('freeze', 'frozen');
       await third().kill();
       await untilCause(observer(), [first()], 'noOwner');
@@ -134,7 +134,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
     afterAll(() => named.close());
     const storeCalls = (member: Member): readonly string[] => member.output().match(/store: .*/g) ?? [];
 
-    it('refuses nothing with three, and no MapStore is called', async () => {
+    it('refuses nothing with three members, and no MapStore is called', async () => {
       await eventually(SOON_MS, 'all have joined', async () =>
         Object.values(probeResultsOf((await observer().see(all())).sights, {})).every(
           ({ members }) => members?.length === 3,
@@ -147,19 +147,19 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       expect(all().map(storeCalls)).toEqual(before);
     });
 
-    it('refuses the session map in every round with two, which stay healthy', async () => {
+    it('refuses the session map in every round with two members, which stay healthy', async () => {
       await third().kill();
       await untilCause(named, all(), 'refused');
       expect(await resultsOf(named, all())).toEqual([{ cause: 'refused', share: 1, names: ['sessions'] }]);
       expect(await judgementsOf(named, all())).toEqual(['works', 'works', 'fails']);
     });
 
-    it('is noticed on the default configuration where no map is named', async () => {
+    it('is detected on the default map configuration if the fleets file names no map', async () => {
       await untilCause(observer(), all(), 'refused');
       expect((await observer().see(all())).unserved?.names).toEqual(['default']);
     });
 
-    it('has had no map created or loaded by the prober, also while it refused', async () => {
+    it('has no map created or loaded by the prober, even while reads are refused', async () => {
       await first().tell('maps', 'listed');
       expect(first().output()).toContain(
         'created [sessions, unused], configured [quorate-canary, sessions], stored [sessions]',

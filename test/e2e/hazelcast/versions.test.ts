@@ -1,6 +1,6 @@
 /**
- * `npm run test:versions` tests every Hazelcast release line; `test:full -- --fast` tests the incident's and the
- * newest.
+ * `npm run test:versions` tests every Hazelcast release line. `test:full -- --fast` tests 2.6, which ran in the
+ * original incident, and the newest line.
  */
 import { describe } from 'vitest';
 import { describeRelease } from './contract.ts';
@@ -10,7 +10,7 @@ import { chosen, isMissing } from './selection.ts';
 /** The second octet of 127.x.0.0/16. */
 const FIRST_NET = 80;
 
-describe.skipIf(isMissing)('the adapter', () => {
+describe.skipIf(isMissing)('the prober', () => {
   for (const release of chosen(['2.6.10', '5.7.0'])) {
     describeRelease(release, FIRST_NET + RELEASES.indexOf(release));
   }

@@ -28,13 +28,13 @@ export const APPLICATION_PORT = 8080;
 const LOOK_MS = 1_000;
 
 export interface Watcher {
-  /** Runs that many rounds, a second apart. @returns the decision of each round */
+  /** Runs `count` rounds, a second apart. @returns the decision of each round */
   watch(looks: number): Promise<readonly StepResult[]>;
   /** The prober that the watcher uses. */
   readonly observer: ClusterProber;
   /**
-   * Moves the same members to instances with other ids, as after a deploy. The load balancer finds the first one
-   * unhealthy.
+   * Moves the same members to instances with new IDs, as after a deployment. The load balancer reports the first
+   * instance as unhealthy.
    */
   replaceInstances(): void;
   close(): Promise<void>;
@@ -46,7 +46,7 @@ interface MemberSettings {
   readonly port?: number;
 }
 
-/** Starts an application that answers 200 beside each member. */
+/** Starts the watcher and, next to each member, an application that responds with HTTP 200. */
 export const startWatcher = async (
   release: Release,
   members: readonly Member[],

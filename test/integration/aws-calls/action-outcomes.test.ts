@@ -47,7 +47,7 @@ describe('every mutating call', () => {
       expect(inputsOf(action)).toHaveLength(1);
     });
 
-    it('unknown when nothing is answered until the lease is about to end', async () => {
+    it('is unknown when no response arrives before the lease is about to end', async () => {
       answer({ [action]: 'silent' });
       expect(await actuator().perform(act, 'blue', AbortSignal.timeout(1_000))).toMatchObject({
         outcome: 'unknown',
@@ -55,14 +55,14 @@ describe('every mutating call', () => {
       expect(inputsOf(action)).toHaveLength(1);
     });
 
-    it('not sent when the lease is about to end', async () => {
+    it('is not sent when the lease is about to end', async () => {
       const told = await actuator().perform(act, 'blue', AbortSignal.abort());
       expect(told).toMatchObject({ outcome: 'deferred' });
       expect(inputsOf(action)).toEqual([]);
     });
   });
 
-  it('says that nothing happened when no server listens', async () => {
+  it('is deferred when the connection is refused', async () => {
     vi.stubEnv('AWS_ENDPOINT_URL', 'http://127.0.0.1:9');
     const unplugged = createClients();
     const other = createActuator({ fleet: FLEET, settings: SETTINGS, clients: unplugged, clock });

@@ -14,7 +14,7 @@ const { target } = KILL;
 const perform = async (act: Action) => await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
 
 describe('kill', () => {
-  it('sends the document to that one instance, with everything its host checks', async () => {
+  it('sends the document to that one instance, with every parameter that the host checks', async () => {
     expect(await perform(KILL)).toMatchObject({
       kind: 'kill',
       outcome: 'done',
@@ -43,12 +43,12 @@ describe('kill', () => {
   it.each([
     ['a moved port', 5703, { Port: ['5703'], Reached: ['yes'] }],
     ['member.port', 0, { Port: ['5701'], Reached: ['yes'] }],
-  ])('names the port where the probers reached the member: %s', async (_, port, parameters) => {
+  ])('passes the port where the probers reached the member: %s', async (_, port, parameters) => {
     await perform({ ...KILL, port });
     expect(inputsOf('SendCommand')).toMatchObject([{ Parameters: parameters }]);
   });
 
-  it('still names that port to the document of an older version', async () => {
+  it('still passes that port to the document of an older version', async () => {
     answer({ SendCommand: jsonError('InvalidParameters', '') });
     await perform({ ...KILL, port: 5703 });
     expect(inputsOf('SendCommand')).toMatchObject([{}, { Parameters: { Port: ['5703'] } }]);
@@ -69,7 +69,7 @@ describe('kill', () => {
     expect(inputsOf('SendCommand')).not.toHaveProperty('0.Parameters.Reached');
   });
 
-  it('has failed, for the next rung, when the host has no agent', async () => {
+  it('fails when the host has no SSM agent, so that the next eviction step follows', async () => {
     answer({ SendCommand: jsonError('InvalidInstanceId', 'Instances not in a valid state') });
     const outcome = await perform(KILL);
     expect(outcome).toMatchObject({ outcome: 'failed', commandId: null });
@@ -93,12 +93,12 @@ describe('fence', () => {
       typeof given === 'object' && given !== null && 'OtherAddresses' in given ? given.OtherAddresses : null,
     );
 
-  it('names every address of the victim', async () => {
+  it('passes every address of the fenced member', async () => {
     expect(await perform(fence)).toMatchObject({ outcome: 'done', commandId: 'command-1' });
     expect(others()).toEqual([['10.9.0.4,54.1.2.3']]);
   });
 
-  it('does without where the document is of an older version', async () => {
+  it('omits the other addresses when the document is of an older version', async () => {
     const taken = json({ Command: { CommandId: 'command-2' } });
     answer({ SendCommand: [jsonError('InvalidParameters', 'not defined'), taken] });
     expect(await perform(fence)).toMatchObject({ outcome: 'done', commandId: 'command-2' });
@@ -107,7 +107,7 @@ describe('fence', () => {
 });
 
 describe('ask', () => {
-  it('sends a document that only reads to that one instance', async () => {
+  it('sends a read-only document to that one instance', async () => {
     const signal = AbortSignal.timeout(10_000);
     const asked = await actuator().ask?.({ kind: 'ask', target }, 'blue', signal);
     expect(asked).toMatchObject({ kind: 'ask', outcome: 'done', commandId: 'command-1' });
@@ -125,7 +125,7 @@ describe('ask', () => {
 });
 
 describe('replace', () => {
-  it('terminates in the group without shrinking it', async () => {
+  it('terminates the instance without shrinking the group', async () => {
     const outcome = await perform({ kind: 'replace', shrink: false, target });
     expect(outcome).toMatchObject({ outcome: 'done', detail: 'Terminating EC2 instance' });
     expect(inputsOf('TerminateInstanceInAutoScalingGroup')).toMatchObject([
@@ -133,7 +133,7 @@ describe('replace', () => {
     ]);
   });
 
-  it('is done when the instance is gone already', async () => {
+  it('is done when the instance is already gone', async () => {
     answer({
       TerminateInstanceInAutoScalingGroup: xmlError(
         'ValidationError',
@@ -145,7 +145,7 @@ describe('replace', () => {
     expect(outcome.detail).toMatch(/^already gone/);
   });
 
-  it('is asked again when Auto Scaling is busy', async () => {
+  it('is deferred when Auto Scaling is busy', async () => {
     answer({ TerminateInstanceInAutoScalingGroup: xmlError('ScalingActivityInProgress', 'busy') });
     expect(await perform({ kind: 'replace', shrink: false, target })).toMatchObject({
       outcome: 'deferred',
@@ -158,7 +158,7 @@ const notIn = (state: string) => xmlError('ValidationError', `The instance ${A} 
 describe('enterStandby', () => {
   const enterStandby: Action = { kind: 'enterStandby', target };
 
-  it('leaves the desired capacity as it is, so that another is launched', async () => {
+  it('keeps the desired capacity, so that a replacement is launched', async () => {
     expect(await perform(enterStandby)).toMatchObject({
       outcome: 'done',
       detail: `Moving EC2 instance to Standby: ${A}`,
@@ -172,14 +172,14 @@ describe('enterStandby', () => {
     ]);
   });
 
-  it('is done when it was done before', async () => {
+  it('is done when the instance is already out of service', async () => {
     answer({ EnterStandby: notIn('InService') });
     const outcome = await perform(enterStandby);
     expect(outcome.outcome).toBe('done');
     expect(outcome.detail).toMatch(/^out of service already/);
   });
 
-  it('has failed when the instance is not of the group', async () => {
+  it('fails when the instance is not in the group', async () => {
     const message = `The instance ${A} is not part of Auto Scaling group shop-asg.`;
     answer({ EnterStandby: xmlError('ValidationError', message) });
     expect(await perform(enterStandby)).toMatchObject({ outcome: 'failed' });
@@ -189,7 +189,7 @@ describe('enterStandby', () => {
 describe('exitStandby', () => {
   const exitStandby: Action = { kind: 'exitStandby', target };
 
-  it('names the one instance', async () => {
+  it('passes only that instance', async () => {
     expect(await perform(exitStandby)).toMatchObject({
       outcome: 'done',
       detail: `Moving EC2 instance out of Standby: ${A}`,
@@ -197,12 +197,12 @@ describe('exitStandby', () => {
     expect(inputsOf('ExitStandby')).toMatchObject([{ AutoScalingGroupName: 'shop-asg', 'InstanceIds.member.1': A }]);
   });
 
-  it('is done when it was done before', async () => {
+  it('is done when the instance has already left standby', async () => {
     answer({ ExitStandby: notIn('Standby') });
     expect(await perform(exitStandby)).toMatchObject({ outcome: 'done' });
   });
 
-  it('has failed when the group has no room for it', async () => {
+  it('fails when the group is at its maximum size', async () => {
     const message =
       'AutoScalingGroup shop-asg has min-size=3, max-size=3, and desired-size=3. To move out of standby 1 instance, please update the AutoScalingGroup sizes appropriately.';
     answer({ ExitStandby: xmlError('ValidationError', message) });
@@ -211,7 +211,7 @@ describe('exitStandby', () => {
 });
 
 describe('resize', () => {
-  it('says how large the group shall be, whatever its cooldown', async () => {
+  it('sets the desired capacity, ignoring the cooldown', async () => {
     expect(await perform({ kind: 'resize', target, desired: 3 })).toMatchObject({
       outcome: 'done',
     });
@@ -222,7 +222,7 @@ describe('resize', () => {
 });
 
 describe('terminate', () => {
-  it('forces and skips the shutdown', async () => {
+  it('forces termination and skips the OS shutdown', async () => {
     expect(await perform({ kind: 'terminate', target })).toMatchObject({
       outcome: 'done',
       detail: 'EC2 says shutting-down',
@@ -232,12 +232,12 @@ describe('terminate', () => {
     ]);
   });
 
-  it('is done when EC2 has forgotten the instance', async () => {
+  it('is done when EC2 no longer knows the instance', async () => {
     answer({ TerminateInstances: ec2Error('InvalidInstanceID.NotFound', 'does not exist') });
     expect(await perform({ kind: 'terminate', target })).toMatchObject({ outcome: 'done' });
   });
 
-  it('has failed when the instance is protected', async () => {
+  it('fails when the instance has termination protection', async () => {
     answer({ TerminateInstances: ec2Error('OperationNotPermitted', 'may not be terminated') });
     expect(await perform({ kind: 'terminate', target })).toMatchObject({ outcome: 'failed' });
   });

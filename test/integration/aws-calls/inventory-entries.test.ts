@@ -1,4 +1,4 @@
-/** Replies of AWS in which one entry cannot be used: it costs that entry, never the view. */
+/** AWS responses with one unusable entry. Only that entry is lost, never the whole inventory. */
 import { describe, expect, it } from 'vitest';
 import { createInventory } from '../../../src/aws/inventory/inventory.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
@@ -38,7 +38,7 @@ describe('an instance that the group no longer lists', () => {
     ['has terminated', instancesXml([untagged]), { departed: [C] }],
     ['has forgotten', instancesXml([]), { departed: [] }],
     ['gives no answer about', ec2Error('UnauthorizedOperation', 'no', 403), { unread: [C] }],
-  ])('is asked for by its id: one that EC2 %s', async (_name, second, expected) => {
+  ])('is looked up by ID: EC2 case "%s"', async (_name, second, expected) => {
     answer({
       DescribeAutoScalingGroups: groupXml({ ids: [A, B] }),
       DescribeInstances: [twoOfThree, second],
@@ -53,9 +53,9 @@ describe('an instance that the group no longer lists', () => {
   });
 });
 
-describe('an instance that a person has detached', () => {
+describe('an instance that an operator has detached', () => {
   const ofNoGroup = instanceXml(C).replace(/<item><key>aws:autoscaling:groupName<.*?<\/item>/, '');
-  it('can still be evicted by order while it carries the tag of the fleet', async () => {
+  it("can still be evicted by command while it has the fleet's tag", async () => {
     answer({
       DescribeAutoScalingGroups: groupXml({ ids: [A, B] }),
       DescribeInstances: [twoOfThree, instancesXml([ofNoGroup])],
@@ -65,7 +65,7 @@ describe('an instance that a person has detached', () => {
     expect(instances[2]).toMatchObject({ instanceId: C, lifecycle: 'Detached', tagged: true });
   });
 
-  it('is not taken for one while it is only left out of a reading: Auto Scaling still has it', async () => {
+  it('is not confused with one that a response omits but that Auto Scaling still owns', async () => {
     const left = instanceXml(C).replace(
       '<tagSet>',
       '<tagSet><item><key>aws:autoscaling:groupName</key><value>api</value></item>',
@@ -78,8 +78,8 @@ describe('an instance that a person has detached', () => {
   });
 });
 
-describe('an instance that EC2 does not find by the tags of the group', () => {
-  it('is asked for by its id: a terminated one has lost its tags, while Auto Scaling waits for a hook', async () => {
+describe("an instance that EC2 does not find by the group's tags", () => {
+  it('is looked up by ID, because a terminated instance loses its tags while Auto Scaling waits for a hook', async () => {
     answer({
       DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: 'Terminating:Wait' } }),
       DescribeInstances: [twoOfThree, instancesXml([untagged])],
@@ -91,17 +91,20 @@ describe('an instance that EC2 does not find by the tags of the group', () => {
     });
   });
 
-  it.each(['Terminating:Wait', 'Standby'])('is over when EC2 has forgotten it while it was %s', async (lifecycle) => {
-    answer({
-      DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
-      DescribeInstances: twoOfThree,
-    });
-    const inventory = await read();
-    expect(idsOf(inventory)).toEqual([A, B]);
-    expect(inventory.unread).toBeUndefined();
-  });
+  it.each(['Terminating:Wait', 'Standby'])(
+    'counts as gone when EC2 no longer knows it and it was %s',
+    async (lifecycle) => {
+      answer({
+        DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
+        DescribeInstances: twoOfThree,
+      });
+      const inventory = await read();
+      expect(idsOf(inventory)).toEqual([A, B]);
+      expect(inventory.unread).toBeUndefined();
+    },
+  );
 
-  it.each(['InService', 'Pending'])('is named as not read while it is %s', async (lifecycle) => {
+  it.each(['InService', 'Pending'])('is reported as unread while it is %s', async (lifecycle) => {
     answer({
       DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: lifecycle } }),
       DescribeInstances: twoOfThree,
@@ -111,7 +114,7 @@ describe('an instance that EC2 does not find by the tags of the group', () => {
     expect(inventory.unread).toEqual([C]);
   });
 
-  it('is not taken for one that is over when EC2 gives no answer about it', async () => {
+  it('does not count as gone when the EC2 lookup fails', async () => {
     answer({
       DescribeAutoScalingGroups: groupXml({ lifecycles: { [C]: 'Terminating:Wait' } }),
       DescribeInstances: [twoOfThree, ec2Error('UnauthorizedOperation', 'no', 403)],
@@ -120,7 +123,7 @@ describe('an instance that EC2 does not find by the tags of the group', () => {
   });
 });
 
-it('an instance without an address yet is named as not read', async () => {
+it('an instance that has no address yet is reported as unread', async () => {
   const bare = instanceXml(C).replace(/<privateIpAddress>.*<\/privateIpAddress>/, '');
   answer({ DescribeInstances: instancesXml([instanceXml(A), instanceXml(B), bare]) });
   const inventory = await read();
@@ -131,7 +134,7 @@ it('an instance without an address yet is named as not read', async () => {
 describe('a target group', () => {
   const isGone = xmlError('TargetGroupNotFound', 'One or more target groups not found');
 
-  it('that was deleted and is still attached is no evidence about any instance', async () => {
+  it('that was deleted but is still attached gives no evidence about any instance', async () => {
     answer({
       DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
       DescribeTargetHealth: [isGone, healthXml({ [A]: 'healthy', [B]: 'unhealthy' })],
@@ -142,7 +145,7 @@ describe('a target group', () => {
     expect(balancerAddresses).toEqual([]);
   });
 
-  it('that no load balancer uses says nothing beside one that is used', async () => {
+  it('that no load balancer uses is ignored when another one is in use', async () => {
     const idle = healthXml({ [A]: 'unused', [B]: 'unused', [C]: 'unused' }, 'Target.NotInUse');
     answer({
       DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
@@ -151,7 +154,7 @@ describe('a target group', () => {
     expect((await read()).instances.map(({ target }) => target)).toEqual(['healthy', 'healthy', 'initial']);
   });
 
-  it('that gives no usable answer leaves its targets unknown', async () => {
+  it('with an unusable response leaves its targets unknown', async () => {
     answer({ DescribeTargetHealth: htmlError });
     expect((await read()).instances.map(({ target }) => target)).toEqual(['unknown', 'unknown', 'unknown']);
   });
@@ -163,7 +166,7 @@ describe("the load balancer's addresses", () => {
     ['DescribeTargetGroups', htmlError],
     ['DescribeNetworkInterfaces', ec2Error('RequestLimitExceeded', 'slow down', 503)],
     ['DescribeNetworkInterfaces', 'silent'],
-  ])('are "not known", which is not "none", when %s gives no answer', async (action, reply) => {
+  ])('are unknown, rather than empty, when %s fails', async (action, reply) => {
     answer({ [action]: reply });
     const inventory = await read();
     expect(idsOf(inventory)).toEqual([A, B, C]);
@@ -174,7 +177,7 @@ describe("the load balancer's addresses", () => {
   it.each([
     ['app', undefined],
     ['net', true],
-  ])('come with whether a load balancer of kind %s registers slowly', async (kind, isSlow) => {
+  ])('include whether a load balancer of kind %s registers targets slowly', async (kind, isSlow) => {
     const arn = `arn:aws:elasticloadbalancing:eu-central-1:123456789012:loadbalancer/${kind}/api/0a`;
     const groups = `<TargetGroups><member><LoadBalancerArns><member>${arn}</member></LoadBalancerArns></member></TargetGroups>`;
     answer({ DescribeTargetGroups: xml('DescribeTargetGroups', groups) });

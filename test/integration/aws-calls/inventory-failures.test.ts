@@ -25,21 +25,21 @@ beforeEach(() => {
 const reader = () => createInventory({ fleet: FLEET, clock, clients: clients() });
 const read = async () => await reader().read('blue', AbortSignal.timeout(10_000));
 
-/** The sentence of a reading that failed. */
+/** Returns the error message of a failed read. */
 const errorOf = async (answers: Parameters<typeof answer>[0]): Promise<string> => {
   answer(answers);
   const reading = await read();
   return reading.ok ? `read ${JSON.stringify(reading.value)}` : reading.error;
 };
 
-it('tells a group that is not there from one that cannot be read', async () => {
+it('distinguishes a missing group from one that cannot be read', async () => {
   answer({ DescribeAutoScalingGroups: xml('DescribeAutoScalingGroups', '<AutoScalingGroups/>') });
   expect(await read()).toMatchObject({ ok: false, isGone: true });
   answer({ DescribeAutoScalingGroups: groupXml({ more: '<Status>Delete in progress</Status>' }) });
   expect(await read()).not.toHaveProperty('isGone');
 });
 
-describe('an inventory that cannot be read says why and what to do', () => {
+describe('a failed inventory read reports the cause and the fix', () => {
   it.each<[string, Record<string, WireAnswer>, RegExp]>([
     [
       'no such group',
@@ -143,7 +143,7 @@ describe('an inventory that cannot be read says why and what to do', () => {
     expect(await errorOf(answers)).toMatch(sentence);
   });
 
-  it('a later page that fails: half a list is no list', async () => {
+  it('a later page that fails, since a partial list is unusable', async () => {
     const pages = [
       instancesXml(
         IDS.map((id) => instanceXml(id)),
@@ -165,7 +165,7 @@ describe("the load balancer's addresses", () => {
     reading.ok ? reading.value.balancerAddresses : reading.error;
   const MINUTE_MS = 60_000;
 
-  it('are read once in five minutes', async () => {
+  it('are cached for five minutes', async () => {
     const kept = reader();
     const signal = AbortSignal.timeout(10_000);
     await kept.read('blue', signal);
@@ -176,7 +176,7 @@ describe("the load balancer's addresses", () => {
     expect(addressesOf(await kept.read('blue', signal))).toEqual(['10.0.3.250']);
   });
 
-  it('stay as they were for an hour when they cannot be read again, and no longer', async () => {
+  it('stay cached for at most an hour when they cannot be refreshed', async () => {
     const kept = reader();
     const signal = AbortSignal.timeout(10_000);
     await kept.read('blue', signal);
@@ -189,7 +189,7 @@ describe("the load balancer's addresses", () => {
     );
   });
 
-  it('are none without a target group', async () => {
+  it('are empty without a target group', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ targetGroups: [] }) });
     expect(addressesOf(await read())).toEqual([]);
   });

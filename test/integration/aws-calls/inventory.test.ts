@@ -32,7 +32,7 @@ const reader = () => createInventory({ fleet: FLEET, clock, clients: clients() }
 const read = async () => await reader().read('blue', AbortSignal.timeout(10_000));
 
 describe('the inventory', () => {
-  it('tells group, instances, targets, agents and the load balancer in one value', async () => {
+  it('returns the group, instances, targets, agents and load balancer in one value', async () => {
     const instance = (instanceId: string, zone: string, agentOnline: boolean) => ({
       instanceId,
       address: `10.0.${IDS.indexOf(instanceId) + 1}.4`,
@@ -88,7 +88,7 @@ describe('the inventory', () => {
     expect(pages.map((input) => input['NextToken'])).toEqual([undefined, 'page-2']);
   });
 
-  it('tells every address that EC2 gives an instance', async () => {
+  it('returns every address that EC2 assigns to an instance', async () => {
     const at = (address: string, more = ''): string =>
       `<item><privateIpAddress>${address}</privateIpAddress>${more}</item>`;
     const open = '<association><publicIp>54.1.2.3</publicIp></association>';
@@ -107,7 +107,7 @@ describe('the inventory', () => {
     ]);
   });
 
-  it('tells which instances Auto Scaling has marked, and whether the load balancer decides on that', async () => {
+  it('reports which instances Auto Scaling has marked unhealthy, and whether it uses ELB health checks', async () => {
     const plain = groupXml();
     if (typeof plain === 'string') throw new Error('a reply without a body');
     const body = plain.body
@@ -148,7 +148,7 @@ describe('the inventory', () => {
     });
   });
 
-  it('calls a target that is not registered, or in a state it does not know, unknown', async () => {
+  it('reports a target as unknown if it is unregistered or in an unrecognized state', async () => {
     answer({ DescribeTargetHealth: healthXml({ [A]: 'levitating' }) });
     const reading = await read();
     expect(reading.ok && reading.value.instances.map(({ target }) => target)).toEqual([
@@ -158,12 +158,12 @@ describe('the inventory', () => {
     ]);
   });
 
-  it('tells a missing opt-in tag as a fact', async () => {
+  it('reports a missing opt-in tag as a fact, not an error', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ tag: 'another-fleet' }) });
     expect(await read()).toMatchObject({ ok: true, value: { groupTagged: false } });
   });
 
-  it('keeps an instance whose address EC2 has taken back', async () => {
+  it('keeps an instance whose address EC2 has released', async () => {
     const state = '<instanceState><code>48</code><name>terminated</name></instanceState>';
     answer({
       DescribeInstances: instancesXml([instanceXml(A, state), instanceXml(B), instanceXml(C)]),
@@ -175,7 +175,7 @@ describe('the inventory', () => {
     });
   });
 
-  it('names those of the group that are terminated and no longer listed by it', async () => {
+  it('lists terminated instances that the group no longer lists', async () => {
     const state = (code: number, name: string): string =>
       `<instanceState><code>${code}</code><name>${name}</name></instanceState>`;
     const listed = IDS.map((id) => instanceXml(id));
@@ -189,18 +189,18 @@ describe('the inventory', () => {
     expect(reading.ok && reading.value.instances).toHaveLength(3);
   });
 
-  it('does without SSM: whether an agent is online is not vital', async () => {
+  it('works without SSM, because the agent status is optional', async () => {
     answer({ DescribeInstanceInformation: jsonError('AccessDeniedException', 'no') });
     const reading = await read();
     expect(reading.ok && reading.value.instances.map(({ agentOnline }) => agentOnline)).toEqual([null, null, null]);
   });
 
-  it('is not held up by an SSM that says nothing', async () => {
+  it('is not blocked by an unresponsive SSM', async () => {
     answer({ DescribeInstanceInformation: 'silent' });
     expect(await read()).toMatchObject({ ok: true });
   });
 
-  it('asks a second time when it was throttled once', async () => {
+  it('retries after being throttled once', async () => {
     answer({
       DescribeInstances: [
         ec2Error('RequestLimitExceeded', 'Request limit exceeded.', 503),
@@ -214,7 +214,7 @@ describe('the inventory', () => {
 describe('a group of 120 instances', () => {
   const ids = Array.from({ length: 120 }, (_, index) => `i-${`${index}`.padStart(17, '0')}`);
 
-  it('is asked for its agents 50 at a time', async () => {
+  it('has its agents queried 50 at a time', async () => {
     answer({ DescribeAutoScalingGroups: groupXml({ ids }) });
     answer({ DescribeInstances: instancesXml(ids.map((id) => instanceXml(id))) });
     answer({

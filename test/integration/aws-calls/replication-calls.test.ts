@@ -1,4 +1,7 @@
-/** How the controller speaks with a courier: it starts one, reads its word, and says up to which job it shall end. */
+/**
+ * The controller's calls to session replication: starting a job, reading its report, and ending the jobs up to a given
+ * number.
+ */
 import { afterEach, describe, expect, it } from 'vitest';
 import { createActuator } from '../../../src/aws/actions/actuator.ts';
 import { createFailoverReader } from '../../../src/aws/actions/failover-reader.ts';
@@ -44,7 +47,7 @@ describe('carry', () => {
     undoes: 6,
   };
 
-  it('starts a courier with its source and target members', async () => {
+  it('starts replication with its source and target members', async () => {
     endpoint = await lambdaEndpoint(({ response }) => response.writeHead(202).end());
     expect(await perform(act)).toMatchObject({ kind: 'carry', outcome: 'done' });
     expect(endpoint.invocations).toMatchObject([
@@ -69,17 +72,17 @@ describe('carry', () => {
     ['its subnets have no free address', 502, 'SubnetIPAddressLimitReachedException'],
     ['the VPC has no room for its network interface', 502, 'ENILimitReachedException'],
     ['EC2 throttles Lambda', 502, 'EC2ThrottledException'],
-  ])('is asked again when %s', async (_, status, code) => {
+  ])('is deferred when %s', async (_, status, code) => {
     endpoint = await lambdaEndpoint(({ response }) => refuse(response, status, code));
     expect(await perform(act)).toMatchObject({ outcome: 'deferred' });
   });
 
-  it('has failed where none is deployed', async () => {
+  it('fails when no replication function is deployed', async () => {
     expect(await perform(act, SETTINGS)).toMatchObject({ outcome: 'failed' });
   });
 });
 
-describe('the vault', () => {
+describe('session snapshots', () => {
   const NODE = { instanceId: 'i-9', address: '10.0.0.9' };
 
   it.each<[GroupAction, object]>([
@@ -91,14 +94,14 @@ describe('the vault', () => {
       { kind: 'restore', side: 'green', job: 7, to: [NODE] },
       { fleet: 'shop', job: 7, restore: { side: 'green', nodes: [NODE] } },
     ],
-  ])('asks the courier: %j', async (act, request) => {
+  ])('invoke the replication function: %j', async (act, request) => {
     endpoint = await lambdaEndpoint(({ response }) => response.writeHead(202).end());
     expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done' });
     expect(endpoint.invocations).toEqual([expect.objectContaining({ functionName: 'quorate-courier', request })]);
     expect(readCourierRequest(request)).toEqual({ ok: true, value: request });
   });
 
-  it('is told by a row of its own', async () => {
+  it('are reported in their own row', async () => {
     const reader = createFailoverReader({ fleet: BLUE_GREEN_FLEET, settings, clients: clients(), clock });
     const word = { takenAtMs: 5, entries: 3, bytes: 900, tookMs: 40, error: null };
     answer({ GetItem: json({ Item: { word: { S: JSON.stringify(word) } } }) });
@@ -112,7 +115,7 @@ describe('the vault', () => {
 describe('endCarry', () => {
   const act: GroupAction = { kind: 'endCarry', side: 'green', job: 7 };
 
-  it("writes into the courier's own item, and never back to an earlier job", async () => {
+  it('writes to the replication item, and never reverts to an earlier job', async () => {
     expect(await perform(act)).toMatchObject({ outcome: 'done' });
     expect(inputsOf('UpdateItem')).toMatchObject([
       {
@@ -135,7 +138,7 @@ describe('endCarry', () => {
   });
 });
 
-describe('the word of the courier', () => {
+describe('the replication report', () => {
   const WORD: ReplicationReport = {
     job: 7,
     beat: 12,
@@ -155,7 +158,7 @@ describe('the word of the courier', () => {
   };
   const said = (text: string): WireAnswer => json({ Item: { word: { S: text } } });
 
-  it('is what stands in its item', async () => {
+  it('is read from the replication item', async () => {
     answer({ GetItem: said(JSON.stringify(WORD)) });
     expect(await read()).toEqual({ ok: true, value: WORD });
     expect(inputsOf('GetItem')).toMatchObject([
@@ -166,7 +169,7 @@ describe('the word of the courier', () => {
   it.each<[string, WireAnswer]>([
     ['no item', json({})],
     ['an item without a word', json({ Item: { endJob: { N: '7' } } })],
-  ])('is nothing with %s', async (_, reply) => {
+  ])('is null with %s', async (_, reply) => {
     answer({ GetItem: reply });
     expect(await read()).toEqual({ ok: true, value: null });
   });
@@ -176,12 +179,12 @@ describe('the word of the courier', () => {
     ['another word', said(JSON.stringify({ ...WORD, phase: 'dancing' }))],
     ['a denied call', jsonError('AccessDeniedException', 'no')],
     ['a lost reply', 'loseReply'],
-  ])('is not known with %s', async (_, reply) => {
+  ])('is unknown with %s', async (_, reply) => {
     answer({ GetItem: reply });
     expect(await read()).toMatchObject({ ok: false });
   });
 
-  it('is not asked for when there is nothing to carry', async () => {
+  it('is not read when the fleet has no sessions to replicate', async () => {
     expect(await read(null)).toEqual({ ok: true, value: null });
     expect(inputsOf('GetItem')).toEqual([]);
   });

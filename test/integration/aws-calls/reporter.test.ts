@@ -81,7 +81,7 @@ describe('a page', () => {
 });
 
 describe('a test message', () => {
-  it('goes the way of all messages, as urgent as the worst of them', async () => {
+  it('is sent like any other message, with the highest severity', async () => {
     await makeReporter().notify?.('ana@desk');
 
     const [entry] = entriesSent().flat();
@@ -94,7 +94,7 @@ describe('a test message', () => {
     });
   });
 
-  it('that EventBridge refuses is an error', async () => {
+  it('that EventBridge rejects is an error', async () => {
     const refused = { ErrorCode: 'AccessDeniedException', ErrorMessage: 'no' };
     answer({ PutEvents: json({ FailedEntryCount: 1, Entries: [refused] }) });
 
@@ -111,7 +111,7 @@ describe('the reporter', () => {
     }
   };
 
-  it('sends what others wrote in a form that mails can show', async () => {
+  it('sanitizes external text so that emails can display it', async () => {
     const reason = 'paused by ops: Überlast\u001b[2J\ndone';
     const holds = [{ rail: 'I5' as const, instanceId: null, reason, untilMs: null }];
     await ticks([{ ...BLOCKED, plan: { kind: 'hold', holds, nextCheckAtMs: 0 } }], 0);
@@ -122,7 +122,7 @@ describe('the reporter', () => {
     expect(details).toContainEqual(expect.objectContaining({ reason: 'paused by ops: Überlast?[2J done' }));
   });
 
-  it('writes one line a tick: the sentence, conditions and the kind of plan', async () => {
+  it('logs one line per tick: the summary, the conditions and the kind of plan', async () => {
     await ticks([STARTING], 0);
     expect(lines).toEqual([
       {
@@ -141,7 +141,7 @@ describe('the reporter', () => {
     ]);
   });
 
-  it('puts events on the bus of the settings', async () => {
+  it('puts events on the configured bus', async () => {
     await ticks([STARTING], 0);
     expect(entriesSent()).toHaveLength(1);
     const entry = entriesSent()[0]?.[0];
@@ -154,13 +154,13 @@ describe('the reporter', () => {
     expect(JSON.parse(entry?.Detail ?? '')).toMatchObject({ fleet: 'shop', to: 'Zombie' });
   });
 
-  it('sends metrics at first, then once a minute', async () => {
+  it('sends metrics on the first tick, then once a minute', async () => {
     await ticks(
       Array.from({ length: 62 }, () => QUIET),
       1_000,
     );
     expect(inputsOf('PutMetricData')).toHaveLength(2);
-    // No more than five while all is well: each costs by the hour in which it is sent.
+    // At most five metrics while the fleet is healthy: each is billed for every hour in which it is sent.
     expect(metricsSent(0)).toEqual({
       Heartbeat: 1,
       WorkingNodes: 3,
@@ -186,7 +186,7 @@ describe('the reporter', () => {
     expect(metricsSent(2)).toEqual({ Heartbeat: 1 });
   });
 
-  it('sends metrics at once on change, with what was counted since', async () => {
+  it('sends metrics immediately on a change, with the counts accumulated since the last call', async () => {
     await ticks([QUIET, BLOCKED, BLOCKED, STARTING], 1_000);
     expect(inputsOf('PutMetricData')).toHaveLength(2);
     expect(metricsSent(1)).toMatchObject({
@@ -200,7 +200,7 @@ describe('the reporter', () => {
     });
   });
 
-  it('mentions a failing channel once, keeps what it could not send, and says when it is back', async () => {
+  it('warns once about a failing channel, queues unsent events, and logs the recovery', async () => {
     const reporter = makeReporter();
     const tell = async (report: TickReport, atMs: number) => {
       nowMs = QUIET.atMs + atMs;
@@ -227,13 +227,13 @@ describe('the reporter', () => {
     ]);
   });
 
-  it('leaves a failing channel alone for a while, so that ticks stay fast', async () => {
+  it('backs off from a failing channel, so that ticks stay fast', async () => {
     answer({ PutEvents: jsonError('AccessDeniedException', 'no') });
     await ticks([STARTING, STARTING, STARTING], 1_000);
     expect(inputsOf('PutEvents')).toHaveLength(1);
   });
 
-  it('looks into a 200: repeats what was throttled, drops what is forbidden, says so', async () => {
+  it('checks the entries of a 200 response: retries throttled ones, drops forbidden ones, and warns', async () => {
     const ok = { EventId: 'e' };
     const entries = [
       ok,
@@ -254,25 +254,25 @@ describe('the reporter', () => {
     expect(sentEvents().map((names) => names.length)).toEqual([10, 2]);
   });
 
-  it('tells a hold again that it told long ago: another invocation may have ended it', async () => {
+  it('repeats a block that it reported long ago, because another invocation may have ended it', async () => {
     await ticks([BLOCKED, BLOCKED], 31_000);
     expect(sentEvents().flat()).toEqual(['ActHeld', 'ActHeld']);
   });
 
-  it('tells no hold that another invocation has told, as the row says', async () => {
+  it('does not repeat a block that, according to the state row, another invocation has reported', async () => {
     const holds = BLOCKED.plan.kind === 'hold' ? BLOCKED.plan.holds : [];
     await ticks([{ ...BLOCKED, heldBefore: holds }], 0);
     expect(sentEvents().flat()).toEqual([]);
   });
 
-  // The last ones: what was given up may still arrive, and be taken for another test's.
+  // Keep these tests last: an abandoned request may still arrive and be attributed to another test.
   it.each<WireAnswer>(['silent', 'loseReply'])('never rejects: %s', async (reply) => {
     answer({ PutEvents: reply, PutMetricData: reply });
     await ticks([STARTING], 0);
     expect(warnings()).toHaveLength(2);
   });
 
-  it('ends with the signal of its caller', async () => {
+  it("stops when the caller's signal aborts", async () => {
     await makeReporter().report(STARTING, AbortSignal.abort());
     expect(inputsOf('PutEvents')).toEqual([]);
     expect(warnings()).toHaveLength(2);

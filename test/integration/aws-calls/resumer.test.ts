@@ -1,4 +1,4 @@
-/** Processes that are suspended for a time, and the schedule that ends it whatever becomes of Quorate. */
+/** Temporarily suspended Auto Scaling processes, and the schedule that resumes them even if Quorate fails. */
 import { describe, expect, it } from 'vitest';
 import { createActuator } from '../../../src/aws/actions/actuator.ts';
 import type { GroupAction } from '../../../src/core/model/actions.ts';
@@ -22,11 +22,11 @@ const perform = async (act: GroupAction, settings = SETTINGS, name = FLEET.name)
 };
 const actions = () => wire().calls.map(({ action }) => action);
 
-describe('processes that are suspended for a time', () => {
+describe('temporarily suspended processes', () => {
   const untilMs = Date.parse('2026-11-23T10:10:00.400Z');
   const suspend: GroupAction = { kind: 'suspend', side: 'blue', processes: HELD, untilMs };
 
-  it('have a schedule first, which resumes them without a function', async () => {
+  it('first get a schedule, which resumes them without a function', async () => {
     expect(await perform(suspend)).toMatchObject({ kind: 'suspend', outcome: 'done' });
     expect(actions()).toEqual(['CreateSchedule', 'SuspendProcesses']);
     const [input] = inputsOf('CreateSchedule');
@@ -47,7 +47,7 @@ describe('processes that are suspended for a time', () => {
     });
   });
 
-  it('have one under a name of 64 characters at most, and each fleet its own', async () => {
+  it('get a schedule name that has at most 64 characters and is unique to the fleet', async () => {
     const settings = { ...SETTINGS, documents: `quorate-${'s'.repeat(32)}` };
     const long = 'f'.repeat(31);
     await perform(suspend, settings, `${long}a`);
@@ -55,17 +55,17 @@ describe('processes that are suspended for a time', () => {
     const names = inputsOf('CreateSchedule').map(({ Name }) => String(Name));
     expect(names.every(({ length }) => length <= 64)).toBe(true);
     expect(new Set(names).size).toBe(2);
-    // The function's rights end in that.
+    // The function's IAM permissions cover only names with this prefix.
     expect(names.every((name) => name.startsWith(`${settings.documents}-resume-`))).toBe(true);
   });
 
-  it('have it put off when it stands already', async () => {
+  it('have their schedule postponed if it already exists', async () => {
     answer({ CreateSchedule: jsonError('ConflictException', 'it exists', 409) });
     expect(await perform(suspend)).toMatchObject({ outcome: 'done' });
     expect(actions()).toEqual(['CreateSchedule', 'UpdateSchedule', 'SuspendProcesses']);
   });
 
-  it('are suspended without one as well, and what it lacks is told', async () => {
+  it('are suspended even without a schedule, and the outcome gives the reason', async () => {
     answer({ CreateSchedule: jsonError('AccessDeniedException', 'no', 403) });
     const denied = await perform(suspend);
     expect(denied).toMatchObject({ outcome: 'done' });
@@ -79,7 +79,7 @@ describe('processes that are suspended for a time', () => {
     expect(inputsOf('SuspendProcesses')).toHaveLength(2);
   });
 
-  it('wait a second at most for a scheduler that cannot be reached from here', async () => {
+  it('wait at most one second for an unreachable scheduler', async () => {
     answer({ CreateSchedule: 'silent' });
     expect(await perform(suspend)).toMatchObject({
       outcome: 'done',
@@ -88,7 +88,7 @@ describe('processes that are suspended for a time', () => {
     });
   });
 
-  it('are resumed before their schedule ends, whatever becomes of that', async () => {
+  it('are resumed before their schedule is deleted, even if the deletion fails', async () => {
     const resume: GroupAction = {
       kind: 'unsuspend',
       side: 'blue',

@@ -1,4 +1,7 @@
-/** From a fleet that nobody has tuned to an audit that finds nothing: each remedy as it is printed, at the lab's AWS. */
+/**
+ * Applies each remedy exactly as printed, on the lab's AWS emulator, until the audit of an untuned fleet has no
+ * findings.
+ */
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { executeAwsCommand } from '../../../lab/aws/cli-commands.ts';
 import { createWorld, GROUP } from '../../../lab/aws/world/world.ts';
@@ -18,11 +21,11 @@ import {
   until,
 } from '../../support/region/region-fixture.ts';
 
-/** The defaults of the JVM and of Hazelcast, with the incident's heart-beat. */
+/** The JVM and Hazelcast defaults, with the heartbeat timeout from the incident. */
 const UNTUNED = GOOD_HOST.replace('seconds=60', 'seconds=300')
   .replace('MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n', '')
   .replace('GRACEFUL', 'TERMINATE');
-/** What people change on their hosts, as the remedy says. */
+/** The changes that an operator makes on the hosts to follow each remedy. */
 const BY_HAND: Readonly<Record<string, (text: string) => string>> = {
   'heart-beat time-out': (text) => text.replace('seconds=300', 'seconds=60'),
   'no limit of Metaspace': (text) => `MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n${text}`,
@@ -30,7 +33,7 @@ const BY_HAND: Readonly<Record<string, (text: string) => string>> = {
 };
 const BOOT_MS = 90_000;
 
-/** The document alone: what a host prints is up to the test. */
+/** A stub of the SSM document. The test supplies the host's output. */
 const TEMPLATE = {
   Resources: {
     ReadDocument: {
@@ -72,7 +75,7 @@ beforeAll(async () => {
 afterAll(async () => await bench?.stop());
 
 it.skipIf(skipWithoutMoto)(
-  'leads to no finding by its own remedies',
+  'reports no findings after its own remedies are applied',
   async () => {
     const store = new MemoryStore();
     store.put('api', { state: withActiveGroup(quorate(), { boots: [BOOT_MS], lastTickMs: T0 }) });

@@ -1,4 +1,4 @@
-/** The load balancer's counts over the AWS wire protocol, from real requests through the lab's load balancer. */
+/** Reads load balancer metrics over the AWS wire protocol, after real requests through the lab's load balancer. */
 import { createServer } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
@@ -62,7 +62,7 @@ describe.skipIf(skipWithoutMoto)("the load balancer's metrics", () => {
     await bench?.stop();
   });
 
-  /** The requests are dated back, so that the test need not wait for CloudWatch. */
+  /** The requests are backdated, so that the test need not wait for CloudWatch. */
   const servedAgo = (...minutes: readonly number[]): readonly MinuteCounts[] =>
     minutes.flatMap((ago) => served.map((each) => ({ ...each, fromMs: minuteMs(ago) })));
   const read = async (counts: readonly MinuteCounts[], side: GroupColor = 'blue') => {
@@ -73,7 +73,7 @@ describe.skipIf(skipWithoutMoto)("the load balancer's metrics", () => {
     return await metrics.read(side, AbortSignal.timeout(30_000));
   };
 
-  it('count requests, the 5xx of targets and of the load balancer, and the response time', async () => {
+  it('count requests, target and load balancer 5xx responses, and the response time', async () => {
     const responseMs = expect.toSatisfy((ms: number) => ms >= SLOW_MS / 6 - 1);
     expect(await read(servedAgo(3))).toEqual({
       ok: true,
@@ -81,14 +81,14 @@ describe.skipIf(skipWithoutMoto)("the load balancer's metrics", () => {
     });
   });
 
-  it('are those of the last three complete minutes, without a 0 for a missing one', async () => {
+  it('cover the last three complete minutes, and omit a missing minute instead of reporting 0', async () => {
     expect(await read(servedAgo(0, 1, 2, 3, 5, 6))).toMatchObject({
       value: [{ fromMs: minuteMs(5) }, { fromMs: minuteMs(3) }],
     });
     expect(await read([])).toEqual({ ok: true, value: [] });
   });
 
-  it('leave out the errors of another service on the same load balancer', async () => {
+  it('exclude the errors of another service on the same load balancer', async () => {
     const [first] = servedAgo(3);
     const own = { ...first!, requests: 9, responses: 9, targetErrors: 0, balancerErrors: 0 };
     const other = { ...own, targetGroupArn: 'other', responses: 0, balancerErrors: 9 };

@@ -1,4 +1,7 @@
-/** What teams have today, as far as it is ours: the function that detaches, on the wire, and the load balancer's questions. */
+/**
+ * Tests our implementation of the baselines (what teams use without Quorate) over the AWS wire protocol: the function
+ * that detaches instances, and the load balancer's health checks.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
@@ -19,7 +22,7 @@ describe.skipIf(skipWithoutMoto)('a baseline', () => {
   });
   afterEach(async () => await bench.stop());
 
-  /** Ids of what is in service, once it is as many. */
+  /** Waits until exactly `count` instances are in service, and returns their IDs. */
   const inService = async (count: number): Promise<readonly string[]> =>
     await until(async () => {
       const members = [...(bench.scaling.groups.get(GROUP)?.members.values() ?? [])];
@@ -37,7 +40,7 @@ describe.skipIf(skipWithoutMoto)('a baseline', () => {
   const detached = (): readonly string[] =>
     bench.journal.find({ who: FUNCTION, action: 'DetachInstances' }).map(({ parameters }) => parameters);
 
-  it('detaches one of several unhealthy instances, which runs on, and gets another in its place', async () => {
+  it('detaches one of several unhealthy instances, which keeps running and is replaced', async () => {
     await createWorld(bench.clients, WATCHES.detach.world);
     const [first = '', second = '', third = ''] = await inService(3);
     await deployDetach();
@@ -65,7 +68,7 @@ describe.skipIf(skipWithoutMoto)('a baseline', () => {
     expect(detached()).toEqual([]);
   });
 
-  it("asks Hazelcast's own health on the member's port, and Auto Scaling believes the answer", async () => {
+  it("checks Hazelcast's health endpoint on the member's port, and Auto Scaling uses the result", async () => {
     await createWorld(bench.clients, WATCHES['aws-only-deep'].world);
     await inService(3);
     const [targets] = bench.balancer.spec.targetGroups;

@@ -1,6 +1,7 @@
 /**
- * One invocation of handlers/command.ts as a process, on the ladder's hosts. Argument: fleet, settings and command as
- * JSON; AWS from the environment. The last line of its output is the reply.
+ * Runs one invocation of handlers/command.ts as a process, against the hosts of the eviction bench. The argument is
+ * JSON with the fleet, settings and command; the AWS settings come from the environment. The last output line is the
+ * reply.
  */
 import { randomUUID } from 'node:crypto';
 import { handleCommand } from '../../../src/api/command.ts';
@@ -14,7 +15,7 @@ const { fleet, settings, command } = JSON.parse(process.argv[2] ?? '') as {
   command: unknown;
 };
 
-/** Longer than the function's own, for a busy machine. */
+/** Longer than the function's own deadline, to allow for a busy machine. */
 const DECIDE_MS = 60_000;
 const clients = createClients();
 const { name, policy } = fleet;

@@ -1,6 +1,7 @@
 /**
- * Orders on the real wire: racing invocations as processes, real members, our document, the store in moto. What is refused, and what is
- * decided while no invocation watches, refusals.test.ts shows on the packaged functions.
+ * Concurrent commands over the AWS wire protocol, with invocations as processes, real members, Quorate's SSM document
+ * and the state table in moto. refusals.test.ts uses the packaged functions to cover refused commands, and commands
+ * that are decided while no controller is running.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -15,7 +16,7 @@ import { clientsOf, skipWithoutMoto, until } from '../../support/region/region-f
 const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
 const run = promisify(execFile);
 
-describe.skipIf(skipWithoutMoto)('orders that race on the real wire', () => {
+describe.skipIf(skipWithoutMoto)('concurrent commands over the AWS wire protocol', () => {
   let ladder: EvictionBench;
   let watch: Watch;
 
@@ -28,7 +29,7 @@ describe.skipIf(skipWithoutMoto)('orders that race on the real wire', () => {
   });
   afterAll(async () => await ladder?.close());
 
-  /** As one invocation of the function would. */
+  /** Runs the command in its own process, like one invocation of the function. */
   const invoke = async (command: object): Promise<CommandReply> => {
     const argument = JSON.stringify({ ...watch.argument, command });
     const { stdout } = await run(process.execPath, [bundled('test/integration/aws/command-racer.ts'), argument], {
@@ -42,7 +43,7 @@ describe.skipIf(skipWithoutMoto)('orders that race on the real wire', () => {
     const clients = { once: { dynamo }, retried: { dynamo } };
     return await createDynamoStore({ table: watch.argument.settings.table, clients }).load('api');
   };
-  /** The second oldest: not the master. */
+  /** The second-oldest member, which is not the master. */
   const victim = (): string => {
     const address = ladder.hosts.members()[1];
     return ladder.instances.all().findLast((each) => each.address === address)?.id ?? '?';
@@ -59,7 +60,7 @@ describe.skipIf(skipWithoutMoto)('orders that race on the real wire', () => {
     await until(async () => ladder.instances.find(id)?.state === 'terminated');
     await ladder.whole();
   };
-  it('are one order with one answer, decided by the watching invocation', async () => {
+  it('with the same request ID become one command with one result, decided by the running controller', async () => {
     watch = await ladder.watch();
     await watch.untilSaid(/^Quorate: 3 of 3/);
     const id = victim();

@@ -1,4 +1,7 @@
-/** The packaged doctor at the lab's AWS, with its deployed roles. The scenario `doctor-finds-mistakes` adds real members and load. */
+/**
+ * Runs the packaged doctor with its deployed roles on the lab's AWS emulator. The scenario `doctor-finds-mistakes` adds
+ * real members and load.
+ */
 import { createServer, type Server } from 'node:http';
 import { CreateRuleCommand, ModifyListenerCommand } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { ListSubscriptionsCommand, UnsubscribeCommand } from '@aws-sdk/client-sns';
@@ -14,7 +17,7 @@ import { PREFIX } from '../../support/region/packaged-fixture.ts';
 import { type PackagedFleet, startPackagedFleet } from '../../support/region/packaged-fleet.ts';
 import { skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
-/** Permissions that nothing here needs, and why. */
+/** IAM permissions that these tests do not use, each with the reason. */
 const NOT_HERE = {
   'doctor/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
   'doctor/SeeSetup autoscaling:DescribeLaunchConfigurations': 'the groups have launch templates',
@@ -27,10 +30,16 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   let site: Site;
   let balancers: readonly Server[] = [];
   let isAnswering = true;
-  /** For each request that came while a verification rule existed: whether it had that rule's token, and the rule's source. */
+  /**
+   * For each request received while a verification rule existed: whether it had the rule's token, and the rule's source
+   * ranges.
+   */
   const guards = new Set<string>();
 
-  /** On a busy machine an AWS call may miss its deadline, which leaves a check open and is no result. */
+  /**
+   * Retries until every check is conclusive: on a busy machine an AWS call may time out and leave a check
+   * `not-checked`.
+   */
   const examine = async (trigger = 'person'): Promise<DoctorReport> =>
     await until(async () => {
       const { report } = (await fleet.invoke('doctor', { fleet: 'api', trigger })) as {
@@ -49,7 +58,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     fleet = await startPackagedFleet((text, port) =>
       `deploy: { slack: lab/slack, pagerduty: lab/pagerduty, email: [ops@example.com] }${text}`
         .replace(`'${PLAN.listener}' }`, `'${PLAN.listener}', port: ${port} }`)
-        // Members that a busy machine slows down are no incident here.
+        // Members that are slowed down by a busy machine must not start an incident.
         .replace('tickEvery: 500ms', 'tickEvery: 2s\n      probeDeadline: 1500ms'),
     );
     const { bench, world, hosts } = fleet;
@@ -70,8 +79,8 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     await fleet?.stop();
   });
 
-  it('names each mistake in AWS, and none once its fixes are applied', async () => {
-    // The stack has subscribed the configured address. Its reader now unsubscribes.
+  it('reports each AWS misconfiguration, and none after its fixes are applied', async () => {
+    // The stack has subscribed the configured address. Simulate the recipient unsubscribing.
     const { sns } = clientsOf(site);
     const { Subscriptions = [] } = await sns.send(new ListSubscriptionsCommand({}));
     for (const { SubscriptionArn } of Subscriptions.filter((each) => each.Protocol === 'email'))
@@ -101,7 +110,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(fleet.members()).toHaveLength(3);
   });
 
-  it('notifies a new failure once, changes no listener when nobody runs it, and is shown by status', async () => {
+  it('notifies once of a new failure, changes no listener in a scheduled run, and appears in status', async () => {
     const [host = ''] = fleet.members();
     const mails = () => fleet.bench.mails.filter(({ subject }) => subject.includes('could not'));
     const from = fleet.bench.journal.find().length;
@@ -128,7 +137,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
       Tags: [{ Key: 'quorate:fleet', Value: 'api' }],
     });
     const rules = () => bench.rules().filter(({ priority }) => priority !== null);
-    // On a busy machine a run may delete the rule and then miss its deadline, so each try begins with one.
+    // On a busy machine a run may delete the rule and then time out, so each attempt recreates the rule if needed.
     const untilReported = async (trigger: string) =>
       await until(async () => {
         if (rules().length === 0) await aws.elb.send(leftover);
@@ -142,7 +151,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(rules()).toEqual([]);
   });
 
-  it('names a load balancer that does not answer the probers', async () => {
+  it('reports a load balancer that does not respond to the probers', async () => {
     isAnswering = false;
     const report = await examine('dry-run').finally(() => {
       isAnswering = true;
@@ -151,7 +160,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(keysOf(report)).toEqual(['failover/balancer-port']);
   });
 
-  it('names a listener that was set back to the empty group', async () => {
+  it('reports a listener that was reverted to the empty group', async () => {
     const { aws, world } = fleet;
     const DefaultActions = [{ Type: 'forward' as const, TargetGroupArn: world.standby?.targetGroupArn }];
     await aws.elb.send(new ModifyListenerCommand({ ListenerArn: world.listenerArn, DefaultActions }));
@@ -159,7 +168,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
   });
 
-  it('cannot give a command or a pause through the alias that it and the scheduler invoke', async () => {
+  it('cannot send a command or a pause through the alias that doctor and the scheduler invoke', async () => {
     const from = fleet.bench.journal.find().length;
     const [instanceId] = fleet.members();
     const order = { kind: 'evict', fleet: 'api', instanceId, reason: 'test', by: 'test' };
@@ -172,7 +181,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     expect(actionsSince(from)).toEqual([]);
   });
 
-  it('has needed every permission of its role', () => {
+  it('has used every permission of its role', () => {
     const { rights } = fleet.bench;
     const own = (names: readonly string[]) => names.filter((name) => /^(doctor|stack)\//.test(name));
     const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };

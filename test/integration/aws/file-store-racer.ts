@@ -1,4 +1,6 @@
-/** One of several processes that count up one row. Arguments: file, rounds. Prints how many of its saves won. */
+/**
+ * One of several processes that increment the same row. Arguments: file, rounds. Prints the number of successful saves.
+ */
 
 import { StoreUnavailable } from '../../../src/controller/errors.ts';
 import { createFileStore } from '../../../src/system/file-store.ts';
@@ -13,7 +15,7 @@ for (let round = 0; round < Number(rounds); round += 1) {
     const write = { expectedVersion: version, state: stateWith(round), lease: null };
     if ((await store.save('f', write)) !== 'conflict') won += 1;
   } catch (error) {
-    // On a busy disk the others hold the file for longer than it is waited for: nothing was written.
+    // On a busy disk the other processes can hold the lock beyond the timeout. Nothing was written in that case.
     if (!(error instanceof StoreUnavailable)) throw error;
   }
 }

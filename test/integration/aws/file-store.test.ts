@@ -46,8 +46,8 @@ stateStoreContract('The file store', async () => {
   };
 });
 
-describe('the file store among processes', () => {
-  it('loses no save of four processes, and prints no warning to users', async () => {
+describe('the file store shared by several processes', () => {
+  it('loses no write from four concurrent processes, and prints no warning', async () => {
     const path = freshPath();
     const racer = join(import.meta.dirname, 'file-store-racer.ts');
     const racers = Array.from({ length: 4 }, async () => await run(process.execPath, [racer, path, '50']));
@@ -58,7 +58,7 @@ describe('the file store among processes', () => {
     expect(results.map(({ stderr }) => stderr)).toEqual(['', '', '', '']);
   });
 
-  it('is StoreUnavailable while another process holds the file, and works afterwards', async () => {
+  it('throws StoreUnavailable while another process locks the file, and works afterwards', async () => {
     const path = freshPath();
     const store = createFileStore(path);
     await store.setPause('f', null);
@@ -71,7 +71,7 @@ describe('the file store among processes', () => {
     expect(await store.save('f', write)).toEqual({ version: 2 });
   });
 
-  it('is StoreUnavailable when the folder is missing', async () => {
+  it('throws StoreUnavailable when the folder is missing', async () => {
     const store = createFileStore(join(folder, 'nowhere', 'state.db'));
     await expect(store.load('f')).rejects.toThrow(StoreUnavailable);
     await expect(store.register('f', { id: 'w', sinceMs: 1 })).rejects.toThrow(/nowhere/);

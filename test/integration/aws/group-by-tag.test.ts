@@ -1,4 +1,7 @@
-/** A fleet that selects its group by tag, through a blue/green deployment: the packaged functions with their roles, on the AWS wire protocol. */
+/**
+ * Takes a fleet that selects its group by tag through a blue/green deployment. Uses the packaged functions with their
+ * roles, over the AWS wire protocol.
+ */
 import { CreateAutoScalingGroupCommand, DeleteAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { GROUP } from '../../../lab/aws/world/world.ts';
@@ -26,7 +29,7 @@ describe.skipIf(skipWithoutMoto)('a fleet that follows its tag', { timeout: 300_
       .filter(({ lifecycle }) => lifecycle === 'InService')
       .map(({ instanceId }) => instanceId);
   const statusText = async (): Promise<string> => (await fleet.quorate('status')).stdout.replaceAll(/\s+/g, ' ');
-  /** On a busy machine an AWS call may miss its deadline, which leaves a check open. */
+  /** Retries, because on a busy machine an AWS call may time out and leave the check `not-checked`. */
   const untilChecked = async (wanted: string) =>
     await until(async () => {
       const request = { fleet: 'api', trigger: 'person' };

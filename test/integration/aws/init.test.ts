@@ -1,4 +1,6 @@
-/** `quorate init` over the AWS wire protocol, against a fleet that nobody has prepared. test/e2e/fleet runs its script on real hosts. */
+/**
+ * `quorate init` over the AWS wire protocol, against an unprepared fleet. test/e2e/fleet runs its script on real hosts.
+ */
 import { existsSync, mkdtempSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CreateAutoScalingGroupCommand, DescribeAutoScalingGroupsCommand } from '@aws-sdk/client-auto-scaling';
@@ -55,7 +57,7 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
   const tagsOf = async (arn: string) =>
     (await bench.clients.elb.send(new DescribeTagsCommand({ ResourceArns: [arn] }))).TagDescriptions?.[0]?.Tags;
 
-  it('changes nothing in AWS without a terminal or a flag, and names its guesses', async () => {
+  it('changes nothing in AWS without a terminal or a flag, and lists its guesses', async () => {
     const folder = newFolder();
 
     const { exit, out } = await init(folder);
@@ -70,13 +72,13 @@ describe.skipIf(skipWithoutMoto)('quorate init', () => {
     expect(out).not.toContain('rehearsal');
   });
 
-  it('says first that the quota of a new account is too low', async () => {
+  it('warns first that the concurrency quota of a new account is too low', async () => {
     const { error } = await init(newFolder());
 
     expect(error).toMatch(/^Warning: this account has 10 .* at least 126: .*reserveConcurrency/);
   });
 
-  it('prints Terraform, and asks the stack for no security group', async () => {
+  it('prints Terraform, and requests no security group from the stack', async () => {
     const folder = newFolder();
 
     const { exit, out } = await init(folder, '--terraform', '--yes', '--no-read-host');

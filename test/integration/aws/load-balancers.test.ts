@@ -1,6 +1,6 @@
 /**
- * Verification behind common load balancer set-ups. The adapters read and change the lab's ELB over the AWS wire protocol,
- * and the prober sends its request over HTTP through the lab's load balancer to one small server for each group.
+ * Verification behind common load balancer setups. The adapters read and change the lab's ELB over the AWS wire
+ * protocol. The prober sends its HTTP request through the lab's load balancer to one small server for each group.
  */
 import { createServer, get, type Server } from 'node:http';
 import {
@@ -108,7 +108,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
   });
   const routerOf = (fleet: Fleet) => createRouter({ fleet, clients, clock: { nowMs: Date.now } })!;
 
-  /** Does what a failover does before the switch. */
+  /** Runs the verification that precedes the traffic switch in a failover. */
   const verify = async (settings: Settings = {}, more: Partial<Fleet> = {}) => {
     const router = routerOf(fleetWith(settings, more));
     const { outcome } = await router.preview('green', within());
@@ -141,12 +141,12 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     expect(await statusWith({})).toBe(403);
   });
 
-  it('is direct behind an allow list', async () => {
+  it('falls back to direct checks behind an allow list', async () => {
     bench.setWebAcl({ allowedSources: [PLAN.clients] });
     expect(await verify()).toMatchObject(direct('done', /HTTP 403.*AWS WAF/));
   });
 
-  it("lets no client use the verification rule that knows only the fleet's name", async () => {
+  it("does not let a client that knows only the fleet's name use the verification rule", async () => {
     expect(await verify()).toEqual(PASSED);
 
     await statusWith({ 'x-quorate-preview': 'api', 'user-agent': 'Quorate' });
@@ -159,18 +159,18 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     expect(await verify(settings, { application: MANAGEMENT_CHECK })).toEqual(PASSED);
   });
 
-  it('is direct with a management port otherwise', async () => {
+  it('falls back to direct checks with a management port otherwise', async () => {
     expect(await verify({}, { application: MANAGEMENT_CHECK })).toMatchObject(
       direct('done', /port 9091, but the load balancer forwards to port 8080: set routing.verify/),
     );
   });
 
-  it('fails on a 404 from the port that serves the users', async () => {
+  it('fails on a 404 from the application port', async () => {
     const application = { ...MANAGEMENT_CHECK, port: PLAN.applicationPort };
     expect(await verify({}, { application })).toMatchObject({ result: 'failed' });
   });
 
-  it('is direct behind a listener that authenticates, and the switch keeps the login', async () => {
+  it('falls back to direct checks behind a listener that authenticates, and the switch keeps the login', async () => {
     await requireLogin(bench.clients, world);
     expect(await verify()).toMatchObject({ ...direct('failed', /authenticates/), reached: [] });
     expect(await statusWith({ 'x-quorate-preview': 'api' })).toBe(302);
@@ -185,7 +185,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     ]);
   });
 
-  it('creates no rule that would open the paths that another rule protects', async () => {
+  it('creates no rule that would expose paths that another rule protects', async () => {
     await requireLogin(bench.clients, world);
     const { Rules: [publicPages] = [] } = await bench.clients.elb.send(
       new CreateRuleCommand({
@@ -200,7 +200,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     expect(await rules()).toHaveLength(2);
   });
 
-  it('is direct behind a rule with priority 1, which keeps its priority', async () => {
+  it('falls back to direct checks behind a rule with priority 1, which keeps its priority', async () => {
     await routeByFirstRule(bench.clients, world);
     expect((await rules())[0]?.RuleArn).toBe(PLAN.firstRule);
     const settings = { arn: PLAN.firstRule };
@@ -211,7 +211,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     expect(bench.usersGo()).toEqual([world.standby?.targetGroupArn]);
   });
 
-  it("does not take the old group's response for the new group's", async () => {
+  it("does not mistake the old group's response for the new group's", async () => {
     await bench.clients.elb.send(
       new CreateRuleCommand({
         ListenerArn: world.listenerArn,
@@ -226,7 +226,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     });
   });
 
-  it('passes with sticky target groups, for which AWS demands group stickiness', async () => {
+  it('passes with sticky target groups, for which AWS requires group stickiness', async () => {
     await makeSticky(bench.clients, world);
     expect(await verify()).toEqual(PASSED);
 

@@ -1,4 +1,4 @@
-/** How people hear: the packaged rule, state machine and roles in the lab's EventBridge and SNS. */
+/** Operator notifications, sent by the packaged rule, state machine and roles through the lab's EventBridge and SNS. */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { messageEvents, testEvent } from '../../../src/aws/telemetry/report-events.ts';
@@ -17,7 +17,7 @@ const SENDER = {
   target: { account: '123456789012', region: 'eu-central-1', stage: 'test' },
 };
 
-describe.skipIf(skipWithoutMoto)('people', () => {
+describe.skipIf(skipWithoutMoto)('operators', () => {
   let bench: Bench;
   let stop = async (): Promise<void> => {};
   let aws: ReturnType<typeof clientsOf>;
@@ -30,7 +30,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
     await stop();
   });
 
-  it('get a mail for each message, with a subject and lines, and none for other events', async () => {
+  it('get an email with a subject and body for each message, and none for other events', async () => {
     const events = (await reportsOf(SHADOW)).flatMap((each) => messageEvents(each, SENDER));
     const Entries = [...events, { name: 'ActHeld', detail: { fleet: 'api' } }].map((each) => ({
       EventBusName: 'quorate-test',
@@ -57,7 +57,7 @@ describe.skipIf(skipWithoutMoto)('people', () => {
     });
   });
 
-  it('are paged by a test, in the words of PagerDuty', async () => {
+  it("are paged by a test message in PagerDuty's event format", async () => {
     const { name, detail } = testEvent({ fleet: 'api', atMs: 1, mode: 'act' }, 'ana@desk', SENDER);
     const [before, mails] = [bench.posted.length, bench.mails.length];
     const Detail = JSON.stringify(detail);
@@ -83,19 +83,22 @@ describe.skipIf(skipWithoutMoto)('people', () => {
     return Object.fromEntries(posts.map(({ url, body }) => [new URL(url).hostname, JSON.parse(body)]));
   };
 
-  it.each(['api-silent', 'api-blind'])('are paged by the alarm %s, and it resolves', async (name) => {
-    const key = `eu-central-1/quorate-test-${name}`;
+  it.each(['api-silent', 'api-blind'])(
+    'are paged by the alarm %s, and the page resolves with the alarm',
+    async (name) => {
+      const key = `eu-central-1/quorate-test-${name}`;
 
-    expect(await postedFor(name, 'ALARM', 2)).toMatchObject({
-      'hooks.slack.com': { text: expect.stringContaining(`quorate-test-${name}`) },
-      'events.pagerduty.com': { event_action: 'trigger', dedup_key: key },
-    });
-    expect(await postedFor(name, 'OK', 2)).toMatchObject({
-      'events.pagerduty.com': { event_action: 'resolve', dedup_key: key },
-    });
-  });
+      expect(await postedFor(name, 'ALARM', 2)).toMatchObject({
+        'hooks.slack.com': { text: expect.stringContaining(`quorate-test-${name}`) },
+        'events.pagerduty.com': { event_action: 'trigger', dedup_key: key },
+      });
+      expect(await postedFor(name, 'OK', 2)).toMatchObject({
+        'events.pagerduty.com': { event_action: 'resolve', dedup_key: key },
+      });
+    },
+  );
 
-  it('see other alarms in Slack alone', async () => {
+  it('see other alarms only in Slack', async () => {
     expect(Object.keys(await postedFor('prober-a', 'ALARM', 1))).toEqual(['hooks.slack.com']);
   });
 });

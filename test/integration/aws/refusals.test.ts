@@ -1,6 +1,6 @@
 /**
- * Orders and alarms that must not do harm, on the packaged functions and the real wire, with members to be harmed: what is
- * refused changes nothing and says why to the person, and what comes twice is done once.
+ * Commands and alarms that must do no harm, on the packaged functions, over the AWS wire protocol and with running
+ * members. A refused command changes nothing and gives the operator the reason. A duplicate is executed once.
  */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -13,7 +13,7 @@ import { type PackagedFleet, startPackagedFleet } from '../../support/region/pac
 import { endLease, skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 import { throughBus, throughTopic } from '../../unit/controller/alarms/alarms.ts';
 
-/** Out of the target groups of both load balancers, killed, and replaced. */
+/** The member is deregistered from the target groups of both load balancers, killed, and replaced. */
 const STEPS = ['DeregisterTargets', 'DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
 const KILL = `${PREFIX}-kill-member`;
 const QUESTIONS = [
@@ -25,7 +25,7 @@ const QUESTIONS = [
   { kind: 'failover', order: 'failover' },
   { kind: 'failover', order: 'move' },
 ];
-/** Rights that nothing here needs, and why. */
+/** IAM permissions that these tests do not use, each with the reason. */
 const NOT_HERE = {
   'query/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
@@ -34,7 +34,7 @@ const NOT_HERE = {
   audit: 'once a day; lab/test/emulator/permissions.test.ts plays it',
   resume: 'for a controller that is gone; lab/test/emulator/permissions.test.ts plays that',
 };
-/** Packaging, or an eviction and a lease that runs out, on a busy machine. */
+/** Long enough, on a busy machine, for packaging or for an eviction plus a lease expiry. */
 const TIMEOUT_MS = 600_000;
 
 describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
@@ -74,7 +74,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
   const stepsOf = (changes: readonly JournalEntry[]) =>
     changes.filter(({ status }) => status === 200).map(({ action }) => action);
 
-  it('an order for an instance of another group is refused before it is written', async () => {
+  it('a command for an instance of another group is refused before it is stored', async () => {
     const { orders } = await fleet.status();
     const after = now();
 
@@ -86,7 +86,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
   });
 
   it(
-    'an order while another one is in flight is refused, and changes nothing',
+    'a command is refused while another is in flight, and changes nothing',
     async () => {
       const [, victim = '', other = ''] = fleet.members();
       const release = fleet.bench.ssm.hold(victim, KILL);
@@ -109,7 +109,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
   );
 
   it(
-    'an order for the last healthy node is refused, and changes nothing',
+    'a command to evict the last healthy member is refused, and changes nothing',
     async () => {
       const [last = '', ...hung] = fleet.members();
       const after = now();
@@ -128,7 +128,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
   );
 
   it(
-    'an alarm that is delivered twice, by each of its ways, is acted on once',
+    'an alarm that is delivered twice on each delivery path causes one eviction',
     async () => {
       const [, victim = ''] = fleet.members();
       await untilUnwatched();
@@ -165,7 +165,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
   );
 
   it(
-    'an order that is given twice is carried out once, by the command itself when no invocation watches',
+    'a duplicate command is executed once, by the command function itself when no controller is running',
     async () => {
       const [, victim = ''] = fleet.members();
       await untilUnwatched();
@@ -174,7 +174,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
       const given = [1, 2].map(async () => await evict(victim, '--request-id', 'r-1', '--no-wait'));
       await until(async () => fleet.bench.ssm.all().some((each) => each.instanceId === victim));
-      // What became of a command is asked only while that is open, and SSM delivers none after 30 s.
+      // A query reads an SSM command's status only while it is pending, and SSM delivers no command after 30 s.
       await until(async () => {
         await fleet.ask({ kind: 'plan' });
         return fleet.bench.journal.find({ who: `${PREFIX}-query`, action: 'ListCommandInvocations' }).length > 0;
@@ -194,10 +194,11 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     TIMEOUT_MS,
   );
 
-  it('nothing was tried without a right to it, and no right was for nothing', () => {
+  it('no call was denied, and no granted permission was unused', () => {
     const { journal, rights } = fleet.bench;
-    // doctor.test.ts judges the permissions of doctor, and the lab's scenarios those of the loop beyond an eviction.
-    // A query needs this one only while an instance is terminating, which here is a matter of timing.
+    // doctor.test.ts checks doctor's permissions. The lab's scenarios check the controller's, beyond those for an
+    // eviction.
+    // A query needs the following permission only while an instance is terminating, which here depends on timing.
     const byTiming = 'query/See elasticloadbalancing:DescribeTargetGroupAttributes';
     const judged = (names: readonly string[]) =>
       names.filter((name) => !/^(watch|lead|doctor|stack)\//.test(name) && name !== byTiming);

@@ -1,4 +1,4 @@
-/** The courier as it is deployed: bundled with its fleets, imported, and sent on a way that leads nowhere. */
+/** The replication function as deployed: bundled with its fleets, imported, and invoked with unreachable members. */
 import { once } from 'node:events';
 import { mkdtemp, rm } from 'node:fs/promises';
 import type { Server } from 'node:http';
@@ -32,7 +32,7 @@ beforeAll(async () => {
   const endpoint = `http://127.0.0.1:${await listen(database)}`;
   const environment = { ...awsEnvironment(endpoint), TABLE };
   for (const [name, value] of Object.entries(environment)) vi.stubEnv(name, value);
-  // Its log.
+  // Silence the function's log.
   vi.spyOn(process.stdout, 'write').mockReturnValue(true);
   direct = new DynamoDBClient({ endpoint });
   await direct.send(
@@ -76,8 +76,8 @@ const wordOf = async (fleet: string): Promise<unknown> => {
   return JSON.parse(Item?.['word']?.S ?? 'null');
 };
 
-describe('the deployed courier', () => {
-  it('says in its row that it reaches no member, and can be started again at once', async () => {
+describe('the deployed replication function', () => {
+  it('reports in its row that no member is reachable, and can be restarted immediately', async () => {
     const why = 'no member of dev to read from: tried 127.0.0.1; no member of green to write to';
     for (const beat of [2, 4]) {
       await handler(request(), CONTEXT);
@@ -86,7 +86,7 @@ describe('the deployed courier', () => {
     }
   });
 
-  it('connects to no address outside the networks of the fleet, nor for a fleet without sessions', async () => {
+  it("refuses addresses outside the fleet's networks, and a fleet without sessions", async () => {
     const strange = { side: 'green', nodes: [node('10.1.2.3')] };
     expect(await handler(request({ job: 4, to: strange }), CONTEXT)).toMatchObject({
       phase: 'failed',
@@ -111,7 +111,7 @@ describe('the deployed courier', () => {
     expect(await wordOf('shop')).toEqual(before);
   });
 
-  it('refuses what is no request, and a fleet that it does not know', async () => {
+  it('refuses an invalid request and an unknown fleet', async () => {
     expect(await handler({}, CONTEXT)).toMatchObject({
       stoodBack: expect.stringContaining('it refused the request'),
     });

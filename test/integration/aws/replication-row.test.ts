@@ -62,7 +62,7 @@ const benchOf = (): Bench => {
   return { fleet, row: createReplicationRow({ table: TABLE, fleet, clients }) };
 };
 
-/** As the controller does it. */
+/** Writes `endJob` as the controller does. */
 const instruct = async (fleet: string, job: number): Promise<void> => {
   await direct.send(
     new UpdateItemCommand({
@@ -97,8 +97,8 @@ const standingOf = (holder: string, beat: number, job = 3): Standing => ({
 
 const ok = <T>(value: T) => ({ ok: true, value });
 
-describe("a courier's row", () => {
-  it('is taken by one of two, and tells what it was told', async () => {
+describe('the replication row', () => {
+  it('is claimed by only one of two holders, and returns what was stored', async () => {
     const { row } = benchOf();
     expect(await row.read()).toEqual(ok({ standing: null, instruction: { endJob: 0 } }));
     const claims = await Promise.all(
@@ -109,7 +109,7 @@ describe("a courier's row", () => {
     expect(read).toMatchObject(ok({ standing: { word: { moved: 12 }, cursor: { carried: ['0110'] } } }));
   });
 
-  it('is taken from a holder that was silent, not from one that has told since', async () => {
+  it('can be taken over from a silent holder, but not from one that has reported since', async () => {
     const { row } = benchOf();
     const before = standingOf('one', 1);
     await row.claim(before, null);
@@ -120,14 +120,14 @@ describe("a courier's row", () => {
     expect(await row.report(standingOf('two', 4))).toEqual(ok({ endJob: 0 }));
   });
 
-  it('answers with what is wished, also of a job that was not begun yet', async () => {
+  it("returns the controller's instruction, even if written before the job started", async () => {
     const { fleet, row } = benchOf();
     await instruct(fleet, 3);
     expect(await row.claim(standingOf('one', 1), null)).toEqual(ok(true));
     expect(await row.report(standingOf('one', 2))).toEqual(ok({ endJob: 3 }));
   });
 
-  it('has the word in the clear, for the controller', async () => {
+  it('stores the report as plain JSON, for the controller', async () => {
     const { fleet, row } = benchOf();
     await row.claim(standingOf('one', 1), null);
     const key = { pk: { S: `courier#${fleet}` } };
@@ -135,7 +135,7 @@ describe("a courier's row", () => {
     expect(JSON.parse(Item?.['word']?.S ?? '')).toEqual(standingOf('one', 1).word);
   });
 
-  it('tells again when a reply is lost, and claims once', async () => {
+  it('sends a claim only once when the reply is lost, and the next read shows it', async () => {
     const { row } = benchOf();
     await row.claim(standingOf('one', 1), null);
     proxy.mode = 'loseReply';
@@ -148,7 +148,7 @@ describe("a courier's row", () => {
     expect(await row.read()).toMatchObject(ok({ standing: { holder: 'two' } }));
   });
 
-  it('is an error without an answer, or when it cannot be understood', async () => {
+  it('returns an error when DynamoDB does not respond or the row is malformed', async () => {
     const { fleet, row } = benchOf();
     proxy.mode = 'silent';
     expect(await row.report(standingOf('one', 2))).toMatchObject({ ok: false });
@@ -167,8 +167,8 @@ describe("a courier's row", () => {
   });
 });
 
-describe("a courier's journal", () => {
-  it('gives back what was written, keeps segments and jobs apart, and expires', async () => {
+describe('the replication journal', () => {
+  it('returns what was written, separates segments and jobs, and expires', async () => {
     const { fleet } = benchOf();
     const parts = { table: TABLE, fleet, clients };
     const journal = createReplicationJournal(parts, 3, () => 1_000_000);

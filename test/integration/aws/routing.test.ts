@@ -1,4 +1,7 @@
-/** What leads users where no Application Load Balancer does: read and changed by our adapters at the lab's AWS endpoint. */
+/**
+ * Reads and switches routing with the adapters on the lab's AWS emulator, mainly for routing other than an Application
+ * Load Balancer.
+ */
 import { CreateAutoScalingGroupCommand, UpdateAutoScalingGroupCommand } from '@aws-sdk/client-auto-scaling';
 import {
   CreateListenerCommand,
@@ -30,7 +33,7 @@ const NAME = 'api.example.com';
 const CLASSIC = '2012-06-01';
 const clock = { nowMs: Date.now, sleep: async () => {} };
 
-describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
+describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
   let bench: Bench;
   let world: World;
   let clients: AwsClients;
@@ -88,7 +91,9 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
     return (await actuator.perform(act, 'blue', AbortSignal.timeout(10_000))).outcome;
   };
   const led = (side: GroupColor): Routing => ({ side, preview: null });
-  /** As the loop does it: asked until it is seen, because on a busy machine a reply may come too late to be heard. */
+  /**
+   * Retries the switch until it is observed, as the controller does: on a busy machine a reply may miss its deadline.
+   */
   const leads = async (fleet: Fleet, side: GroupColor): Promise<void> => {
     await until(async () => {
       await lead(fleet, side);
@@ -98,7 +103,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
     expect(await read(fleet)).toEqual(led(side));
   };
 
-  it('an Application Load Balancer leads along what else leads to the old side', async () => {
+  it('an Application Load Balancer also switches the other rules that forward to the old group', async () => {
     const { listenerArn: arn, targetGroupArn: blue, adminGroupArn: blueAdmin } = world;
     const { targetGroupArn: green, adminGroupArn: greenAdmin } = world.standby!;
     await createOtherRule(bench.clients, arn, blue);
@@ -143,14 +148,14 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       fleet = fleetOf('net', { kind: 'network', arn: Listeners![0]!.ListenerArn! });
     });
 
-    it('leads to one side, then to the other, and back', async () => {
+    it('routes to one group, then to the other, and back', async () => {
       expect(await read(fleet)).toEqual(led('blue'));
       await leads(fleet, 'green');
       expect(await lead(fleet, 'green')).toBe('done');
       await leads(fleet, 'blue');
     });
 
-    it('tells by itself what became of a change whose reply was lost', async () => {
+    it('shows the result of a change whose reply was lost', async () => {
       bench.faults.add({ action: 'ModifyListener', kind: 'lost-reply', count: 1 });
       expect(await lead(fleet, 'green')).toBe('unknown');
       expect(await read(fleet)).toEqual(led('green'));
@@ -183,11 +188,11 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       await scale('classic-green', 2);
     });
 
-    it('leads to neither side while it is attached to no group', async () => {
+    it('routes to neither group while it is attached to none', async () => {
       expect(await read(fleet)).toEqual({ side: null, preview: null, isHalf: true });
     });
 
-    it('leads to the instances of one side, then to those of the other, newcomers too', async () => {
+    it('routes to the instances of one group, then to those of the other, including new ones', async () => {
       await leads(fleet, 'blue');
       await until(async () => (await registered()) === 1);
       await leads(fleet, 'green');
@@ -196,7 +201,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       await until(async () => (await registered()) === 3);
     });
 
-    it('goes on from half way, when the second of its two changes failed or its reply was lost', async () => {
+    it('resumes a partial switch when the second of its two calls failed or its reply was lost', async () => {
       bench.faults.add({ action: 'AttachLoadBalancers', kind: 'error', count: 1 });
       expect(await lead(fleet, 'blue')).toBe('unknown');
       expect(await read(fleet)).toEqual({ side: null, preview: null, isHalf: true });
@@ -205,7 +210,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       expect(await read(fleet)).toEqual(led('blue'));
     });
 
-    it('does not take the second step before the first one is known to be done', async () => {
+    it('does not start the second step before the first is confirmed', async () => {
       bench.faults.add({ action: 'DetachLoadBalancers', kind: 'lost-reply', count: 1 });
       expect(await lead(fleet, 'green')).toBe('unknown');
       expect(await read(fleet)).toMatchObject({ isHalf: true });
@@ -241,7 +246,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
     };
 
     beforeAll(async () => {
-      // Without our adapters' deadlines: moto's first call of a service takes a while.
+      // This client lacks the adapters' deadlines, because moto's first call to a service is slow.
       names = new Route53Client({});
       const { HostedZone } = await names.send(
         new CreateHostedZoneCommand({ Name: 'example.com', CallerReference: 'test' }),
@@ -254,7 +259,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       });
     });
 
-    it('lead to one side, then to the other, and nothing but their weights is changed', async () => {
+    it('route to one group, then to the other, and only their weights change', async () => {
       expect(await read(fleet())).toEqual(led('blue'));
       const before = await records();
       await leads(fleet(), 'green');
@@ -263,7 +268,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       await leads(fleet(), 'blue');
     });
 
-    it('lead to neither side when both have weight, or none', async () => {
+    it('route to neither group when both or neither have a weight', async () => {
       await change('UPSERT', record('blue', 1), record('green', 9));
       expect(await read(fleet())).toEqual({ side: null, preview: null });
       await change('UPSERT', record('blue', 0), record('green', 0));
@@ -271,7 +276,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       await change('UPSERT', record('blue', 1));
     });
 
-    it('are not two records, and then the side is unknown', async () => {
+    it('must be exactly two, otherwise the active group is unknown', async () => {
       await change('UPSERT', record('red', 1));
       expect(await read(fleet())).toContain('is not the name of two records');
       expect(await lead(fleet(), 'green')).toBe('failed');
@@ -279,7 +284,7 @@ describe.skipIf(skipWithoutMoto)('what leads users to one of two sides', () => {
       expect(await read(fleet())).toEqual(led('blue'));
     });
 
-    it('have no health checks: by those Route 53 would send users back by itself', async () => {
+    it('must have no health checks, with which Route 53 would fail back on its own', async () => {
       await change('UPSERT', { ...record('blue', 1), HealthCheckId: 'a-check' });
       expect(await read(fleet())).toContain('has a record with a health check');
       expect(await lead(fleet(), 'green')).toBe('failed');

@@ -1,4 +1,4 @@
-/** The row of the function that takes a generation, on a real table. */
+/** The row of the function that takes session snapshots, on a real table. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { CreateTableCommand } from '@aws-sdk/client-dynamodb';
@@ -43,8 +43,8 @@ const benchOf = (fleet: string) => {
   return { row: createSnapshotRow(table), read };
 };
 
-describe('the row of a vault', () => {
-  it('is held by one, until it tells or its time is over', async () => {
+describe('the snapshot row', () => {
+  it('has one holder, until that holder reports or its lease expires', async () => {
     const { row } = benchOf('one');
     const held = { ok: true, value: { before: null } };
     expect(await row.claim('first', 100, 200)).toEqual(held);
@@ -56,7 +56,7 @@ describe('the row of a vault', () => {
     expect(await row.claim('third', 250, 350)).toEqual({ ok: true, value: { before: WORD } });
   });
 
-  it('tells the last word, also while the next generation is taken', async () => {
+  it('returns the latest report, even while the next snapshot is being taken', async () => {
     const { row, read } = benchOf('two');
     expect(await read()).toEqual({ ok: true, value: null });
     await row.claim('first', 100, 200);
@@ -66,7 +66,7 @@ describe('the row of a vault', () => {
     expect(await read()).toEqual({ ok: true, value: WORD });
   });
 
-  it('of a table that is not there is an error', async () => {
+  it('returns an error when the table does not exist', async () => {
     const table = { table: 'nowhere', fleet: 'one', clients };
     const { signal } = new AbortController();
     expect(await readSnapshotReport(table, signal)).toMatchObject({ ok: false });

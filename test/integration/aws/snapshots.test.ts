@@ -1,4 +1,4 @@
-/** The vault on S3: the real client, the rights that the template gives, and the emulated service behind them. */
+/** The snapshot bucket, with the real S3 client, the template's IAM permissions and emulated S3. */
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { CreateBucketCommand, PutObjectCommand, S3Client } from '@aws-sdk/client-s3';
@@ -35,7 +35,7 @@ const statements = (): readonly Statement[] => {
   return policy.PolicyDocument.Statement.filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));
 };
 
-describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
+describe.skipIf(skipWithoutMoto)('the snapshot bucket on S3', () => {
   let bench: Bench;
   let courier: S3Client;
   let admin: S3Client;
@@ -66,7 +66,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
     await bench?.stop();
   });
 
-  it('gives back what was put there, and lists it until it is removed', async () => {
+  it('returns a stored object, and lists it until it is removed', async () => {
     const vault = vaultOf(courier);
     const bytes = Buffer.alloc(3 * 1024 * 1024, 'session');
     const beganMs = Date.now();
@@ -109,7 +109,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
         fix: expect.stringContaining('endpoint for com.amazonaws.eu-central-1.s3'),
       },
     ],
-  ])('lets doctor tell %s', async (_, vault, expected) => {
+  ])('lets doctor diagnose %s', async (_, vault, expected) => {
     const unasked = { ok: false, error: 'not asked' };
     const value = {
       row: { ok: true },
@@ -129,14 +129,14 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
     expect(checks.find(({ id }) => id === 'bucket')).toMatchObject(expected);
   });
 
-  it('says what is missing', async () => {
+  it('reports a missing object', async () => {
     expect(await vaultOf(courier).get('g/none')).toMatchObject({
       ok: false,
       error: expect.stringContaining('NoSuchKey'),
     });
   });
 
-  it("is closed to the rest of the bucket, and to other keys than the fleet's", async () => {
+  it("denies access to the rest of the bucket, and with any KMS key but the fleet's", async () => {
     const denied = (action: string) => ({ ok: false, error: expect.stringContaining(action) });
     const other = vaultOf(courier, 'web');
     await vaultOf(admin, 'web').put('g/part-0', Buffer.from('x'));
@@ -150,7 +150,7 @@ describe.skipIf(skipWithoutMoto)('a vault on S3', () => {
     expect(await vaultOf(courier).get('h/a')).toMatchObject(denied('s3:GetObject'));
   });
 
-  it('believes nothing that is not encrypted with its key, even where it could read it', async () => {
+  it('rejects an object that is not encrypted with its key, even if it is readable', async () => {
     const error = 'it is not encrypted with the key of the fleets file';
     const vault = vaultOf(admin);
     await vaultOf(admin, 'api', { ...PLACE, key: keyOf('foreign') }).put('i/a', Buffer.from('x'));

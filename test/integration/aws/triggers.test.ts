@@ -1,4 +1,4 @@
-/** The packaged functions in the lab's Lambda: asked by name over the wire, as people, alarms and rules do. */
+/** Invokes the packaged functions in the lab's Lambda by name over the wire, as operators, alarms and rules do. */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { type Packaged, startPackaged } from '../../support/region/packaged-fixture.ts';
@@ -28,7 +28,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     });
   };
 
-  it('answer an alarm: a watching invocation goes on, and foreign alarms are refused with a reason', async () => {
+  it('handle an alarm: the running controller continues, and foreign alarms are refused with a reason', async () => {
     await watched();
 
     const woken = await invoke('alarm', alarm());
@@ -45,7 +45,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     expect([forged, unknown]).toMatchObject([{ answer: 'refused' }, { answer: 'refused' }]);
   });
 
-  it('are woken by the rule, through EventBridge, when an alarm of ours goes off and by no other', async () => {
+  it('are invoked by the EventBridge rule when a Quorate alarm fires, and by no other alarm', async () => {
     const { invocations } = packaged.bench.lambda.find('quorate-test-alarm');
     const put = async (name: string, state = 'ALARM'): Promise<void> => {
       const {
@@ -63,7 +63,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     };
     await put('others-cpu');
     await put('quorate-test-api-calm', 'OK');
-    // Not by hand: this one goes off, and what it puts on the bus is what counts.
+    // This event is not handcrafted: the alarm fires, so the test uses the event that it puts on the bus.
     packaged.bench.alarms.set('quorate-test-api-silent', 'ALARM');
 
     const woken = await until(async () =>
@@ -77,7 +77,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     expect(invocations.some(({ payload }) => /others-cpu|api-calm/.test(payload))).toBe(false);
   });
 
-  it('answer questions, and refuse what is no question', async () => {
+  it('answer queries, and refuse anything else', async () => {
     await watched();
 
     const plan = await packaged.ask({ kind: 'plan' });
@@ -90,7 +90,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     expect(wrong).toMatchObject({ ok: false, why: 'wrong' });
   });
 
-  it('refuse orders for unknown instances before anything is written', async () => {
+  it('refuse commands for unknown instances before anything is stored', async () => {
     const order = {
       kind: 'evict',
       fleet: 'api',
@@ -109,7 +109,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
     expect(orders).toMatchObject({ ok: true, report: { orders: [] } });
   });
 
-  it('are what the command line asks by name', async () => {
+  it('are invoked by name from the CLI', async () => {
     await watched();
 
     const explain = await packaged.quorate('explain');

@@ -1,4 +1,7 @@
-/** A failover as a webhook hears of it: the packaged rule, destination, key and role in the lab's EventBridge. */
+/**
+ * The failover events that a webhook receives, with the packaged rule, destination, key and role in the lab's
+ * EventBridge.
+ */
 import { PutEventsCommand } from '@aws-sdk/client-eventbridge';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { eventsOf } from '../../../src/aws/telemetry/report-events.ts';
@@ -41,7 +44,7 @@ describe.skipIf(skipWithoutMoto)('the webhook of a fleet', () => {
   };
   const heard = () => bench.posted.map(({ body }) => JSON.parse(body) as { 'detail-type': string; detail: object });
 
-  it('is told before and after which users are logged out, and nothing else', async () => {
+  it('receives only the failover events, before and after the switch, including which users are logged out', async () => {
     const switching = { ...FAILOVER, phase: 'switch' } as const;
     const draining = { ...FAILOVER, phase: 'drain' } as const;
     await report({ failoverBefore: null, failover: FAILOVER });
@@ -63,14 +66,14 @@ describe.skipIf(skipWithoutMoto)('the webhook of a fleet', () => {
     });
   });
 
-  it('knows us by a key that stands in Secrets Manager, and in no file', () => {
+  it('authenticates Quorate by a key that is stored in Secrets Manager, not in a file', () => {
     expect(bench.posted[0]).toMatchObject({
       url: 'https://hooks.example.com/quorate',
       headers: { 'x-quorate-key': '{{resolve:secretsmanager:quorate/webhook}}' },
     });
   });
 
-  it('hears nothing of other fleets, and nothing of what is only decided', async () => {
+  it('receives no events from other fleets or from shadow mode', async () => {
     const before = bench.posted.length;
     await report({ fleet: 'api', failoverBefore: null, failover: FAILOVER });
     await report({ mode: 'shadow', failoverBefore: null, failover: FAILOVER });

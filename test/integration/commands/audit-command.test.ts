@@ -1,4 +1,4 @@
-/** `quorate audit` at AWS's wire: what a person reads, and what a right costs that is missing. */
+/** `quorate audit` over the AWS wire protocol: its output, and the effect of a missing IAM permission. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
 import { attributes, goodAudit, groupWith, outputOf, targetGroup } from '../../support/audit/answers.ts';
@@ -26,7 +26,7 @@ const audit = async (mode: string, ...more: readonly string[]) =>
   await quorate('audit', '--fleets', fleets(mode), '--store', store, ...more);
 
 describe('quorate audit', () => {
-  it('is content with a fleet that is well set up', async () => {
+  it('has no findings for a well-configured fleet', async () => {
     const { exit, out } = await audit('act');
     expect(out).toMatch(/^shop {2}0 findings\n/);
     expect(exit).toBe(0);
@@ -39,7 +39,7 @@ describe('quorate audit', () => {
     ]);
   });
 
-  it('says what each setting costs, and the remedy, in 80 columns', async () => {
+  it("prints each setting's cost and remedy in 80 columns", async () => {
     answer({
       ListCommandInvocations: outputOf(GOOD_HOST.replace('seconds=60', 'seconds=300')),
       DescribeTargetGroupAttributes: attributes(300),
@@ -48,7 +48,7 @@ describe('quorate audit', () => {
     const { exit, out } = await audit('shadow');
     expect(exit).toBe(1);
     const long = out.split('\n').filter((line) => line.length > 80);
-    // Can be copied as they stand.
+    // Only lines that must be copied verbatim may be longer.
     expect(long.every((line) => /^ {13}--\S+ \S+( \\)?$|^source +\S+$/.test(line))).toBe(true);
     expect(out).toContain(
       `--target-group-arn ${BLUE} \\\n             --attributes Key=deregistration_delay.timeout_seconds,Value=60 \\\n             --region eu-central-1\n`,
@@ -57,7 +57,7 @@ describe('quorate audit', () => {
     expect(out).toContain("remedy     set hazelcast.max.no.heartbeat.seconds to 60 in Hazelcast's\n");
   });
 
-  it('names a right that is missing, and judges the rest', async () => {
+  it('reports a missing IAM permission, and audits the rest', async () => {
     answer({
       DescribeLifecycleHooks: xmlError('AccessDenied', 'User is not authorized', 403),
       DescribeTargetGroups: targetGroup('/hazelcast/health'),
@@ -76,7 +76,7 @@ describe('quorate audit', () => {
     ]);
   });
 
-  it('reads the tags of the others when EC2 has forgotten an instance that the group still lists', async () => {
+  it("reads the other instances' tags when EC2 no longer knows one that the group still lists", async () => {
     answer({
       DescribeInstances: (input) =>
         'InstanceId.1' in input
@@ -87,7 +87,7 @@ describe('quorate audit', () => {
     expect(unread).toEqual([]);
   });
 
-  it('reads the rest of an output that SSM has cut, and cannot tell without it', async () => {
+  it('fetches the rest of an output that SSM truncated, and is inconclusive without it', async () => {
     const whole = GOOD_HOST.replace('done', 'map=carts 0 0\ndone');
     const ListCommandInvocations = outputOf(whole.slice(0, -12));
     answer({
@@ -104,7 +104,7 @@ describe('quorate audit', () => {
     expect(exit).toBe(3);
   });
 
-  it('reads AWS alone before the first deploy', async () => {
+  it('reads only AWS settings before the first deploy', async () => {
     answer({
       GetItem: jsonError('ResourceNotFoundException', 'Requested resource not found'),
       SendCommand: jsonError('InvalidDocument', 'Document does not exist'),
@@ -116,7 +116,7 @@ describe('quorate audit', () => {
     expect(unread.map(({ why }) => why)).toEqual([expect.stringContaining('deploy this version')]);
   });
 
-  it('cannot tell without the group', async () => {
+  it('is inconclusive when the group cannot be read', async () => {
     answer({ DescribeAutoScalingGroups: xmlError('AccessDenied', 'no', 403) });
     const { exit, out } = await audit('act');
     expect(exit).toBe(3);

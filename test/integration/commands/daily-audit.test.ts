@@ -1,4 +1,4 @@
-/** The audit of every day: people hear of what is new, once. */
+/** The daily audit notifies operators once of each new finding. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import type { Advice } from '../../../src/controller/ports.ts';
 import { auditDaily } from '../../../src/doctor/audit/daily.ts';
@@ -11,14 +11,14 @@ import { MemoryStore } from '../../support/fakes/memory-store.ts';
 
 const { clients, answer } = useWire(goodAudit);
 
-describe('the audit of every day', () => {
+describe('the daily audit', () => {
   let store: MemoryStore;
   beforeEach(() => {
     store = new MemoryStore();
     store.put(GOOD_FACTS.fleet.name, { state: quorate() });
   });
 
-  /** @returns what people are told */
+  /** @returns the notifications that were sent */
   const audit = async (): Promise<readonly Advice[]> => {
     const told: Advice[] = [];
     const { fleet } = GOOD_FACTS;
@@ -31,7 +31,7 @@ describe('the audit of every day', () => {
   };
   const slowHeartbeat = outputOf(GOOD_HOST.replace('seconds=60', 'seconds=300'));
 
-  it('says nothing where all is well', async () => {
+  it('sends nothing when there are no findings', async () => {
     expect(await audit()).toEqual([]);
   });
 
@@ -48,7 +48,7 @@ describe('the audit of every day', () => {
     expect(await audit()).toEqual([]);
   });
 
-  it('tells each finding once, with what it costs and the remedy', async () => {
+  it('notifies once of each finding, with its cost and remedy', async () => {
     answer({ ListCommandInvocations: slowHeartbeat });
     expect(await audit()).toEqual([
       {
@@ -71,7 +71,7 @@ describe('the audit of every day', () => {
     expect(next?.lines).toEqual([expect.stringMatching(/^deregistration delay: /)]);
   });
 
-  it('tells it again when it was mended and has come back, but not when it could not be read', async () => {
+  it('notifies again when a fixed finding returns, but not after an incomplete read', async () => {
     const denied = xmlError('AccessDenied', 'not authorized', 403);
     answer({ ListCommandInvocations: slowHeartbeat });
     await audit();

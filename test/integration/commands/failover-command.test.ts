@@ -1,4 +1,4 @@
-/** `quorate failover` and `quorate abort`: what is asked of the deployment, and what a person is told. */
+/** `quorate failover` and `quorate abort`: the requests to the deployment, and the output for the operator. */
 import { describe, expect, it } from 'vitest';
 import type { Failover } from '../../../src/core/model/stored/failover.ts';
 import { FLEETS, NOW_MS, quorate, quorateAsked, watched } from '../../support/cli/cli.ts';
@@ -80,7 +80,7 @@ describe('quorate failover --dry-run', () => {
     );
   };
 
-  it('asks, orders nothing, and tells the way, its steps and what would be lost', async () => {
+  it('only queries, and prints the path, its steps and the expected loss', async () => {
     const asked = await startChecked('ok');
     const { exit, out } = await quorate('failover', '--dry-run');
     expect(asked).toEqual([
@@ -107,7 +107,7 @@ describe('quorate failover --dry-run', () => {
     ]);
   });
 
-  it('fails when a check of doctor fails, although the command would be accepted', async () => {
+  it('fails when a doctor check fails, although the command would be accepted', async () => {
     await startChecked('failed');
     const { exit, out } = await quorate('failover', '--dry-run');
     expect(exit).toBe(1);
@@ -133,7 +133,7 @@ describe('quorate failover --dry-run', () => {
     );
   });
 
-  it('is of a cluster that works with --planned, and fails where an order would', async () => {
+  it('previews a switchover with --planned, and fails if the command would be refused', async () => {
     const refused = { status: 'refused', detail: 'I5: the fleet is in shadow mode' };
     const asked = await startFunctions(() => told({ verdict: 'unhealthy', answer: refused }));
     const { exit, out } = await quorate('failover', '--dry-run', '--planned', '--json');
@@ -143,13 +143,13 @@ describe('quorate failover --dry-run', () => {
 });
 
 describe('quorate failover', () => {
-  it('passes --allow-empty-maps on', async () => {
+  it('forwards --allow-empty-maps', async () => {
     const asked = await startWith();
     await quorate('failover', '--planned', '--allow-empty-maps', ...ORDER, '--yes');
     expect(asked[0]?.event).toMatchObject({ kind: 'move', allowEmptyMaps: true });
   });
 
-  it('orders, and follows the failover until it is over', async () => {
+  it('sends the command, and follows the failover until it ends', async () => {
     const asked = await startWith(
       ordersWith('accepted', STORY),
       ordersWith('accepted', { ...STORY, words: 'draining the old group' }),
@@ -171,7 +171,7 @@ describe('quorate failover', () => {
     ]);
   });
 
-  it('is refused when it was undone, with the reason', async () => {
+  it('reports a rolled-back failover as refused, with the reason', async () => {
     await startWith(
       ordersWith('accepted', { ...STORY, undoneFor: 'it does not form' }),
       ordersWith('refused', null, 'undone: it does not form'),
@@ -182,7 +182,7 @@ describe('quorate failover', () => {
     expect(error).toContain('refused: undone: it does not form');
   });
 
-  it('asks a person to type the fleet, and needs a reason', async () => {
+  it("asks the operator to type the fleet's name, and requires a reason", async () => {
     const asked = await startWith();
     expect((await quorateAsked('web', 'failover', ...ORDER)).exit).toBe(1);
     expect((await quorate('failover', ...ORDER)).exit).toBe(2);
@@ -193,7 +193,7 @@ describe('quorate failover', () => {
 });
 
 describe('quorate retire', () => {
-  it('says what is lost, and sends the command', async () => {
+  it('warns what will be lost, and sends the command', async () => {
     const asked = await startWith();
     const { exit, error } = await quorateAsked('api', 'retire', ...ORDER, '--no-wait');
     expect(error).toContain('Sessions that only its members hold are lost');
@@ -203,7 +203,7 @@ describe('quorate retire', () => {
 });
 
 describe('quorate abort', () => {
-  it('orders that, by the same way', async () => {
+  it('sends the abort command through the same function', async () => {
     const asked = await startWith();
     const { exit } = await quorate('abort', ...ORDER, '--yes', '--no-wait');
     expect(asked).toMatchObject([{ event: { kind: 'abort', fleet: 'api' } }]);
@@ -212,7 +212,7 @@ describe('quorate abort', () => {
   });
 });
 
-it('npx --no-install quorate status tells a failover under way', async () => {
+it('npx --no-install quorate status shows a failover in progress', async () => {
   const failover: Failover = {
     fence: 4,
     path: 'move',

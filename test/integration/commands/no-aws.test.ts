@@ -1,10 +1,10 @@
-/** What a new user reads who has just cloned the project and has set up nothing in AWS. */
+/** The messages for a new user who has just cloned the project and has not configured AWS. */
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { missingProfile } from '../../../src/config/settings.ts';
 import { newFile, quorate } from '../../support/cli/cli.ts';
 import { COMMANDS } from '../../support/cli/commands.ts';
 
-/** Every place that the SDK looks for a region or for credentials. */
+/** The environment variables from which the SDK reads a region or credentials. */
 const PLACES = [
   'AWS_REGION',
   'AWS_DEFAULT_REGION',
@@ -27,15 +27,15 @@ afterEach(() => {
   vi.unstubAllEnvs();
 });
 
-/** Before it packages anything. */
+/** `deploy` must fail before it packages anything. */
 const ALL: typeof COMMANDS = [...COMMANDS, ['nothing was deployed: ', 'deploy'], ['not removed: ', 'remove']];
 
-/** Progress and ways out stand beside it. */
+/** Finds the error line among the progress lines and suggested fixes. */
 const answerIn = (error: string, lead: string): string | undefined =>
   error.split('\n').find((line) => line.startsWith(lead));
 
 describe('without a region', () => {
-  it.each(ALL)('%s is what %s %s answers, with what to set', async (lead, ...args) => {
+  it.each(ALL)('%s is the error from %s %s, with the variable to set', async (lead, ...args) => {
     const { exit, out, error } = await quorate(...args);
 
     expect([exit, out]).toEqual([3, '']);
@@ -49,14 +49,14 @@ describe('without credentials', () => {
     vi.stubEnv('AWS_REGION', 'eu-central-1');
   });
 
-  it.each(ALL)('%s is what %s %s answers, with what to set', async (lead, ...args) => {
+  it.each(ALL)('%s is the error from %s %s, with the variable to set', async (lead, ...args) => {
     const { exit, out, error } = await quorate(...args);
 
     expect([exit, out]).toEqual([3, '']);
     expect(answerIn(error, lead)).toMatch(/; set AWS_PROFILE, or /);
   });
 
-  it.each(ALL)('%s%s %s says the same in JSON', async (_, ...args) => {
+  it.each(ALL)('%s%s %s reports the same in JSON', async (_, ...args) => {
     const { exit, out } = await quorate(...args, '--json');
 
     expect(exit).toBe(3);
@@ -65,8 +65,8 @@ describe('without credentials', () => {
   });
 });
 
-describe('with a profile that is not there', () => {
-  it.each(ALL)('%s is what %s %s answers, and its name', async (lead, ...args) => {
+describe('with a profile that does not exist', () => {
+  it.each(ALL)("%s is the error from %s %s, with the profile's name", async (lead, ...args) => {
     const { exit, out, error } = await quorate(...args, '--profile', 'nihgt');
 
     expect([exit, out]).toEqual([3, '']);
@@ -76,7 +76,7 @@ describe('with a profile that is not there', () => {
   it.each([
     ['AWS_CONFIG_FILE', '[profile night]\nregion = eu-west-1\n'],
     ['AWS_SHARED_CREDENTIALS_FILE', '# old\n[ night ]\naws_access_key_id = AKIA\n'],
-  ])('and one that stands in %s is there', (variable, text) => {
+  ])('finds a profile that is defined in %s', (variable, text) => {
     expect(missingProfile({ AWS_PROFILE: 'night', [variable]: newFile(text) })).toBeNull();
   });
 });

@@ -1,4 +1,4 @@
-/** `quorate rehearse` at AWS's wire and a row that a watching invocation writes. */
+/** `quorate rehearse` over the AWS wire protocol, with a state row like the one that a running controller writes. */
 import { readFileSync } from 'node:fs';
 import { describe, expect, it, vi } from 'vitest';
 import { SSM_DELAY_MS } from '../../../lab/aws/services.ts';
@@ -46,7 +46,7 @@ const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> =
 
 const ARGS = ['rehearse', 'hung-member', '--fleets', FLEETS, '--store'] as const;
 
-/** As the loop leaves it when the fate of the member is known. */
+/** Writes the state that the controller leaves once the member's outcome is known. */
 const endsAs = async (where: string, fate: string, more: object = {}): Promise<void> => {
   await vi.waitFor(() => expect(inputsOf('SendCommand')).toHaveLength(1), 20_000);
   const store = createFileStore(where.slice('file:'.length));
@@ -80,7 +80,7 @@ describe('a rehearsal', () => {
     expect(inputsOf('SendCommand')).toEqual([]);
   });
 
-  it('has one member held still, and says in seconds what users felt', async () => {
+  it('freezes one member, and reports the user impact in seconds', async () => {
     const store = await watched();
 
     const [{ exit, out }] = await Promise.all([
@@ -103,7 +103,7 @@ describe('a rehearsal', () => {
         Parameters: { Seconds: ['120'], Service: ['shop.service'], Port: ['5701'] },
       },
     ]);
-    // All that the document asks for, and as it takes it.
+    // The command has exactly the document's parameters, and each matches its allowed pattern.
     const sent = Object.entries(inputsOf('SendCommand')[0]?.['Parameters'] ?? {});
     const { parameters } = readDocument('hang-member');
     expect(sent.map(([name]) => name).toSorted()).toEqual(Object.keys(parameters).toSorted());
@@ -112,7 +112,7 @@ describe('a rehearsal', () => {
     }
   });
 
-  it('says so when the member was restarted', async () => {
+  it('reports when the member was restarted', async () => {
     const store = await watched();
 
     const [{ out }] = await Promise.all([
@@ -134,7 +134,7 @@ describe('a rehearsal', () => {
     });
   });
 
-  it('is no success when the member went on by itself', async () => {
+  it('fails when the member resumed on its own', async () => {
     const store = await watched();
 
     const [{ exit, error }] = await Promise.all([quorate(...ARGS, store, '--yes'), endsAs(store, 'recovered')]);
@@ -144,7 +144,7 @@ describe('a rehearsal', () => {
   });
 });
 
-describe('nothing is begun', () => {
+describe('no rehearsal starts', () => {
   it('in a fleet without the tag', async () => {
     answer({ DescribeAutoScalingGroups: groupXml() });
 
@@ -168,13 +168,13 @@ describe('nothing is begun', () => {
     expect(error).toContain(words);
   });
 
-  it('by a person who does not type the name of the fleet', async () => {
+  it("if the operator does not type the fleet's name", async () => {
     const { exit } = await quorateAsked('yes', ...ARGS, await watched());
 
     expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
   });
 
-  it('for longer than a host would', async () => {
+  it('for a longer duration than a host accepts', async () => {
     const { exit, error } = await quorate(...ARGS, await watched(), '--for', '11m');
 
     expect([exit, error]).toEqual([2, 'nothing was begun: --for is 1s to 10m, not 11m']);

@@ -6,13 +6,13 @@ import { clientsOf, endLease, skipWithoutMoto, until } from '../../support/regio
 
 const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
 
-/** A host may be asked a question before the kill is sent, which must not use up the fault. */
+/** A host query may be sent before the kill, and must not consume the injected fault. */
 const callOf = (action: string) => ({
   action,
   ...(action === 'SendCommand' && { about: /kill-member/ }),
 });
 
-describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
+describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () => {
   let ladder: EvictionBench;
   let watch: Watch;
 
@@ -29,14 +29,17 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     watch = await ladder.watch(...change);
     await watch.untilSaid(/^Quorate: 3 of 3/);
   };
-  /** The second oldest: not the master. @returns its id */
+  /**
+   * Freezes the second-oldest member, which is not the master.
+   * @returns its instance ID
+   */
   const hang = (): string => {
     const address = ladder.hosts.members()[1];
     const id = ladder.instances.all().findLast((each) => each.address === address)?.id ?? '?';
     ladder.hosts.signal(id, 'SIGSTOP');
     return id;
   };
-  /** Terminated, and a newcomer works and serves in its place. */
+  /** Waits until the instance is terminated and its replacement is healthy and serving traffic. */
   const replaced = async (id: string): Promise<void> => {
     await until(async () => ladder.instances.find(id)?.state === 'terminated');
     await ladder.whole();
@@ -56,7 +59,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     expect(watch.newcomers()).toBe(1);
   });
 
-  it('kills once and replaces once though the first answer of every call is lost', async () => {
+  it('kills once and replaces once although the first response to every call is lost', async () => {
     await begin();
     const all = [
       ...STEPS,
@@ -79,8 +82,8 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     expect(watch.newcomers()).toBe(1);
   });
 
-  it('asks again, and acts once, when every call is throttled at first', async () => {
-    // A kill is asked for again for as long as it was given at first: on a busy machine a tick with refusals takes 2 s.
+  it('retries, and completes each step once, when every call is throttled at first', async () => {
+    // A kill is retried only until its original deadline, and on a busy machine a throttled tick takes 2 s.
     await begin({ policy: { ...POLICY, killDeadlineMs: 10_000 } });
     for (const action of STEPS) ladder.faults.add({ kind: 'throttle', ...callOf(action), count: 2 });
     for (const action of [
@@ -99,7 +102,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     expect(watch.newcomers()).toBe(1);
   });
 
-  it('goes on to replace when the host has no SSM agent, and says why', async () => {
+  it('proceeds to the replacement when the host has no SSM agent, and logs why', async () => {
     await begin();
     for (const { id } of ladder.instances.all()) ladder.hosts.withoutAgent.add(id);
     await replaced(hang());
@@ -126,7 +129,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     expect(watch.newcomers()).toBe(0);
   });
 
-  it('evicts once though controllers are started all the time', async () => {
+  it('evicts once although new controllers keep starting', async () => {
     await begin();
     const id = hang();
     const more = setInterval(() => watch.start(), 1_500);
@@ -136,7 +139,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     expect(watch.newcomers()).toBe(1);
   });
 
-  it('takes up what a controller committed that died before its first act', async () => {
+  it('resumes an eviction whose controller died between the commit and the first action', async () => {
     await begin();
     const dying = watch.controllers[0];
     const onHit = (): void => void dying?.kill('SIGKILL');
@@ -148,12 +151,12 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     await replaced(id);
     expect(watch.sentences.join('\n')).toContain('evict, resumed');
     for (const step of STEPS) expect([step, succeeded(step)]).toEqual([step, 1]);
-    // On a busy machine one may have been given up before its first act.
+    // The fencing token varies: on a busy machine an eviction may have been abandoned before its first action.
     expect(kills()).toEqual([expect.stringMatching(/^killed pid .* fence \d+$/)]);
     expect(watch.newcomers()).toBe(1);
   });
 
-  it('leaves a member alone that freezes for less than the tolerance', async () => {
+  it('does not evict a member that freezes for less than the tolerance', async () => {
     await begin();
     const id = hang();
     await watch.untilSaid(/does not answer for .* of its tolerance left/);
@@ -165,7 +168,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     for (const step of STEPS) expect([step, watch.calls(step)]).toEqual([step, []]);
   });
 
-  it('does nothing to a group without its tag, and says what is missing', async () => {
+  it('takes no action on an untagged group, and reports the missing tag', async () => {
     await begin({ name: 'other' });
     await watch.untilSaid(/^Quorate: 3 of 3 .* watching, but the group does not carry the tag/);
     const id = hang();
@@ -175,7 +178,7 @@ describe.skipIf(skipWithoutMoto)('an eviction on the real wire', () => {
     for (const step of STEPS) expect([step, watch.calls(step)]).toEqual([step, []]);
   });
 
-  it('does nothing for a group that does not exist, and names it and the remedy', async () => {
+  it('takes no action for a group that does not exist, and reports its name and the fix', async () => {
     watch = await ladder.watch({ group: 'api-serverz' });
     const said = await watch.untilSaid(/api-serverz/);
     expect(said).toMatch(

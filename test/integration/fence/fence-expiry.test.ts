@@ -1,11 +1,11 @@
-/** A fence that is never lifted: agent dead, controller gone. */
+/** A fence that is never lifted, because the SSM agent is dead or the controller is gone. */
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { ADDRESS, createFenceBench, type FenceBench, INSTANCE, inMs, missingForBench, SOON } from './fixture.ts';
 
-describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
+describe.skipIf(missingForBench() !== '')('a fence expires', () => {
   let bench: FenceBench;
   beforeAll(async () => {
     bench = await createFenceBench();
@@ -13,7 +13,7 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
   afterEach(async () => await bench.reset());
   afterAll(() => bench.close());
 
-  it('at its time, and the member connects again', async () => {
+  it('on time, and the member reconnects', async () => {
     await bench.member('peer');
     const { words } = await bench.member('core', ADDRESS.peer);
     await bench.order({ Until: inMs(3_000) });
@@ -24,13 +24,13 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     await expect.poll(records, SOON).not.toContain(INSTANCE.peer);
   });
 
-  it('also when the agent and all that it started is killed in the middle', async () => {
+  it('even when the agent and all its child processes are killed mid-run', async () => {
     await bench.member('peer');
     await bench.member('core', ADDRESS.peer);
     const ending = new AbortController();
     const ran = bench.order(
       { Until: inMs(5_000) },
-      // Hangs in its proof, and not in the earlier question to systemd.
+      // The script hangs while verifying the fence, not in its earlier systemd query.
       { tools: { timeout: '[ "$2" = systemctl ] || sleep 60; exit 1' }, signal: ending.signal },
     );
     await expect.poll(() => bench.traces(), SOON).not.toBe('');
@@ -39,7 +39,7 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     await expect.poll(() => bench.traces(), SOON).toBe('');
   });
 
-  it('after ten minutes, whatever was asked for', async () => {
+  it('after ten minutes, even if longer was requested', async () => {
     const beforeMs = Date.now();
     const { lastLine } = await bench.order({ Until: inMs(86_400_000) });
     const until = Date.parse(/until (\S+),/.exec(lastLine)?.[1] ?? '');
@@ -47,7 +47,7 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     expect(until).toBeLessThan(Date.now() + 601_000);
   });
 
-  it('later when it is renewed, and not sooner when an older order comes late', async () => {
+  it('later when it is renewed, and no sooner when an older command arrives late', async () => {
     await bench.order({ Until: inMs(2_000) });
     expect((await bench.order({ Until: inMs(12_000) })).lastLine).toMatch(/^still fenced/);
     await bench.order({ Until: inMs(1_000) });
@@ -56,7 +56,7 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     await expect.poll(() => bench.traces(), SOON).toBe('');
   });
 
-  it('by a timer of systemd where there is one', async () => {
+  it('through a systemd timer where systemd is available', async () => {
     mkdirSync(join(bench.root, 'run/systemd/system'), { recursive: true });
     const log = join(bench.root, 'timer');
     const tools = { 'systemd-run': `printf '%s\\n' "$@" >"$QUORATE_ROOT/timer"` };
@@ -66,14 +66,14 @@ describe.skipIf(missingForBench() !== '')('a fence ends by itself', () => {
     expect(name).toMatch(new RegExp(`^quorate-fence-${INSTANCE.peer}-\\d+$`));
     expect(seconds).toMatch(/^[1-4]s$/);
     expect(rest.slice(0, 3)).toEqual(['--timer-property', 'AccuracySec=1s', '/bin/bash']);
-    // No other process waits for the time: only what the timer starts takes the fence away.
+    // No background process waits for the expiry: only the timer's script removes the fence.
     expect(readdirSync(join(bench.root, 'run/quorate/fences'))).not.toContain(`${INSTANCE.peer}.waits`);
     const ended = await bench.on('core', `env -i /bin/bash ${rest[3]}`);
     expect(ended).toMatchObject({ exitCode: 0, stdout: '', stderr: '' });
     expect(await bench.traces()).toBe('');
   });
 
-  it('by a process of its own where systemd does not take it', async () => {
+  it('through a background process when systemd rejects the timer', async () => {
     mkdirSync(join(bench.root, 'run/systemd/system'), { recursive: true });
     await bench.order({ Until: inMs(3_000) }, { tools: { 'systemd-run': 'exit 1' } });
     expect(await bench.traces()).not.toBe('');

@@ -18,11 +18,11 @@ import {
 const missing = missingForBench();
 if (missing !== '') console.warn(`fences are not tested: ${missing}`);
 
-it.runIf(process.env['CI'] === 'true')('has every tool that fences are tested with', () => {
+it.runIf(process.env['CI'] === 'true')('has every tool that the fence tests need', () => {
   expect(missing).toBe('');
 });
 
-/** Tools that are not there, or that say "done" and do nothing. */
+/** Stubs for tools that are missing, or that report success and do nothing. */
 const ABSENT = 'exit 127';
 const USELESS = 'exit 0';
 const USELESS_NFT = 'case $1 in -f) exit 0 ;; *) exit 1 ;; esac';
@@ -37,7 +37,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
   afterEach(async () => await bench.reset());
   afterAll(() => bench.close());
 
-  /** What comes of connecting: `0` connected, `124` silence, else refused. */
+  /** Tries to connect and returns the exit code: `0` connected, `124` timed out, otherwise refused. */
   const connecting = async (from: HostName, to: string): Promise<number> => {
     const connect = `timeout 1 bash -c 'exec 3<>/dev/tcp/${to}/${PORT}' 2>/dev/null`;
     return (await bench.on(from, connect)).exitCode;
@@ -51,7 +51,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
     { way: 'nft', tools: { ss: USELESS } },
     { way: 'iptables', tools: { ss: ABSENT, nft: ABSENT } },
   ])('by $way, with $tools', ({ way, tools }) => {
-    it('resets the connections to a hung peer, refuses new ones, and leaves the peer without an answer', async () => {
+    it('resets the connections to a hung peer, refuses new ones, and sends the peer no response', async () => {
       const peer = await bench.member('peer');
       const { words } = await bench.member('core', ADDRESS.peer);
       await bench.on('peer', `kill -STOP ${peer.pid}`);
@@ -105,7 +105,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
       what: 'tools that say "done" and do nothing',
       tools: { ip: WITHOUT_ROUTES, nft: USELESS_NFT, iptables: ABSENT },
     },
-  ])('undoes everything when it cannot be proven: the host has $what', async ({ tools }) => {
+  ])('rolls back when the fence cannot be verified: the host has $what', async ({ tools }) => {
     await bench.member('peer');
     const { words } = await bench.member('core', ADDRESS.peer);
     expect(await bench.order({}, { tools })).toMatchObject({
@@ -116,8 +116,8 @@ describe.skipIf(missing !== '')('the fence document', () => {
     await expect.poll(() => words.at(-1), SOON).toBe('connected');
   });
 
-  describe('where members know each other by another address of the peer', () => {
-    /** On an interface outside the fleet's networks, as a public one is. */
+  describe('when members reach the peer at another of its addresses', () => {
+    /** An address outside the fleet's networks, like a public address. */
     const OTHER = '10.99.0.5';
     const both = { OtherAddresses: OTHER };
     beforeAll(async () => {
@@ -129,7 +129,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
       { way: 'route', tools: {} },
       { way: 'nft', tools: { ip: WITHOUT_ROUTES } },
       { way: 'iptables', tools: { ip: WITHOUT_ROUTES, nft: ABSENT } },
-    ])('refuses all of them by $way, and lifts all', async ({ way, tools }) => {
+    ])('blocks all addresses by $way, and lifts all', async ({ way, tools }) => {
       await bench.member('peer');
       const { words } = await bench.member('core', OTHER);
       expect(await bench.order(both, { tools })).toMatchObject({
@@ -144,7 +144,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
       await expect.poll(() => words.at(-1), SOON).toBe('connected');
     });
 
-    it('lets go of one that is not named any more', async () => {
+    it('unblocks an address that is no longer listed', async () => {
       await bench.order(both);
       expect(await bench.traces()).toContain(OTHER);
       await bench.order();
@@ -152,12 +152,12 @@ describe.skipIf(missing !== '')('the fence document', () => {
       expect(await bench.traces()).toContain(ADDRESS.peer);
     });
 
-    it('lets go of all when it is over', async () => {
+    it('unblocks all addresses when the fence expires', async () => {
       expect(await bench.order({ ...both, Until: inMs(8_000) })).toMatchObject({ exitCode: 0 });
       await expect.poll(() => bench.traces(), SOON).toBe('');
     });
 
-    it('refuses none when one of them is never refused', async () => {
+    it('blocks no address when one of them must never be blocked', async () => {
       const ran = await bench.order({ OtherAddresses: `${OTHER},${ADDRESS.router}` });
       expect(ran).toMatchObject({
         exitCode: 14,
@@ -167,7 +167,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
     });
   });
 
-  it('is the same twice, and three times at once', async () => {
+  it('is idempotent, even for three concurrent runs', async () => {
     await bench.member('peer');
     await bench.member('core', ADDRESS.peer);
     const runs = await Promise.all([bench.order(), bench.order(), bench.order()]);
@@ -179,7 +179,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
     expect(await bench.traces()).toBe('');
   });
 
-  it('does not trust a route where rules send answers by another table', async () => {
+  it('does not rely on a route when policy rules send replies through another table', async () => {
     await bench.on(
       'core',
       `ip rule add from ${ADDRESS.core} lookup 100; ip route add default via ${ADDRESS.router} table 100`,
@@ -190,7 +190,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
     expect(await bench.traces()).not.toContain('prohibit');
   });
 
-  it('is proven again when it comes again: what a person took away is put back', async () => {
+  it('is verified again on redelivery, and restores what an operator removed', async () => {
     await bench.order();
     await bench.on('core', `ip route del prohibit ${ADDRESS.peer}`);
     expect((await bench.order()).lastLine).toMatch(/^fenced .* by route$/);
@@ -221,8 +221,8 @@ describe.skipIf(missing !== '')('the fence document', () => {
     ).toEqual(['1', '1', `prohibit ${ADDRESS.peer} metric 9`, `prohibit ${ADDRESS.fourth}`]);
   });
 
-  describe('with the member in another network namespace than the agent', () => {
-    it('works there: the unit says where', async () => {
+  describe('with the member in a different network namespace from the agent', () => {
+    it("fences in the member's namespace, found through the unit", async () => {
       await bench.member('peer');
       const { pid, words } = await bench.member('core', ADDRESS.peer);
       writeFileSync(join(bench.root, 'main.pid'), `${pid}\n`);
@@ -237,7 +237,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
       expect(await bench.traces()).toBe('');
     });
 
-    it('works there: the connection says where, as behind a container engine', async () => {
+    it("fences in the member's namespace, found through the connection, as with a container engine", async () => {
       await bench.member('peer');
       const { words } = await bench.member('core', ADDRESS.peer);
       await bench.order({ Until: inMs(4_000) }, { agentIn: 'agent' });
@@ -246,7 +246,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
       await expect.poll(() => bench.traces(), SOON).toBe('');
     });
 
-    it('refuses its own address and its gateway too', async () => {
+    it("also refuses to fence the member's own address and gateway", async () => {
       const { pid } = await bench.member('core');
       writeFileSync(join(bench.root, 'main.pid'), `${pid}\n`);
       const from = { agentIn: 'agent' } as const;
@@ -256,7 +256,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
     });
   });
 
-  it('says so when there was nothing to lift', async () => {
+  it('reports when there was no fence to lift', async () => {
     expect(await bench.order(LIFT)).toMatchObject({
       exitCode: 0,
       lastLine: `was not fenced: ${ADDRESS.peer} (${INSTANCE.peer}), fence 7`,

@@ -1,4 +1,4 @@
-/** What a host refuses to fence. */
+/** The fence commands that a host refuses. */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -34,7 +34,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     expect(await bench.traces()).toBe('');
   });
 
-  it('a resolver, also the one behind systemd-resolved', async () => {
+  it('a DNS resolver, including the one behind systemd-resolved', async () => {
     mkdirSync(join(bench.root, 'etc'));
     mkdirSync(join(bench.root, 'run/systemd/resolve'), { recursive: true });
     writeFileSync(join(bench.root, 'etc/resolv.conf'), `nameserver ${ADDRESS.third}\n`);
@@ -71,7 +71,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     ['Seats', 'a[$(touch owned)]'],
     ['Port', '22; touch owned'],
     ['Service', '--version'],
-  ])('%s=%j even if the document let it pass', async (name, value) => {
+  ])("%s=%j even if the document's validation allowed it", async (name, value) => {
     expect(await bench.order({ [name]: value })).toMatchObject({
       exitCode: 10,
       lastLine: expect.stringMatching(/^refused: /),
@@ -81,14 +81,14 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     expect(await bench.on('core', 'ls owned')).toMatchObject({ exitCode: 2 });
   });
 
-  it('more than a minority, counting fences that have not ended', async () => {
+  it('more than a minority, counting fences that have not expired', async () => {
     const five = { Seats: '5' };
     const codes: number[] = [];
     for (const order of [
       five,
       { ...five, ...THIRD },
       { ...five, PeerId: INSTANCE.fourth, PeerAddress: ADDRESS.fourth },
-      // A renewal adds no victim.
+      // A renewal does not count as another fenced peer.
       five,
       { ...THIRD, Seats: '3' },
       { ...LIFT },
@@ -99,7 +99,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     expect(codes).toEqual([0, 0, 17, 0, 17, 0, 0]);
   });
 
-  it('a lower number than it remembers for this peer, and no other peer', async () => {
+  it('a fencing token lower than the stored one for this peer, but not for another peer', async () => {
     await bench.order({ Fence: '8' });
     const older = await bench.order({ Until: inMs(300_000) });
     const olderLift = await bench.order(LIFT);
@@ -109,7 +109,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     expect(await bench.traces()).toContain(ADDRESS.peer);
   });
 
-  it('a renewal that was sent before the lift and comes after it', async () => {
+  it('a renewal that was sent before the lift and arrives after it', async () => {
     await bench.order();
     await bench.order({ ...LIFT, NotAfter: inMs(70_000) });
     const late = await bench.order();
@@ -121,7 +121,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
     expect(next.exitCode).toBe(0);
   });
 
-  it('everything while it can remember nothing', async () => {
+  it('every command while it cannot store the fencing token', async () => {
     writeFileSync(join(bench.root, 'run'), 'in the way');
     writeFileSync(join(bench.root, 'var'), 'in the way');
     expect(await bench.order()).toMatchObject({ exitCode: 15 });

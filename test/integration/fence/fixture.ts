@@ -1,6 +1,6 @@
 /**
- * Hosts to fence and to be fenced: network, mount and process namespaces of their own on one bridge, as any user. The
- * documents run in them as the agent would run them.
+ * Hosts for the fence tests. Each has its own network, mount and PID namespaces, all on one bridge, and no root is
+ * needed. The documents run in them as the SSM agent would run them.
  */
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -20,7 +20,7 @@ export const ADDRESS = {
   peer: '10.88.0.5',
   third: '10.88.0.6',
   fourth: '10.88.0.7',
-  /** The bridge itself: a gateway of every host. */
+  /** The bridge's own address, which is every host's gateway. */
   router: '10.88.0.1',
 } as const;
 export const INSTANCE = {
@@ -31,10 +31,10 @@ export const INSTANCE = {
 } as const;
 export const PORT = 5701;
 
-/** Overrides that lift the fence of `peer`, and that are about `third`. */
+/** Parameter overrides: `LIFT` lifts the fence of `peer`, and `THIRD` targets `third`. */
 export const LIFT = { Action: 'lift', Until: '0' } as const;
 export const THIRD = { PeerId: INSTANCE.third, PeerAddress: ADDRESS.third } as const;
-/** How long a busy machine may take for what takes milliseconds. */
+/** Generous, because a busy machine may need this long for work that normally takes milliseconds. */
 export const SOON = { timeout: 20_000 } as const;
 
 export const inMs = (ms: number): string => `${Date.now() + ms}`;
@@ -43,7 +43,7 @@ const FLAGS = ['-Urnmpf', '--mount-proc', '--kill-child'];
 const TRIAL = `PATH=$PATH:/usr/sbin:/sbin; mount -t tmpfs none /run && mkdir /run/netns && ip netns add trial &&
   ip link add br0 type bridge && iptables -N trial && nft add table ip trial && command -v ss nsenter setsid flock`;
 
-/** Why the bench cannot stand here; empty when it can. */
+/** Returns why the bench cannot run on this machine, or an empty string if it can. */
 export const missingForBench = (): string => {
   if (process.platform !== 'linux') return `this is ${process.platform}, not Linux`;
   const { status, stderr } = spawnSync('unshare', [...FLAGS, 'bash', '-c', TRIAL], {
@@ -52,10 +52,13 @@ export const missingForBench = (): string => {
   return status === 0 ? '' : `namespaces, iproute2, iptables or nftables: ${stderr.trim()}`;
 };
 
-/** Tells the hosts apart, and lasts longer than any test. */
+/** The duration identifies the host, and is longer than any test. */
 const firstProcess = (host: HostName): string => `sleep ${1_000_000 + HOSTS.indexOf(host)}`;
 
-/** Prints the first process of each host, in their order. `agent`: a network namespace with nothing in it, for an agent that is not where the member is. */
+/**
+ * Prints the PID of each host's first process, in the order of `HOSTS`. `agent` is an empty network namespace, for an
+ * agent that runs outside the member's namespace.
+ */
 const SETUP = `set -e
 PATH=$PATH:/usr/sbin:/sbin
 mount -t tmpfs none /run
@@ -85,24 +88,27 @@ export interface Ran extends ScriptResult {
 export type Parameters = Readonly<Record<string, string>>;
 
 export interface Member {
-  /** As its host sees it. */
+  /** The PID in the host's PID namespace. */
   readonly pid: number;
-  /** What became of its connection, oldest first. */
+  /** The member's connection events, oldest first. */
   readonly words: readonly string[];
 }
 
 export interface FenceBench {
-  /** Where `core` keeps its files. */
+  /** The folder that holds the files of `core`. */
   readonly root: string;
   /** Runs a command on a host. */
   readonly on: (host: HostName, script: string) => Promise<Ran>;
-  /** Delivers the fence document to `core`. Overrides are parameters; `tools` are scripts that stand before the real ones. */
+  /**
+   * Delivers the fence document to `core`. `overrides` are document parameters; `tools` are stubs that precede the real
+   * tools on the PATH.
+   */
   readonly order: (overrides?: Parameters, more?: OrderOptions) => Promise<Ran>;
   /** Starts a member; its connection, if any, is up when this resolves. */
   readonly member: (host: HostName, connectTo?: string) => Promise<Member>;
-  /** What is left of fences in the kernel of `core`. */
+  /** Returns the fence routes, tables and rules that remain in the kernel of `core`. */
   readonly traces: () => Promise<string>;
-  /** Ends members, takes every fence away, forgets every order. */
+  /** Kills the members, removes every fence and deletes the stored commands. */
   readonly reset: () => Promise<void>;
   readonly close: () => void;
 }
@@ -111,7 +117,7 @@ export interface OrderOptions {
   readonly tools?: Readonly<Record<string, string>>;
   /** The agent's network namespace; the host's own when absent. */
   readonly agentIn?: 'agent';
-  /** Ends the agent and its process group. */
+  /** Kills the agent and its process group. */
   readonly signal?: AbortSignal;
 }
 
@@ -120,7 +126,7 @@ const COMMAND_DEADLINE_MS = 60_000;
 const PATH = `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`;
 
 interface World {
-  /** Arguments of `nsenter` that lead to a host. */
+  /** Returns the `nsenter` arguments that enter a host. */
   readonly wayTo: (host: HostName, agentIn?: 'agent') => readonly string[];
   readonly close: () => void;
 }
@@ -148,7 +154,7 @@ const startWorld = async (): Promise<World> => {
   };
 };
 
-/** Notes nothing and knows one main process, if a test says so. */
+/** A `systemctl` stub that logs nothing, and reports a main PID if the test has written one. */
 const SYSTEMCTL = `#!/bin/bash
 case "$1" in show) echo "MainPID=$(cat "$QUORATE_ROOT/main.pid" 2>/dev/null || echo 0)" ;; esac
 `;
@@ -201,7 +207,7 @@ export const createFenceBench = async (): Promise<FenceBench> => {
     reset: async () => {
       for (const { host, pid, way } of members.splice(0)) {
         await on(host, `kill -KILL ${pid}`);
-        // It stops with a child that is stopped, and would never notice its end.
+        // `nsenter` stops when its child is stopped, so it would never notice the child's exit.
         way.kill('SIGKILL');
       }
       await on('core', 'ip route flush type prohibit; iptables -F OUTPUT; nft flush ruleset');
@@ -224,7 +230,7 @@ const execute = async (command: readonly string[], environment: Parameters, sign
 
 interface StartedMember extends Member {
   readonly host: HostName;
-  /** The process that led into the host. */
+  /** The `nsenter` process that entered the host. */
   readonly way: ChildProcess;
 }
 

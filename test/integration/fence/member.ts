@@ -1,6 +1,6 @@
 /**
- * A member as far as a fence is concerned: member.ts PORT [ADDRESS]. Listens, holds a connection to ADDRESS, sends
- * heart-beats on it, and makes it again when it breaks. Prints its pid, then one word a line: what became of it.
+ * A minimal member for the fence tests: member.ts PORT [ADDRESS]. The member listens, keeps a connection to ADDRESS,
+ * sends heartbeats on it, and reconnects when it breaks. It prints its PID, then one connection event per line.
  */
 import { createServer, connect as open } from 'node:net';
 

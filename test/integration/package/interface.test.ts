@@ -1,4 +1,4 @@
-/** Nothing that a released version offered may go away. Additions are allowed. */
+/** Nothing that a released version offered may be removed. Additions are allowed. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { goodAudit } from '../../support/audit/answers.ts';

@@ -23,26 +23,26 @@ const FUNCTIONS = [
 ];
 
 describe('the template', () => {
-  it('holds what is told to users and nothing else', () => {
+  it('contains exactly the documented resources', () => {
     const counts: Record<string, number> = {};
     for (const { Type } of Object.values(template.resources)) counts[Type] = (counts[Type] ?? 0) + 1;
 
     expect(counts).toEqual({
-      // Four a fleet, and three of the deployment.
+      // Four per fleet, and three for the deployment.
       'AWS::CloudWatch::Alarm': 15,
       'AWS::DynamoDB::Table': 1,
       'AWS::Events::EventBus': 1,
       'AWS::Events::EventBusPolicy': 1,
       'AWS::Events::Rule': 6,
-      // One a function, and one each for schedules, for what is resumed, for what people hear, and for mails.
+      // One per function, and one each for schedules, resuming suspended processes, notifications and emails.
       'AWS::IAM::Role': 13,
       'AWS::Lambda::Alias': 6,
       'AWS::Lambda::EventInvokeConfig': 10,
       'AWS::Lambda::Function': 9,
-      // Alarms, topics, and a rule each.
+      // One for alarms, one for topics, and one per rule.
       'AWS::Lambda::Permission': 5,
       'AWS::Logs::LogGroup': 9,
-      // The bucket that deployments go through, and the one for recordings.
+      // The deployment bucket and the recordings bucket.
       'AWS::S3::Bucket': 2,
       'AWS::S3::BucketPolicy': 2,
       'AWS::SNS::Topic': 2,
@@ -50,14 +50,14 @@ describe('the template', () => {
       'AWS::SQS::Queue': 1,
       'AWS::SQS::QueuePolicy': 1,
       'AWS::SSM::Document': 8,
-      // One a fleet, and one for each function that is seldom called.
+      // One per fleet, and one for each rarely invoked function.
       'AWS::Scheduler::Schedule': 9,
-      // Mails.
+      // The state machine that sends emails.
       'AWS::StepFunctions::StateMachine': 1,
     });
   });
 
-  it('runs every function on Node 24 on arm64, in a role of its own, with logs that end', () => {
+  it('runs every function on Node 24 on arm64, with its own role and limited log retention', () => {
     const functions = FUNCTIONS.map((id) => template.propertiesOf(id));
 
     for (const properties of functions) {
@@ -70,7 +70,7 @@ describe('the template', () => {
     expect(groups.map((group) => group['RetentionInDays'])).toEqual(names.map(() => 30));
   });
 
-  it('puts the observers into a subnet each, the courier into both, and the others into none', () => {
+  it('puts each prober in one subnet, the replication function in both, and the others in none', () => {
     const subnets = FUNCTIONS.map((id) => {
       const config = template.propertiesOf(id)['VpcConfig'] as { SubnetIds: string[] } | undefined;
       return config?.SubnetIds;
@@ -80,7 +80,7 @@ describe('the template', () => {
     expect(subnets.slice(-3)).toEqual([['subnet-zone-a'], ['subnet-zone-b'], ['subnet-zone-a', 'subnet-zone-b']]);
   });
 
-  it('never repeats an invocation and drops what is a minute old', () => {
+  it('never retries an invocation, and drops events older than a minute', () => {
     const configs = template.ofType('AWS::Lambda::EventInvokeConfig');
 
     expect(configs.map(({ Properties }) => Properties)).toEqual(
@@ -94,13 +94,13 @@ describe('the template', () => {
     expect(template.propertiesOf('ScheduleLambdaFunction')['Timeout']).toBe(150);
   });
 
-  it('reserves what three fleets can need at once, and no more', () => {
+  it('reserves exactly the concurrency that three fleets can need', () => {
     const reserved = FUNCTIONS.map((id) => template.propertiesOf(id)['ReservedConcurrentExecutions']);
 
     expect(reserved).toEqual([9, 6, 2, 2, 2, 1, 23, 23, 2]);
   });
 
-  it('gives the watcher the environment that it reads', () => {
+  it('gives the controller the environment variables that it reads', () => {
     const { Variables } = template.propertiesOf('ScheduleLambdaFunction')['Environment'] as {
       Variables: Record<string, unknown>;
     };
@@ -123,7 +123,7 @@ describe('the template', () => {
     });
   });
 
-  it('keeps the table when the stack goes, with point-in-time recovery, TTL and encryption', () => {
+  it('retains the table on stack deletion, with point-in-time recovery, TTL and encryption', () => {
     expect(template.resources['StateTable']).toMatchObject({
       DeletionPolicy: 'RetainExceptOnCreate',
       UpdateReplacePolicy: 'Retain',
@@ -146,12 +146,12 @@ describe('the template', () => {
     ['ReadDocument', 'read-member'],
     ['HangDocument', 'hang-member'],
     ['CheckDocument', 'check-host'],
-  ] as const)('carries the scripts of %s as they are in the source', (id, name) => {
+  ] as const)('embeds the scripts of %s unchanged', (id, name) => {
     expect(template.propertiesOf(id)['Content']).toEqual(readDocument(name));
     expect(JSON.stringify(template.propertiesOf(id)['Name'])).toContain(`-${name}"`);
   });
 
-  it('starts each fleet every minute, once, and not late', () => {
+  it('schedules each fleet every minute, without retries or late delivery', () => {
     const schedules = ['ScheduleApiDash1', 'ScheduleShop', 'ScheduleWeb'].map((id) => template.propertiesOf(id));
 
     expect(schedules.map((schedule) => schedule['Target'])).toEqual(
@@ -169,7 +169,7 @@ describe('the template', () => {
     ]);
   });
 
-  it('calls each other function once a day, so that Lambda keeps it ready for an emergency', () => {
+  it('invokes every other function once a day, so that Lambda keeps it ready for an emergency', () => {
     const [, ...seldom] = template.statement('SchedulerRole', 'Tick').Resource as object[];
     const daily = template
       .ofType('AWS::Scheduler::Schedule')

@@ -1,4 +1,4 @@
-/** Who may do what, as packaged. */
+/** The IAM permissions of each role in the packaged template. */
 import { globSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -17,7 +17,10 @@ const actionsOf = (statements: readonly Statement[]): readonly string[] => state
 const WATCHERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
 
 const LOG = ['logs:CreateLogStream', 'logs:PutLogEvents'];
-/** What Lambda asks of a function's role to put it into a VPC (AWS: "Required IAM permissions", Lambda developer guide). */
+/**
+ * The permissions that Lambda requires to attach a function to a VPC (AWS: "Required IAM permissions", Lambda developer
+ * guide).
+ */
 const ATTACH = [
   'ec2:AssignPrivateIpAddresses',
   'ec2:CreateNetworkInterface',
@@ -38,10 +41,10 @@ const OTHERS = new Map([
   ['ResumerRole', ['autoscaling:ResumeProcesses']],
 ]);
 
-describe('rights', () => {
-  it('of the watcher are the calls that the adapters make, no less and no more', () => {
-    // The courier's own item and journal, and the vault, are asked for with rights of its own, names of fleets by people; these
-    // fleets have no other routing.
+describe('IAM permissions', () => {
+  it('of the controller match exactly the calls that the adapters make', () => {
+    // The replication item, its journal and the snapshot bucket are accessed with the replication role, and fleet names
+    // are listed with an operator's credentials. These fleets use no other kind of routing.
     const exclude = [
       '**/{state-table,keep-tags,identity,concurrency}.ts',
       '**/replication-{row,journal}.ts',
@@ -54,21 +57,21 @@ describe('rights', () => {
       [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(([, name]) => name),
     );
 
-    // Lambda itself writes the log and sends what failed.
+    // Lambda itself writes the log and sends failed events to the dead-letter queue.
     const own = [...LOG, 'sqs:SendMessage'];
-    // Creating a rule with a tag needs the right to tag it; making a schedule, to give it a role.
+    // Creating a tagged rule requires AddTags. Creating a schedule with a role requires PassRole.
     const implied = ['elasticloadbalancing:AddTags', 'iam:PassRole'];
     expect(new Set(actionsOf(template.statementsOf('ScheduleRole')))).toEqual(new Set([...called, ...own, ...implied]));
   });
 
-  it('of all watching functions are the same: the alarm and the command run the same loop', () => {
+  it('are the same for the schedule, alarm and command functions, which run the same loop', () => {
     const [watcher, ...others] = WATCHERS.map((role) => template.statementsOf(role));
 
     expect(others).toEqual([watcher, watcher]);
   });
 
   // IAM authorises each resource of a call separately, so any document of a role can be sent to any of that role's hosts.
-  it('of no role can change a fleet in shadow mode', () => {
+  it('allow no role to change a fleet in shadow mode', () => {
     const roles = Object.keys(template.resources).filter((id) => template.resources[id]?.Type === 'AWS::IAM::Role');
     const ofFleets = /:(instance|targetgroup)\/|:autoScalingGroup:/;
     const reachesShadow = ({ Effect, Resource, Condition = {} }: Statement): boolean => {
@@ -90,7 +93,7 @@ describe('rights', () => {
     expect(reached).toEqual(['DoctorRole CheckDocument', 'DoctorRole ReadDocument']);
   });
 
-  it('of the query are what the watcher reads, no less and no more', () => {
+  it('of the query function are exactly the read permissions of the controller', () => {
     const reading = /:(Describe|List|Get)\w+$/;
     // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
     // Queries take the load balancer's counts from the state.
@@ -103,7 +106,7 @@ describe('rights', () => {
     );
   });
 
-  it('of doctor change nothing in a fleet', () => {
+  it('of doctor allow no change to a fleet', () => {
     const statements = template.statementsOf('DoctorRole');
     const others = actionsOf(statements).filter((name) => !/:(Describe|List|Get|Simulate)/.test(name));
 
@@ -112,7 +115,7 @@ describe('rights', () => {
     );
   });
 
-  it('of the other functions are few', () => {
+  it('of the other functions are minimal', () => {
     const allowed = [...OTHERS].map(([role]) => [
       role,
       actionsOf(template.statementsOf(role).filter(({ Effect }) => Effect === 'Allow')).toSorted(),
@@ -121,7 +124,7 @@ describe('rights', () => {
     expect(allowed).toEqual([...OTHERS].map(([role, actions]) => [role, actions.toSorted()]));
   });
 
-  it('are given to no other function', () => {
+  it('are granted to no other role', () => {
     const roles = Object.entries(template.resources).filter(([, { Type }]) => Type.startsWith('AWS::IAM::'));
 
     expect(roles.map(([id]) => id).toSorted()).toEqual(
@@ -129,7 +132,7 @@ describe('rights', () => {
     );
   });
 
-  it('are unbounded only where AWS has no resource level', () => {
+  it('use a wildcard resource only where AWS has no resource-level permissions', () => {
     const roles = ['ScheduleRole', 'QueryRole', ...OTHERS.keys()];
     const unbounded = roles.flatMap((role) =>
       template
@@ -155,7 +158,7 @@ describe('rights', () => {
     ]);
   });
 
-  it('to change anything end at the tag of a fleet that acts', () => {
+  it('for changes are limited to resources tagged with a fleet in act mode', () => {
     const tagged = ['Deregister', 'Replace', 'HoldStill', 'Terminate', 'Scale', 'EndPreview', 'SwitchAlong'].map(
       (sid) => template.statement('ScheduleRole', sid),
     );
@@ -176,7 +179,7 @@ describe('rights', () => {
     ]);
   });
 
-  it("to lead users end at the fleets' own listeners and rules", () => {
+  it("for routing traffic are limited to the fleets' own listeners and rules", () => {
     const of = (sid: string) => {
       const { Action, Resource, Condition } = template.statement('ScheduleRole', sid);
       return [Action, Resource, Condition];
@@ -202,7 +205,7 @@ describe('rights', () => {
     expect(of('Carry')[1]).toEqual({ 'Fn::GetAtt': ['CourierLambdaFunction', 'Arn'] });
   });
 
-  it('of the courier end at items of its own, and are no rights to the network', () => {
+  it('of the replication function are limited to its own items, and deny its code the network actions', () => {
     const attach = template.statement('CourierRole', 'Attach');
     const denied = template.statement('CourierRole', 'NotFromCode');
 
@@ -225,7 +228,7 @@ describe('rights', () => {
     expect(JSON.stringify(denied.Condition)).toContain('function:quorate-prod-courier');
   });
 
-  it('to pause end at the pause of a row, so that who may invoke that function can order nothing', () => {
+  it('of the pause function are limited to the pause attribute, so that its callers cannot issue commands', () => {
     const { Resource, Condition } = template.statement('PauseRole', 'Pause');
 
     expect(Resource).toEqual({ 'Fn::GetAtt': ['StateTable', 'Arn'] });
@@ -235,7 +238,7 @@ describe('rights', () => {
     });
   });
 
-  it('of observers are taken away from their code again', () => {
+  it('for VPC attachment are denied to the code of the probers', () => {
     const attach = template.statement('ProbeARole', 'Attach');
     const denied = template.statement('ProbeARole', 'NotFromCode');
 
@@ -243,7 +246,7 @@ describe('rights', () => {
     expect(JSON.stringify(denied.Condition)).toContain('lambda:SourceFunctionArn');
   });
 
-  it('name adapters that exist', () => {
+  it('are documented with the names of adapters that exist', () => {
     const named = ['infra/stack/roles.yml', 'infra/stack/standby.cjs', 'infra/stack/routing-permissions.cjs'].flatMap(
       (file) => readFileSync(file, 'utf8').match(/(?<![\w.-])[a-z-]+\.ts\b/g) ?? [],
     );

@@ -1,4 +1,4 @@
-/** The template for teams that deploy with other tools than the Serverless Framework. */
+/** The template for teams that deploy without the Serverless Framework. */
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -26,14 +26,14 @@ beforeAll(() => {
 const functions = () => Object.entries(plain.Resources).filter(([, { Type }]) => Type === 'AWS::Lambda::Function');
 
 describe('the plain template', () => {
-  it('has all that the other one has, but for the bucket of the Serverless Framework', () => {
+  it('has every resource of the Serverless template except the deployment bucket', () => {
     const missing = Object.keys(original.resources).filter((id) => !(id in plain.Resources));
 
     expect(missing).toEqual(['ServerlessDeploymentBucket', 'ServerlessDeploymentBucketPolicy']);
     expect(text).not.toContain('ServerlessDeploymentBucket');
   });
 
-  it('takes each function from the bucket that is named, where its zip lies under that name', () => {
+  it('loads each function from the bucket parameter, under the file name of its zip', () => {
     const keys = functions().map(([, { Properties }]) => {
       const { S3Bucket, S3Key } = Properties['Code'] as { S3Bucket: unknown; S3Key: unknown };
       expect(S3Bucket).toEqual({ Ref: 'CodeBucket' });
@@ -47,7 +47,7 @@ describe('the plain template', () => {
     }
   });
 
-  it('asks for the network', () => {
+  it('takes the subnets and the security group as parameters', () => {
     const networks = functions().flatMap(([id, { Properties }]) =>
       Properties['VpcConfig'] === undefined ? [] : [[id, Properties['VpcConfig']]],
     );

@@ -1,4 +1,7 @@
-/** From bytes on a socket to a decision: nodes that answer nonsense, judged by the rules and by nothing that they say. */
+/**
+ * From bytes on a socket to a decision: members that send invalid responses are diagnosed by the rules, never by their
+ * own claims.
+ */
 import { afterEach, describe, expect, it } from 'vitest';
 import { INITIAL_STATE } from '../../../src/core/model/state.ts';
 import type { StepResult } from '../../../src/core/step.ts';
@@ -19,17 +22,17 @@ import {
   respondsWith,
 } from '../../support/members/members.ts';
 
-/** The addresses that the recorded members list. */
+/** The addresses that appear in the recorded member lists. */
 const addressOf = (n: number): string => `127.77.0.${n}`;
 const NUMBERS = [1, 2, 3];
-/** Good answers take some milliseconds; a busy machine is given hundreds of times that. */
+/** A healthy response takes a few milliseconds. The deadline allows a busy machine hundreds of times that. */
 const PROBE_DEADLINE_MS = 2_000;
 
-describe('a node that answers nonsense', () => {
+describe('a member that sends invalid responses', () => {
   const nodes = new MockMembers();
   afterEach(async () => await nodes.stop());
 
-  /** Three nodes on loopback addresses; the third changes its manners. */
+  /** Starts three members on loopback addresses. `turn` replaces the connection handler of the third. */
   const start = async (): Promise<{ third: MockMember; turn: (manners: ConnectionHandler) => void }> => {
     let manners = healthy;
     const first = await nodes.start(healthy, { address: addressOf(1) });
@@ -74,7 +77,7 @@ describe('a node that answers nonsense', () => {
     };
   };
 
-  /** One tick a second, by a clock of its own. Ends at the first act. */
+  /** Runs one tick per second of simulated time, and stops at the first action. */
   const watch = async (port: number, [fromS, untilS]: readonly [number, number], before?: StepResult) => {
     const steps: (StepResult & { atS: number })[] = [];
     let state = before?.state ?? INITIAL_STATE;
@@ -86,7 +89,10 @@ describe('a node that answers nonsense', () => {
     }
     return steps;
   };
-  /** Ten seconds of its clock; on a machine that is too busy to answer all probes in time, some more. */
+  /**
+   * Runs until the cluster is healthy: about ten simulated seconds, or more if the machine is too busy to answer every
+   * probe in time.
+   */
   const whenHealthy = async (port: number): Promise<StepResult & { atS: number }> => {
     let last = (await watch(port, [0, 12])).at(-1)!;
     while (last.cluster.condition !== 'Quorate' && last.atS < 60) {
@@ -112,7 +118,7 @@ describe('a node that answers nonsense', () => {
       drips(`${HEAD}X-Slow: ${'z'.repeat(1_000)}`),
       { afterS: 10, because: /does not answer/ },
     ],
-  ])('%s: is a Zombie after its tolerance, and evicted', async (_name, manners, expected) => {
+  ])('%s: becomes a Zombie after its tolerance, and is evicted', async (_name, manners, expected) => {
     const { third: node, turn } = await start();
     const before = await whenHealthy(node.port);
     turn(manners);
@@ -126,13 +132,13 @@ describe('a node that answers nonsense', () => {
       kind: 'act',
       acts: [{ target: { instanceId: 'i-3', address: addressOf(3) } }, {}],
     });
-    // Not before its tolerance; a busy machine may take some rounds longer.
+    // Eviction never precedes the end of the tolerance. A busy machine may need a few more rounds.
     expect(last.atS - before.atS - 1).toBeGreaterThanOrEqual(expected.afterS);
-    // No more than two kernels buffer, whatever it would like to send.
+    // However much the member tries to send, no more is transferred than the two kernels buffer.
     expect(node.bytesSent() / node.connections()).toBeLessThan(16 * 1024 * 1024);
   });
 
-  it('is Unknown and left alone when it never answered well: it may be no fault', async () => {
+  it('is Unknown and not evicted if it never responded correctly, because that may not be a fault', async () => {
     const { third: node, turn } = await start();
     turn(respondsWith('SSH-2.0-OpenSSH_9.6\r\n\r\n'));
     const steps = await watch(node.port, [0, 30]);
@@ -140,7 +146,7 @@ describe('a node that answers nonsense', () => {
     expect(steps.every(({ plan }) => plan.kind !== 'act')).toBe(true);
   });
 
-  /** All is well with it, but for its list of members. */
+  /** A member that responds correctly except for its member list. */
   const lists = (...members: readonly object[]): ConnectionHandler => {
     const body = JSON.stringify({ members });
     return (socket, head) => {
@@ -217,7 +223,7 @@ describe('a node that answers nonsense', () => {
         acts: true,
       },
     ],
-  ])('that %s is named, and other nodes are not affected', async (_name, manners, expected) => {
+  ])('and %s is diagnosed without affecting the other members', async (_name, manners, expected) => {
     const { third: node, turn } = await start();
     const before = await whenHealthy(node.port);
     turn(manners);

@@ -1,4 +1,7 @@
-/** A move reads the world each second, and AWS counts the calls of a whole account: 40 at once and 10 a second to load balancing. */
+/**
+ * A failover reads AWS every second, and Elastic Load Balancing throttles per account: a burst of 40 calls, then 10 per
+ * second.
+ */
 import { expect, it } from 'vitest';
 import { createFailoverReader } from '../../../src/aws/actions/failover-reader.ts';
 import { createInventory } from '../../../src/aws/inventory/inventory.ts';
@@ -25,7 +28,7 @@ const BALANCING = /^Describe(Rules|Listeners|Tags|TargetGroups|TargetHealth)$/;
 const admin = (arn: string) => arn.replace('targetgroup/', 'targetgroup/admin-');
 const INNER = LISTENER.replace('/app/web/', '/app/inner/');
 
-it('30 ticks of a move take half of that at most', async () => {
+it('30 ticks of a failover use less than half of the API rate limit', async () => {
   answer({
     DescribeAutoScalingGroups: groupsXml([BLUE, admin(BLUE)], [GREEN, admin(GREEN)]),
     DescribeTargetGroups: (input) => {

@@ -1,4 +1,4 @@
-/** The command as a process of its own, as people start it. */
+/** The CLI as a separate process, as operators start it. */
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
@@ -32,7 +32,7 @@ const start = (...args: readonly string[]): ChildProcess => {
 };
 
 describe('the quorate command', () => {
-  it('runs from the checkout, and its exit code is the answer', () => {
+  it('runs from the checkout, and reports the result in its exit code', () => {
     // npx would run `prepare`, which builds lib/ again. A checkout runs its source and does not need that.
     const env = { ...process.env, npm_config_ignore_scripts: 'true' };
     const check = (file: string) => spawnSync('npx', ['quorate', 'check', file], { encoding: 'utf8', env });
@@ -44,7 +44,7 @@ describe('the quorate command', () => {
     expect([wrong.status, wrong.stderr]).toEqual([1, expect.stringContaining('unknown field')]);
   });
 
-  it('watches as a process, holds while AWS cannot be read, and frees the lease at SIGTERM', async () => {
+  it('runs watch, takes no action while AWS is unreachable, and releases the lease on SIGTERM', async () => {
     const path = newFile();
     const child = start('watch', '--fleets', FLEETS, '--store', `file:${path}`);
     const lines = createInterface({ input: child.stdout as NodeJS.ReadableStream });
@@ -63,7 +63,7 @@ describe('the quorate command', () => {
     expect(inFlightOf(row.state!)).toBeNull();
   });
 
-  it('starts nothing with a wrong fleets file', async () => {
+  it('does not start with an invalid fleets file', async () => {
     const path = newFile();
     const child = start('watch', '--fleets', newFile('fleets: {}'), '--store', `file:${path}`);
 

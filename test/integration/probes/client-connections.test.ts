@@ -7,7 +7,7 @@ const ADDRESS = '10.0.0.1:5701';
 const UNWELCOME: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
 const HUNG_UP: ProbeFailure = { answer: 'wrong', cause: 'closed', detail: '' };
 
-/** Opens lines that the test can break, and tells what became of them. */
+/** Creates a pool of fake connections that the test can break, and records the state of each. */
 const stage = () => {
   const opened: { readonly address: string; isOpen: boolean; isClosed: boolean }[] = [];
   const state = { refusal: null as ConnectFailure | null, nowMs: 0 };
@@ -43,8 +43,8 @@ const stage = () => {
   return { lines, opened, state, attempts };
 };
 
-describe('the line that is kept', () => {
-  it('is opened once, also for two that ask at the same time', async () => {
+describe('the pooled connection', () => {
+  it('is opened once, even for two concurrent callers', async () => {
     const { lines, opened } = stage();
     const [first, second] = await Promise.all([lines.kept(ADDRESS), lines.kept(ADDRESS)]);
     expect(isOpenConnection(first)).toBe(true);
@@ -53,7 +53,7 @@ describe('the line that is kept', () => {
     expect(opened).toHaveLength(1);
   });
 
-  it('is opened again after its connection broke', async () => {
+  it('is reopened after it breaks', async () => {
     const { lines, opened } = stage();
     const first = await lines.kept(ADDRESS);
     opened[0]!.isOpen = false;
@@ -73,7 +73,7 @@ describe('the line that is kept', () => {
     expect(opened.map(({ isClosed }) => isClosed)).toEqual([true, false]);
   });
 
-  it('is one of 400 at most: the one that was not used for longest goes', async () => {
+  it('is evicted, least recently used first, when the pool exceeds 400', async () => {
     const { lines, opened } = stage();
     for (let n = 0; n <= 400; n += 1) await lines.kept(`10.1.${n >> 8}.${n & 255}:5701`);
     await lines.kept('10.1.0.2:5701');
@@ -83,7 +83,7 @@ describe('the line that is kept', () => {
   it.each([
     ['lets no client in', UNWELCOME, [0, 1, 3, 7, 15, 31, 61, 91]],
     ['hangs up: it may be starting', HUNG_UP, [0, 1, 3, 5, 7, 9]],
-  ])('to a member that %s is tried again after a pause that grows', async (_, refusal, begin) => {
+  ])('to a member that %s is retried with increasing backoff', async (_, refusal, begin) => {
     const { lines, state, attempts } = stage();
     state.refusal = refusal;
     const tries: number[] = [];
@@ -100,8 +100,8 @@ describe('the line that is kept', () => {
   });
 });
 
-describe('a fresh line', () => {
-  it('is a new one each time, and closes the fresh one before it', async () => {
+describe('a fresh connection', () => {
+  it('is new each time, and closes the previous fresh connection', async () => {
     const { lines, opened } = stage();
     const kept = await lines.kept(ADDRESS);
     const first = await lines.fresh(ADDRESS);
@@ -110,7 +110,7 @@ describe('a fresh line', () => {
     expect(opened.map(({ isClosed }) => isClosed)).toEqual([false, true, false]);
   });
 
-  it('that cannot be had leaves the one before it open', async () => {
+  it('that fails to open leaves the previous one open', async () => {
     const { lines, opened, state } = stage();
     await lines.fresh(ADDRESS);
     state.refusal = HUNG_UP;
@@ -118,7 +118,7 @@ describe('a fresh line', () => {
     expect(opened[0]?.isClosed).toBe(false);
   });
 
-  it('is kept instead of the old one once it was answered', async () => {
+  it('replaces the pooled connection when it is promoted', async () => {
     const { lines, opened } = stage();
     await lines.kept(ADDRESS);
     const fresh = await lines.fresh(ADDRESS);
@@ -127,7 +127,7 @@ describe('a fresh line', () => {
     expect(opened.map(({ isClosed }) => isClosed)).toEqual([true, false]);
   });
 
-  it('that was followed by another one is not kept', async () => {
+  it('is not promoted once a newer one exists', async () => {
     const { lines } = stage();
     const kept = await lines.kept(ADDRESS);
     const first = await lines.fresh(ADDRESS);

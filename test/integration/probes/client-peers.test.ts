@@ -1,4 +1,7 @@
-/** The client protocol against peers that are no Hazelcast members: what they cost, and which nodes. */
+/**
+ * The client protocol against peers that are not Hazelcast members: how each is classified, and which probes it
+ * affects.
+ */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type Socket } from 'node:net';
@@ -18,7 +21,10 @@ afterEach(async () => {
   await Promise.all(endings.splice(0).map(async (end) => await end()));
 });
 
-/** Answers HTTP as a healthy member does, and the client's protocol as `peer` likes. @returns its port. */
+/**
+ * Starts a server that answers HTTP like a healthy member and passes client protocol connections to `peer`.
+ * @returns the server's port
+ */
 const start = async (peer: Peer): Promise<number> => {
   const sockets = new Set<Socket>();
   const server = createServer((socket) => {
@@ -41,7 +47,7 @@ const start = async (peer: Peer): Promise<number> => {
   return address.port;
 };
 
-/** What a client is told, twice: the first failure is remembered for some time. */
+/** Probes as a client twice and expects equal results, because the first failure is cached for a while. */
 const hear = async (port: number) => {
   const lines = createConnectionPool({ cluster: 'dev', map: 'm' });
   endings.push(async () => await Promise.resolve(lines.close()));
@@ -51,7 +57,7 @@ const hear = async (port: number) => {
   return first.client;
 };
 
-/** Longer than connecting may take. */
+/** Longer than the connection timeout. */
 const PATIENT_MS = 10_000;
 
 const floods: Peer = (socket) => {
@@ -63,8 +69,8 @@ const floods: Peer = (socket) => {
   more();
 };
 
-describe('a process that looks once', () => {
-  it('ends by itself and says nothing of its own, although the client still connects', async () => {
+describe('a process that runs one probe round', () => {
+  it('exits by itself with nothing on stderr, although the client is still connecting', async () => {
     const port = await start(() => undefined);
     const script = fileURLToPath(new URL('../../support/members/one-round.ts', import.meta.url));
     const child = spawn(process.execPath, [script, String(port)], {
@@ -80,7 +86,7 @@ describe('a process that looks once', () => {
   });
 });
 
-describe('a peer that is no member', () => {
+describe('a peer that is not a member', () => {
   it.each<[string, Peer, object]>([
     ['hangs up', (socket) => socket.destroy(), { answer: 'wrong', cause: 'closed' }],
     [
@@ -105,11 +111,11 @@ describe('a peer that is no member', () => {
       (socket) => socket.write(Buffer.from('060000000000'.repeat(800_000), 'hex')),
       { answer: 'wrong', cause: 'tooLarge' },
     ],
-  ])('and %s is told apart', async (_, peer, told) => {
+  ])('and %s is classified', async (_, peer, told) => {
     expect((await hear(await start(peer))).health).toMatchObject(told);
   });
 
-  it('costs a look its canary and nothing else', async () => {
+  it('fails only the canary of a probe round', async () => {
     const port = await start((socket) => socket.write(Buffer.alloc(64)));
     const fleet = fleetAt(port, { member: { ...fleetAt(port).member, canary: 'm' } });
     const request = {

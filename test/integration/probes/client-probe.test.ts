@@ -1,4 +1,4 @@
-/** What is made of members that a client of Hazelcast can ask and the REST API cannot, by way of a look. */
+/** Probe rounds against members that respond to a Hazelcast client but not to the REST API. */
 import { createServer, type Socket } from 'node:net';
 import { createServer as createSecure, type SecureContextOptions } from 'node:tls';
 import { afterEach, describe, expect, it } from 'vitest';
@@ -27,9 +27,9 @@ const OTHERS = [2, 3].map((n) => ({ host: `10.0.0.${n}`, uuid: uuidOf(n) }));
 const WELL: MemberBehavior = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
 
 /**
- * A member whose REST API is off.
- * @param certificate it speaks TLS alone
- * @returns its fleet, and what it was asked by REST
+ * Starts a member whose REST API is disabled.
+ * @param certificate makes the member accept only TLS
+ * @returns the member's fleet, and the REST requests that it received
  */
 const start = async (
   told: MemberBehavior,
@@ -59,7 +59,7 @@ const start = async (
   return { fleet, asked };
 };
 
-/** As the controller reads it. */
+/** Probes the member and parses the reply as the controller does. */
 const see = async (
   fleet: Fleet,
   questions: Partial<ExtraProbes> = {},
@@ -81,8 +81,8 @@ const see = async (
   return sight;
 };
 
-describe('a member whose REST API is off', () => {
-  it('tells a client its state and list, and is asked its canary', async () => {
+describe('a member whose REST API is disabled', () => {
+  it('reports its state and member list to a client, and receives a canary read', async () => {
     const { fleet } = await start(WELL);
     expect(await see(fleet)).toMatchObject({
       tcp: { answer: 'ok' },
@@ -101,7 +101,7 @@ describe('a member whose REST API is off', () => {
     });
   });
 
-  it('and that speaks TLS alone tells the same', async ({ skip }) => {
+  it('and that accepts only TLS reports the same', async ({ skip }) => {
     const certificate = makeCertificate();
     if (certificate === null) return skip('openssl makes no certificate here');
     const { fleet, asked } = await start(WELL, certificate);
@@ -113,7 +113,7 @@ describe('a member whose REST API is off', () => {
     expect(asked).toEqual([]);
   });
 
-  it('is asked by REST twice and no more, but before an act', async () => {
+  it('receives only two REST probes, plus one in a final check', async () => {
     const { fleet, asked } = await start(WELL);
     for (let turn = 0; turn < 5; turn += 1) {
       expect(await see(fleet)).toMatchObject({
@@ -126,7 +126,7 @@ describe('a member whose REST API is off', () => {
     expect(asked).toHaveLength(3);
   });
 
-  it('and that had to take the next port is asked there alike, its canary too', async () => {
+  it('and that moved to the next port is probed there, including the canary', async () => {
     const { fleet, asked } = await start(WELL);
     const port = fleet.member.port - 1;
     const moved = { ...fleet, member: { ...fleet.member, port } };
@@ -144,14 +144,14 @@ describe('a member whose REST API is off', () => {
   it.each([
     [0, true],
     [3, false],
-  ])('tells that %i migrations are left, and how old that may be', async (migrations, value) => {
+  ])('reports %i pending migrations, and the maximum age of that result', async (migrations, value) => {
     const { fleet } = await start({ ...WELL, migrations });
     const { safe } = await see(fleet, { safety: true });
     expect(safe).toMatchObject({ answer: 'ok', value });
     expect(safe?.tookMs).toBeGreaterThanOrEqual(5_000);
   });
 
-  it('tells the state in which people have put the cluster', async () => {
+  it('reports the cluster state that an operator has set', async () => {
     const { fleet } = await start({ ...WELL, state: 2 });
     expect(await see(fleet)).toMatchObject({
       client: { health: { value: { clusterState: 'FROZEN' } } },
@@ -161,7 +161,7 @@ describe('a member whose REST API is off', () => {
   it.each([
     [1, /set member\.cluster in the fleets file/],
     [3, /keep clients out/],
-  ])('and that lets no client in (%i) is told with its remedy', async (status, remedy) => {
+  ])('and that rejects clients (status %i) is reported with a remedy', async (status, remedy) => {
     const { fleet } = await start({ ...WELL, status });
     expect(await see(fleet)).toMatchObject({
       client: {
@@ -172,7 +172,7 @@ describe('a member whose REST API is off', () => {
     });
   });
 
-  it.each([2_000, 10_000])('and lists %i members has a list that is too long', async (count) => {
+  it.each([2_000, 10_000])('and that lists %i members is reported as too large', async (count) => {
     const many = Array.from({ length: count }, (_, n) => ({
       host: `10.1.${n >> 8}.${n & 255}`,
       uuid: uuidOf(n + 10),
@@ -183,14 +183,14 @@ describe('a member whose REST API is off', () => {
     });
   });
 
-  it('and is not on its own list tells no name of itself', async () => {
+  it('and that does not list itself reports no names', async () => {
     const { fleet } = await start({ uuid: SELF.uuid, members: OTHERS });
     const { client } = await see(fleet);
     expect(client).toMatchObject({ view: { value: { members: [{}, {}] } } });
     expect(client).not.toHaveProperty('names');
   });
 
-  it('and lists host names tells by which name it goes', async () => {
+  it('and that lists host names reports its own host name', async () => {
     const members = [1, 2, 3].map((n) => ({ host: `node${n}.internal`, uuid: uuidOf(n) }));
     const { fleet } = await start({ uuid: SELF.uuid, members });
     expect((await see(fleet)).client?.names).toEqual({

@@ -61,8 +61,8 @@ const looks = async (
   return await lambdaProber('probe-a', endpoint.client).look(request, signal);
 };
 
-describe('an observer behind Lambda', () => {
-  it('asks its function exactly what was wanted, and gives the round under its own name', async () => {
+describe('a prober invoked through Lambda', () => {
+  it('sends its function exactly the request fields, and returns the round under its own name', async () => {
     const target = { instanceId: 'i-0', address: '10.0.0.1', condition: 'Zombie' };
     const round = await looks(seesAll, requestOf(0, { nodes: [target] }));
     expect(round).toEqual(saw({ 'i-0': SIGHT }));
@@ -77,7 +77,7 @@ describe('an observer behind Lambda', () => {
     });
   });
 
-  it('drops instances that were not asked for, and invents none that are missing', async () => {
+  it('drops instances that were not requested, and does not add missing ones', async () => {
     const round = await looks(({ returns }) =>
       returns({
         sighted: true,
@@ -89,7 +89,7 @@ describe('an observer behind Lambda', () => {
     expect(round).toEqual(saw({ 'i-1': SIGHT }));
   });
 
-  it('tests its sight even when there are no nodes', async () => {
+  it('runs its self-test even when there are no members', async () => {
     const round = await looks(seesAll, requestOf(0));
     expect(round).toEqual(saw({}));
   });
@@ -148,14 +148,14 @@ describe('an observer behind Lambda', () => {
       ({ returns }) => returns({ failed: 'its fleets have no shop' }),
       /^its fleets have no shop$/,
     ],
-  ])('that %s gives a failed round', async (_, onInvoke, expected) => {
+  ])('that %s returns a failed round', async (_, onInvoke, expected) => {
     expect(await looks(onInvoke)).toEqual({
       observer: 'probe-a',
       failed: expect.stringMatching(expected),
     });
   });
 
-  it('is not waited for when the tick is over', async () => {
+  it('is not awaited after the tick ends', async () => {
     const tick = new AbortController();
     const round = await looks(() => tick.abort(), requestOf(1), tick.signal);
     expect(round).toEqual({
@@ -164,7 +164,7 @@ describe('an observer behind Lambda', () => {
     });
   });
 
-  it('that hangs is given up by a deadline of its own, at the first call and at later ones', async () => {
+  it('that hangs times out on its own deadline, on the first call and on later ones', async () => {
     endpoint = await lambdaEndpoint(() => undefined);
     const observer = lambdaProber('probe-a', endpoint.client);
     const request = requestOf(1, { probeDeadlineMs: 100 });
@@ -175,15 +175,15 @@ describe('an observer behind Lambda', () => {
   });
 });
 
-describe('a fleet of 120 nodes', () => {
-  it('is asked for in equal slices of at most 50', async () => {
+describe('a fleet of 120 members', () => {
+  it('is probed in equal slices of at most 50', async () => {
     const round = await looks(seesAll, requestOf(120));
     const sizes = endpoint?.invocations.map(({ request }) => request.nodes.length) ?? [];
     expect(sizes.toSorted((a, b) => a - b)).toEqual([40, 40, 40]);
     expect(round).toEqual(saw(sightsOf(requestOf(120))));
   });
 
-  it('keeps what other slices saw when one fails or cannot see', async () => {
+  it('keeps the results of other slices when one errors or fails its self-test', async () => {
     const round = await looks((invocation) => {
       const { request, response, returns } = invocation;
       if (request.nodes[0]?.instanceId === 'i-0') seesAll(invocation);
@@ -194,7 +194,7 @@ describe('a fleet of 120 nodes', () => {
     expect(round).toEqual({ ...saw(sightsOf(requestOf(40))), missed });
   });
 
-  it('is not seen when no slice can see', async () => {
+  it('fails the self-test when every slice fails it', async () => {
     const round = await looks(
       ({ returns, request }) => returns({ sighted: false, sights: sightsOf(request), crossings: [], refused: [] }),
       requestOf(120),

@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { expect, it } from 'vitest';
 
-it('the log writes one JSON object a line, and nothing in it that would be a second one for people', async () => {
+it('writes one JSON object per line, without characters that would display as a second line', async () => {
   const log = resolve(import.meta.dirname, '../../../src/system/log.ts');
   const program = `import { createLog } from ${JSON.stringify(log)};
     const log = createLog();

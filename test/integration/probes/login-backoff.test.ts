@@ -45,7 +45,7 @@ const probeFor = async (seconds: number): Promise<void> => {
   }
 };
 
-it('backs off to one request in five minutes, and says why', async () => {
+it('backs off to one request in five minutes, and reports why', async () => {
   await probeFor(600);
   expect(requests).toBeLessThan(10);
   requests = 0;
@@ -57,7 +57,7 @@ it('backs off to one request in five minutes, and says why', async () => {
   });
 });
 
-it('spares both the health path and the metrics path in the rounds of a prober', async () => {
+it('backs off on both the health path and the metrics path in probe rounds', async () => {
   // The member's port is closed, so only these two paths reach the server.
   const fleet = fleetAt(1, {
     application: { port, path: '/health' },
@@ -86,7 +86,7 @@ it('notices soon that a brief redirect has ended', async () => {
   expect([(await probe()).answer, (await probe()).answer]).toEqual(['ok', 'ok']);
 });
 
-it('does not repeat an old answer in a final check, or for a closed port', async () => {
+it('does not reuse a cached response in a final check, or for a closed port', async () => {
   await probe();
   await probe(true);
   expect(requests).toBe(2);

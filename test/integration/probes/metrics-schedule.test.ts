@@ -44,11 +44,11 @@ const fetchesFor = async (change: Partial<MemberState>, isSingleLook = false) =>
   return probers;
 };
 
-it('is once a minute while memory is steady, by the probers in turn', async () => {
+it('fetches once a minute while memory is steady, alternating between probers', async () => {
   expect((await fetchesFor({})).toSorted()).toEqual(['a', 'b']);
 });
 
-it('is every 35 s while memory grows', async () => {
+it('fetches every 35 s while memory grows', async () => {
   const atS = START_MS / 1_000;
   const classes = [
     { atS, full: 6_000 },
@@ -57,10 +57,10 @@ it('is every 35 s while memory grows', async () => {
   expect(await fetchesFor({ filling: { classes, heap: [] } })).toHaveLength(4);
 });
 
-it('is every 5 s in the first minute of a failure only', async () => {
+it('fetches every 5 s during the first minute of a failure only', async () => {
   expect(await fetchesFor({ failingSinceMs: START_MS })).toHaveLength(12 + 1);
 });
 
-it("is in every round of an operator's own probe", async () => {
+it("fetches in every round of an operator's own probe", async () => {
   expect(await fetchesFor({}, true)).toHaveLength(2 * 24);
 });

@@ -1,4 +1,4 @@
-/** Members that had to take the next port, because theirs was still held: by way of looks. */
+/** Probe rounds against members that bound the next port because their configured port was still in use. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
 import type { MemberProbeHistory } from '../../../src/core/model/observed/probes.ts';
@@ -17,7 +17,7 @@ const FIRST = '127.41.0.1';
 const SECOND = '127.41.0.2';
 const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).padStart(12, '0')}`;
 
-/** A member that works, and lists itself and the second one on these ports. */
+/** A healthy member that lists itself on port `own` and the second member on port `other`. */
 const listing =
   (own: number, other: number, [first, second]: readonly [string, string] = [FIRST, SECOND]): ConnectionHandler =>
   (socket, head) => {
@@ -55,7 +55,7 @@ const see = async (port: number, more: More = {}): Promise<ResponsesByMember> =>
   return reply.sights;
 };
 
-describe('a member that does not answer on its usual port', () => {
+describe('a member that does not respond on its configured port', () => {
   it.each([
     ['on the next one by its peer', 5701, 5702, 1],
     ['on the next one by a peer whose clients have a port of their own', 6701, 6702, 1],
@@ -71,7 +71,7 @@ describe('a member that does not answer on its usual port', () => {
 describe.each([
   ['host names', ['node1.internal', 'node2.internal']],
   ['public addresses', ['54.0.0.1', '54.0.0.2']],
-] as const)('a member that moved, in a cluster that lists %s', (_name, hosts) => {
+] as const)('a member on another port, in a cluster that lists %s', (_name, hosts) => {
   const known = (listedAs: string): MemberProbeHistory => ({
     answered: { health: false, view: false },
     processMs: 9,
@@ -79,7 +79,7 @@ describe.each([
   });
   const [first, second] = hosts;
 
-  it('is known by the one at which its last process listed itself', async () => {
+  it('is identified by the address under which its previous process listed itself', async () => {
     const { port } = await nodes.start(listing(5701, 5702, hosts), { address: FIRST });
     const sights = await see(port, { known: { 'i-1': known(first), 'i-2': known(second) } });
     const shut = { port: port + 1, by: 'peers', uuid: uuidOf(2) };
@@ -88,14 +88,14 @@ describe.each([
     expect([told?.listedAs, moved?.self]).toEqual([first, uuidOf(2)]);
   });
 
-  it('is not known by one that two nodes claim', async () => {
+  it('is not identified by an address that two members claim', async () => {
     const { port } = await nodes.start(listing(5701, 5702, hosts), { address: FIRST });
     const sights = await see(port, { known: { 'i-1': known(second), 'i-2': known(second) } });
     expect(sights['i-2']).not.toHaveProperty('shut');
   });
 });
 
-it('tells that a member may be there that refuses us, where its application answers', async () => {
+it('reports a possible member that refuses probes when the application on its host responds', async () => {
   const { port } = await nodes.closed();
   const application = await nodes.start(healthy, { address: SECOND });
   const sights = await see(port, { application: application.port });
@@ -106,7 +106,7 @@ it('tells that a member may be there that refuses us, where its application answ
 describe.each<[string, ConnectionHandler]>([
   ['closes connections', (socket) => void socket.destroy()],
   ['says nothing', () => undefined],
-])('where what has the usual port %s', (_name, manners) => {
+])('when the process on the configured port %s', (_name, manners) => {
   it.each([
     ['is followed to the port on which its peers list it', 1, 1, true],
     ['is not mistaken for a neighbour', 0, 1, false],
@@ -127,7 +127,7 @@ describe('a member that was found on the next port', () => {
       Object.entries(probeResultsOf(sights, {})).map(([id, { answered }]) => [id, { answered, processMs: null }]),
     );
 
-  it('may answer slowly, is asked there from then on, and its silence is silence', async () => {
+  it('may respond slowly, is probed there from then on, and is reported as silent if it hangs', async () => {
     const { port } = await nodes.start(listing(5701, 5702), { address: FIRST });
     let isHanging = false;
     const second = await nodes.start(
@@ -142,7 +142,7 @@ describe('a member that was found on the next port', () => {
     expect(sights['i-2']).not.toHaveProperty('shut');
   });
 
-  it('and is back on its usual one is asked there again', async () => {
+  it('and has returned to its configured port is probed there again', async () => {
     const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
     await nodes.start(healthy, { address: SECOND, port });
     const known = {
@@ -153,7 +153,7 @@ describe('a member that was found on the next port', () => {
     expect(probeResultsOf(sights, known)['i-2']?.answered.port).toBe(0);
   });
 
-  it('is asked on no port where none of the fleet can be', async () => {
+  it("is never probed outside the fleet's port range", async () => {
     const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
     const elsewhere = await nodes.start(healthy, { address: SECOND, port: port + 20 });
     const answered = { health: true, view: true, port: elsewhere.port };

@@ -1,4 +1,7 @@
-/** The call through the load balancer to the side in preview, by the prober itself and by way of Lambda. */
+/**
+ * The verification request through the load balancer to the group in preview, sent directly by the prober and through
+ * Lambda.
+ */
 import { createServer } from 'node:https';
 import { afterEach, describe, expect, it } from 'vitest';
 import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
@@ -33,7 +36,7 @@ const call = async (fleet: Fleet, balancerAddresses: readonly string[] = ['127.0
   return await preview(fleet, request, new AbortController().signal);
 };
 
-/** A load balancer with a rule for our header: what has none goes to the old side, which fails. */
+/** A load balancer with a rule for the preview header. Requests without the header go to the old group, which fails. */
 const balancer = async (status: number) => {
   const heads: string[] = [];
   const node = await nodes.start((socket, head) => {
@@ -44,14 +47,14 @@ const balancer = async (status: number) => {
   return { ...node, heads };
 };
 
-describe('a call of the side in preview', () => {
-  it("is one GET of the application's path with the header, at the listener's port", async () => {
+describe('a request to the group in preview', () => {
+  it('is one GET of the application path with the preview header, on the listener port', async () => {
     const node = await balancer(200);
     expect(await call(fleetWith(node.port))).toMatchObject({ answer: 'ok' });
     expect(node.requests).toEqual(['GET /check']);
   });
 
-  it('is wrong when the new side answers badly', async () => {
+  it('fails when the new group returns an error', async () => {
     const node = await balancer(502);
     const reply = await call(fleetWith(node.port));
     expect(reply).toMatchObject({ answer: 'wrong', detail: '127.0.0.1: HTTP 502' });
@@ -91,12 +94,12 @@ describe('a call of the side in preview', () => {
     expect(await call(fleetWith(node.port), addresses)).toMatchObject({ status: 503 });
   });
 
-  it('is silent without an answer', async () => {
+  it('is silent when there is no response', async () => {
     const node = await nodes.start(() => undefined);
     expect(await call(fleetWith(node.port))).toMatchObject({ answer: 'silent' });
   });
 
-  it('is good when one of the addresses is, and never goes to one that is not allowed', async () => {
+  it('succeeds if any address succeeds, and is never sent outside the allowed networks', async () => {
     const node = await balancer(200);
     const fleet = fleetWith(node.port, { networks: ['127.0.0.0/24'] });
     const addresses = ['127.9.9.9', '127.0.0.9', '127.0.0.1'];
@@ -107,11 +110,11 @@ describe('a call of the side in preview', () => {
     });
   });
 
-  it('is not made for a fleet without routing', async () => {
+  it('is not sent for a fleet without routing', async () => {
     expect(await call(fleetAt(1))).toMatchObject({ answer: 'wrong' });
   });
 
-  it('takes any certificate over TLS, because it asks an address', async (context) => {
+  it('accepts any TLS certificate, because it connects to an IP address', async (context) => {
     const certificate = makeCertificate();
     if (certificate === null) return context.skip('openssl makes no certificate here');
     const server = createServer(certificate, ({ headers }, response) =>
@@ -125,7 +128,7 @@ describe('a call of the side in preview', () => {
   });
 });
 
-describe('by way of Lambda', () => {
+describe('through Lambda', () => {
   const ask = async (onInvoke: Parameters<typeof lambdaEndpoint>[0]) => {
     endpoint = await lambdaEndpoint(onInvoke);
     const request = { fleet: 'shop', balancerAddresses: ['10.0.9.1'], deadlineMs: 100 };
@@ -133,7 +136,7 @@ describe('by way of Lambda', () => {
     return await observer.preview(request, new AbortController().signal);
   };
 
-  it('asks what the prober understands, and tells its answer under its name', async () => {
+  it('sends a request that the prober accepts, and returns the reply under the name of the prober', async () => {
     const reply = await ask(({ returns }) => returns({ answer: 'ok', detail: 'well' }));
     expect(reply).toEqual({ observer: 'probe-a', answer: 'ok', detail: 'well' });
     expect(readRequest(endpoint?.invocations[0]?.request)).toEqual({
@@ -144,7 +147,7 @@ describe('by way of Lambda', () => {
     });
   });
 
-  it('passes the status of a wrong response on', async () => {
+  it('passes on the status of a failed response', async () => {
     const refused = { answer: 'wrong', detail: 'HTTP 403', status: 403 };
     expect(await ask(({ returns }) => returns(refused))).toMatchObject(refused);
   });
@@ -154,7 +157,7 @@ describe('by way of Lambda', () => {
     ['a refusal', ({ returns }) => returns({ failed: 'it knows no such fleet' })],
     ['nothing', () => undefined],
     ['an error of Lambda', ({ response }) => refuse(response, 429, 'TooManyRequestsException')],
-  ])('%s is silence', async (_, onInvoke) => {
+  ])('%s is reported as silent', async (_, onInvoke) => {
     expect(await ask(onInvoke)).toMatchObject({ observer: 'probe-a', answer: 'silent' });
   });
 });

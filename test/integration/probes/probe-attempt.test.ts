@@ -3,7 +3,7 @@ import { Worker } from 'node:worker_threads';
 import { expect, it } from 'vitest';
 import { attempt } from '../../../src/prober/attempt.ts';
 
-/** Sends a byte on each connection, and notes it where a blocked thread can see it. */
+/** A worker that sends one byte on each connection, and records that in shared memory for the blocked main thread. */
 const OTHER_THREAD = `
   const { parentPort, workerData } = require('node:worker_threads');
   const server = require('node:net').createServer((socket) => {
@@ -12,11 +12,11 @@ const OTHER_THREAD = `
   });
   server.listen(0, '127.0.0.1', () => parentPort.postMessage(server.address().port));`;
 
-it('an answer that came while this process was busy counts, although its timers fire first', async () => {
+it('accepts a response that arrived while the event loop was blocked, although timers fire first', async () => {
   const sent = new Int32Array(new SharedArrayBuffer(4));
   const worker = new Worker(OTHER_THREAD, { eval: true, workerData: sent });
   const [port] = (await once(worker, 'message')) as [number];
-  // Long enough to be connected by then on a machine that has other things to do.
+  // Long enough to connect on a busy machine.
   const deadlineMs = 1_000;
   const begunMs = performance.now();
   const bounds = { deadlineMs, signal: new AbortController().signal };

@@ -1,4 +1,4 @@
-/** The prober as it is deployed: bundled with its fleets, imported, asked. */
+/** Bundles the prober with its fleets as for deployment, then imports and invokes it. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
@@ -48,7 +48,7 @@ const request = (more: object = {}) => ({
 });
 
 describe('the deployed prober', () => {
-  it('answers with what it saw, in a form that the controller accepts', async () => {
+  it('returns its probe responses in a form that the controller accepts', async () => {
     const reply = JSON.parse(JSON.stringify(await handler(request()))) as unknown;
     expect(reply).toMatchObject({
       sighted: true,
@@ -58,25 +58,25 @@ describe('the deployed prober', () => {
     expect(readReply(reply)).toEqual({ ok: true, value: reply });
   });
 
-  it('carries no AWS client: it has no rights to use one with', () => {
+  it('bundles no AWS client, because it has no IAM permissions to use one', () => {
     const inputs = built.modules.map((path) => relative('.', path));
     expect(inputs).toContain('src/prober/probe-instance.ts');
     expect(inputs.filter((input) => /@aws-sdk|@smithy|src\/aws/.test(input))).toEqual([]);
   });
 
-  it('refuses what is not its closed question', async () => {
+  it('rejects a request that does not match its schema', async () => {
     const reply = await handler(request({ port: 22 }));
     expect(reply).toEqual({ failed: expect.stringMatching(/^it refused the request: /) });
     expect(await handler(null)).toEqual({ failed: expect.stringMatching(/refused/) });
   });
 
-  it('knows the fleets that it was packaged with and no other', async () => {
+  it('knows only the fleets that it was packaged with', async () => {
     expect(await handler(request({ fleet: 'other' }))).toEqual({
       failed: 'its fleets (test.yml) have no other: deploy it again',
     });
   });
 
-  it('is heard by the controller through Lambda, a hostile node included', async () => {
+  it('reports to the controller through Lambda, even about a misbehaving member', async () => {
     const hostile = await perTest.start(floods('', '\x1b[2J\xff'.repeat(1_000)), {
       address: '127.0.0.2',
       port: node.port,
@@ -103,7 +103,7 @@ describe('the deployed prober', () => {
     });
   });
 
-  it('judges its rounds once the controller knows that it can', async () => {
+  it('evaluates its rounds once the controller knows that it can', async () => {
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const observer = lambdaProber('probe-a', lambda.client);
     const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };

@@ -23,9 +23,9 @@ afterEach(async () => {
   await nodes.stop();
 });
 
-/** Long, so that only true silence runs into it, however busy the machine. */
+/** Long enough that only a silent member reaches this deadline, however busy the machine is. */
 const PATIENT_MS = 10_000;
-/** For nodes that are silent by design. */
+/** The deadline for members that are meant to be silent. */
 const SHORT_MS = 300;
 
 const sight = async (node: MockMember, deadlineMs = PATIENT_MS): Promise<ProbeResponses> =>
@@ -36,7 +36,7 @@ const sight = async (node: MockMember, deadlineMs = PATIENT_MS): Promise<ProbeRe
 
 const brief = (probe: Probe<unknown>): string => (probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`);
 
-/** The probes of which every node has an answer. */
+/** Summarises the probes that have a result for every member. */
 const briefly = (seen: ProbeResponses) => ({
   tcp: brief(seen.tcp),
   health: brief(seen.health),
@@ -55,7 +55,7 @@ const HEAD = 'HTTP/1.1 200 OK\r\n';
 const MEGABYTE = 'x'.repeat(1024 * 1024);
 
 describe('the probes of a healthy 5.7 member', () => {
-  it('read its recorded answers, although it leaves connections open', async () => {
+  it('parse its recorded responses, although it leaves connections open', async () => {
     const node = await nodes.start(healthy);
     const seen = await sight(node);
     expect(seen.tcp).toMatchObject({ answer: 'ok', value: null });
@@ -76,13 +76,13 @@ describe('the probes of a healthy 5.7 member', () => {
     expect(seen.application).toMatchObject({ answer: 'ok', value: null });
   });
 
-  it('ask one question a connection, and never the ones that hang while another member is sick', async () => {
+  it('send one request per connection, and none that hangs while another member is unhealthy', async () => {
     const node = await nodes.start(healthy);
     await sight(node);
     expect([...node.requests].sort()).toEqual(['GET /check', 'GET /hazelcast/rest/cluster', 'HEAD /hazelcast/health']);
   });
 
-  it('take any 2xx of the application, and call nothing when the fleet has none', async () => {
+  it('accept any 2xx from the application, and skip that probe if the fleet has no application', async () => {
     const node = await nodes.start((socket, head) =>
       head.startsWith('GET /check') ? socket.end('HTTP/1.1 204 No\r\n\r\n') : healthy(socket, head),
     );
@@ -97,7 +97,7 @@ describe('the probes of a healthy 5.7 member', () => {
   });
 });
 
-describe('a sick node', () => {
+describe('an unhealthy member', () => {
   const hostile: Record<string, { manners: ConnectionHandler; expected: Partial<ReturnType<typeof all>> }> = {
     'closes without an answer, as with REST off': {
       manners: (socket) => socket.end(),
@@ -182,7 +182,7 @@ describe('a sick node', () => {
     },
   };
 
-  it.each(Object.entries(hostile))('that %s gives a cause', async (_, { manners, expected }) => {
+  it.each(Object.entries(hostile))('that %s is reported with a cause', async (_, { manners, expected }) => {
     const node = await nodes.start(manners);
     const seen = await sight(node);
     expect(briefly(seen)).toMatchObject({ tcp: 'ok', ...expected });
@@ -190,11 +190,11 @@ describe('a sick node', () => {
     const details = probes.flatMap((probe) => (probe.answer === 'wrong' ? [probe.detail] : []));
     for (const detail of details) expect(detail).toMatch(/^[\x20-\x7e]{1,120}$/);
     expect(probes.every(({ tookMs }) => Number.isInteger(tookMs))).toBe(true);
-    // What the kernels on both sides hold, never the gigabyte.
+    // Only what the kernels at both ends buffer is sent, never the whole gigabyte.
     expect(node.bytesSent()).toBeLessThan(64 * 1024 * 1024);
   });
 
-  it('that redirects is asked no second time and sends us nowhere', async () => {
+  it('that redirects is not retried, and the redirect is not followed', async () => {
     const elsewhere = await nodes.start(healthy);
     const node = await nodes.start(
       respondsWith(`HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:${elsewhere.port}/\r\nContent-Length: 0\r\n\r\n`),
@@ -204,7 +204,7 @@ describe('a sick node', () => {
     expect(node.requests.length).toBe(3);
   });
 
-  it('that ends its body by closing is heard to the end', async () => {
+  it('that ends its body by closing the connection is read completely', async () => {
     const [, body = ''] = recorded('rest-cluster-1').toString().split('\r\n\r\n');
     const node = await nodes.start((socket, head) => {
       if (head.startsWith('HEAD')) socket.write(recorded('head-health-1'));
@@ -213,7 +213,7 @@ describe('a sick node', () => {
     expect(briefly(await sight(node))).toEqual(all('ok'));
   });
 
-  it('whose application speaks HTTPS only is asked so where the fleets file says it', async (context) => {
+  it('whose application accepts only HTTPS is probed with it if the fleets file sets https', async (context) => {
     const certificate = makeCertificate();
     if (certificate === null) return context.skip('openssl makes no certificate here');
     const server = createServer(certificate, (_request, response) => response.end('well'));
@@ -229,24 +229,24 @@ describe('a sick node', () => {
     server.close();
   });
 
-  it('on which nothing listens is refused by its kernel', async () => {
+  it('with no listening process is reported as refused', async () => {
     const node = await nodes.closed();
     expect(briefly(await sight(node))).toEqual(all('wrong/refused', 'wrong/refused'));
   });
 
-  it('that accepts and says nothing is silent after a handshake, and is asked only once', async () => {
+  it('that accepts but never responds is silent after the handshake, and is not retried', async () => {
     const node = await nodes.start(() => undefined);
     expect(briefly(await sight(node, 3_000))).toEqual(all('silent/answerTimeout'));
     expect([...node.requests].sort()).toEqual(['GET /check', 'HEAD /hazelcast/health']);
     expect(node.connections()).toBe(2);
   });
 
-  it('that sends byte by byte is as silent as one that hangs', async () => {
+  it('that sends byte by byte is reported as silent, like one that hangs', async () => {
     const dripping = await nodes.start(drips(`${HEAD}X: ${'y'.repeat(4000)}`));
     expect(briefly(await sight(dripping, SHORT_MS))).toEqual(all('silent/answerTimeout'));
   });
 
-  it('that drips its member list still has its health believed', async () => {
+  it('that sends its member list too slowly still passes the health probe', async () => {
     const node = await nodes.start((socket, head) =>
       head.startsWith('GET /hazelcast')
         ? drips(`${HEAD}Content-Length: 4000\r\n\r\n${' '.repeat(4000)}`)(socket, head)
@@ -258,12 +258,12 @@ describe('a sick node', () => {
     });
   });
 
-  it('whose kernel ignores us is silent before the handshake', async () => {
+  it('whose kernel drops connection attempts is silent before the handshake', async () => {
     const node = await nodes.swallowing();
     expect(briefly(await sight(node, SHORT_MS))).toEqual(all('silent/connectTimeout', 'silent/connectTimeout'));
   });
 
-  it('is left at once when the round is broken off', async () => {
+  it('is abandoned immediately when the round is aborted', async () => {
     const node = await nodes.start(() => undefined);
     const round = new AbortController();
     const seen = probeInstance(fleetAt(node.port), node.address, {
@@ -286,7 +286,7 @@ describe('the cause of a failure', () => {
     ['HPE_INVALID_CONSTANT', true, 'wrong/garbage'],
     ['HPE_HEADER_OVERFLOW', true, 'wrong/tooLarge'],
     ['HPE_CHUNK_EXTENSIONS_OVERFLOW', true, 'wrong/tooLarge'],
-    // The way there, or this machine: no evidence of a wrong answer.
+    // These errors come from the network or the prober's own machine, so they are no evidence of a wrong response.
     ['ETIMEDOUT', false, 'silent/connectTimeout'],
     ['EHOSTUNREACH', false, 'silent/connectTimeout'],
     ['ENETUNREACH', false, 'silent/connectTimeout'],

@@ -16,7 +16,7 @@ const pools = (metaspace: Memory['metaspace'], heapAfterGc: Memory['heapAfterGc'
   value: { metaspace, heapAfterGc },
 });
 const pool = (usedBytes: number, maxBytes: number | null = null) => ({ usedBytes, maxBytes });
-/** Before its first collection. */
+/** A pool before its first garbage collection. */
 const uncollected = (usedBytes: number) => ({ ...pool(usedBytes), hasGarbage: true }) as const;
 
 const withG1 = (read: ReturnType<typeof pools>, g1Old: ReturnType<typeof pool>) => ({
@@ -24,7 +24,7 @@ const withG1 = (read: ReturnType<typeof pools>, g1Old: ReturnType<typeof pool>) 
   value: { ...read.value, g1Old },
 });
 
-describe('a page in Prometheus text', () => {
+describe('a page in Prometheus text format', () => {
   it.each<[string, string, ReturnType<typeof pools>]>([
     [
       'of Micrometer',
@@ -113,25 +113,22 @@ jvm_memory_used_bytes{area="non\"heap}",id="Metaspace"} 5
       'jvm_memory_used_bytes{area="heap",id="Shenandoah"} 5',
       pools(null, uncollected(5)),
     ],
-  ])('%s is read', (_, page, expected) => {
+  ])('%s is parsed', (_, page, expected) => {
     expect(readPrometheus(page)).toEqual(expected);
   });
 
   it.each(['Perm Gen', 'PS Perm Gen', 'G1 Perm Gen', 'CMS Perm Gen', 'Metaspace'])(
-    'tells of classes by the pool %s',
+    'reads class metadata usage from the pool %s',
     (name) => {
       const page = `jvm_memory_used_bytes{area="nonheap",id="${name}"} 5`;
       expect(readPrometheus(page)).toEqual(pools(pool(5)));
     },
   );
 
-  it.each(['NaN', '+Inf', '-Inf', '-5', 'many', '', '1e400', '0x'])(
-    'with %s for an amount tells of no amount',
-    (amount) => {
-      const page = `jvm_memory_used_bytes{id="Metaspace"} ${amount}\njvm_memory_used_bytes{id="ZHeap"} 5`;
-      expect(readPrometheus(page)).toEqual(pools(null, uncollected(5)));
-    },
-  );
+  it.each(['NaN', '+Inf', '-Inf', '-5', 'many', '', '1e400', '0x'])('with the value %s yields no amount', (amount) => {
+    const page = `jvm_memory_used_bytes{id="Metaspace"} ${amount}\njvm_memory_used_bytes{id="ZHeap"} 5`;
+    expect(readPrometheus(page)).toEqual(pools(null, uncollected(5)));
+  });
 
   it.each([
     ['nothing', ''],
@@ -144,18 +141,18 @@ jvm_memory_used_bytes{area="non\"heap}",id="Metaspace"} 5
     expect(readPrometheus(page)).toMatchObject({ answer: 'wrong', cause: 'garbage' });
   });
 
-  it('cannot be made to take long', () => {
+  it('is parsed quickly even if it is pathological', () => {
     const page = `jvm_memory_used_bytes{${'a="\\\\",'.repeat(100_000)}`;
     expect(readPrometheus(page)).toMatchObject({ answer: 'wrong' });
   });
 });
 
-describe('an answer of Jolokia', () => {
+describe('a Jolokia response', () => {
   const answer = (value: unknown, status = 200): string =>
     JSON.stringify({ request: { type: 'read' }, value, timestamp: 1, status });
   const bean = (name: string) => `java.lang:name=${name},type=MemoryPool`;
 
-  it('tells of all pools, those without a collection included', () => {
+  it('yields all pools, including those without collection usage', () => {
     const body = answer({
       [bean('Metaspace')]: { Usage: { used: 5, max: -1, init: 0 }, CollectionUsage: null },
       'java.lang:type=MemoryPool,name=G1 Old Gen': {
@@ -166,7 +163,7 @@ describe('an answer of Jolokia', () => {
     expect(readJolokia(body)).toEqual(withG1(pools(pool(5), pool(40, 100)), pool(90, 100)));
   });
 
-  it('that is an error with HTTP status 200 is one', () => {
+  it('with an error in the body is a failure despite HTTP status 200', () => {
     const body = JSON.stringify({ error_type: 'x', error: 'no such bean', status: 404 });
     expect(readJolokia(body)).toMatchObject({ cause: 'status', detail: 'Jolokia says 404' });
   });
@@ -182,7 +179,7 @@ describe('an answer of Jolokia', () => {
   });
 });
 
-describe('a gauge of Actuator', () => {
+describe('an Actuator gauge', () => {
   const gauge = (value: unknown, statistic = 'VALUE'): string =>
     JSON.stringify({ name: 'jvm.memory.used', measurements: [{ statistic, value }] });
 
@@ -190,16 +187,16 @@ describe('a gauge of Actuator', () => {
     ['an amount', gauge(1.2e8), 120_000_000],
     ['an amount in the words of its first versions', gauge(5, 'Value'), 5],
     ['no limit', gauge(-1), null],
-  ])('is %s', (_, body, expected) => {
+  ])('is parsed when it has %s', (_, body, expected) => {
     expect(readGauge(body)).toEqual({ answer: 'ok', value: expected });
   });
 
-  it.each(['', '{}', gauge('5'), gauge(5, 'TOTAL'), '{"measurements":[]}'])('is not %s', (body) => {
+  it.each(['', '{}', gauge('5'), gauge(5, 'TOTAL'), '{"measurements":[]}'])('is rejected when it is %s', (body) => {
     expect(readGauge(body)).toMatchObject({ answer: 'wrong', cause: 'garbage' });
   });
 });
 
-describe('a node that is asked for its memory', () => {
+describe('the memory probe', () => {
   const PATIENT_MS = 10_000;
   const http = (body: string, status = '200 OK'): string =>
     `HTTP/1.1 ${status}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
@@ -221,7 +218,7 @@ describe('a node that is asked for its memory', () => {
       socket.end(name === undefined ? http('', '404 Not Found') : http(JSON.stringify({ measurements })));
     };
 
-  it('gets one GET for Prometheus text, and one for Jolokia', async () => {
+  it('sends one GET for Prometheus text, and one for Jolokia', async () => {
     const text = await ask(respondsWith(http('jvm_memory_used_bytes{id="Metaspace"} 5')), 'prometheus');
     expect(text).toMatchObject({ memory: pools(pool(5)), requests: ['GET /m'] });
     const jolokia = await ask(respondsWith(http('{"status":403}')), 'jolokia');
@@ -231,7 +228,7 @@ describe('a node that is asked for its memory', () => {
     });
   });
 
-  it('gets one GET a gauge of Actuator', async () => {
+  it('sends one GET per Actuator gauge', async () => {
     const values = {
       'jvm.memory.used?tag=area:nonheap': 50,
       'jvm.memory.max?tag=area:nonheap': 100,
@@ -256,7 +253,7 @@ describe('a node that is asked for its memory', () => {
     });
   });
 
-  it('tells by Actuator and Jolokia that its classes come and go', async () => {
+  it('detects class unloading through Actuator and Jolokia', async () => {
     const classes = { 'jvm.classes.unloaded': 4_000, 'jvm.classes.loaded': 15_000 };
     const actuator = await ask(gauges({ 'jvm.memory.used': 50, ...classes }), 'actuator');
     expect(actuator.memory).toMatchObject(pools(uncollected(50)));
@@ -269,17 +266,17 @@ describe('a node that is asked for its memory', () => {
     expect(jolokia.memory).toMatchObject(pools(uncollected(50)));
   });
 
-  it('may have no limit and no collections to tell of', async () => {
+  it('accepts a member that reports no limit and no collections', async () => {
     const { memory } = await ask(gauges({ 'jvm.memory.used': 50 }), 'actuator');
     expect(memory).toMatchObject(pools(pool(50)));
   });
 
-  it('without Metaspace among its gauges answers with the wrong status', async () => {
+  it('reports a wrong status if the Metaspace gauge is missing', async () => {
     const { memory } = await ask(gauges({}), 'actuator');
     expect(memory).toMatchObject({ answer: 'wrong', cause: 'status', detail: 'HTTP 404' });
   });
 
-  it('that sends without end, or byte by byte, costs a limit or the deadline', async () => {
+  it('stops at the size limit for an oversized response, and at the deadline for a slow one', async () => {
     const big = await ask(respondsWith(http('x'.repeat(2 * 1024 * 1024))), 'prometheus');
     expect(big.memory).toMatchObject({ answer: 'wrong', cause: 'tooLarge' });
     const slow = await ask(drips(http('x'.repeat(4_000))), 'actuator', 300);

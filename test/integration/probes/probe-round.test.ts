@@ -12,7 +12,10 @@ afterEach(async () => {
   await nodes.stop();
 });
 
-/** For nodes that are silent by design; long enough that a busy machine does not itself stand still for half of it. */
+/**
+ * The deadline for members that are meant to be silent. It is long enough that a busy machine does not stall for half
+ * of it.
+ */
 const SHORT_MS = 1_000;
 
 type Seen = Extract<ProbeReply, { sighted: boolean }>;
@@ -36,8 +39,8 @@ const seen = async (fleet: Fleet, request: ProbeRequest): Promise<Seen> => {
   return reply;
 };
 
-describe('a round', () => {
-  it('over 200 nodes, each tenth hanging, sees every one of them', async () => {
+describe('a probe round', () => {
+  it('covers all of 200 members when every tenth hangs', async () => {
     const address = (n: number): string => `127.20.0.${n + 1}`;
     const all = Array.from({ length: 200 }, (_, n) => n);
     const isHanging = (n: number): boolean => n % 10 === 0;
@@ -48,7 +51,7 @@ describe('a round', () => {
         port: first.port,
       });
     }
-    // The longest there is: a busy machine has to answer for 180 nodes.
+    // A generous deadline, because a busy machine has to respond for 180 members.
     const request = requestOf(all.map(address), { probeDeadlineMs: 5_000 });
     const { sights, sighted } = await seen(fleetAt(first.port), request);
     expect(sighted).toBe(true);
@@ -56,7 +59,7 @@ describe('a round', () => {
     expect(verdicts).toEqual(all.map((n) => (isHanging(n) ? 'silent' : 'ok')));
   });
 
-  it('asks no node outside the networks of the fleet, and leaves it without a sight', async () => {
+  it("does not probe members outside the fleet's networks, and returns no responses for them", async () => {
     const inside = await nodes.start(healthy, { address: '127.20.0.1' });
     const outside = await nodes.start(healthy, { address: '127.21.0.1', port: inside.port });
     const fleet = fleetAt(inside.port, { networks: ['127.20.0.0/16'] });
@@ -69,7 +72,7 @@ describe('a round', () => {
     expect(outside.requests).toEqual([]);
   });
 
-  it('in which every node is outside the networks says so instead of showing a dead cluster', async () => {
+  it('fails with a reason if every member is outside the networks, instead of showing a dead cluster', async () => {
     const fleet = fleetAt(5701, { networks: ['10.0.0.0/8'] });
     expect(await round(fleet, requestOf(['127.0.0.1', '']))).toEqual({
       failed: 'every node is outside the networks of fleet shop (10.0.0.0/8), for example 127.0.0.1',
@@ -81,11 +84,11 @@ describe('a round', () => {
     [-1, 100],
     [1_000, 1_000],
     [1e12, 6_000],
-  ])('asked for a deadline of %d ms takes %d ms', (wantedMs, expectedMs) => {
+  ])('clamps a deadline of %d ms to %d ms', (wantedMs, expectedMs) => {
     expect(clampDeadline(wantedMs)).toBe(expectedMs);
   });
 
-  it('of an observer that stood still itself blames no node', async () => {
+  it('blames no member when the prober itself stalled', async () => {
     const node = await nodes.start(() => undefined);
     const reply = round(fleetAt(node.port), requestOf([node.address], { probeDeadlineMs: 200 }));
     await new Promise((resolve) => setTimeout(resolve, 50));
@@ -96,7 +99,7 @@ describe('a round', () => {
 });
 
 describe('the self-test', () => {
-  it('is passed when any node answers, were it by refusing', async () => {
+  it('passes when any member responds, even by refusing the connection', async () => {
     const node = await nodes.closed();
     const reply = await seen(fleetAt(node.port), requestOf([node.address]));
     expect(reply).toMatchObject({
@@ -105,7 +108,7 @@ describe('the self-test', () => {
     });
   });
 
-  it('is not passed by silence alone, nor by an application that the fleet does not have', async () => {
+  it('does not pass on silence alone, nor on an application that the fleet does not have', async () => {
     const node = await nodes.swallowing();
     const request = requestOf([node.address], { probeDeadlineMs: SHORT_MS });
     expect(await seen(fleetAt(node.port), request)).toMatchObject({ sighted: false });
@@ -115,11 +118,11 @@ describe('the self-test', () => {
     });
   });
 
-  it('is passed when the balancer answers although no node does', async () => {
+  it('passes when the load balancer responds although no member does', async () => {
     const node = await nodes.swallowing();
     const reply = await seen(
       fleetAt(node.port),
-      // Nothing listens on ports 80 and 443 there, so its kernel refuses: the way is open.
+      // Nothing listens on ports 80 and 443 at this address. The kernel's refusal proves that the network path works.
       requestOf([node.address], { probeDeadlineMs: SHORT_MS, balancerAddresses: ['127.30.0.1'] }),
     );
     expect(reply).toMatchObject({
@@ -128,15 +131,15 @@ describe('the self-test', () => {
     });
   });
 
-  it('tries no balancer outside the networks, and of nothing at all sees nothing', async () => {
+  it('skips load balancers outside the networks, and fails when there is nothing to probe', async () => {
     const fleet = fleetAt(5701, { networks: ['127.20.0.0/16'] });
     const reply = await seen(fleet, requestOf([], { balancerAddresses: ['127.30.0.1'] }));
     expect(reply).toEqual({ sighted: false, sights: {}, crossings: [], refused: [] });
   });
 });
 
-describe('an observer in this process', () => {
-  it('gives the round under its own name', async () => {
+describe('an in-process prober', () => {
+  it('returns the round under its own name', async () => {
     const node = await nodes.start(healthy);
     const observer = localProber('here', fleetAt(node.port));
     const { signal } = new AbortController();
@@ -147,7 +150,7 @@ describe('an observer in this process', () => {
     });
   });
 
-  it('says that it was broken off, and leaves the nodes', async () => {
+  it('reports that it was aborted, and stops probing', async () => {
     const node = await nodes.start(() => undefined);
     const observer = localProber('here', fleetAt(node.port));
     const tick = new AbortController();
@@ -156,7 +159,7 @@ describe('an observer in this process', () => {
     expect(await reply).toEqual({ observer: 'here', failed: 'the round was broken off' });
   });
 
-  it('passes on why it saw nothing', async () => {
+  it('passes on the reason for a failed round', async () => {
     const observer = localProber('here', fleetAt(1, { networks: ['10.0.0.0/8'] }));
     const reply = await observer.look(requestOf(['127.0.0.1']), new AbortController().signal);
     expect(reply).toMatchObject({ observer: 'here', failed: expect.stringMatching(/outside/) });

@@ -1,4 +1,4 @@
-/** Prober and controller of neighbouring versions: a deploy runs both for minutes, and so does a way back. */
+/** Probers and controllers of adjacent versions run together for minutes during a deployment or a rollback. */
 import { afterEach, describe, expect, inject, it } from 'vitest';
 import { lambdaProber } from '../../../src/aws/lambda/lambda-prober.ts';
 import type { ProbeRequest } from '../../../src/controller/ports.ts';
@@ -33,7 +33,7 @@ const well = { ...w.works(), view: lists(1, 2, 3) };
 const HEARD: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
 const KNOWN = { 'i-1': HEARD, 'i-2': HEARD, 'i-3': HEARD, 'i-4': HEARD };
 
-/** One of each kind that is judged in a way of its own. */
+/** One example of each case that is evaluated differently. */
 const SIGHTS: ResponsesByMember = {
   'i-1': { ...well, canary: { answer: 'ok', partition: 3, tookMs: 2 } },
   'i-2': { ...well, canary: { answer: 'silent', partition: 7, forMs: 900 } },
@@ -60,11 +60,11 @@ const requestOf = (ids: readonly string[], address = '10.0.0.1'): ProbeRequest =
   known: KNOWN,
 });
 
-describe('findings', () => {
+describe('probe results', () => {
   const findings = probeResultsOf(SIGHTS, KNOWN);
   const sent = packedReply({ ...REST, findings });
 
-  it('arrive as they were sent, and equal lists travel once', () => {
+  it('survive serialisation, and equal member lists are sent once', () => {
     expect(readEvaluatedReply(JSON.parse(JSON.stringify(sent)))).toEqual({
       ok: true,
       value: { ...REST, findings },
@@ -72,12 +72,15 @@ describe('findings', () => {
     expect(sent.lists).toHaveLength(2);
   });
 
-  it('are refused when they name a list that is not there', () => {
+  it('are rejected if they refer to a missing list', () => {
     expect(readEvaluatedReply({ ...sent, lists: [] })).toMatchObject({ ok: false });
   });
 });
 
-/** A prober of today's version, or as the first version was. */
+/**
+ * Starts a prober that behaves like the first version while `isOld` returns true, and like the current version
+ * otherwise.
+ */
 const startProber = async (isOld: () => boolean) => {
   const first = hasFirstVersion ? await wireOfFirstVersion(inject('scratch')) : null;
   const asked: unknown[] = [];
@@ -105,20 +108,20 @@ const EXPECTED = {
 };
 
 describe('a controller', () => {
-  it('lets a prober judge from the second round on, and hears the same', async () => {
+  it('lets the prober evaluate from the second round on, with the same results', async () => {
     const { look } = await startProber(() => false);
     expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
     expect(await look()).toEqual({ isRaw: false, round: EXPECTED });
   });
 
-  it.runIf(hasFirstVersion)('judges itself for a prober of the first version', async () => {
+  it.runIf(hasFirstVersion)('evaluates the responses itself for a prober of the first version', async () => {
     const { look, asked } = await startProber(() => true);
     expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
     expect(await look()).toEqual({ isRaw: true, round: EXPECTED });
     expect(asked).toHaveLength(2);
   });
 
-  it.runIf(hasFirstVersion)('loses no round when its prober is set back to the first version', async () => {
+  it.runIf(hasFirstVersion)('loses no round when its prober is rolled back to the first version', async () => {
     let isOld = false;
     const { look, asked } = await startProber(() => isOld);
     await look();
@@ -155,7 +158,7 @@ describe('unserved data', () => {
     expect(first.readReply({ ...REST, sights, unserved })).toEqual(without);
   });
 
-  it.each([0, 1.5])('is refused with a share of %s', (share) => {
+  it.each([0, 1.5])('is rejected with a share of %s', (share) => {
     expect(readReply({ ...raw, unserved: { ...unserved, share } })).toMatchObject({ ok: false });
   });
 
@@ -174,7 +177,7 @@ describe('unserved data', () => {
 });
 
 describe('a prober', () => {
-  it('answers a controller that asks for no judgement with what it was answered', async () => {
+  it('returns raw responses to a controller that requests no evaluation', async () => {
     const { address, port } = await nodes.start(healthy);
     const { known: _, ...plain } = requestOf(['i-1'], address);
     const { signal } = new AbortController();
@@ -184,7 +187,7 @@ describe('a prober', () => {
     expect(first.readReply(reply)).toMatchObject({ ok: true, value: { sighted: true } });
   });
 
-  it('judges what real members answer when it is told what is known of them', async () => {
+  it('evaluates the responses of members when the request includes their history', async () => {
     const { address, port } = await nodes.start(healthy);
     const { signal } = new AbortController();
     const reply = await evaluatedRound(fleetAt(port), requestOf(['i-1'], address), signal);

@@ -1,4 +1,4 @@
-/** The probes in the words of each line of Hazelcast, and what is asked beside them. */
+/** The probes against the response formats of each Hazelcast release line, and the extra probes that run alongside. */
 import { afterEach, describe, expect, it } from 'vitest';
 import type { Fleet, HazelcastLine } from '../../../src/config/fleet.ts';
 import type { CanaryBounds } from '../../../src/prober/canary.ts';
@@ -63,7 +63,7 @@ const answers =
   };
 
 describe('a member of 2.x', () => {
-  it('is asked once: its list of members stands for its health', async () => {
+  it('receives one request: its member list also serves as its health check', async () => {
     const node = await nodes.start(answers(OLD_LIST));
     const seen = await see(node, '2.x');
 
@@ -78,7 +78,7 @@ describe('a member of 2.x', () => {
     });
   });
 
-  it('is read in its recorded words, although it leaves connections open', async () => {
+  it('is parsed from a recorded response, although it leaves connections open', async () => {
     const node = await nodes.start((socket) => socket.write(recorded('rest-cluster-2', '2.6')));
     expect(await see(node, '2.x')).toMatchObject({
       health: { answer: 'ok', value: { clusterSize: 3 } },
@@ -86,7 +86,7 @@ describe('a member of 2.x', () => {
     });
   });
 
-  it('that does not list itself is not well', async () => {
+  it('that does not list itself is unhealthy', async () => {
     const node = await nodes.start(answers(OLD_LIST.replace(' this', '')));
     const seen = await see(node, '2.x');
 
@@ -106,21 +106,21 @@ describe('a member of 2.x', () => {
     expect(node.connections()).toBe(1);
   });
 
-  it('that lists host names is well, and its list is not', async () => {
+  it('that lists host names is healthy, but its member list is rejected', async () => {
     const named = OLD_LIST.replaceAll(/10\.0\.0\.(\d)/g, 'node$1.internal');
     const seen = await see(await nodes.start(answers(named)), '2.x');
     expect(seen.health.answer).toBe('ok');
     expect(seen.view).toMatchObject({ answer: 'wrong', detail: HOST_NAMES });
   });
 
-  it('that answers in JSON is none', async () => {
+  it('that responds in JSON is rejected', async () => {
     const node = await nodes.start(healthy);
     expect((await see(node, '2.x')).health).toMatchObject({ answer: 'wrong', cause: 'garbage' });
   });
 });
 
 describe('a member of 3.x', () => {
-  it('has the health of its successors and the list of its predecessors', async () => {
+  it('has the health format of later versions and the member list format of earlier ones', async () => {
     const node = await nodes.start(answers(OLD_LIST));
     const seen = await see(node, '3.x');
 
@@ -128,7 +128,7 @@ describe('a member of 3.x', () => {
     expect(seen).toMatchObject({ health: { answer: 'ok' }, view: OLD_VIEW });
   });
 
-  it('is read in its recorded words', async () => {
+  it('is parsed from recorded responses', async () => {
     const node = await nodes.start((socket, head) =>
       socket.write(recorded(head.startsWith('HEAD') ? 'head-health-1' : 'rest-cluster-1', '3.12')),
     );
@@ -158,7 +158,7 @@ describe('cluster-safe', () => {
     expect((await see(node, version, {}, { safety: true })).safe).toMatchObject(expected as object);
   });
 
-  it('of 3.12 is told as later, of earlier ones not at all', async () => {
+  it('is read from 3.12 as from later versions, and is unavailable in earlier ones', async () => {
     const list =
       (answer: string): ConnectionHandler =>
       (socket, head) =>
@@ -172,7 +172,7 @@ describe('cluster-safe', () => {
     expect(await safe('')).toBeNull();
   });
 
-  it('is not asked unless it is wanted, nor of 2.x, nor of a member that is not well', async () => {
+  it('is probed only on request, and never on 2.x or on an unhealthy member', async () => {
     const node = await nodes.start(healthy);
     expect((await see(node, '5.x')).safe).toBeNull();
     const old = await nodes.start(answers(OLD_LIST));
@@ -183,7 +183,7 @@ describe('cluster-safe', () => {
     expect(asked.filter((line) => line.includes('safe'))).toEqual([]);
   });
 
-  it('that hangs costs the deadline, and the other probes nothing', async () => {
+  it('that hangs times out without affecting the other probes', async () => {
     const node = await nodes.start((socket, head) => {
       if (!head.includes('cluster-safe')) healthy(socket, head);
     });
@@ -216,7 +216,7 @@ describe('cluster-safe', () => {
   });
 });
 
-describe('a member whose queues are clogged by reads of ours', () => {
+describe('a member whose queues are clogged by canary reads', () => {
   const everyThird = (): Parameters<typeof nodes.start>[0] => {
     let calls = 0;
     return (socket) => {
@@ -225,28 +225,28 @@ describe('a member whose queues are clogged by reads of ours', () => {
     };
   };
 
-  it('is well when one of several calls is answered', async () => {
+  it('is healthy when one of several requests is answered', async () => {
     const node = await nodes.start(everyThird());
     expect((await see(node, '2.x', {}, { isClogged: true })).health.answer).toBe('ok');
   });
 
-  it('is silent when none is', async () => {
+  it('is silent when no request is answered', async () => {
     const node = await nodes.start(() => undefined);
-    // Long enough for all calls to arrive on a busy machine.
+    // Long enough for all requests to arrive on a busy machine.
     const sight = await see(node, '2.x', { deadlineMs: 3_000 }, { isClogged: true });
     expect(sight.health.answer).toBe('silent');
     expect(node.requests).toHaveLength(5);
   });
 
-  it('is called once where nothing of ours hangs', async () => {
+  it('receives only one request when no canary read is pending', async () => {
     const node = await nodes.start(everyThird());
     const sight = await see(node, '2.x', { deadlineMs: SHORT_MS });
     expect(sight.health.answer).toBe('silent');
   });
 });
 
-describe('the canary of a sight', () => {
-  it('has what the health left of the deadline, and is told how the health was', async () => {
+describe('the canary probe', () => {
+  it('receives the time left after the health probe, and whether that probe was answered', async () => {
     const asked: CanaryBounds[] = [];
     const canary: MemberProbeOptions['canary'] = async (bounds) => {
       asked.push(bounds);
@@ -263,12 +263,12 @@ describe('the canary of a sight', () => {
   });
 });
 
-describe('the memory of a sight', () => {
+describe('the memory probe', () => {
   const source = (port: number): Partial<Fleet> => ({
     memory: { port, path: '/metrics', format: 'prometheus' },
   });
 
-  it('is asked beside the other probes, wherever it is told', async () => {
+  it('runs alongside the other probes when a source is configured', async () => {
     const member = await nodes.start(healthy);
     const metrics = await nodes.start((socket) => socket.end(http('jvm_memory_used_bytes{id="Metaspace"} 5')));
     const seen = await see(member, '5.x', source(metrics.port));
@@ -276,7 +276,7 @@ describe('the memory of a sight', () => {
     expect((await see(member, '5.x')).memory).toBeNull();
   });
 
-  it('that cannot be read is no verdict on anything else', async () => {
+  it('does not affect the other probes when it fails', async () => {
     const member = await nodes.start(healthy);
     const closed = await nodes.closed();
     expect(await see(member, '5.x', source(closed.port))).toMatchObject({

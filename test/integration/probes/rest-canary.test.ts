@@ -1,4 +1,4 @@
-/** Three nodes of 2.x with their keys and a stuck one, as measured with 2.6.10 (ADR 0004). */
+/** Simulates three 2.x members, their keys and a stuck member, as measured with 2.6.10 (ADR 0004). */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
 import type { Canary } from '../../../src/prober/evaluate/responses.ts';
@@ -7,18 +7,18 @@ import { type MockMember, MockMembers } from '../../support/members/members.ts';
 
 const nodes = new MockMembers();
 const COUNT = 3;
-/** Longer than a busy machine needs for an answer, short enough to wait for those that hang. */
+/** Longer than a busy machine needs to respond, but short enough to wait out requests that hang. */
 const DEADLINE_MS = 150;
 /** While nothing hangs, a long deadline costs no time and keeps a loaded machine from failing the test. */
 const PATIENT_MS = 4_000;
 
 let servers: MockMember[];
 let ownerOf: (key: number) => number;
-/** Nodes whose only working thread is stuck: neither calls through them nor reads of their keys are answered. */
+/** Members whose only worker thread is stuck. Neither requests through them nor reads of their keys are answered. */
 let stuck: Set<number>;
-/** Nodes that hang up. */
+/** Members that close the connection. */
 let closing: Set<number>;
-/** Answers that were not given yet. */
+/** Responses that have not been sent yet. */
 let held: (() => void)[];
 let canary: RestCanaryProbe;
 let isClogged: RestCanary['isClogged'];
@@ -80,7 +80,7 @@ const rounds = async (from: number, count: number): Promise<readonly (readonly s
 const asked = (n: number): readonly string[] => servers[n]?.requests ?? [];
 
 describe('the canary of 2.x', () => {
-  it('is answered by members that are well, each asked for a key of its own', async () => {
+  it('is answered by healthy members, each of which is asked for a different key', async () => {
     expect(await round(19)).toEqual(
       [3, 8, 13].map((partition) => ({
         answer: 'ok',
@@ -92,7 +92,7 @@ describe('the canary of 2.x', () => {
     expect(asked(1)).toEqual(['GET /hazelcast/rest/maps/m/quorate-canary-8']);
   });
 
-  it('names the member through which all reads hang, and none of the others', async () => {
+  it('identifies only the member through which all reads hang', async () => {
     stuck.add(2);
     const told = await rounds(0, 10);
 
@@ -102,7 +102,7 @@ describe('the canary of 2.x', () => {
     expect(told.at(-1)?.slice(0, 2)).toEqual(['ok', 'ok']);
   });
 
-  it('names it although it owns all that one of the others is asked for', async () => {
+  it('identifies the stuck member even if it owns every key read through another member', async () => {
     ownerOf = (key) => (key < 4 ? 2 : key % 2);
     stuck.add(2);
     const told = await rounds(0, 10);
@@ -111,16 +111,16 @@ describe('the canary of 2.x', () => {
     expect(told.filter((each) => each.slice(0, 2).includes('silent'))).toEqual([]);
   });
 
-  it('leaves few reads hanging: what 16 of them do is worse than what they tell', async () => {
+  it('leaves few reads pending, because 16 would do more harm than their results are worth', async () => {
     stuck.add(2);
     await rounds(0, 16);
 
     expect(asked(2).length).toBeLessThanOrEqual(5);
-    // Three in each of the others.
+    // Three reads in each of the other two members.
     expect(held.length - asked(2).length).toBeLessThanOrEqual(6);
   });
 
-  it('asks the sick one no more, but for a last look', async () => {
+  it('stops reading through the stuck member, except in a final check', async () => {
     stuck.add(2);
     await rounds(0, 9);
     const before = asked(2).length;
@@ -130,7 +130,7 @@ describe('the canary of 2.x', () => {
     expect(asked(2).length - before).toBeLessThanOrEqual(1);
   });
 
-  it('is told with the age of the oldest read', async () => {
+  it('reports the age of the oldest pending read', async () => {
     stuck.add(2);
     await rounds(0, 8);
     const last = (await round(8))[2];
@@ -138,7 +138,7 @@ describe('the canary of 2.x', () => {
     expect(last?.answer === 'silent' ? last.forMs : 0).toBeGreaterThan(8 * DEADLINE_MS * 0.9);
   });
 
-  it('names no member when the owner of the keys hangs completely', async () => {
+  it('blames no member when the owner of the keys hangs completely', async () => {
     stuck.add(2);
     const told: (readonly string[])[] = [];
     for (let turn = 0; turn < 12; turn += 1) told.push(brief(await round(turn, { silent: [2] })));
@@ -163,27 +163,27 @@ describe('the canary of 2.x', () => {
     expect(brief(await round(8))).toContain('ok');
   });
 
-  it('goes on while a member is dead: no member waits for one that refuses connections', async () => {
+  it('continues while a member is dead: no member waits for one that refuses connections', async () => {
     await round(0, { dead: [2] });
     expect(brief(await round(1, { dead: [2] })).slice(0, 2)).toEqual(['ok', 'ok']);
   });
 
-  it('says where its reads hang: other calls may wait behind them', async () => {
+  it('reports where its reads hang, because other requests may queue behind them', async () => {
     await round(0);
     expect(servers.map((_, n) => isClogged(target(n)))).toEqual([false, false, false]);
     stuck.add(2);
-    // The keys 2, 7 and 12: the first is owned by the stuck one.
+    // This round reads the keys 2, 7 and 12. The stuck member owns key 2.
     await round(2);
     expect(servers.map((_, n) => isClogged(target(n)))).toEqual([true, false, true]);
   });
 
-  it('names no member when none answers', async () => {
+  it('blames no member when none responds', async () => {
     for (const n of [0, 1, 2]) stuck.add(n);
     expect((await rounds(0, 6)).flat().every((answer) => answer === 'resting')).toBe(true);
     expect(held).toHaveLength(9);
   });
 
-  it('is answered late by a member that goes on', async () => {
+  it('accepts a late response from a member that recovers', async () => {
     stuck.add(2);
     await rounds(0, 8);
     stuck.clear();
@@ -205,12 +205,12 @@ describe('the canary of 2.x', () => {
     expect(late.fastestMs).toBeLessThan(late.tookMs);
   });
 
-  it('of a member that hangs up says nothing', async () => {
+  it('gives no verdict on a member that closes the connection', async () => {
     closing.add(1);
     expect(brief(await round(0))).toEqual(['ok', 'notConnected', 'ok']);
   });
 
-  it('of a member that is no longer there says nothing', async () => {
+  it('gives no verdict on a member that no longer exists', async () => {
     const gone = { instanceId: 'i-9', address: '127.40.0.9' };
     const bounds = { deadlineMs: PATIENT_MS, port: 5701, isAnswering: true, isSilent: false };
     expect(await canary(gone, { turn: 0, isLast: false }, bounds)).toEqual({

@@ -1,4 +1,4 @@
-/** The page in real Chromium. With `SCREENSHOTS=FOLDER` it also saves a picture of every case. */
+/** Tests the report page in Chromium. With `SCREENSHOTS=FOLDER`, a screenshot of every case is saved. */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -62,20 +62,23 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     ['failover', FAILOVER, 6, 'Why Quorate acted'],
     ['blocked', BLOCKED, 3, 'Blocked by '],
     ['fifty-members', { ...EVICTION, size: 50, untilMs: T0 + 58_000 }, 50, 'Why Quorate acted'],
-  ])('of %s answers on the first screen, fits a phone, and requests nothing', async (name, script, lanes, decision) => {
-    await open(name, (await record(script)).bytes);
-    await photograph(name);
-    const answers = await page.locator('.answers').boundingBox();
-    expect(answers!.y + answers!.height).toBeLessThanOrEqual(DESKTOP.viewport.height);
-    expect(await page.locator('.row.member').count()).toBeGreaterThanOrEqual(lanes);
-    expect(await inspector()).toContain(decision);
-    await view({ ...PHONE, colorScheme: 'dark' });
-    await photograph(`${name}-phone-dark`);
-    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PHONE.viewport.width);
-    expect(noise).toEqual([]);
-  });
+  ])(
+    'of %s shows the summary on the first screen, fits a phone, and makes no requests',
+    async (name, script, lanes, decision) => {
+      await open(name, (await record(script)).bytes);
+      await photograph(name);
+      const answers = await page.locator('.answers').boundingBox();
+      expect(answers!.y + answers!.height).toBeLessThanOrEqual(DESKTOP.viewport.height);
+      expect(await page.locator('.row.member').count()).toBeGreaterThanOrEqual(lanes);
+      expect(await inspector()).toContain(decision);
+      await view({ ...PHONE, colorScheme: 'dark' });
+      await photograph(`${name}-phone-dark`);
+      expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PHONE.viewport.width);
+      expect(noise).toEqual([]);
+    },
+  );
 
-  it('selects a moment by pointer and by keyboard, and shows what each prober saw', async () => {
+  it('selects a time by pointer and by keyboard, and shows the results of each prober', async () => {
     await open('eviction', eviction);
     expect(await inspector()).toMatch(/i-3[\s\S]*probe-a unhealthy[\s\S]*probe-b unhealthy/);
     await page.locator('.row.member .bar.good').first().click();
@@ -90,7 +93,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     expect(await inspector()).not.toContain('Kill the member process');
   });
 
-  it('labels the y axis of every plot, and ends the incident lane as the badge says', async () => {
+  it('labels the y axis of every plot, and ends the incident lane with the status in the badge', async () => {
     await open('eviction', eviction);
     const scales = await page.locator('.plot .scale').allTextContents();
     expect(scales).toHaveLength(await page.locator('.plot').count());
@@ -109,7 +112,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     expect(await inspector()).toContain('Gap: this period was not recorded');
   });
 
-  it('has a dark theme, prints light and without controls, and marks conditions by pattern', async () => {
+  it('has a dark theme, prints in the light theme without controls, and marks conditions by pattern', async () => {
     await open('eviction', eviction);
     const light = await style('h1', 'color');
     await view({ ...DESKTOP, colorScheme: 'dark' });
@@ -124,7 +127,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     expect(new Set(await Promise.all(patterns)).size).toBe(tones.length);
   });
 
-  it('keeps text from others as text', async () => {
+  it('escapes untrusted text', async () => {
     await open('hostile', withHostileText(eviction));
     expect(await page.locator('img, a').count()).toBe(0);
     expect(await page.locator('script').count()).toBe(2);

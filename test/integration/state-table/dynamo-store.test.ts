@@ -93,7 +93,7 @@ stateStoreContract('DynamoDB', async () => {
   };
 });
 
-describe('the DynamoDB store on a bad network', () => {
+describe('the DynamoDB store on an unreliable network', () => {
   type Use = (store: StateStore, signal?: AbortSignal) => Promise<unknown>;
   const save = { expectedVersion: 0, state: stateWith(1), lease: null };
   const calls: Readonly<Record<string, Use>> = {
@@ -103,20 +103,20 @@ describe('the DynamoDB store on a bad network', () => {
     setPause: async (store, signal) => await store.setPause('f', null, signal),
   };
 
-  it.each(Object.entries(calls))('%s is StoreUnavailable when nothing answers', async (_, use) => {
+  it.each(Object.entries(calls))('%s throws StoreUnavailable when DynamoDB does not respond', async (_, use) => {
     const store = createDynamoStore({ table: await freshTable(), clients });
     proxy.mode = 'silent';
     await expect(use(store)).rejects.toThrow(StoreUnavailable);
   });
 
-  it.each(Object.entries(calls))('%s ends with the signal of its caller', async (_, use) => {
+  it.each(Object.entries(calls))("%s stops when the caller's signal aborts", async (_, use) => {
     const store = createDynamoStore({ table: await freshTable(), clients });
     const before = proxy.forwarded;
     await expect(use(store, AbortSignal.abort())).rejects.toThrow(StoreUnavailable);
     expect(proxy.forwarded).toBe(before);
   });
 
-  it('says StoreUnavailable when the reply to a save is lost, sends it once, and the next load shows it', async () => {
+  it('throws StoreUnavailable when the reply to a save is lost, sends it once, and the next load shows it', async () => {
     const store = createDynamoStore({ table: await freshTable(), clients });
     proxy.mode = 'loseReply';
     const before = proxy.forwarded;
@@ -133,7 +133,7 @@ describe('the DynamoDB store on a bad network', () => {
     await expect(store.load('f')).rejects.toThrow(/^there is no table not-there /);
   });
 
-  it('reads a state that was written as plain text, and refuses bytes that are none of ours', async () => {
+  it('reads a state that was written as plain text, and rejects bytes in an unknown format', async () => {
     const table = await freshTable();
     const store = createDynamoStore({ table, clients });
     await store.save('f', { ...save, state: stateWith(3) });
@@ -153,7 +153,7 @@ describe('the DynamoDB store on a bad network', () => {
     await expect(store.load('f')).rejects.toThrow(StateUnreadable);
   });
 
-  it('refuses an attribute of another type', async () => {
+  it('rejects an attribute of the wrong type', async () => {
     const table = await freshTable();
     const store = createDynamoStore({ table, clients });
     await store.setPause('f', null);

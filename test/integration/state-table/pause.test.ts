@@ -1,4 +1,4 @@
-/** Pausing over the real protocols: Lambda down, several people at once, and the AWS CLI alone. */
+/** Pausing over the real protocols: with Lambda down, by several operators at once, and with only the AWS CLI. */
 import { once } from 'node:events';
 import type { Server } from 'node:http';
 import { CreateTableCommand, DynamoDBClient } from '@aws-sdk/client-dynamodb';
@@ -15,7 +15,7 @@ import { awsEnvironment, listen } from '../../support/aws/listen.ts';
 import { startFunctions } from '../../support/cli/functions.ts';
 import { stateWith } from '../../support/region/states.ts';
 
-/** As the command line and the runbook know it. */
+/** The table name that the CLI and the runbook use. */
 const TABLE = 'quorate-prod-state';
 const NOW_MS = Date.UTC(2026, 10, 23, 12, 0, 0);
 
@@ -92,7 +92,7 @@ describe('quorate pause', () => {
 });
 
 describe('pauses', () => {
-  it('of three people who ask at once all stand', async () => {
+  it('that three operators request at once all take effect', async () => {
     const parts = { store, clock: { nowMs: () => NOW_MS } };
     const people = ['ana@desk', 'bob@desk', 'eve@desk'];
 
@@ -110,7 +110,7 @@ describe('pauses', () => {
     expect(replies.map(({ ok }) => ok)).toEqual([true, true, true]);
     const pauses = pausesInForce((await store.load('api')).pause, NOW_MS);
     expect(pauses.map(({ by }) => by).toSorted()).toEqual(people);
-    // Each can be lifted by itself.
+    // Distinct timestamps allow each pause to be lifted separately.
     expect(new Set(pauses.map(({ atMs }) => atMs)).size).toBe(3);
   });
 });
@@ -118,7 +118,7 @@ describe('pauses', () => {
 describe("the runbook's command for the AWS CLI", () => {
   const command = printedCommand('docs/runbook.md', 'SET pause');
 
-  it('pauses the fleet that it names, and beats a plan that is already made', async () => {
+  it('pauses the named fleet, and cancels a pending plan', async () => {
     const { version } = await store.load('api');
 
     await updateItemByHand(command, direct);
@@ -130,7 +130,7 @@ describe("the runbook's command for the AWS CLI", () => {
     expect((await store.load('web')).pause).toBeNull();
   });
 
-  it('leaves the pauses that it finds, also when it is given twice', async () => {
+  it('keeps existing pauses, even when it is run twice', async () => {
     const others = [{ by: 'bob@desk', reason: 'a "quoted" \\ 過負荷', atMs: 2, untilMs: null }];
     const pause = { by: 'ana@desk', reason: 'the database', atMs: 1, untilMs: null, others };
     await store.setPause('api', pause);
@@ -143,7 +143,7 @@ describe("the runbook's command for the AWS CLI", () => {
     expect(pauses).toContainEqual(others[0]);
   });
 
-  it('makes no row for a name that is misspelt', async () => {
+  it('creates no row for a misspelled fleet name', async () => {
     const misspelt = updateItemByHand(command.replaceAll('fleet#api', 'fleet#apii'), direct);
 
     await expect(misspelt).rejects.toThrow('The conditional request failed');

@@ -1,4 +1,4 @@
-/** What a cold start of the packaged functions loads of Node itself. */
+/** The built-in Node modules that the packaged functions load on a cold start. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -31,7 +31,7 @@ describe('a cold start', () => {
     expect(loaded).not.toContain(UNDICI);
   });
 
-  it('would load a second one by an import', () => {
+  it('would load a second HTTP client if it imported node:http', () => {
     const loaded = loadedBy(`import 'node:http'; process.stdout.write(process.moduleLoadList.join());`);
     expect(loaded).toContain(UNDICI);
   });

@@ -1,4 +1,4 @@
-/** What the manual says of permissions, concurrency and cost is what is deployed. `WRITE=1` writes the cost anew. */
+/** The documented permissions, concurrency and cost must match the template. `WRITE=1` regenerates the cost section. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -10,17 +10,17 @@ const PAGE = 'docs/cost.md';
 
 interface Reckoned {
   readonly fleets: readonly { readonly kind: string; readonly usd: number }[];
-  /** All of it, what is there once included. */
+  /** The total, including the resources that exist once per deployment. */
   readonly usd: number;
 }
 
 const page = (file: string = PAGE): string => readFileSync(file, 'utf8');
 
-describe('the manual', () => {
+describe('the documentation', () => {
   it.each([
     ['watchful', 'example', 14.75, 15],
     ['frugal', 'frugal', 1.2, 1.3],
-  ] as const)('shows what a %s fleet costs, which is within its goal', async (kind, fleets, goalUsd, inAllUsd) => {
+  ] as const)('shows the cost of a %s fleet, which is within its target', async (kind, fleets, goalUsd, inAllUsd) => {
     const { out, fleetsFile } = packaged(fleets);
     const template = join(out, 'cloudformation-template-update-stack.json');
     const options = ['--cost', '--template', template] as const;
@@ -31,7 +31,7 @@ describe('the manual', () => {
     const [fleet] = reckoned;
     expect(fleet?.kind).toBe(kind);
     expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
-    // The first fleet pays for the deployment as well.
+    // The total also includes the fixed cost of the deployment.
     expect(usd).toBeLessThanOrEqual(inAllUsd);
     const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
     const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
@@ -55,7 +55,7 @@ describe('the manual', () => {
     expect(sids.filter((sid) => !new RegExp(`\\b${sid}\\b`).test(security))).toEqual([]);
   });
 
-  it('says how many executions one fleet reserves', () => {
+  it('states the concurrency that one fleet reserves', () => {
     const reserved = new Template(packaged('example').out)
       .ofType('AWS::Lambda::Function')
       .map(({ Properties }) => Number(Properties['ReservedConcurrentExecutions'] ?? 0));

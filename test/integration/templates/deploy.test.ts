@@ -21,7 +21,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 describe('deploying', () => {
   const deploy = (service: string) => runOffline(service, SERVERLESS, 'deploy');
 
-  it('refuses what was built for a fleets file that changed since', () => {
+  it('rejects a build whose fleets file has since changed', () => {
     writeFileSync(fleetsFile, `${FLEETS.one.text}# changed\n`);
     const { exit, output } = deploy(out);
     writeFileSync(fleetsFile, FLEETS.one.text);
@@ -29,7 +29,7 @@ describe('deploying', () => {
     expect([exit, output]).toEqual([1, expect.stringContaining('npm run package comes first')]);
   });
 
-  it('refuses placeholders for the network, in one line and without a stack', () => {
+  it('rejects network placeholders, in one line and without a stack trace', () => {
     const { exit, output } = deploy(out);
 
     expect([exit, output]).toEqual([1, expect.stringContaining('needs your own subnets')]);
@@ -37,7 +37,7 @@ describe('deploying', () => {
     expect(output).not.toMatch(/^ +at /m);
   });
 
-  it('refuses what was never built', async () => {
+  it('rejects a service that was never built', async () => {
     const service = join(folder, 'unbuilt');
     for (const part of ['serverless.yml', 'infra']) {
       await cp(part, join(service, part), { recursive: true });
@@ -48,7 +48,7 @@ describe('deploying', () => {
     expect(output).not.toMatch(/^ +at /m);
   });
 
-  it('refuses another region than the one that the fleets file names', () => {
+  it('rejects a region other than the one in the fleets file', () => {
     const { out: three } = packaged('three');
     const { exit, output } = runOffline(three, SERVERLESS, 'deploy', '--region', 'us-east-1');
 
@@ -58,13 +58,13 @@ describe('deploying', () => {
     ]);
   });
 
-  it('refuses a region of another partition', () => {
+  it('rejects a region in another partition', () => {
     const { exit, output } = runOffline(out, SERVERLESS, 'deploy', '--region', 'cn-north-1');
 
     expect([exit, output]).toEqual([1, expect.stringContaining('cn-north-1 is in a partition of its own')]);
   });
 
-  it('refuses fleets of two accounts', async () => {
+  it('rejects fleets in two accounts', async () => {
     const service = join(folder, 'accounts');
     const { out: three, fleetsFile: path } = packaged('three');
     await cp('serverless.yml', join(service, 'serverless.yml'));
@@ -81,7 +81,7 @@ describe('deploying', () => {
     expect([exit, output]).toEqual([1, expect.stringContaining('in the accounts 123456789012 and 210987654321')]);
   });
 
-  it('refuses the example, in which no fleet may be acted on', () => {
+  it('rejects the example, in which no fleet is in act mode', () => {
     const { out: example } = packaged('example');
     const { exit, output } = deploy(example);
 
@@ -92,7 +92,7 @@ describe('deploying', () => {
     expect([exit, output]).toEqual([1, expect.stringContaining('deploying needs a fleets.yml')]);
   });
 
-  it('is refused before anything is built when the fleets file is wrong', () => {
+  it('fails before anything is built if the fleets file is invalid', () => {
     const wrong = join(folder, 'wrong.yml');
     writeFileSync(wrong, 'fleets: {}');
 
@@ -113,7 +113,7 @@ describe('the zips', () => {
     ['doctor', 'doctor'],
     ['probe-a', 'probe'],
     ['probe-b', 'probe'],
-  ])('%s holds its bundle, its fleets, its licences and nothing else', (zip, name) => {
+  ])('%s contains only its bundle, its fleets and its licences', (zip, name) => {
     const files = readdirSync(join(out, 'dist', name)).toSorted();
     expect(files.filter((file) => !file.startsWith('chunk-'))).toEqual([
       'LICENSES',
@@ -124,7 +124,7 @@ describe('the zips', () => {
     expect(zipEntries(join(out, `${zip}.zip`))).toEqual(files.map((file) => `dist/${name}/${file}`));
   });
 
-  it('are built for as many fleets as there are, and know where their file is', () => {
+  it('are built for many fleets, and record the path of the fleets file', () => {
     const fleets = Array.from(
       { length: 20 },
       (_, i) => `  f${i}: { group: g${i}, networks: [10.77.0.0/16], member: { service: a.service } }\n`,
@@ -139,7 +139,7 @@ describe('the zips', () => {
     expect(JSON.parse(told)).toMatchObject({ source: 'many.yml', path: '../many.yml' });
   });
 
-  it('holds the fleets of the file it was packaged with', () => {
+  it('contain the fleets of the file that they were packaged with', () => {
     expect(readFileSync(join(out, 'dist/probe/fleets.js'), 'utf8')).toContain('api.service');
   });
 });

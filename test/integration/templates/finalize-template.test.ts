@@ -1,4 +1,4 @@
-/** What the stack creates where the fleets file asks for it, and the policy of whoever deploys it. */
+/** The optional resources that the fleets file can request, and the IAM policy of the deployer. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -24,8 +24,8 @@ beforeAll(() => {
   policy = JSON.parse(readFileSync(join(out, 'deployer-policy.json'), 'utf8')) as PolicyDocument;
 });
 
-describe('the plumbing', () => {
-  it("grants the reading of metrics only if a fleet reads the load balancer's", () => {
+describe('the finalized template', () => {
+  it('grants GetMetricData only if a fleet reads load balancer metrics', () => {
     const readersIn = (stack: Template): number =>
       stack.ofType('AWS::IAM::Role').filter((role) => JSON.stringify(role).includes('cloudwatch:GetMetricData')).length;
 
@@ -45,7 +45,7 @@ describe('the plumbing', () => {
     for (const rule of rules) expect(rule['SourceSecurityGroupId']).toEqual(GROUP);
   });
 
-  it('runs no function in the VPC before its rules exist, or after they are gone', () => {
+  it('makes every function in the VPC depend on the ingress rules', () => {
     const rules = Object.keys(template.resources).filter((id) => id.startsWith('Ingress'));
     const inVpc = template.ofType('AWS::Lambda::Function').filter(({ Properties }) => 'VpcConfig' in Properties);
 
@@ -58,7 +58,7 @@ describe('the plumbing', () => {
     }
   });
 
-  it('gives every role the boundary, and subscribes the address', () => {
+  it('sets the permissions boundary on every role, and subscribes the email address', () => {
     const roles = template.ofType('AWS::IAM::Role');
 
     expect(new Set(roles.map(({ Properties }) => Properties['PermissionsBoundary']))).toEqual(new Set([BOUNDARY]));
@@ -67,20 +67,20 @@ describe('the plumbing', () => {
     ]);
   });
 
-  it("lets the role of a watcher's session publish", () => {
+  it("lets the role behind a watcher's assumed-role session publish events", () => {
     const statement = JSON.stringify(template.propertiesOf('BusPolicy'));
 
     expect(statement).toContain('"arn:aws:iam::123456789012:role/ops"');
     expect(statement).not.toContain('assumed-role');
   });
 
-  it('asks for no security group in the plain template', () => {
+  it('has no security group parameter in the plain template', () => {
     const file = join(out, 'cloudformation/template.json');
 
     expect(readFileSync(file, 'utf8')).not.toContain('"SecurityGroup"');
   });
 
-  it('is absent unless the fleets file asks for it', () => {
+  it('omits the optional resources unless the fleets file requests them', () => {
     const text = readFileSync(new Template(packaged('one').out).file, 'utf8');
 
     expect(text).not.toMatch(/AWS::EC2::SecurityGroup|PermissionsBoundary|AWS::SNS::Subscription/);
@@ -89,7 +89,7 @@ describe('the plumbing', () => {
   it.each([
     ['', 'fleets.api.ingress: found no deploy.vpc'],
     ['vpc: vpc-11111111\n  securityGroup: sg-33333333', 'allowed: one of the two'],
-  ])('needs a VPC and no security group of the team', (instead, problem) => {
+  ])('requires deploy.vpc, and rejects it together with deploy.securityGroup', (instead, problem) => {
     const text = FLEETS.plumbed.text.replace('vpc: vpc-11111111', instead);
 
     expect(() => readFleets(text, 'fleets.yml')).toThrow(problem);
@@ -97,13 +97,13 @@ describe('the plumbing', () => {
 });
 
 describe("the deployer's policy", () => {
-  it('covers every type of resource, and none that is never deployed', () => {
+  it('covers exactly the resource types that are deployed', () => {
     const types = new Set(Object.values(template.resources).map(({ Type }) => Type));
 
     expect([...types].toSorted()).toEqual(Object.keys(TYPE_GRANTS).toSorted());
   });
 
-  it('names only actions that AWS knows, on resources and with keys that they have', async () => {
+  it('uses only valid actions, with resources and condition keys that they support', async () => {
     const problems: string[] = [];
     for (const { Action, Resource, Condition } of policy.Statement) {
       for (const action of Action) {
@@ -137,7 +137,7 @@ describe("the deployer's policy", () => {
     expect(statements.map((each) => JSON.stringify(each))).toEqual([expect.stringContaining(limit)]);
   });
 
-  it('writes only roles with the boundary, opens only the named groups, and fits a role', () => {
+  it('writes only roles with the boundary, opens only the named security groups, and fits the role policy size limit', () => {
     const statementWith = (action: string) => policy.Statement.filter(({ Action }) => Action.includes(action));
 
     expect(statementWith('iam:PutRolePolicy')).toMatchObject([

@@ -19,13 +19,13 @@ it.each(['one', 'frugal'] as const)('raises no alarm while the stack %s is creat
     expect(earlyAlarms(JSON.parse(text.replaceAll(guard, 'Removed')))).toEqual(['SilentAlarmApi']);
 });
 
-it('needs the concurrency that init names', () => {
+it('requires the account concurrency that init reports', () => {
   const reserved = valuesOf('one', 'AWS::Lambda::Function', 'ReservedConcurrentExecutions');
 
   expect(reserved.map(Number).reduce((sum, each) => sum + each, 100)).toBe(LEAST_CONCURRENCY);
 });
 
-it('reserves nothing for a trial, and check warns of it', async () => {
+it('reserves no concurrency for a trial, and check warns about it', async () => {
   const reserved = valuesOf('trial', 'AWS::Lambda::Function', 'ReservedConcurrentExecutions');
 
   expect(new Set(reserved)).toEqual(new Set([undefined]));

@@ -1,4 +1,6 @@
-/** What tells people: alarms and dashboard, of a fleet that is watched and of one that is looked at once a minute. */
+/**
+ * Alarms, notifications and the dashboard, for a watchful fleet and for a frugal fleet that is probed once a minute.
+ */
 import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { WATCHER } from '../../support/package/fleets.ts';
@@ -14,7 +16,7 @@ beforeAll(() => {
 const alarm = (id: string) => template.propertiesOf(id);
 
 describe('alarms', () => {
-  it('are raised by silence, not by its absence', () => {
+  it('fire when the heartbeat is missing', () => {
     expect(alarm('SilentAlarmApiDash1')).toMatchObject({
       AlarmName: 'quorate-test-api-1-silent',
       MetricName: 'Heartbeat',
@@ -28,7 +30,7 @@ describe('alarms', () => {
     });
   });
 
-  it('of a frugal fleet are one, for a heart that beats every five minutes or beats in vain', () => {
+  it('are reduced to one for a frugal fleet, which fires if the five-minute heartbeat is missing or zero', () => {
     const ids = Object.keys(template.resources).filter((id) => id.endsWith('AlarmSlow'));
     expect(ids).toEqual(['SilentAlarmSlow']);
     expect(alarm('SilentAlarmSlow')).toMatchObject({
@@ -41,7 +43,7 @@ describe('alarms', () => {
     });
   });
 
-  it('are on metrics that the reporter sends', () => {
+  it('use metrics that the reporter publishes', () => {
     const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
     const names = template
       .ofType('AWS::CloudWatch::Alarm')
@@ -51,7 +53,7 @@ describe('alarms', () => {
     expect(names.filter((name) => !source.includes(`${name}:`))).toEqual([]);
   });
 
-  it('reach people, and people hear when they end', () => {
+  it('notify operators when they fire and when they clear', () => {
     for (const { Properties } of template.ofType('AWS::CloudWatch::Alarm')) {
       const topic = [{ Ref: 'PeopleTopic' }];
       expect(Properties).toMatchObject({ AlarmActions: topic, OKActions: topic });
@@ -67,10 +69,10 @@ describe('alarms', () => {
   });
 });
 
-describe('mails and announcements', () => {
+describe('emails and events', () => {
   const rolesOf = (ids: readonly string[]) => ids.map((id) => ({ 'Fn::GetAtt': [id, 'Arn'] }));
 
-  it('come from the functions that watch and from the roles that are named, and from no others', () => {
+  it('are accepted only from the controller and doctor functions and the configured roles', () => {
     const { EventBusName, Statement } = template.propertiesOf('BusPolicy');
 
     expect(EventBusName).toEqual({ Ref: 'Bus' });
@@ -112,7 +114,7 @@ describe('mails and announcements', () => {
     });
   });
 
-  it('are published by one role and by alarms, never by a person who may publish to any topic', () => {
+  it('are published only by one role and by alarms, even if a user may publish to any topic', () => {
     const { Statement } = template.propertiesOf('PeopleTopicPolicy')['PolicyDocument'] as {
       Statement: Record<string, unknown>[];
     };
@@ -133,7 +135,7 @@ describe('mails and announcements', () => {
 });
 
 describe('events as JSON', () => {
-  it('go to a topic of their own, to which only the rule may publish', () => {
+  it('go to a separate topic, to which only the rule may publish', () => {
     const role = { 'Fn::GetAtt': ['PeopleRole', 'Arn'] };
 
     expect(template.propertiesOf('EventsRule')).toMatchObject({
@@ -146,8 +148,8 @@ describe('events as JSON', () => {
   });
 });
 
-describe('a deployment of frugal fleets alone', () => {
-  it('has neither a dashboard, also when it is asked for, nor alarms of probers', () => {
+describe('a deployment with only frugal fleets', () => {
+  it('has no prober alarms and no dashboard, even if one is requested', () => {
     const frugal = new Template(packaged('frugal').out);
 
     expect(frugal.ofType('AWS::CloudWatch::Dashboard')).toEqual([]);
@@ -160,7 +162,7 @@ describe('a deployment of frugal fleets alone', () => {
 });
 
 describe('the dashboard', () => {
-  /** As CloudFormation would put it together. */
+  /** The dashboard body as CloudFormation would assemble it. */
   const body = (): {
     widgets: {
       type: string;
@@ -176,7 +178,7 @@ describe('the dashboard', () => {
     return JSON.parse(texts.join('')) as ReturnType<typeof body>;
   };
 
-  it('shows each watched fleet with its alarms, its nodes, its acts and what it says', () => {
+  it('shows the alarms, members, actions and logs of each watchful fleet', () => {
     const { widgets } = body();
     expect(widgets.map(({ type }) => type)).toEqual(['text', 'alarm', ...Array<string>(4).fill('metric'), 'log']);
     expect(widgets[1]?.properties.alarms).toEqual([
@@ -190,7 +192,7 @@ describe('the dashboard', () => {
     );
   });
 
-  it('draws metrics that the reporter sends, and draws zero for what is not sent', () => {
+  it('plots metrics that the reporter publishes, and fills missing data with zero', () => {
     const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
     const drawn = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
     const names = drawn.flatMap(([namespace, name]) => (namespace === 'Quorate' ? [String(name)] : []));

@@ -1,4 +1,4 @@
-/** Text of the fleets file that would be expanded on its way into the template: no field takes it. */
+/** Every field of the fleets file must reject text that would be expanded when it is copied into the template. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,14 +14,17 @@ interface Schema {
   readonly additionalProperties?: Schema | false;
 }
 
-/** Expanded by the Serverless Framework, by CloudFormation wherever it stands, and by CloudFormation in `Fn::Sub`. */
+/**
+ * These are expanded by the Serverless Framework, by CloudFormation anywhere, and by CloudFormation in `Fn::Sub`,
+ * respectively.
+ */
 const PLANTED = {
   framework: `\${env:PLANTED}`,
   secret: '{{resolve:secretsmanager:planted}}',
   substitute: `\${AWS::AccountId}`,
 };
 
-/** A value of that shape with `text` in every field that may hold text, and nothing else. */
+/** Builds a value for `schema` that has `text` in every string field and omits all other fields. */
 const filled = (schema: Schema, text: string): unknown => {
   if (schema.properties !== undefined) {
     const fields = Object.entries(schema.properties).map(([name, inner]) => [name, filled(inner, text)] as const);
@@ -39,14 +42,14 @@ const pathsIn = (value: unknown, path = ''): readonly string[] =>
 const folder = mkdtempSync(join(tmpdir(), 'quorate-planted-'));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-it('is refused in every field that holds text, before anything is built', () => {
+it('rejects expandable text in every string field, before anything is built', () => {
   const { properties } = JSON.parse(fleetsJsonSchema()) as Schema;
   const fleet = properties?.['fleets']?.additionalProperties;
   if (fleet === undefined || fleet === false) throw new Error('the schema has no fleet');
   const fleets = Object.fromEntries(Object.entries(PLANTED).map(([name, text]) => [name, filled(fleet, text)]));
   const named = Object.fromEntries(Object.values(PLANTED).map((text) => [text, {}]));
   const file = join(folder, 'fleets.yml');
-  // JSON is YAML, and each field has a line of its own.
+  // JSON is valid YAML, and indentation puts each field on its own line.
   writeFileSync(file, JSON.stringify({ fleets: { ...fleets, ...named } }, null, 2));
 
   const { exit, output } = templateInto(join(folder, 'out'), file);
@@ -62,7 +65,7 @@ it('is refused in every field that holds text, before anything is built', () => 
   expect(exit).toBe(1);
   expect(output).not.toContain('Service packaged');
   expect(refused.toSorted()).toEqual(expected.toSorted());
-  // The addresses, ARNs, names and buckets that are in the template among them.
+  // The checked fields include the addresses, ARNs, names and buckets that appear in the template.
   expect(expected.map((each) => each.split(' ')[0])).toEqual(
     expect.arrayContaining([
       '.framework.announce.webhook',

@@ -1,4 +1,4 @@
-/** Rights over what leads users where it is no Application Load Balancer: no more than its one change needs. */
+/** Routing without an Application Load Balancer gets only the IAM permissions that its one change needs. */
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,8 +41,8 @@ const of = (sid: string) => {
   return { Action, Resource, Condition };
 };
 
-describe('rights to lead users', () => {
-  it('are the calls that the adapters make, no less and no more', () => {
+describe('IAM permissions for routing traffic', () => {
+  it('match exactly the calls that the adapters make', () => {
     const called = globSync('src/aws/routing/{network,classic,record}-routing.ts').flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(([, name]) => name),
     );
@@ -53,7 +53,7 @@ describe('rights to lead users', () => {
     expect(new Set(given)).toEqual(new Set(called));
   });
 
-  it('end at the listener, at the load balancer on groups that act, at the two records', () => {
+  it('are limited to the listener, the load balancer on groups in act mode, and the two records', () => {
     expect(of('SwitchNetwork').Resource).toEqual([NETWORK]);
     expect(of('SwitchClassic').Condition).toEqual({
       StringEquals: { 'aws:ResourceTag/quorate:fleet': ['old'] },
@@ -69,7 +69,7 @@ describe('rights to lead users', () => {
     });
   });
 
-  it('do not come with those over a kind that no fleet has', () => {
+  it('exclude routing kinds that no fleet uses', () => {
     const sids = template.statementsOf('ScheduleRole').map(({ Sid }) => Sid);
     expect(sids).not.toContain('Preview');
     expect(JSON.stringify(template.statementsOf('ScheduleRole'))).not.toContain('DescribeRules');

@@ -1,4 +1,4 @@
-/** What a vault adds to what is deployed: for its own fleet, and nothing for any other. */
+/** A snapshot bucket adds permissions and concurrency for its own fleet only. */
 import { createRequire } from 'node:module';
 import { describe, expect, it } from 'vitest';
 
@@ -40,16 +40,16 @@ const statementsOf = (...fleets: readonly object[]): readonly Statement[] => {
 const reservedFor = (...fleets: readonly object[]): number =>
   infra.couriers(fleets, { securityGroup: '', subnets: [] }).courier.reservedConcurrency;
 
-describe('a fleet without a vault', () => {
-  it('has no right to one, and no function waits for it', () => {
+describe('a fleet without a snapshot bucket', () => {
+  it('has no bucket permissions and reserves no concurrency for snapshots', () => {
     const sids = statementsOf(WITHOUT).map(({ Sid }) => Sid);
     expect(sids).toEqual(['Log', 'Tell', 'Attach', 'NotFromCode']);
     expect(reservedFor(WITHOUT)).toBe(2);
   });
 });
 
-describe('a vault', () => {
-  it("may be used under its fleet's own prefix, with its own key, by way of S3", () => {
+describe('a snapshot bucket', () => {
+  it("is accessible only under its fleet's prefix, and its key only through S3", () => {
     const own = statementsOf(WITHOUT, WITH).filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));
     const inBucket = (rest: string) => ({ 'Fn::Sub': `arn:\${AWS::Partition}:s3:::b-1${rest}` });
     expect(own).toEqual([

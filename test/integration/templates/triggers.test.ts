@@ -1,4 +1,4 @@
-/** Who may wake the loop and ask it, as packaged. */
+/** Who may trigger and query the controller in the packaged template. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import { readSettings } from '../../../src/config/settings.ts';
 import { packaged } from '../../support/package/packaged.ts';
@@ -15,7 +15,7 @@ const NOTICES = { Ref: 'NoticesAlias' };
 const ACCOUNT = { Ref: 'AWS::AccountId' };
 
 describe('a fleet without a standby', () => {
-  it('is deployed without a courier and without a right to lead users elsewhere', () => {
+  it('is deployed without the replication function and without permissions to route traffic', () => {
     expect(template.resources['CourierLambdaFunction']).toBeUndefined();
     expect(template.resources['CourierRole']).toBeUndefined();
     const actions = ['ScheduleRole', 'AlarmRole', 'CommandRole', 'QueryRole'].flatMap((role) =>
@@ -30,8 +30,8 @@ describe('a fleet without a standby', () => {
   });
 });
 
-describe('the alarm', () => {
-  it('is woken by alarms of this account and region, by its topics, and by three rules', () => {
+describe('the alarm function', () => {
+  it('is invoked by alarms of this account and region, by its topics, and by three rules', () => {
     const permissions = template.ofType('AWS::Lambda::Permission').map(({ Properties }) => Properties);
 
     expect(permissions.map(({ FunctionName, Action }) => [FunctionName, Action])).toEqual(
@@ -52,7 +52,7 @@ describe('the alarm', () => {
     );
   });
 
-  it('is not woken late: rules do not try again', () => {
+  it('is not invoked late, because the rules do not retry', () => {
     const targets = ['AlarmRule', 'NoticeRule', 'StopRule'].map((rule) => template.propertiesOf(rule)['Targets']);
 
     expect(targets).toEqual(
@@ -69,7 +69,7 @@ describe('the alarm', () => {
     });
   });
 
-  it('keeps no expired notice of EC2 in the dead-letter queue', () => {
+  it('sends no expired EC2 notice to the dead-letter queue', () => {
     expect(template.propertiesOf('NoticesInvokeConfig')).toEqual({
       FunctionName: { Ref: 'AlarmLambdaFunction' },
       Qualifier: template.propertiesOf('NoticesAlias')['Name'],
@@ -78,7 +78,7 @@ describe('the alarm', () => {
     });
   });
 
-  it('watches for as long as the schedule does, the command for less', () => {
+  it('has the timeout of the schedule function, while the command function has a shorter one', () => {
     const timeouts = ['Schedule', 'Alarm', 'Command', 'Query'].map(
       (name) => template.propertiesOf(`${name}LambdaFunction`)['Timeout'],
     );
@@ -87,20 +87,20 @@ describe('the alarm', () => {
   });
 });
 
-describe('the query', () => {
-  it('has no right to change anything', () => {
+describe('the query function', () => {
+  it('has no permission to change anything', () => {
     const statements = template.statementsOf('QueryRole');
     const actions = statements.flatMap(({ Action }) => Action);
 
     expect(statements.every(({ Effect }) => Effect === 'Allow')).toBe(true);
-    // Its own log, and the observers, which have no rights.
+    // The function writes its own log and invokes the probers, which have no IAM permissions.
     const writing = ['logs:CreateLogStream', 'logs:PutLogEvents', 'lambda:InvokeFunction'];
     const reading = /^(autoscaling|ec2|elasticloadbalancing|ssm):(Describe|List)|^dynamodb:GetItem$/;
     expect(actions.filter((action) => !reading.test(action) && !writing.includes(action))).toEqual([]);
     expect(template.statement('QueryRole', 'Ask').Resource).toEqual(template.statement('ScheduleRole', 'Ask').Resource);
   });
 
-  it('gets the environment that it reads, as all of them', () => {
+  it('gets the environment variables that it reads, as do the alarm and command functions', () => {
     for (const name of ['Alarm', 'Query', 'Command']) {
       const { Variables } = template.propertiesOf(`${name}LambdaFunction`)['Environment'] as {
         Variables: Record<string, unknown>;

@@ -28,7 +28,7 @@ describe('the CloudFormation validator', () => {
   it("finds no error in the Serverless Framework's template", () => {
     const text = readFileSync(join(packaged('three').out, TEMPLATE), 'utf8');
     const file = join(mkdtempSync(join(inject('scratch'), 'validator-')), TEMPLATE);
-    // The validator knows the form of real ids.
+    // The validator checks the format of subnet IDs.
     writeFileSync(file, text.replaceAll(/subnet-zone-([ab])/g, 'subnet-0000000$1'));
 
     expect(errorsIn(file)).toEqual([]);

@@ -1,4 +1,4 @@
-/** A webhook as it is packaged: no code of ours, one right, and whatever was not taken is told. */
+/** The packaged webhook needs no Quorate code and only one IAM permission. Undelivered events are reported. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ afterAll(() => rmSync(folder, { recursive: true }));
 const arnOf = (id: string) => ({ 'Fn::GetAtt': [id, 'Arn'] });
 
 describe('the webhook', () => {
-  it('is only of the fleet that has one', () => {
+  it('exists only for the fleet that configures one', () => {
     const destinations = template.ofType('AWS::Events::ApiDestination');
     expect(destinations.map(({ Properties }) => Properties['InvocationEndpoint'])).toEqual([
       'https://hooks.example.com/quorate',
@@ -41,7 +41,7 @@ describe('the webhook', () => {
     });
   });
 
-  it('is tried a few times for a few minutes, and then told as undelivered', () => {
+  it('is retried a few times for a few minutes, then sent to the dead-letter queue', () => {
     const { Targets } = template.propertiesOf('WebhookRuleApiDash1');
     const deadLetters = { 'Fn::GetAtt': ['DeadLetters', 'Arn'] };
     expect(Targets).toMatchObject([
@@ -76,7 +76,7 @@ describe('the webhook', () => {
     });
   });
 
-  it('needs one right, which the controller does not have', () => {
+  it('needs one permission, which the controller does not have', () => {
     expect(template.statementsOf('WebhookRole')).toMatchObject([
       {
         Action: 'events:InvokeApiDestination',

@@ -1,4 +1,7 @@
-/** What readers copy from the manual works: fleets examples pass `check`, and commands have the options that are shown. */
+/**
+ * Checks that examples copied from the manual work: fleets files pass `check`, and commands have the options that are
+ * shown.
+ */
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, inject, it } from 'vitest';

@@ -1,4 +1,4 @@
-/** Links resolve: those between pages, those that the code prints, and those that released versions still print. */
+/** Checks that links resolve: between pages, in the code's output, and in the output of released versions. */
 import { existsSync, globSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -18,7 +18,10 @@ const resolves = (link: string): boolean => {
   return existsSync(file) && (anchor === undefined || headingsOf(file).map(anchorOf).includes(anchor));
 };
 
-/** A reader finds a name that is a heading or begins a table row, as under *Moved sections*. */
+/**
+ * Whether a reader can find `name` on the page: as a heading, or at the start of a table row, as under *Moved
+ * sections*.
+ */
 const isFound = (page: string, name: string | undefined): boolean =>
   existsSync(page) &&
   (name === undefined ||

@@ -33,6 +33,6 @@ export const anchorOf = (heading: string): string =>
 export const sectionOf = (page: string, heading: string): string =>
   read(page).split(`\n## ${heading}\n`)[1]?.split('\n## ')[0] ?? '';
 
-/** The names in code type with which table rows begin. */
+/** The code-formatted names at the start of table rows. */
 export const rowNamesIn = (text: string): readonly string[] =>
   [...text.matchAll(/^\| `([^`]+)`/gm)].map(([, name = '']) => name);

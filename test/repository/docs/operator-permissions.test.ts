@@ -85,7 +85,7 @@ describe('the policies', () => {
     ['watch', WATCH, ['query']],
     ['pause', PAUSE, ['query', 'pause']],
     ['order', ORDER, ['query', 'pause', 'command']],
-  ])('let operators who %s invoke the functions that they need', async (_, who, expected) => {
+  ])('let operators with the %s policy invoke only the functions that they need', async (_, who, expected) => {
     const all = ['query', 'pause', 'command', 'schedule', 'alarm', 'probe-a', 'courier'];
     const allowed = [];
     for (const name of all) if (await invoke(who, name)) allowed.push(name);

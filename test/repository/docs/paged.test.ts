@@ -11,7 +11,7 @@ const TERMINAL = { out: () => {}, error: () => {}, colours: false, nowMs: () => 
 const TELL = { ...POLICY, failover: 'tell' } as const;
 const MINUTE_MS = 60_000;
 
-/** Substitutes names of the length that AWS uses. */
+/** Replaces the short test IDs and addresses with ones of the length that AWS uses. */
 const asOnAws = <T>(data: T): T =>
   JSON.parse(
     JSON.stringify(data)
@@ -42,11 +42,11 @@ describe('the messages', () => {
         .join('\n\n\n'),
     );
 
-  it('of an eviction are shown', async () => {
+  it('of an eviction match the manual', async () => {
     expectSent('eviction', await messagesFor({ scene: HUNG, onAct: appliesActions }));
   });
 
-  it('of a lost quorum are shown by their page', async () => {
+  it('of a quorum loss include the page that the manual shows', async () => {
     const told = await messagesFor({ scene: LOST, policy: { failover: 'tell' }, minutes: 2 });
     const pages = told.filter(({ subject }) => subject.includes('needs you'));
 

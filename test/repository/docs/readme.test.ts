@@ -1,4 +1,4 @@
-/** The README shows what the product prints. */
+/** Checks that the README's sample output matches what Quorate prints. */
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import type { State } from '../../../src/core/model/state.ts';

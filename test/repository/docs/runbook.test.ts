@@ -30,7 +30,7 @@ describe('the manual', () => {
     expect(names.filter((name) => !rows.includes(name))).toEqual([]);
   });
 
-  it('explains every safety rule under its name, and says what to do about it', () => {
+  it('explains every safety rule under its name, and has a runbook entry for it', () => {
     const union = /type SafetyRuleId =([^;]+);/.exec(read('src/core/model/actions.ts'))?.[1] ?? '';
     const rules = union.match(/I\d+/g) ?? [];
     const safety = read('docs/safety.md').toLowerCase();
@@ -58,7 +58,7 @@ describe('the manual', () => {
     expect(hidden).toEqual([]);
   });
 
-  it('says of every alert and alarm what it means and what to do', () => {
+  it('gives the meaning and the required action for every alert and alarm', () => {
     const entries = ['Alerts', 'Alarms'].flatMap((section) => sectionOf(RUNBOOK, section).split('\n### ').slice(1));
     const incomplete = entries.filter((entry) => !/\*\*Meaning\.\*\*.*\*\*Do\.\*\*/s.test(entry));
 

@@ -48,7 +48,7 @@ describe('a scenario outside the table', () => {
     expect(unmet(report(results))).toEqual(['hung-member']);
   });
 
-  it('has two more seconds where the peers must fence the victim', () => {
+  it('is allowed two more seconds if the peers must fence the victim', () => {
     const slow = remediated(17_900, { scenario: 'host-vanishes' });
     expect(row(pageOf(report([slow])), 'host-vanishes')).toMatchObject({
       'goal met': 'yes',

@@ -90,7 +90,7 @@ describe('the plan', () => {
         `${scenario} ${controller} ${profile} ${seed} ${offCapMs / 1_000}`,
     );
 
-  it('plays a scenario with a goal once with each seed, a variant and a disturbed one once', () => {
+  it('runs a scenario with a goal once per seed, and a variant or a disturbed scenario once', () => {
     const only = ['no-ssm', 'one-of-two', 'late-ssm'];
     expect(describeRuns({ runs: 2, only, sections: [], controllers: [] })).toEqual([
       'one-of-two on balanced 1 0',
@@ -100,7 +100,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('plays what teams have today for six minutes each, and the run without a controller as long', () => {
+  it('runs each baseline, and the run without a controller, for six minutes', () => {
     const runs = describeRuns({
       runs: 1,
       only: ['hung-member'],
@@ -124,7 +124,7 @@ describe('the plan', () => {
     ]);
   });
 
-  it('plays what is asked for by name, also where the page needs no such run', () => {
+  it('includes a run that is requested by name, even if the page does not need it', () => {
     const off = { runs: 2, only: ['no-ssm'], sections: [], controllers: ['off' as const] };
     expect(describeRuns(off)).toEqual(['no-ssm off balanced 1 360']);
   });
@@ -154,7 +154,7 @@ describe('the options', () => {
     ['--section', 'unheard-of', /--section unheard-of: there are goal, eager/],
     ['--controller', 'unheard-of', /--controller unheard-of: there are .*aws-only/],
     ['--runs', '0', /--runs 0: 1 or more/],
-  ])('refuse %s %s and say what is allowed', (option, value, words) => {
+  ])('reject %s %s and list the allowed values', (option, value, words) => {
     expect(() => readOptions([option, value])).toThrow(words);
   });
 });

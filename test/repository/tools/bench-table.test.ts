@@ -25,7 +25,7 @@ const played = (run: PlannedRun, impact: Partial<Impact>): PlayedRun => ({
   load: { mean: run.seed + 0.5, peak: 9 },
 });
 
-/** The run of the tuned hang. */
+/** The run of the hang scenario with tuned settings. */
 const hang = (controller: 'aws-only' | 'on', impact: Partial<Impact>): PlayedRun =>
   played(PLAN.find((run) => run.controller === controller && run.settings === 'tuned')!, impact);
 
@@ -35,7 +35,7 @@ const reportOf = (...runs: PlayedRun[]): Report =>
 const hangCells = (page: string): readonly string[] => /^\| Hang \| (.*) \|$/m.exec(page)?.[1]?.split(' | ') ?? [];
 
 describe('the plan of the table', () => {
-  it('has 36 playable cells, all under production conditions and with restarts', () => {
+  it('has 36 runnable cells, all under production conditions and with restarts', () => {
     expect(new Set(PLAN.map(keyOf)).size).toBe(36);
     for (const run of PLAN) {
       expect(findScenario(run.scenario)).toBeDefined();
@@ -50,7 +50,7 @@ describe('the plan of the table', () => {
     }
   });
 
-  it("gives the columns today's default heartbeat timeout, or the tuned settings", () => {
+  it('gives the columns the current default heartbeat timeout, or the tuned settings', () => {
     const row = PLAN.slice(0, 4).map(labOptionsOf);
     expect(row.map(({ controller, heartbeatS, isTuned }) => [controller, heartbeatS, isTuned])).toEqual([
       ['aws-only', 60, undefined],
@@ -68,7 +68,7 @@ describe('the plan of the table', () => {
     ]);
   });
 
-  it('resumes one run at a time, and plays runs that failed last', () => {
+  it('resumes one run at a time, and repeats failed runs last', () => {
     const options = readOptions(['--only', 'hung-member', '--missing', '--limit', '1']);
     const kept: PlayedRun[] = PLAN.slice(0, 1).map((run) => ({ ...run, result: null, why: 'x' }));
     const next = (): PlannedRun | undefined => remainingOf(options, kept, [])[0];
@@ -142,7 +142,7 @@ describe('the table', () => {
     [{ failed: 0 }, { failed: 0 }, null],
     [{ failed: 0 }, { failed: 2 }, '2 failed requests against 0'],
     [{ outageMs: null }, { outageMs: null }, 'not mitigated'],
-  ])('states a miss by itself: %j against %j', (without, withQuorate, miss) => {
+  ])('reports a missed goal automatically: %j against %j', (without, withQuorate, miss) => {
     const measured = reportOf(hang('aws-only', without), hang('on', withQuorate));
     const expected = miss === null ? [] : [`Hang, tuned with Quorate: ${miss}`];
     expect(unmet(measured)).toEqual(expected);
@@ -157,12 +157,12 @@ describe('the table', () => {
     ]);
   });
 
-  it('has no gap once the plan is played', () => {
+  it('has no gap once every planned run has a result', () => {
     const runs = PLAN.map((run) => played(run, { outageMs: run.controller === 'on' ? 0 : null }));
     expect(pageOf(reportOf(...runs))).not.toMatch(/not measured|Only \d/);
   });
 
-  it('is published as the kept runs give it', async () => {
+  it('is published exactly as generated from the stored runs', async () => {
     const published = await readReport(RUNS);
     expect(readFileSync(PAGE, 'utf8')).toBe(pageOf(published));
     expect(readFileSync(CHART, 'utf8')).toBe(chartOf(runsOf(published)));

@@ -1,4 +1,4 @@
-/** No test can fall out of the tiers, whichever folder it is added to. */
+/** Checks that every test belongs to a tier, whichever folder it is added to. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
@@ -52,7 +52,7 @@ it('every scenario is a job, and no two jobs share a name', () => {
   expect(new Set(names).size).toBe(names.length);
 });
 
-it('test:quick needs nothing of the machine, and npm test and CI need no browser', () => {
+it('test:quick needs no installed tools, and npm test and CI need no browser', () => {
   expect(jobsUpTo('quick').flatMap(({ needs = [] }) => needs)).toEqual([]);
   expect(jobsUpTo('ci').flatMap(({ needs = [] }) => needs)).not.toContain('browser');
 });

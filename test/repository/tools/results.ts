@@ -65,7 +65,7 @@ export const MACHINE: Machine = {
   java: 'openjdk 17.0.13',
 };
 
-/** Seeds count from 1 within a series, as the plan gives them. */
+/** Seeds count from 1 within a series, as in the benchmark plan. */
 export const runsWith = (results: readonly ScenarioResult[]): PlayedRun[] => {
   const seeds = new Map<string, number>();
   return results.map((result) => {

@@ -53,7 +53,7 @@ it('does not count a missing tool as an earlier failure', () => {
   expect(storeResult(folder, passed, '')).toEqual(passed);
 });
 
-it('takes a job whose file is absent or damaged as not run', () => {
+it('treats a job whose result file is absent or corrupt as not run', () => {
   const folder = newFolder();
   writeFileSync(join(folder, 'unit.json'), '{"job":');
   expect([readResult(folder, 'unit'), readResult(folder, 'other')]).toEqual([null, null]);

@@ -1,4 +1,7 @@
-/** Outages that must be reported whatever Quorate makes of them, and ordinary days that must stay quiet. The whole loop runs. */
+/**
+ * Outages that must be reported whatever the diagnosis is, and normal operations that must send no message. The tests
+ * run the whole controller loop.
+ */
 import { describe, expect, it } from 'vitest';
 import { EMPTY_TALLY, metricsOf, tallied } from '../../../src/aws/telemetry/report-metrics.ts';
 import type { TickReport } from '../../../src/controller/ports.ts';
@@ -45,7 +48,7 @@ const three = (sight: Sight, more: Partial<Instance> = {}): Scene => ({
 
 const members = (...all: number[]): Scene['sights'] => Object.fromEntries(all.map((n) => [n, works(...all)]));
 
-/** Instances that were launched at that minute and do not listen yet. */
+/** Instances that were launched at `minute` and do not listen yet. */
 const booting = (minute: number, ...all: number[]): Required<Pick<Scene, 'sights' | 'instances'>> => ({
   sights: Object.fromEntries(all.map((n) => [n, killed])),
   instances: all.map((n) => instance(n, { launchedAtMs: T0 + minute * 60_000, target: 'initial' })),
@@ -98,7 +101,7 @@ describe('a cluster that loses quorum', () => {
     expect(incident?.feltMs).toBeLessThanOrEqual(incident!.quietSinceMs! - incident!.sinceMs);
   });
 
-  it('says that some sessions are gone when two of three were relaunched', async () => {
+  it('reports a partial session loss when two of three members were relaunched', async () => {
     const { sights, instances } = booting(0.3, 4, 5);
     const told = await messagesFor({
       scene: { sights: { 1: works(1), ...sights }, instances: [instance(1), ...instances] },
@@ -112,13 +115,13 @@ describe('a cluster that loses quorum', () => {
     );
   });
 
-  it('pages when every process is new in the next tick', async () => {
+  it('pages when all processes are replaced between two ticks', async () => {
     const told = await messagesFor({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
 
     expect(told[0]?.subject).toBe('api needs you: all sessions were lost');
   });
 
-  it('only notifies of that after a minute without a tick, in which a deployment may have handed over', async () => {
+  it('only notifies of replaced processes after a minute without a tick, in which a deployment may have handed over', async () => {
     const policy = { tickEveryMs: 60_000, suspectTickEveryMs: 60_000, blindGapMs: 90_000 };
     const later = { 2.5: becomes({ sights: members(4, 5, 6) }) };
     const told = await messagesFor({ scene: HEALTHY_THREE, policy, later, minutes: 9 });
@@ -135,7 +138,7 @@ describe('a cluster that loses quorum', () => {
     expect(told.at(-1)?.text).toContain('Data: no session loss expected');
   });
 
-  it('pages in time although Quorate is busy suspending health checks', async () => {
+  it('pages in time while Quorate is suspending health checks', async () => {
     const told = await messagesFor({
       scene: { ...LOST, inventory: { isCheckedByBalancer: true } },
       minutes: 2,
@@ -194,7 +197,7 @@ describe('impact without a loss of quorum', () => {
     expect(told[0]?.afterMs).toBeLessThan(30_000);
   });
 
-  it('pages for requests that fail with short breaks', async () => {
+  it('pages for requests that fail intermittently', async () => {
     const scene = three({ ...works(1, 2, 3), application: NO_ANSWER });
     const later = Object.fromEntries(
       [30, 42, 54].flatMap((s) => [
@@ -243,7 +246,7 @@ describe('impact without a loss of quorum', () => {
     expect(told[1]?.afterMs).toBeLessThan(300_000);
   });
 
-  it('notifies when no prober sees the cluster', async () => {
+  it('notifies when no prober can probe the cluster', async () => {
     const rounds = ['probe-a', 'probe-b'].map((observer) => ({ observer, failed: 'timed out' }));
     const reports = await reportsOf({
       scene: { ...HEALTHY_THREE, more: { rounds } },
@@ -255,7 +258,7 @@ describe('impact without a loss of quorum', () => {
     expect(reports.at(-1)?.incident).toMatchObject({ impacts: ['blind'], feltMs: 0 });
   });
 
-  it('sets off the alarm `blind` while the table cannot be written', () => {
+  it('triggers the `blind` alarm while the table cannot be written', () => {
     const holds = [{ rail: 'I6', instanceId: null, reason: 'throttled', untilMs: null }] as const;
 
     expect(heartbeatOf(BLOCKED)).toBe(1);
@@ -303,7 +306,7 @@ describe('no message is sent', () => {
     expect(await messagesFor({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } })).toEqual([]);
   });
 
-  it('for a group that is sized 0 overnight, and no alarm either', async () => {
+  it('for a group that is scaled to 0 overnight, and no alarm fires', async () => {
     const scene = {
       ...HEALTHY_THREE,
       instances: [1, 2, 3].map(leaving),
@@ -322,7 +325,7 @@ describe('no message is sent', () => {
   });
 });
 
-it('status is fine once an evicted member only drains', async () => {
+it('status reports fine while an evicted member is still draining', async () => {
   const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
   const onAct: typeof appliesActions = (fleet) => (act) => {
     if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
@@ -349,14 +352,14 @@ describe('a pause', () => {
     });
   };
 
-  it('without an end gets a reminder, which pages nobody', async () => {
+  it('without an end time gets a reminder, which does not page', async () => {
     const told = await pausedUntil(null);
 
     expect(told).toMatchObject([{ moment: 'advice', subject: 'api: Quorate is still paused' }]);
     expect(told[0]?.text).toContain('You: npx --no-install quorate resume --fleet api');
   });
 
-  it('that ends by itself gets none', async () => {
+  it('with an end time gets no reminder', async () => {
     expect(await pausedUntil(T0 + 7_200_000)).toEqual([]);
   });
 });

@@ -1,4 +1,7 @@
-/** Actions that fail or have no effect, and launches that fail. The whole loop runs in simulated time. */
+/**
+ * Actions that fail or have no effect, and launches that fail. The tests run the whole controller loop in simulated
+ * time.
+ */
 import { describe, expect, it } from 'vitest';
 import { runLoop } from '../../../src/controller/loop.ts';
 import type { Deps } from '../../../src/controller/ports.ts';
@@ -15,7 +18,7 @@ const GRACE_S = 30;
 const POLICY = { ...w.POLICY, startupGraceMs: GRACE_S * 1_000 };
 
 interface Story {
-  /** Sets the fleet up for each round of probes, at this second. */
+  /** Updates the fleet once a second. `s` is the time since the start, in seconds. */
   readonly at: (s: number, fleet: FakeFleet) => void;
   readonly untilS: number;
   readonly deps?: (fleet: FakeFleet) => Partial<Deps>;
@@ -39,7 +42,7 @@ const play = async ({ at, untilS, deps }: Story): Promise<FakeFleet> =>
     return fleet;
   });
 
-/** The seconds in which an action was tried on an instance. */
+/** The times, in seconds, at which an action was attempted on instance `n`. */
 const attempts = ({ acts }: FakeFleet, kind: Action['kind'], n: number): readonly number[] => [
   ...new Set(
     acts.filter(({ act }) => act.kind === kind && w.instanceOf(act) === w.idOf(n)).map(({ atMs }) => secondOf(atMs)),
@@ -55,7 +58,7 @@ const messagesAbout = ({ reports }: FakeFleet, rail: string) =>
 
 const wasTried = (fleet: FakeFleet, kind: Action['kind'], n: number): boolean => attempts(fleet, kind, n).length > 0;
 
-/** Member 3 hangs and is killed. AWS throttles its replacement until this second. */
+/** Member 3 hangs and is killed. AWS throttles its replacement until `untilS`. */
 const throttled = (untilS: number) => (s: number, fleet: FakeFleet) => {
   fleet.outcomes = s < untilS ? { replace: 'deferred' } : {};
   if (s === 20) fleet.scene = w.withVictim(w.hung);
@@ -76,7 +79,7 @@ describe('a replacement that AWS keeps throttling', () => {
     ]);
   });
 
-  it('is made within 30 s once AWS accepts it, and the block ends', async () => {
+  it('succeeds within 30 s once AWS accepts it, and the block ends', async () => {
     const fleet = await play({ at: throttled(120), untilS: 200 });
     const late = attempts(fleet, 'replace', 3).filter((s) => s >= 120);
     expect(late).toHaveLength(1);
@@ -133,14 +136,15 @@ it('backs off and pages when a ghost stays listed despite the fence', async () =
 
 const FIVE = [1, 2, 3, 4, 5];
 
-/** These members hang, and the load balancer finds them unhealthy too. */
+/** Five members, of which the given ones hang and also fail the load balancer's health check. */
 const fiveWith = (...hung: readonly number[]): w.Scene => ({
   sights: Object.fromEntries(FIVE.map((n) => [n, hung.includes(n) ? w.hung : w.works(...FIVE)])),
   instances: FIVE.map((n) => w.instance(n, { target: hung.includes(n) ? 'unhealthy' : 'healthy' })),
 });
 
 it('ends a finishing eviction whose kill the host refuses', async () => {
-  // Two members hang together, so the first eviction makes way for the second. Both restart, and their hosts spare the new processes.
+  // Two members hang together, so the first eviction frees the in-flight slot for the second. Both restart, and their
+  // hosts refuse to kill the new processes.
   const fleet = await play({
     untilS: 90,
     at: (s, own) => {
@@ -155,14 +159,14 @@ it('ends a finishing eviction whose kill the host refuses', async () => {
   expect(fleet.reports.at(-1)).toMatchObject({ inFlight: null, finishing: [] });
 });
 
-describe('a final check that stays unclear', () => {
+describe('a final check that stays inconclusive', () => {
   it('backs off, and does not delay the eviction of another member', async () => {
     const fleet = await play({
       untilS: 125,
       at: (s, own) => {
         own.scene = s < 20 ? fiveWith() : s < 105 ? fiveWith(3) : fiveWith(3, 5);
       },
-      // In the final check, which asks fewer members than a tick does, one prober gets an answer from member 3.
+      // In the final check, which probes fewer members than a tick does, one prober gets a response from member 3.
       deps: (own) => ({
         observers: own.deps().observers.map((observer, at) => ({
           ...observer,
@@ -184,8 +188,8 @@ describe('a final check that stays unclear', () => {
   });
 });
 
-describe('newcomers of a bad release', () => {
-  /** No newcomer starts, and each is followed by the next one when it is replaced. */
+describe('new instances of a bad release', () => {
+  /** No new instance starts. Each replacement launches the next one, which fails too. */
   const release =
     ({ hangsS = Infinity, joinsS = Infinity }) =>
     (s: number, fleet: FakeFleet): void => {
@@ -209,7 +213,7 @@ describe('newcomers of a bad release', () => {
     expect(attempts(fleet, 'kill', 5)[0]).toBeLessThanOrEqual(hangsS + 14);
   });
 
-  it('are replaced at doubling intervals, with a block that says why', async () => {
+  it('are replaced at doubling intervals, with a block that gives the reason', async () => {
     const fleet = await play({ at: release({}), untilS: 520 });
     expect(gapsOf(killsOf(fleet)).map((s) => Math.round(s / 10) * 10)).toEqual([60, 120, 240]);
     expect(blocksOf(fleet).at(-1)).toMatchObject({

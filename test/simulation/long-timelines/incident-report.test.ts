@@ -25,7 +25,9 @@ beforeAll(async () => {
   eviction = await record(EVICTION);
 });
 
-/** The cause of the eviction if the host had printed `summary`, and the member had had that condition. */
+/**
+ * The cause that the report gives for the eviction if the host had printed `summary` and the member had `condition`.
+ */
 const causeWith = async (summary: string, condition = 'Zombie') => {
   const evidence = parseEvidence(`${EVIDENCE_MARK}\n${summary}`);
   const lines = linesIn(eviction.bytes).map((line) => (line.type === 'evidence' ? { ...line, evidence } : line));
@@ -58,7 +60,7 @@ describe('the summary', () => {
     );
   });
 
-  it('gives the times that the events have', async () => {
+  it('gives the same times as the events', async () => {
     const { summary, events } = await reportFrom(eviction.bytes);
     const atMs = (name: string): number => events.find((each) => each.name === name)!.atMs;
     const shown = (name: string): string => `${clockTime(atMs(name))} (${offset(atMs(name), summary.startedAtMs)})`;
@@ -93,7 +95,7 @@ describe('the summary', () => {
     expect(summary.happened.join()).toMatch(/Blocked by [a-z -]+ \(I\d+\): /);
   });
 
-  it('of shadow mode says what act mode would have done', async () => {
+  it('of shadow mode states what act mode would have done', async () => {
     const { bytes } = await record({ ...EVICTION, policy: { mode: 'shadow' } });
     const { summary } = await reportFrom(bytes);
     expect(summary.happened.join()).toContain('In act mode Quorate would have evicted it at');
@@ -139,7 +141,7 @@ describe('an incomplete recording', () => {
     expect(summary.caveats.join()).toContain('1 gap');
   });
 
-  it('gives a report of what is there when it is truncated', async () => {
+  it('still yields a report when it is truncated', async () => {
     const whole = packed(linesIn(eviction.bytes));
     const { moments, summary } = await reportFrom(whole.subarray(0, whole.length / 2));
     expect(moments.length).toBeGreaterThan(10);
@@ -156,7 +158,7 @@ describe('an incomplete recording', () => {
   });
 });
 
-it('keeps text from others as text in Markdown', async () => {
+it('escapes untrusted text in Markdown', async () => {
   const markdown = renderMarkdown(await reportFrom(withHostileText(eviction.bytes)));
   expect(markdown).toContain('\\</script\\>\\<img');
   expect(markdown).not.toMatch(/(?<!\\)[<`]|(?<!\\)\[link|http:\/\/|^# heading/m);

@@ -14,7 +14,7 @@ const HOUR_S = 3_600;
 const HOURS = 5;
 const LOST_SHARE = 0.25;
 
-/** Mulberry32: numbers from 0 to 1, the same ones for the same seed. */
+/** The Mulberry32 generator: pseudo-random numbers from 0 to 1, reproducible from the seed. */
 const numbersOf = (seed: number) => {
   let a = seed;
   return (): number => {

@@ -10,7 +10,7 @@ const { T0, POLICY } = w;
 const MINUTE_MS = 60_000;
 const LIMIT = 256 * 1024 ** 2;
 
-/** A working member of three, whose Metaspace is used to this share. */
+/** The responses of a healthy member in a cluster of three, with this share of its Metaspace used. */
 const filled = (share: number, maxBytes: number | null = LIMIT): ProbeResponses => {
   const metaspace = { usedBytes: Math.round(share * LIMIT), maxBytes };
   return {
@@ -19,7 +19,7 @@ const filled = (share: number, maxBytes: number | null = LIMIT): ProbeResponses 
   };
 };
 
-/** From 30 % to the 80 % at which a JVM has no room for another class. */
+/** Metaspace usage grows from 30 % to 80 %, at which a JVM has no room for another class. */
 const leaking = (ms: number, fullAfterMs: number): ProbeResponses => filled(0.3 + (0.5 * ms) / fullAfterMs);
 
 type Sights = (ms: number) => w.Scene['sights'];
@@ -76,7 +76,7 @@ describe('a member whose Metaspace fills', () => {
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(20 * MINUTE_MS);
   });
 
-  it('is replaced earlier, and the release is named, when most members fill alike', () => {
+  it('is replaced earlier, and the release is blamed, when most members fill at a similar rate', () => {
     const fullMs = 240 * MINUTE_MS;
     const { atMs, plan, told, messages } = watch(
       (ms) => ({
@@ -92,7 +92,7 @@ describe('a member whose Metaspace fills', () => {
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(50 * MINUTE_MS);
   });
 
-  it('is not put down to the release alone when it is the heap: the cluster may hold more', () => {
+  it('is not blamed on the release alone when the heap fills, because the cluster may hold more data', () => {
     const heapAfterGc = (ms: number) => ({
       usedBytes: Math.round((0.3 + (0.6 * ms) / (60 * MINUTE_MS)) * LIMIT),
       maxBytes: LIMIT,
@@ -118,7 +118,7 @@ describe('a member whose Metaspace fills', () => {
     expect([plan, told]).toEqual([null, []]);
   });
 
-  it('is left alone without a limit', () => {
+  it('is left alone when Metaspace has no limit', () => {
     const fullMs = 8 * MINUTE_MS;
     const free = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: filled(ms / fullMs, null) }), fullMs);
     expect([free.plan, free.told]).toEqual([null, []]);
@@ -159,7 +159,7 @@ describe('a heap that fills', () => {
     expect([plan, messages]).toEqual([null, []]);
   });
 
-  it('on all members is reported at three quarters, and has one replaced when nearly full', () => {
+  it('on all members is reported at 75 %, and one member is replaced when nearly full', () => {
     const { atMs, told, messages } = watch((ms) => all(keeping(leak(ms))), HOUR_MS);
     expect(messages[0]).toBe('person release');
     expect(leak(told[0]?.ms ?? 0)).toBeCloseTo(0.75);
@@ -169,7 +169,7 @@ describe('a heap that fills', () => {
   it.each<[string, Sights]>([
     ['on one member', (ms) => ({ ...all(keeping(0.3)), 3: keeping(leak(ms)) })],
     ['beside Metaspace', (ms) => all(keeping(leak(ms), 0.3 + (0.42 * ms) / HOUR_MS))],
-  ])('%s is not waited for that long', (_, sights) => {
+  ])('%s leads to an earlier replacement', (_, sights) => {
     expect(leak(watch(sights, HOUR_MS).atMs ?? HOUR_MS)).toBeLessThan(0.8);
   });
 });

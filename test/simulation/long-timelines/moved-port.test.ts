@@ -1,4 +1,4 @@
-/** Members that had to take the next port, because theirs was still held. */
+/** Members that took the next port, because their usual port was still in use. */
 import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import * as w from '../../support/core/world.ts';
@@ -7,7 +7,10 @@ const { T0 } = w;
 const SERVES = { answer: 'ok', value: null, tookMs: 2 } as const;
 const uuidOf = (n: number): string => `0000000${n}-250e-47a9-b77a-2796a16f53a2`;
 
-/** A member's response with these addresses in its list, and this number for the third member's process. */
+/**
+ * Builds the responses of member `self`. `hostOf` gives the addresses in its member list, and `third` numbers the UUID
+ * of the third member's process.
+ */
 const listing =
   (hostOf: (n: number) => string) =>
   (self: number, third: number): ProbeResponses => {
@@ -30,7 +33,7 @@ describe.each([
     ['is filtered', { ...w.vanished, application: SERVES }],
     ['is held by a program that hangs', { ...w.hung, application: SERVES }],
     ['refuses, and its application fails', w.killed],
-  ])('is left alone, and operators are told which port to open, where its usual port %s', (_how, sight) => {
+  ])('is left alone, and operators are notified which port to open, when its usual port %s', (_how, sight) => {
     const moved = { ...sight, shut: { port: 5702, by: 'peers', ...told } } as const;
     const scene = { sights: { 1: tells(1, 4), 2: tells(2, 4), 3: moved } };
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state });

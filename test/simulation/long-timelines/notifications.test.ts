@@ -1,4 +1,7 @@
-/** When and how often operators are notified, by successive invocations that share only the row. */
+/**
+ * When and how often operators are notified, across successive invocations that share only the fleet's row in the state
+ * table.
+ */
 import { describe, expect, it } from 'vitest';
 import {
   HEALTHY_THREE,
@@ -40,7 +43,7 @@ describe('operators are notified', () => {
     expect(told[1]?.text).toContain('i-3 was replaced by a new instance.');
   });
 
-  it('of the end when the history records it, even if an instance still drains', async () => {
+  it('of the recovery when the history records it, even if an instance is still draining', async () => {
     const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
     const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
@@ -74,7 +77,7 @@ describe('operators are notified', () => {
     expect(told[0]?.text).toContain('Why: ana@desk requested it.');
   });
 
-  it('of a quorum loss that needs them once, and again every 15 minutes', async () => {
+  it('of a quorum loss that needs an operator with one page, and a reminder every 15 minutes', async () => {
     const policy = { failover: 'tell', tickEveryMs: 5_000, suspectTickEveryMs: 5_000 } as const;
     const told = await messagesFor({ scene: LOST, policy, minutes: 40, later: { 36: heals } });
 
@@ -86,7 +89,7 @@ describe('operators are notified', () => {
     expect(told[1]?.text).toContain('You: npx --no-install quorate failover --fleet api --reason "..."');
   });
 
-  it('in shadow mode of the member that would have been evicted, with one page when it stays', async () => {
+  it('in shadow mode of the member that would have been evicted, with one page if it stays unhealthy', async () => {
     const policy = { mode: 'shadow' } as const;
     const told = await messagesFor({ scene: HUNG, policy, minutes: 30, later: { 25: heals } });
 
@@ -99,7 +102,7 @@ describe('operators are notified', () => {
     expect(told[2]?.text).toContain('i-3 has recovered.');
   });
 
-  it('in shadow mode of no pause, which blocks nothing that the mode allows', async () => {
+  it('in shadow mode without mention of a pause, which blocks nothing that the mode allows', async () => {
     const pause = { by: 'ana@desk', reason: 'looking', atMs: T0, untilMs: null };
     const policy = { mode: 'shadow' } as const;
     const pauses = (fleet: FakeFleet): void => fleet.store.put('api', { pause });
@@ -128,7 +131,7 @@ describe('operators are notified', () => {
     expect(told[1]?.text).toMatch(/\(I11\): the group does not carry the tag .* tag it/);
   });
 
-  it('of the fourth unhealthy member within an hour, which only an operator may evict', async () => {
+  it('of an unhealthy member beyond the rate limit, which only an operator may evict', async () => {
     const hangs: typeof heals = (fleet) => {
       fleet.scene = { sights: { ...REPLACED.sights, 1: hung } };
     };
@@ -140,7 +143,7 @@ describe('operators are notified', () => {
     expect(told[3]?.text).toContain('You: npx --no-install quorate evict --fleet api i-1 --reason "..."');
   });
 
-  it('of no recovery while requests fail everywhere', async () => {
+  it('of a recovery only after requests stop failing on all members', async () => {
     const application = zombie.application;
     const onAct: typeof appliesActions = (fleet) => (act) => {
       appliesActions(fleet)(act);
@@ -153,7 +156,7 @@ describe('operators are notified', () => {
     expect(told[1]?.subject).toBe('api needs you: requests are failing, but all members are healthy');
   });
 
-  it('of what is left to Auto Scaling, because nothing was evicted', async () => {
+  it('when Auto Scaling health checks resume although nothing was evicted', async () => {
     const scene: Scene = {
       sights: { 1: hung, 2: hung, 3: hung },
       instances: [1, 2, 3].map((n) => instance(n, { target: 'unhealthy' })),
@@ -164,7 +167,7 @@ describe('operators are notified', () => {
     expect(told.map(({ subject }) => subject).join()).toContain('resumed Auto Scaling health checks');
   });
 
-  it('of the end only when members reach each other', async () => {
+  it('of the recovery from a network cut only when the members reach each other again', async () => {
     const cut: typeof heals = (fleet) => {
       fleet.scene = ways([2, 3], [3, 2]);
     };
@@ -181,7 +184,7 @@ describe('operators are notified', () => {
     ]);
   });
 
-  it('of a member that others took out of the group, and that the rest waits for', async () => {
+  it('of a hung member that someone else put in Standby, and that its peers still wait for', async () => {
     const instances = [1, 2, 3].map((n) => instance(n, n === 3 ? { lifecycle: 'Standby' } : {}));
     const scene = { ...HUNG, instances, inventory: { desired: 2 } };
     const told = await messagesFor({ scene, later: { 3: heals } });

@@ -1,4 +1,7 @@
-/** Outages and losses that no diagnosis explains: the outage clock and the membership report them. The whole loop runs. */
+/**
+ * Outages and session losses that no diagnosis explains: the outage clock and membership changes report them. The tests
+ * run the whole controller loop.
+ */
 import { describe, expect, it } from 'vitest';
 import type { UnservedData } from '../../../src/core/model/observed/probes.ts';
 import { describeData } from '../../../src/text/impact.ts';
@@ -50,7 +53,7 @@ describe('the outage clock', () => {
     expect(told[1]?.text).toMatch(/^Users: about 55 % of requests fail or hang, on and off/);
   });
 
-  it('goes on after an eviction when split-brain protection refuses the rest', async () => {
+  it('keeps running after an eviction when split-brain protection makes the remaining members refuse reads', async () => {
     const refused = { share: 1, cause: 'refused', names: ['sessions'] } as const;
     const two = { sights: { 1: works(1, 2), 2: works(1, 2), 3: killed } };
     const onAct: typeof appliesActions = (fleet) => (act) => {
@@ -81,7 +84,7 @@ describe('the outage clock', () => {
     expect(told[1]?.text).toMatch(/^Users: about 55 % of requests fail or hang/);
   });
 
-  it('pages once for members that stall one after the other, and never says that users are served', async () => {
+  it('pages once for members that stall one after the other, and never claims that users are served', async () => {
     const stalled: Sight = {
       ...works(1, 2, 3),
       health: OK_HEALTH,
@@ -188,7 +191,7 @@ describe('members that leave', () => {
   });
 });
 
-it('"no loss" is said only when it is known', async () => {
+it('"no loss" is reported only when it is known', async () => {
   const told = await messagesFor({ scene: HUNG, later: { 1: heals }, policy: { mode: 'shadow' } });
 
   expect(told.at(-1)?.text).toContain('Data: no session loss expected');

@@ -1,4 +1,7 @@
-/** Pages for faults that Quorate must not remediate, and the commands that pages advise. The whole loop runs. */
+/**
+ * Pages for faults that Quorate must not remediate, and the commands that those pages recommend. The tests run the
+ * whole controller loop.
+ */
 import { describe, expect, it } from 'vitest';
 import { remind } from '../../../src/core/alerting/reminders.ts';
 import type { OperatorCommand } from '../../../src/core/model/observed/commands.ts';
@@ -92,7 +95,7 @@ describe('a page', () => {
     expect(page?.text).toMatch(/partition 7.*follows the data/);
   });
 
-  it('names it too when the next owner stalls at once, which costs the quorum', async () => {
+  it('also names the partition when the next owner stalls at once and quorum is lost', async () => {
     const blocked = {
       ...stalled(1, 2),
       canary: { answer: 'silent', partition: 7, forMs: 6_000, fastestMs: 2 },
@@ -119,8 +122,8 @@ describe('a page', () => {
   });
 });
 
-describe('slowness pages nobody', () => {
-  it('on one member, and the notification says how to replace it', async () => {
+describe('slowness sends no page', () => {
+  it('on one member, and the notification explains how to replace it', async () => {
     const told = await messagesFor({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
 
     expect(told).toMatchObject([{ moment: 'begun', subject: 'api: slow responses from i-3' }]);
@@ -187,7 +190,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
     expect(lines.at(-1)).toMatch(/^Runbook: docs\/runbook.md#/);
     expect(kind).toBe(expected);
     if (READ_ONLY.test(command) || kind === 'resume') return;
-    // The same scene again, in which an operator runs that command two seconds after the page.
+    // Runs the same scene again, with an operator who runs the recommended command two seconds after the page.
     const afterMs = page!.afterMs + 22_000;
     const order = {
       id: 'paged',

@@ -13,7 +13,7 @@ import { MINUTE_MS } from '../failover/play.ts';
 const ticksIn = (bytes: Uint8Array): RecordedTick[] => linesIn(bytes).filter((l) => l.type === 'tick');
 const evidenceIn = (bytes: Uint8Array) => linesIn(bytes).filter((l) => l.type === 'evidence');
 
-/** A clock on which every wait is over at once. */
+/** A clock that advances by the requested time on each sleep, without waiting that long. */
 const impatient = (): Clock => {
   let nowMs = T0;
   return {
@@ -33,11 +33,11 @@ describe('the recorder', () => {
     expect(warnings).toEqual([]);
   });
 
-  it('writes once for a calm minute', async () => {
+  it('writes one segment for a minute without incident', async () => {
     expect((await record({ untilMs: T0 + 62_000 })).segments.size).toBe(1);
   });
 
-  it('stores no calm ticks in a long-lived process, except the lead-up to an incident', async () => {
+  it('stores no uneventful ticks in a long-lived process, except the lead-up to an incident', async () => {
     const faultMs = T0 + 10 * MINUTE_MS;
     const { bytes } = await record(
       {
@@ -57,7 +57,7 @@ describe('the recorder', () => {
   it.each([
     ['fails', async () => await Promise.reject(new Error('access denied'))],
     ['never answers', async () => await new Promise<void>(() => undefined)],
-  ])('changes no action and no time of one when storage %s', async (_, put) => {
+  ])('changes neither the actions nor their timing when storage %s', async (_, put) => {
     const without = await record(EVICTION, null);
     const { world } = await record(EVICTION, { writer: { put }, clock: impatient() });
     expect(world.acts.length).toBeGreaterThan(0);
@@ -77,7 +77,7 @@ describe('the recorder', () => {
     expect(ticksIn(Buffer.concat(stored))).toHaveLength(reports.length);
   });
 
-  it('stores the evidence of a kill once the host has answered', async () => {
+  it('stores the evidence of a kill once the host has responded', async () => {
     let asked = 0;
     const readOutput = async () => {
       asked += 1;
@@ -87,7 +87,7 @@ describe('the recorder', () => {
     expect(evidenceIn(bytes)).toMatchObject([{ instanceId: 'i-3', evidence: { fullCollections: 41 } }]);
   });
 
-  it('says why evidence is missing when the host never answers', async () => {
+  it('records why evidence is missing when the host never responds', async () => {
     const readOutput = async () => await Promise.resolve({ waiting: 'no agent' });
     const { bytes } = await record(EVICTION, { readOutput });
     expect(evidenceIn(bytes)).toMatchObject([{ evidence: null, missing: 'no agent' }]);

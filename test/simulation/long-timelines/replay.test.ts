@@ -35,7 +35,7 @@ describe('replay', () => {
     });
   });
 
-  it('evicts with profile eager within a tick of a fleet that has that profile', async () => {
+  it('with profile eager evicts within one tick of a live fleet with that profile', async () => {
     const killAt = ({ reports }: Recorded): number =>
       reports.find(({ plan }) => plan.kind === 'act' && plan.acts.some((a) => a.kind === 'kill'))!.atMs;
     const eager = await record({ ...EVICTION, policy: PROFILES.eager });
@@ -53,7 +53,7 @@ describe('replay', () => {
     expect(difference?.replayed.actions).toEqual([]);
   });
 
-  it('ignores wording, and finds another target', async () => {
+  it('ignores changed wording, but detects a changed target', async () => {
     const reworded = await replayEdited((tick) => ({
       ...tick,
       plan: { ...tick.plan, reason: '' },

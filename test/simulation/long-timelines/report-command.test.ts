@@ -1,4 +1,4 @@
-/** `report`, `replay` and `demo` as an operator types them. */
+/** The commands `report`, `replay` and `demo`, run as an operator would. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -18,7 +18,7 @@ let store: string;
 let file: string;
 let startedAt: string;
 
-/** A watcher's state file, with its recordings beside it unless `segments` is empty. */
+/** Creates a watcher's state file, with `segments` as the recordings next to it. @returns the value for `--store` */
 const watchedWith = async (segments: Recorded['segments']): Promise<string> => {
   const path = newFile();
   const states = createFileStore(path);
@@ -76,7 +76,7 @@ describe('quorate report', () => {
     expect(moments.filter(({ fromMs }) => fromMs === atMs)).toEqual([]);
   });
 
-  it('says that the failed requests are unknown without those counts', async () => {
+  it("reports the number of failed requests as unknown without the load balancer's counts", async () => {
     const { counts, summary } = await reported();
     expect(counts).toEqual([]);
     expect(summary.impact.join(' ')).toContain('failed requests is unknown');
@@ -122,7 +122,7 @@ describe('quorate report', () => {
     expect(await reported(exported)).toEqual(await reported());
   });
 
-  it('reports from the history alone when nothing was recorded, and says so', async () => {
+  it('reports from the history alone when nothing was recorded, with a caveat', async () => {
     const { summary } = await reported('--store', await watchedWith(new Map()));
     expect(summary.causes).toMatchObject([{ kind: 'unknown' }]);
     expect(summary.caveats.join()).toContain('No tick was recorded');
@@ -180,7 +180,7 @@ describe('quorate replay', () => {
 });
 
 describe('quorate demo', () => {
-  it.each(DEMOS)('%s says that it is a recording, and writes its report', async (scenario) => {
+  it.each(DEMOS)('%s states that it is a recording, and writes its report', async (scenario) => {
     const page = newFile();
     const { exit, out } = await quorate('demo', scenario, '--out', page);
     expect(exit).toBe(0);

@@ -1,4 +1,7 @@
-/** Members whose answers cannot be read: Hazelcast's REST API is off by default, and closes the connection then. */
+/**
+ * Members whose responses cannot be read. Hazelcast's REST API is off by default, and the member then closes the
+ * connection.
+ */
 import { describe, expect, it } from 'vitest';
 import type { Instance } from '../../../src/core/model/observed/inventory.ts';
 import type { Probe } from '../../../src/core/model/observed/probes.ts';
@@ -12,7 +15,7 @@ const { T0 } = w;
 const ACTS: Policy = { ...w.POLICY, failover: 'act' };
 const OK = { answer: 'ok', value: null, tookMs: 2 } as const;
 const REFUSED = w.killed;
-/** The response as probers report it when the member's application responds. */
+/** The responses that probers report when the member's port is unreachable but its application responds. */
 const shut = (sight: ProbeResponses, application: ProbeResponses['application'] = OK): ProbeResponses => ({
   ...sight,
   application,
@@ -28,7 +31,7 @@ const unlisted = (cause: 'closed' | 'garbage' | 'tooLarge'): ProbeResponses => {
   return { ...w.works(1, 2, 3), view };
 };
 
-/** Three new instances in the place of the old ones, one of them unhealthy to the load balancer. */
+/** Three new instances that replace the old ones. By default the load balancer reports one of them as unhealthy. */
 const deployed = (sight: ProbeResponses, unhealthy = [4]): w.Scene => ({
   sights: { 4: sight, 5: sight, 6: sight },
   instances: [4, 5, 6].map((n) =>
@@ -51,7 +54,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
     ['lists are refused', unlisted('closed'), /is CLUSTER_READ on\?/],
     ['lists hold host names', unlisted('garbage'), /list of members cannot be read/],
     ['lists are too long', unlisted('tooLarge'), /list of members cannot be read/],
-  ])('nothing is touched, and the remedy is reported: %s', (_name, sight, remedy) => {
+  ])('no action is taken, and the remedy is reported: %s', (_name, sight, remedy) => {
     const steps = playOn(deployed(sight), LONG_S);
     expect(actsIn(steps)).toEqual([]);
     const last = steps.at(-1)!;
@@ -60,7 +63,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
     for (const { because } of last.nodes) expect(because).toMatch(remedy);
   });
 
-  it('an application that fails everywhere accuses no member: a database may be down', () => {
+  it('no member is blamed when the application fails on all of them, because a database may be down', () => {
     const steps = playOn(deployed(closes(HTTP_503)), LONG_S);
     expect(actsIn(steps)).toEqual([]);
     expect(steps.at(-1)?.cluster.condition).toBe('Unknown');
@@ -70,7 +73,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
     ['refuses us', shut(REFUSED)],
     ['is filtered', shut(w.vanished)],
     ['is filtered, and a database is down', shut(w.vanished, HTTP_503)],
-  ])('nothing is touched where the port of all members %s', (_name, sight) => {
+  ])('no action is taken when the port of all members %s', (_name, sight) => {
     for (const state of [w.quorate(), INITIAL_STATE]) {
       const steps = playOn(deployed(sight, [4, 5, 6]), LONG_S, state);
       expect(actsIn(steps)).toEqual([]);
@@ -81,7 +84,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
     }
   });
 
-  it('members whose applications do not answer either are lost, as ever', () => {
+  it('members whose applications do not respond either are still treated as lost', () => {
     const { sights, instances = [] } = deployed(w.zombie);
     const sick = instances.map((each): Instance => ({ ...each, target: 'unhealthy' }));
     const steps = playOn({ sights, instances: sick }, LONG_S);
@@ -90,7 +93,7 @@ describe('after a rolling deploy to members that cannot be read', () => {
   });
 });
 
-describe('a newcomer that never answered', () => {
+describe('a new instance that has never responded', () => {
   const beside = (third: ProbeResponses, target: Instance['target'] = 'unhealthy'): w.Scene => ({
     sights: { 1: w.works(1, 2), 2: w.works(1, 2), 4: third },
     instances: [w.instance(1), w.instance(2), w.instance(4, { launchedAtMs: T0, target })],
@@ -114,7 +117,7 @@ describe('a newcomer that never answered', () => {
     expect(actsIn(playOn(scene, LONG_S))).toEqual([]);
   });
 
-  it('is unknown where the load balancer finds it healthy: the path that we call may be wrong', () => {
+  it('is unknown if the load balancer reports it healthy, because the probed path may be wrong', () => {
     const scene = beside(closes({ ...HTTP_503, detail: 'HTTP 404' }), 'healthy');
     expect(conditionOf(scene, LONG_S)).toBe('Unknown');
     expect(actsIn(playOn(scene, LONG_S))).toEqual([]);
@@ -126,14 +129,14 @@ describe('a newcomer that never answered', () => {
   });
 });
 
-describe('a member that worked', () => {
+describe('a member that has been healthy', () => {
   it('is dead when its port refuses connections, whatever an application in a separate process reports', () => {
     const steps = playOn({ sights: { ...w.HEALTHY_THREE.sights, 3: shut(REFUSED) } }, 30);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
 });
 
-describe('a member that is started again in place, now with REST off', () => {
+describe('a member that restarts in place with REST off', () => {
   const beside = (third: ProbeResponses, uuid: string): w.Scene => {
     const members = [1, 2, 3].map((n) => ({
       address: w.addressOf(n),
@@ -143,7 +146,7 @@ describe('a member that is started again in place, now with REST off', () => {
     return { sights: { 1: other, 2: other, 3: third } };
   };
 
-  it('is another process after a refused connection', () => {
+  it('counts as a new process after a refused connection', () => {
     const steps = w.play(
       [
         { fromMs: T0 + 1_000, scene: beside(REFUSED, 'uuid-3') },
@@ -156,24 +159,24 @@ describe('a member that is started again in place, now with REST off', () => {
     expect(steps.at(-1)?.nodes[2]).toMatchObject({ condition: 'Unknown', suspicion: null });
   });
 
-  it('is another process when the others list it under another name', () => {
+  it('counts as a new process when its peers list it with a new UUID', () => {
     const steps = playOn(beside(closes(), 'uuid-33'), LONG_S);
     expect(actsIn(steps)).toEqual([]);
   });
 
-  it('is the same process under the same name: it ran out of memory, and is evicted within its tolerance', () => {
+  it('counts as the same process with the same UUID: it ran out of memory, and is evicted within its tolerance', () => {
     const steps = playOn(beside(closes(), 'uuid-3'), 30);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
 
-  it('is the same one in a row of an older version, too', () => {
+  it('also counts as the same process in state written by an older version', () => {
     const text = JSON.stringify(w.quorate(), (key, value: unknown) => (key === 'answered' ? undefined : value));
     const steps = playOn(beside(closes(), 'uuid-3'), 30, JSON.parse(text) as State);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
 });
 
-describe('a member of Hazelcast 2.x, whose lists have no names, started again in place with REST off', () => {
+describe('a member of Hazelcast 2.x, whose member lists have no UUIDs, that restarts in place with REST off', () => {
   const listing = (...listed: readonly number[]): ProbeResponses => {
     const members = listed.map((n) => ({ address: w.addressOf(n), uuid: '' }));
     return { ...w.works(), view: { answer: 'ok', value: { members }, tookMs: 3 } };
@@ -184,7 +187,7 @@ describe('a member of Hazelcast 2.x, whose lists have no names, started again in
   const whole = beside(listing(1, 2, 3), 1, 2, 3);
   const state = w.play([{ fromMs: T0 - 20_000, scene: whole }], T0).at(-1)!.state;
 
-  it('is another process when the others dropped it, although its port was never seen closed', () => {
+  it('counts as a new process when its peers dropped it, although no probe found its port closed', () => {
     const steps = w.play(
       [
         { fromMs: T0 + 1_000, scene: beside(closes(), 1, 2) },
@@ -197,12 +200,12 @@ describe('a member of Hazelcast 2.x, whose lists have no names, started again in
     expect(steps.at(-1)?.nodes[2]).toMatchObject({ condition: 'Unknown', suspicion: null });
   });
 
-  it('is the same process while they list it: it ran out of memory, and is evicted within its tolerance', () => {
+  it('counts as the same process while its peers list it: it ran out of memory, and is evicted within its tolerance', () => {
     const steps = playOn(beside(closes(), 1, 2, 3), 30, state);
     expect(steps.find(({ plan }) => plan.kind === 'act')?.nowMs).toBe(T0 + 6_000);
   });
 
-  it('may be another process after half a minute without a probe, as long as it serves users', () => {
+  it('may be a new process after half a minute without a probe, as long as it serves requests', () => {
     const fromMs = T0 + 30_000;
     const steps = w.play([{ fromMs, scene: beside(closes(), 1, 2, 3) }], T0 + LONG_S * 1_000, {
       policy: ACTS,
@@ -223,20 +226,20 @@ describe('a fleet that is probed once a minute, whose members all close their co
     faultToleranceMs: 2 * MINUTE_MS,
   };
   const playAll = (sight: ProbeResponses) => {
-    // A load balancer takes some minutes to find them healthy again.
+    // A load balancer takes a few minutes to report restarted members as healthy again.
     const instances = [1, 2, 3].map((n) => w.instance(n, { target: 'unhealthy' }));
     const scene = { sights: { 1: sight, 2: sight, 3: sight }, instances };
     const options = { policy, state: w.quorate(), everyMs: MINUTE_MS };
     return w.play([{ fromMs: T0 + MINUTE_MS, scene }], T0 + 20 * MINUTE_MS, options);
   };
 
-  it('is left alone while they serve users: they were started again, now with REST off', () => {
+  it('is left alone while the members serve requests, because they restarted with REST off', () => {
     const steps = playAll(closes());
     expect(actsIn(steps)).toEqual([]);
     expect(steps.at(-1)?.cluster.condition).toBe('Unknown');
   });
 
-  it('is lost when they serve no user', () => {
+  it('is down when the members serve no requests', () => {
     const steps = playAll(w.zombie);
     expect(steps.at(-1)?.cluster.condition).toBe('Down');
     expect(actsIn(steps)).not.toEqual([]);

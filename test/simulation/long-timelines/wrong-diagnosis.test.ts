@@ -1,4 +1,4 @@
-/** I14: when the symptom follows a kill to the next member, killing stops. */
+/** Rule I14: Quorate stops killing members when the symptom moves to the next member after a kill. */
 import { describe, expect, it } from 'vitest';
 import { PARTLY_STALLED, play, STALLED, type Story } from '../../support/core/cluster.ts';
 
@@ -41,7 +41,7 @@ describe('after a stalled member was killed and backups are in sync again', () =
     expect(second({ 90: is }).kills).toEqual(['6 kill 2', kill]);
   });
 
-  it("an operator's command evicts it, and a third one is spared again", () => {
+  it("an operator's command evicts the second stalled member, and a third is spared again", () => {
     const nodes = { 2: { 1: STALLED }, 3: { 50: STALLED }, 4: { 100: STALLED } };
     const { kills, reasons } = play({ size: 7, nodes, orders: { 60: ['evict', 3] }, untilS: 110 });
     expect(kills).toEqual(['6 kill 2', '60 kill 3']);
@@ -68,7 +68,7 @@ it('after an island was killed, a second island is spared', () => {
   expect(reasons).toContain('moves from member to member');
 });
 
-it('the kill of a member that hung says nothing about a later stall', () => {
+it('the kill of a hung member does not block the kill of a member that stalls later', () => {
   const { kills } = play({ size: 7, nodes: { 2: { 1: 'hung' }, 3: { 90: STALLED } }, untilS: 100 });
   expect(kills).toEqual(['11 kill 2', '95 kill 3']);
 });

@@ -1,4 +1,7 @@
-/** What must hold in the pinned stories in which AWS takes instances away, whatever their times. */
+/**
+ * Assertions on the pinned stories in which AWS takes instances away. Unlike the pins, they do not depend on exact
+ * times.
+ */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import { drive, type Played, type Script } from '../world/drive.ts';
@@ -11,7 +14,7 @@ const kinds = ({ acts }: Played): readonly string[] => acts.map(({ act }) => act
 const firstS = ({ acts }: Played, kind: string): number =>
   ((acts.find(({ act }) => act.kind === kind)?.atMs ?? Infinity) - T0) / 1_000;
 
-it('an instance that EC2 ends is replaced at once while health checks are suspended', async () => {
+it('an instance that EC2 terminates is replaced at once while health checks are suspended', async () => {
   const played = await play('EC2 ends one during a database outage, ELB checks');
   expect(firstS(played, 'replace')).toBeLessThan(30 + 20);
   expect(played.reports.at(-1)?.cluster.core).toHaveLength(3);
@@ -42,7 +45,7 @@ describe('members that leave together', () => {
     ['spot-three', 'every session'],
     ['a scale-in by two with a long drain, no backup reports', 'about 10 %'],
     ['a scale-in by two with a long drain, shadow mode', 'about 10 %'],
-  ])('%s: none is stopped, and the notice pages with the expected loss', async (name, loss) => {
+  ])('%s: none is stopped, and a page gives the expected loss', async (name, loss) => {
     const played = await play(name);
     const [page] = played.messages;
     expect(kinds(played)).not.toContain('stop');
@@ -71,7 +74,7 @@ describe('members that leave together', () => {
 });
 
 describe('an instance refresh', () => {
-  it('whose members cannot join is halted, and the page says how to cancel it', async () => {
+  it('whose members cannot join is halted, and the page explains how to cancel it', async () => {
     const played = await play('failing-refresh');
     const page = played.messages.find(({ kind }) => kind === 'page');
     expect(played.users.lostShare).toBe(0);
@@ -81,7 +84,7 @@ describe('an instance refresh', () => {
     expect(page?.text.split('\n').length).toBeLessThanOrEqual(10);
   });
 
-  it('stays held while the old members stall', async () => {
+  it('stays halted while the old members stall', async () => {
     const played = await play('a held refresh, and all stall');
     expect(kinds(played)).not.toContain('unsuspend');
   });

@@ -5,7 +5,7 @@ import { type Fault, type Restart, STALL, type Strain, type Trouble } from '../w
 /** @param atS seconds after the start of the story */
 export type Strike = (member: number, atS?: number) => Trouble;
 
-/** Off the whole second, so that no fault coincides with a tick. */
+/** A timestamp slightly after the whole second, so that no fault coincides with a tick. */
 export const at = (seconds = 0): number => T0 + seconds * 1_000 + 137;
 
 export const ofProcess =

@@ -1,6 +1,6 @@
 /**
- * Stories that random search has found, each named after what must hold in it. Operators repair everything after 11
- * min.
+ * Stories found by random search, each named after the property that must hold in it. Operators repair everything after
+ * 11 minutes.
  */
 
 import { T0 } from '../../support/core/world.ts';

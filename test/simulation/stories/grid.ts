@@ -1,4 +1,4 @@
-/** The complete grid: nothing in it is drawn or chosen. */
+/** The complete grid of faults: every combination is included, with no sampling or selection. */
 import { PRODUCTION } from '../world/faults.ts';
 import { FAULTS } from './faults.ts';
 import { type Story, story } from './story.ts';
@@ -13,7 +13,7 @@ export const pairsWith = (second: number): readonly Story[] =>
     ),
   );
 
-/** Every fault alone, with production's times, and with both types of Auto Scaling's health check. */
+/** Every fault alone, with production timings, and with both Auto Scaling health check types. */
 export const SINGLES: readonly Story[] = ALL.flatMap(([name, strike]) =>
   [2, 3, 5, 9].flatMap((nodes) => [
     story(`${name} 2 of ${nodes}`, 7, { ...PRODUCTION, nodes }, [strike(2)]),

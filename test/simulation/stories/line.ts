@@ -1,4 +1,4 @@
-/** A played story as one line of a golden file. */
+/** Formats the result of a story as one line of a golden file. */
 import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { type Action, blocksOf } from '../../../src/core/model/actions.ts';
 import { T0 } from '../../support/core/world.ts';
@@ -13,7 +13,9 @@ const nameOf = (act: Action): string => {
   return `${act.kind} ${act.side}${act.kind === 'scale' ? ` to ${act.desired}` : ''}`;
 };
 
-/** An event is shown twice at most. Its further repeats are counted, with the time of the last. */
+/**
+ * Formats events in time order. An event that occurs more than twice is shown at its first and last time, with a count.
+ */
 const timeline = (events: readonly (readonly [atMs: number, words: string])[]): string => {
   const shown = [...Map.groupBy(events, ([, words]) => words).values()].flatMap((same) =>
     same.length <= 2 ? same : [same[0]!, [same.at(-1)![0], `${same[0]![1]} (#${same.length})`] as const],

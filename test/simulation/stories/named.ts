@@ -1,4 +1,7 @@
-/** What the grid does not reach: the other actions, operators' commands, other policies, and ordinary outages from public reports. */
+/**
+ * Stories that the grid does not cover: the remaining actions, operators' commands, other policies, and common outages
+ * from public reports.
+ */
 import { FAST } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/world.ts';
 import { type Fleet, PRODUCTION, type Trouble } from '../world/faults.ts';
@@ -54,7 +57,7 @@ const ACTIONS: readonly Story[] = [
   story('shadow mode, quorum lost', 2, { policy: { mode: 'shadow' } }, [hang(1), hang(2)]),
 ];
 
-/** Each of these is played under every variant of the fleet below. */
+/** Each of these faults runs with every fleet variant in `VARIANTS`. */
 const SEVERE: Readonly<Record<string, readonly [nodes: number, ...Trouble[]]>> = {
   hang: [3, hang(2)],
   'two hang': [3, hang(1), hang(2)],
@@ -166,7 +169,7 @@ const ORDINARY: readonly Story[] = [
 
 const outOfMetaspace = ofProcess({ kind: 'zombie', goodIn10: 0 });
 
-/** test/simulation/stories/permit.test.ts asserts what must hold in these. */
+/** test/simulation/stories/permit.test.ts makes assertions on these stories. */
 const PERMIT: readonly Story[] = [
   story('retire after the listener was put back', 6, SOON_STALLED, [
     stall(1),
@@ -204,7 +207,7 @@ const SOON_DROPPED = { heartbeatMs: 10_000, bootMs: 30_000 };
 const CUT = { at: at(), lastsMs: 90_000 };
 const restart = command('restart');
 
-/** test/simulation/stories/restart.test.ts asserts what must hold in these. */
+/** test/simulation/stories/restart.test.ts makes assertions on these stories. */
 const RESTART: readonly Story[] = [
   ...(
     ['hang', 'crash', 'host-gone', 'gc', 'waves', 'stall', 'poison', 'flap', 'stop', 'reboot', 'zone-cut'] as const
@@ -242,7 +245,7 @@ const RESTART: readonly Story[] = [
   ),
   story('two cut off while SSM works, the survivor pauses', 5, { ...SOON_DROPPED, bootMs: 90_000 }, [
     ...[0, 1].flatMap((node): Trouble[] => [
-      // A cut link drops no member in this world, but a pause does.
+      // In the simulation a cut link does not make peers drop a member, but a pause does.
       ofProcess({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
       { ...CUT, what: 'lossy', observer: 'probe-a', node, as: 'vanished' },
       { ...CUT, what: 'lossy', observer: 'probe-b', node, as: 'vanished' },

@@ -1,4 +1,4 @@
-/** What must hold in the pinned stories about harm, whatever their times. */
+/** Assertions on the pinned stories about harmful actions. Unlike the pins, they do not depend on exact times. */
 import { describe, expect, it } from 'vitest';
 import { activeGroupState, INITIAL_STATE } from '../../../src/core/model/state.ts';
 import { POLICY, T0 } from '../../support/core/world.ts';
@@ -21,7 +21,7 @@ const destroyed = ({ acts }: Played): readonly string[] => [
 const pages = ({ messages }: Played): string =>
   messages.flatMap(({ kind, subject }) => (kind === 'page' ? subject : [])).join('\n');
 
-it('retire is refused while the listener forwards to the old group, and says so', async () => {
+it('retire is refused, with the reason, while the listener forwards to the old group', async () => {
   const played = await play('retire after the listener was put back');
   expect(destroyed(played)).toEqual([]);
   expect(played.state?.orders).toMatchObject([
@@ -37,9 +37,9 @@ it('a retained record of the active group is dropped, and retire is refused', as
   expect(played.state?.orders).toMatchObject([{ status: 'refused' }]);
 });
 
-describe('late is not silent', () => {
+describe('members that respond late are not treated as silent', () => {
   it.each(['all starved, rebuild', 'all starved, rebuild, ELB checks', 'all run 0.6 s of each 6 s'])(
-    '%s: nothing is destroyed, and a page says that the cluster is stalled',
+    '%s: nothing is destroyed, and a page reports a stalled cluster',
     async (name) => {
       const played = await play(name);
       expect([destroyed(played), played.users.lostShare]).toEqual([[], 0]);
@@ -47,14 +47,14 @@ describe('late is not silent', () => {
     },
   );
 
-  it('a cluster that stays late fails over like a stalled one, and its group is kept', async () => {
+  it('a cluster that keeps responding late fails over like a stalled one, and its group is retained', async () => {
     const played = await play('all starved for good, standby');
     const switched = played.acts.find(({ act }) => act.kind === 'switch');
     expect(switched?.atMs).toBeGreaterThan(T0 + POLICY.stallFailoverMs);
     expect([destroyed(played), played.state?.retained?.side]).toEqual([[], 'blue']);
   });
 
-  it('one late member among healthy peers is evicted', async () => {
+  it('one member that responds late among healthy peers is evicted', async () => {
     expect(destroyed(await play('one starved among healthy peers'))).toEqual(['i-2']);
   });
 

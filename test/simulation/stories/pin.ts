@@ -6,14 +6,14 @@ import { lineOf } from './line.ts';
 import { isPlayed, pinnedLineOf } from './sample.ts';
 import type { Story } from './story.ts';
 
-/** Plays the stories through the real loop, and compares them with pinned/FILE.txt. */
+/** Runs the stories through the real controller loop, and compares the results with pinned/FILE.txt. */
 export const pin = (file: string, stories: readonly Story[]): void => {
   const played = stories.filter(({ name }) => isPlayed(file, name));
 
   describe(`${played.length} of ${stories.length} stories`, () => {
     const unknown: string[] = [];
 
-    it('go as pinned; if a change is meant, run `npm run test:decisions -- -u` and say why in the commit', async () => {
+    it('match their pins; if the change is intended, run `npm run test:decisions -- -u` and give the reason in the commit', async () => {
       const lines = new Map(stories.map(({ name }) => [name, pinnedLineOf(file, name)]));
       for (const { name, script } of played) {
         const result = await drive(script);
@@ -24,7 +24,7 @@ export const pin = (file: string, stories: readonly Story[]): void => {
       await expect(`${[...lines.values()].join('\n')}\n`).toMatchFileSnapshot(`pinned/${file}.txt`);
     });
 
-    it('fail only as lab/user-judge/known-failures.ts lists', () => {
+    it('have only the failures listed in lab/user-judge/known-failures.ts', () => {
       expect(unknown).toEqual([]);
     });
   });

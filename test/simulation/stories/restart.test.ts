@@ -1,4 +1,7 @@
-/** What must hold in the pinned stories about the drain and the restart, whatever their times. */
+/**
+ * Assertions on the pinned stories about the early drain and the restart. Unlike the pins, they do not depend on exact
+ * times.
+ */
 import { describe, expect, it } from 'vitest';
 import { T0 } from '../../support/core/world.ts';
 import { drive, failuresOf, type Played, type Script } from '../world/drive.ts';
@@ -6,7 +9,7 @@ import { NAMED } from './named.ts';
 
 const scriptOf = (name: string): Script => NAMED.find((each) => each.name === name)!.script;
 const play = async (name: string): Promise<Played> => await drive(scriptOf(name));
-/** The kinds of action, each at its first time. */
+/** The distinct kinds of action, in order of first occurrence. */
 const kinds = ({ acts }: Played): readonly string[] => [
   ...new Set(acts.map(({ act }) => act.kind).filter((kind) => kind !== 'ask')),
 ];
@@ -25,7 +28,7 @@ describe('the early drain', () => {
     expect(firstS(played, 'deregister')).toBeLessThan(firstS(played, 'kill') - 3);
   });
 
-  it('keeps a member that pauses again and again deregistered', async () => {
+  it('does not register a member again while it pauses repeatedly', async () => {
     expect(kinds(await play('restart: waves'))).toEqual(['deregister']);
   });
 
@@ -39,13 +42,13 @@ describe('the early drain', () => {
     expect(firstS(await play(`host-gone of 3, dropped after ${s} s`), 'replace')).toBeLessThan(330);
   });
 
-  it('spares the users of an island, so its eviction pages nobody', async () => {
+  it('keeps traffic away from an island, so its eviction sends no page', async () => {
     const played = await play('a drained member wakes as an island');
     expect(kinds(played)).toContain('kill');
     expect(played.messages.map(({ subject }) => subject).join()).not.toContain('needs you');
   });
 
-  it('spares two members that fail together', async () => {
+  it('does not apply to two members that fail together', async () => {
     const played = await play('fast: two hang');
     expect(firstS(played, 'deregister')).toBeGreaterThan(10);
   });
@@ -120,7 +123,7 @@ it.each(['restart: two crash', 'restart: all crash'])(
   },
 );
 
-it('restarted members do not supply the quorum that kills the only survivor', async () => {
+it('restarted members do not count towards a quorum that would kill the only survivor', async () => {
   expect(kinds(await play('restart: two crash, and the survivor pauses'))).not.toContain('kill');
 });
 
@@ -130,10 +133,13 @@ describe('the profile fast', () => {
     expect(failed(await play(name))).toBeLessThan(0.65 * failed(await play(name.replace('fast', 'restart'))));
   });
 
-  it.each(['fast: gc', 'fast: a pause of 2 s'])('%s: the host refuses, and nothing counts as a kill', async (name) => {
-    const played = await play(name);
-    expect([played.state?.kills, played.messages, played.state?.silences?.longest.length]).toEqual([[], [], 1]);
-  });
+  it.each(['fast: gc', 'fast: a pause of 2 s'])(
+    '%s: the host refuses the kill, and no kill is counted',
+    async (name) => {
+      const played = await play(name);
+      expect([played.state?.kills, played.messages, played.state?.silences?.longest.length]).toEqual([[], [], 1]);
+    },
+  );
 
   it('keeps the usual tolerance while backups are not known to be in sync', async () => {
     expect(firstS(await play('fast: hang, no backup reports'), 'kill')).toBeGreaterThan(10);
@@ -157,7 +163,7 @@ describe('members that hang outside the cluster during a failover', () => {
     expect(kinds(played).filter((kind) => ['kill', 'switch'].includes(kind))).toEqual(['kill', 'switch']);
   });
 
-  it('are told apart from members that are only cut off, whose return cancels the failover', async () => {
+  it('are distinguished from members that are only cut off, whose return cancels the failover', async () => {
     const played = await play('two cut off while SSM works, the survivor pauses');
     expect(kinds(played)).toEqual(['scale', 'suspend', 'unsuspend']);
   });

@@ -1,6 +1,6 @@
 /**
- * `STORIES=sample`, as in `npm test`, plays only the shortest pinned story of each outcome, and `STORIES=rest` only the others. A story
- * that is not played keeps its line.
+ * `STORIES=sample`, as in `npm test`, runs only the shortest pinned story of each outcome, and `STORIES=rest` runs only
+ * the others. A story that does not run keeps its pinned line.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -17,7 +17,10 @@ const PINNED: ReadonlyMap<string, string> = new Map(
   ),
 );
 
-/** The kinds of actions, the loss, the blocking rules and the ending; not the times, counts, targets or messages. */
+/**
+ * A story's outcome: the kinds of action, the loss, the blocking rules and the final state, without times, counts,
+ * targets or messages.
+ */
 const outcomeOf = (line: string): string => {
   const [, actions = '', , , ...rest] = line.split(' | ');
   const kinds = new Set(actions.match(/(?<=\d )[a-z]\w+(?= )/g));
@@ -27,14 +30,14 @@ const outcomeOf = (line: string): string => {
 /** The time of the story's last action or message. */
 const secondsOf = (line: string): number => Math.max(0, ...(line.match(/\d+\.\d(?= )/g) ?? []).map(Number));
 
-/** Of several entries with one key, a map keeps the last. */
+/** Sorted longest first, because a `Map` keeps the last of several entries with the same key. */
 const shortestOfOutcome = new Map(
   [...PINNED.values()].toSorted((a, b) => secondsOf(b) - secondsOf(a)).map((line) => [outcomeOf(line), line]),
 );
 
 export const pinnedLineOf = (file: string, name: string): string | undefined => PINNED.get(`${file} ${name}`);
 
-/** A new story has no line yet, and is always played. */
+/** A new story has no pinned line yet, and always runs. */
 export const isPlayed = (file: string, name: string): boolean => {
   const line = pinnedLineOf(file, name);
   const part = process.env['STORIES'];

@@ -3,7 +3,7 @@ import type { Script } from '../world/drive.ts';
 import { type Fleet, HEALTHY_FLEET, type Trouble } from '../world/faults.ts';
 
 export interface Story {
-  /** Unique, and without `|`. */
+  /** Must be unique, and must not contain `|`. */
   readonly name: string;
   readonly script: Script;
 }
@@ -12,8 +12,9 @@ export interface Story {
 const WATCHED_FOR_MS = 30_000;
 
 /**
- * By default three members with quick boots, a standby, and `failover: act`. Nobody comes to help. A story ends after `minutes`, or when
- * no request has failed and nothing has been under way for 20 s after its last trouble.
+ * Builds a story. The default fleet has three members that boot quickly, a standby group, and `failover: act`. No
+ * operator intervenes. A story ends after `minutes`, or once, after its last trouble, no request has failed and no
+ * operation has been in progress for 20 s.
  */
 export const story = (name: string, minutes: number, fleet: Partial<Fleet>, troubles: readonly Trouble[]): Story => {
   const untilMs = T0 + minutes * 60_000;

@@ -1,4 +1,4 @@
-/** Prints a line every ten seconds, which reads the same on a terminal and in a log. */
+/** Prints a progress line every ten seconds, in a format that suits both a terminal and a log. */
 import type { Reporter, TestModule, TestSpecification } from 'vitest/node';
 
 const EVERY_MS = 10_000;

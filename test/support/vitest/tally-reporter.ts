@@ -1,7 +1,7 @@
 import type { SerializedError } from 'vitest';
 import type { Reporter, TestCase, TestModule } from 'vitest/node';
 
-/** Stands for the file of an error that no test file caused. */
+/** The placeholder file name for an error that no test file caused. */
 const UNKNOWN_FILE = '?';
 
 export default class Tally implements Reporter {
@@ -27,7 +27,7 @@ export default class Tally implements Reporter {
       ...modules.filter((m) => !m.ok()).map((m) => m.moduleId),
       ...errors.map(({ VITEST_TEST_PATH: file }) => (typeof file === 'string' ? file : UNKNOWN_FILE)),
     ]);
-    // A failed hook of a suite fails its file, but no test.
+    // A failed suite hook fails its file without failing any test.
     failed = Math.max(failed, files.size);
     for (const file of files) process.stdout.write(`\nfailed file: ${file}`);
     process.stdout.write(`\n${passed} passed, ${failed} failed${skipped ? `, ${skipped} skipped` : ''}\n`);

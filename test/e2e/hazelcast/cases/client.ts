@@ -4,7 +4,7 @@ import { canaryOf, createClusterProber, healthOf } from '../observer.ts';
 import type { Stage } from '../stage.ts';
 
 export const clientCases = ({ release, all }: Stage): void => {
-  it('with another cluster name gets no canary, and every other probe still works', async () => {
+  it('has no canary result if the prober uses another cluster name, and every other probe still works', async () => {
     const other = createClusterProber(release, 'another');
     const seen = await other.see(all());
     other.close();

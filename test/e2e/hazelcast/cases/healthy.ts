@@ -19,7 +19,7 @@ export const healthyCases = (stage: Stage): void => {
     expect(viewOf(seen, third())).toEqual(viewOf(seen, first()));
   });
 
-  it('names its members by uuid, or by none where it has none', async () => {
+  it('identifies its members by UUID, except on 2.x, which has none', async () => {
     const { view } = memberResponsesOf(await observer().see(all()), first());
     const uuids = view.answer === 'ok' ? view.value.members.map(({ uuid }) => uuid) : [];
 
@@ -27,7 +27,7 @@ export const healthyCases = (stage: Stage): void => {
     expect(uuids.every((uuid) => uuid === '')).toBe(release.line === '2.x');
   });
 
-  it('reports its backups in sync, if its release can', async () => {
+  it('reports that its backups are in sync, if the release supports that', async () => {
     const safe = { answer: 'ok', value: true };
     let told: unknown;
     await eventually(SOON_MS, 'it is safe', async () => {
@@ -39,7 +39,7 @@ export const healthyCases = (stage: Stage): void => {
     expect(told).toMatchObject(release.line === '2.x' ? [null, null, null] : [safe, safe, safe]);
   });
 
-  it('answers the canary of every member, an unused cluster included', async () => {
+  it('answers the canary on every member, even if the cluster is unused', async () => {
     await stage.untilCanaries(all(), canaryIs(stage, 'ok'));
   });
 

@@ -7,7 +7,7 @@ import { canaryIs, SOON_MS, type Stage } from '../stage.ts';
 export const hungCases = (stage: Stage): void => {
   const { hasClient, observer, all, addresses, first, second, third } = stage;
 
-  it('with one hung member shows that member silent after the handshake, and the others healthy', async () => {
+  it('reports a hung member as silent after the TCP handshake, and the others as healthy', async () => {
     second().hang();
     const crossings = [crossingOf({ via: first(), to: second() })];
     const seen = await observer().see(all(), { crossings });
@@ -15,17 +15,17 @@ export const hungCases = (stage: Stage): void => {
     expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'silent/answerTimeout', 'ok']);
     expect(memberResponsesOf(seen, second()).tcp.answer).toBe('ok');
     expect(viewOf(seen, first()).toSorted()).toEqual(addresses());
-    // Over REST the others may have been asked for the hung member's key, in which case their canaries pause.
+    // Over REST, a healthy member may have been asked for a key that the hung member owns, which pauses its canary.
     const spared = [first(), third()].map((member) => canaryOf(seen, member));
     const allowed = hasClient ? ['ok', 'ok'] : spared.filter((answer) => answer !== 'silent');
     expect(spared).toEqual(allowed);
-    // By REST, an answer that missed the previous round's deadline is reported in this one.
+    // Over REST, a response that missed one round's deadline is reported in the next round.
     const later = hasClient ? seen : await observer().see(all());
     expect(canaryOf(later, second())).not.toBe('ok');
     expect(seen.crossings[0]?.answer).toBe(hasClient ? 'silent' : 'none');
   });
 
-  it('works as before when that member resumes', async () => {
+  it('recovers when the hung member resumes', async () => {
     second().resume();
     await eventually(SOON_MS, 'every member answers', async () => {
       const seen = await observer().see(all());

@@ -7,7 +7,7 @@ import { canaryIs, SOON_MS, type Stage } from '../stage.ts';
 export const killedCases = (stage: Stage): void => {
   const { observer, all, first, second, third } = stage;
 
-  it('of which one member is killed shows that its host refuses, and a list without it', async () => {
+  it("drops a killed member from the member list, and that member's host refuses connections", async () => {
     await third().kill();
     await eventually(SOON_MS, 'the others list two', async () => {
       const seen = await observer().see(all());

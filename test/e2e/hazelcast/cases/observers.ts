@@ -15,7 +15,7 @@ import { startFrozen } from '../frozen.ts';
 import { requestOf } from '../observer.ts';
 import { SOON_MS, type Stage } from '../stage.ts';
 
-/** Lambda freezes a prober between rounds. When time allows, set this longer than any timeout of the client. */
+/** Lambda freezes a prober between rounds. For a thorough run, set `FREEZE_S` longer than any timeout of the client. */
 const FREEZE_MS = Number(process.env['FREEZE_S'] ?? 2) * 1_000;
 
 export const proberCases = ({ release, observer, all }: Stage): void => {

@@ -1,4 +1,4 @@
-/** The third member's partition threads block for ever, which is how a deadlock looks from outside. */
+/** The third member's partition threads block forever, which is how a deadlock appears from outside. */
 import { expect, it } from 'vitest';
 import { findJdk } from '../../../../lab/setup/tools.ts';
 import { eventually, type Member } from '../cluster.ts';
@@ -14,11 +14,11 @@ import {
 import type { Release } from '../releases.ts';
 import { SOON_MS, type Stage } from '../stage.ts';
 
-/** Java's `Thread.suspend`, which blocks a member of 2.x. */
+/** The first Java version without a working `Thread.suspend`, which the test uses to block a 2.x member. */
 const SUSPENDS_BEFORE = 20;
 
 export const stuckByClient = ({ observer, all, addresses, first, third }: Stage): void => {
-  it('with one stuck member answers every HTTP probe; only the canary identifies it', async () => {
+  it('answers every HTTP probe on a stuck member, which only the canary identifies', async () => {
     await third().tell('stick', 'stuck');
     const suspected = await observer().see(all());
     const { canary } = memberResponsesOf(suspected, third());
@@ -65,7 +65,7 @@ export const expectPartialStall = async (release: Release, member: Member): Prom
 };
 
 export const stuckByRest = ({ observer, all, third }: Stage): void => {
-  it('with one stuck member identifies it after some rounds, and no other', async ({ skip }) => {
+  it('identifies the stuck member after a few rounds, and no other member', async ({ skip }) => {
     if ((findJdk()?.version ?? 0) >= SUSPENDS_BEFORE) skip('this Java suspends no thread');
     await third().tell('stick', 'stuck');
     let turn = 0;
@@ -87,7 +87,7 @@ export const stuckByRest = ({ observer, all, third }: Stage): void => {
 };
 
 export const notNamed = (): void => {
-  it('with one stuck member identifies none', ({ skip }) => {
+  it('cannot identify a stuck member', ({ skip }) => {
     skip('a stuck member of 3.x looks like every other one: docs/adr/0004');
   });
 };

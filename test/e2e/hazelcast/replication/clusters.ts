@@ -1,4 +1,4 @@
-/** Two real clusters with different names, and what users do on them. */
+/** Two real clusters with different names, clients that act as their users, and a replication worker between them. */
 import { Client } from 'hazelcast-client';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
 import { connectSides } from '../../../../src/sessions/hazelcast/connect.ts';

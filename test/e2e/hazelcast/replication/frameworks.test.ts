@@ -29,7 +29,7 @@ interface SetUp {
   readonly hasStore?: boolean;
 }
 
-/** `test:full -- --fast` plays this one, which has both of the set-ups that are hardest to copy. */
+/** `test:full -- --fast` runs only this setup, which combines the two settings that are hardest to replicate. */
 const EVERYDAY: SetUp = {
   name: 'Spring Session in OBJECT format, with a shared write-behind MapStore',
   framework: SPRING_SESSION,
@@ -100,7 +100,7 @@ const visitAll = async (
     }),
   );
 
-/** The entries in a cluster's memory. Reading them this way neither loads nor changes any. */
+/** Reads the entries in a cluster's memory, without loading or changing any. */
 const entriesOf = async (side: Side, map: string): Promise<readonly Entry[]> => {
   const opened = await connectKept(side, [map]);
   if (!opened.ok) throw new Error(opened.error);
@@ -141,7 +141,7 @@ describe.skipIf(isMissing)('a failover keeps carts, logouts and expiry', () => {
       const { maps } = await checkSide(oldSide, ['sessions']);
       expect(maps.ok && describeWrongMapNames(maps.value)).toContain(`"${map}" (32 entries)`);
 
-      // The first use makes the new cluster load the whole store, where that is configured.
+      // The first use of the map makes the new cluster load the whole store, if the setup is configured to.
       await entriesOf(freshSide, map);
       await visitAll(old, 'logout', early);
       // A write-behind store still has the earlier carts when the copy begins.

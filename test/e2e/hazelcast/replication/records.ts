@@ -44,7 +44,9 @@ class SessionSerializer implements CompactSerializer<Session> {
   };
 }
 
-/** @param release gives the types their own names, which are unknown to a cluster that has only seen other releases */
+/**
+ * @param release a suffix for the type names, so that a cluster that has only seen other releases does not know them
+ */
 export const applicationOf = async ({ cluster, port, addresses }: Side, release: string): Promise<Client> =>
   await Client.newHazelcastClient({
     clusterName: cluster,

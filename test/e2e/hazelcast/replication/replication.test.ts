@@ -115,7 +115,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect((await running.end()).phase).toBe('ended');
   });
 
-  it('replication replaces a connection that stalls while its member answers on others', async () => {
+  it('replication replaces a stalled connection to a member that responds on other connections', async () => {
     const source: Sessions = await sides.oldUsers.getMap('stalled');
     const copy: Sessions = await sides.freshUsers.getMap('stalled');
     const keys = keysOf('stalled');
@@ -140,7 +140,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
     expect(await carrying.end()).toMatchObject({ unreachable: 0, conflicts: 0 });
   });
 
-  it('replication does not hang with a hung member, and copies its share once it is gone', async () => {
+  it("replication continues while a member hangs, and copies that member's entries once it is gone", async () => {
     const late: Sessions = await sides.oldUsers.getMap('late');
     const keys = keysOf('late');
     await Promise.all(keys.map(async (key) => await late.set(key, `of ${key}`, 0, 0)));
@@ -162,7 +162,7 @@ describe.skipIf(isMissing)('between two real clusters', () => {
 
   const { vault, row } = createMemoryBucket(() => Date.now());
 
-  it('a snapshot saves all entries, and extends no expiry by reading', async () => {
+  it('a snapshot saves all entries, and its reads extend no expiry', async () => {
     const kept: Sessions = await sides.oldUsers.getMap('kept');
     await Promise.all(keysOf('kept').map(async (key) => await kept.set(key, key, HOUR_MS, 0)));
     await kept.set('idle', 'of idle', 0, HOUR_MS / 2);

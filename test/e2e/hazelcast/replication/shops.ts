@@ -55,10 +55,10 @@ interface Placement {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Generous, because the machine may be busy. */
+/** The timeout is generous, because the machine may be busy. */
 const START_MS = 200_000;
 const REQUEST_MS = 60_000;
-/** Stack frames and routine lines would hide why a server ended. */
+/** Matches stack frames and routine log lines, which would hide why a server exited. */
 const NOISE = /^(\tat |.*INFO).*\n/gm;
 const FLAGS = [
   '-Xmx160m',
@@ -68,7 +68,7 @@ const FLAGS = [
   '-Dhazelcast.socket.bind.any=false',
 ];
 
-/** The process ends with the one that started it. */
+/** Starts a shop, whose process exits with this process. */
 export const startShop = async (
   { project, mainClass, site }: Framework,
   { address, cluster, folder, environment }: Placement,

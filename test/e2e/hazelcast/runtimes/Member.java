@@ -10,7 +10,7 @@ class Member {
         Thread.sleep(1_000);
         Files.writeString(Path.of("/opt/test/graceful"), "yes");
       } catch (Exception ignored) {
-        // The test then misses the file.
+        // The test detects this failure by the missing file.
       }
     }));
     try (var server = new ServerSocket(Integer.parseInt(port[0]))) {

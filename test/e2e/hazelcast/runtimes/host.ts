@@ -55,7 +55,7 @@ export const canBoot =
 /** Runs the remaining arguments in the control group. */
 const inGroup = (group: string): readonly string[] => ['-c', 'echo $$ >"$0/cgroup.procs" && exec "$@"', group];
 
-/** @param folders are copied to /opt/test, by their new names */
+/** @param folders source folders to copy into /opt/test, keyed by their name there */
 export const bootRealHost = async (folders: Readonly<Record<string, string>>): Promise<RealHost> => {
   const folder = mkdtempSync(join(tmpdir(), 'quorate-runtimes-'));
   for (const [name, source] of Object.entries(folders)) {

@@ -16,7 +16,7 @@ import {
 } from '../../../support/host/victim.ts';
 
 const canRun = process.platform === 'linux' && hasTool('ss') && hasTool('flock');
-/** Not part of the project: the test that needs it is skipped without. */
+/** Java is not part of the project: the tests that need it are skipped if it is missing. */
 const JVM = 'java';
 const hasJdk = hasTool(JVM) && hasTool('jcmd');
 
@@ -52,7 +52,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     expect(await host.systemctlCalls()).not.toContain('stop --no-block member.service');
   };
 
-  it('kills the process that listens on the port, and says so', async () => {
+  it('kills the process that listens on the port, and reports it', async () => {
     const ran = await host.run();
     expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
     expect(ran.lastLine).toMatch(new RegExp(`^killed pid ${victim.pid} \\(started 20\\d\\d-.*Z\\), fence 7$`));
@@ -78,7 +78,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     ['a unit that runs something else', 'member.service', false],
     ['a container engine', 'docker.service', true],
     ["user data's unit", 'cloud-final.service', true],
-  ])('kills the listener alone if the fleets file names %s', async (_, Service, isParent) => {
+  ])('kills only the listener if the fleets file names %s', async (_, Service, isParent) => {
     const other = await createWrapper();
     await host.setMainPid(other.pid);
     const ran = await host.run({ Service, ...(isParent && { Port: `${other.port}` }) });
@@ -90,17 +90,17 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
   });
 
-  it('says what it searched, and fails, if it finds neither the member nor an owner', async () => {
+  it('fails, and reports what it searched, if it finds neither the member nor an owner', async () => {
     const line = /^failed: member not found: nothing listens on port 1, .* member.service is not set$/;
     await expectRefusal({ Service: 'none', Port: '1' }, 24, line);
     await expectRefusal({ Service: 'docker.service', Port: '1' }, 24, /runs more than the member$/);
   });
 
-  it('kills nothing but a JVM without a unit', async () => {
+  it('kills only a JVM when there is no unit', async () => {
     await expectRefusal({ Service: 'none' }, 22, /, which is not a JVM$/);
   });
 
-  it('asks systemd to stop the unit before the kill, so that it is not started again', async () => {
+  it('asks systemd to stop the unit before the kill, so that it is not restarted', async () => {
     await host.run();
     expect(await host.systemctlCalls()).toEqual([
       expect.stringMatching(/^show member.service /),
@@ -110,14 +110,14 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     ]);
   });
 
-  it('keeps a service down that its supervisor starts again at once', async () => {
+  it('keeps a service down that its supervisor would restart immediately', async () => {
     const { port } = victim;
     const node = process.execPath;
     const again = `while [ ! -e "$0/stopped" ]; do "${node}" -e "require('node:net').createServer().listen(${port}, '127.0.0.1', () => console.log(${port}))"; done`;
     victim.process.kill('SIGKILL');
     await victim.ended;
     const supervisor = await victimOf(
-      // Its last words on stderr are the shell's note that its child was killed.
+      // Ignore stderr, where the shell reports that its child was killed.
       spawn('bash', ['-c', again, host.root], { stdio: ['ignore', 'pipe', 'ignore'] }),
     );
     const [listener] = (await readFile(`/proc/${supervisor.pid}/task/${supervisor.pid}/children`, 'utf8')).split(' ');
@@ -126,7 +126,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     expect(await supervisor.ended).toBe(null);
   });
 
-  it('says so when something starts it again all the same', async () => {
+  it('fails when something restarts the member anyway', async () => {
     const listen = `require('node:net').createServer().listen(${victim.port}, '127.0.0.1', () => console.log('up'))`;
     const onKill = join(host.root, 'on-kill');
     await writeFile(
@@ -152,7 +152,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     });
   });
 
-  it('does not claim to have killed a process that ended by itself', async () => {
+  it('does not claim to have killed a process that exited on its own', async () => {
     victim.process.kill('SIGKILL');
     await victim.ended;
     expect(await host.run()).toMatchObject({
@@ -161,7 +161,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     });
   });
 
-  it('does the work of simultaneous deliveries once', async () => {
+  it('kills only once for concurrent deliveries', async () => {
     const runs = Array.from({ length: 4 }, async () => await host.run());
     const lines = (await Promise.all(runs)).map((ran) => ran.lastLine);
     expect(lines.filter((line) => line.startsWith('killed'))).toHaveLength(1);
@@ -170,35 +170,35 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     expect(lines.filter((line) => !isHarmless.test(line))).toEqual([]);
   });
 
-  it('refuses when it is late', async () => {
+  it('refuses a late command', async () => {
     await expectRefusal({ NotAfter: `${Date.now() - 11_500}` }, 11, /^refused: late by 1[2-9] s$/);
   });
 
-  it('refuses an order for another instance', async () => {
+  it('refuses a command for another instance', async () => {
     const line = /^refused: this host is i-0123456789abcdef0, not i-0aaaaaaaa$/;
     await expectRefusal({ InstanceId: 'i-0aaaaaaaa' }, 12, line);
   });
 
-  it('refuses a lower fence number than it remembers', async () => {
+  it('refuses a fencing token lower than the stored one', async () => {
     const far = `${Date.now() - 3_600_000}`;
     await host.run({ Fence: '8', StartedBefore: far });
     await expectRefusal({}, 13, /^refused: fence 7 is older than 8$/);
   });
 
-  it('compares fence numbers as decimals', async () => {
+  it('compares fencing tokens as decimal numbers', async () => {
     const far = `${Date.now() - 3_600_000}`;
     await host.run({ Fence: '9', StartedBefore: far });
     expect(await host.run({ Fence: '010' })).toMatchObject({ exitCode: 0 });
   });
 
-  it('remembers the fence number where the first folder cannot be written', async () => {
+  it('stores the fencing token even if the first folder is not writable', async () => {
     await writeFile(join(host.root, 'var'), 'in the way');
     const far = `${Date.now() - 3_600_000}`;
     await host.run({ Fence: '8', StartedBefore: far });
     await expectRefusal({}, 13, /^refused: fence 7 is older than 8$/);
   });
 
-  it('refuses when it can remember nothing', async () => {
+  it('refuses when it cannot store the fencing token', async () => {
     await writeFile(join(host.root, 'var'), 'in the way');
     await writeFile(join(host.root, 'run'), 'in the way');
     await expectRefusal({}, 15, /^refused: cannot remember the fence number/);
@@ -209,7 +209,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     await expectRefusal({ StartedBefore: `${Date.now() - 60_000}` }, 14, line);
   });
 
-  it('knows the start of a process to some hundredths of a second', async () => {
+  it("determines a process's start time to within hundredths of a second", async () => {
     const before = Date.now();
     const young = await createVictim();
     const after = Date.now();
@@ -232,18 +232,18 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     ['Service', 'a b'],
     ['Service', 'x; touch owned'],
     ['Service', ''],
-  ])('refuses %s=%j even if the document let it pass', async (name, value) => {
+  ])("refuses %s=%j even if the document's validation allowed it", async (name, value) => {
     await expectRefusal({ [name]: value }, 10, /^refused: /);
     expect(await readdir(host.root)).not.toContain('owned');
   });
 
-  it('knows the instance from cloud-init when the agent does not tell', async () => {
+  it('reads the instance ID from cloud-init when the agent does not provide it', async () => {
     await mkdir(join(host.root, 'var/lib/cloud/data'), { recursive: true });
     await writeFile(join(host.root, 'var/lib/cloud/data/instance-id'), `${INSTANCE}\n`);
     expect(await host.run({ InstanceId: 'i-0bbbbbbbb' })).toMatchObject({ exitCode: 12 });
   });
 
-  it('keeps evidence, within its time, of a process that hangs', async () => {
+  it('captures evidence from a hung process within the time limit', async () => {
     victim.process.kill('SIGSTOP');
     expect(await host.run({ CaptureMs: '9000' })).toMatchObject({ exitCode: 0, stderr: '' });
     const folder = join(host.root, 'var/log/quorate');
@@ -268,7 +268,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     const evidence = async (what: string): Promise<string> =>
       await readFile(join(host.root, `var/log/quorate/fence-7-${member.pid}-${what}.txt`), 'utf8');
 
-    it('keeps its thread dump and its Metaspace', async () => {
+    it('captures its thread dump and Metaspace usage', async () => {
       const ran = await host.run({ Port: `${member.port}`, CaptureMs: '9000' });
       expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
       expect(await member.ended).toBe('SIGKILL');

@@ -1,4 +1,4 @@
-/** The script of the start document, after the scripts that take a member down. */
+/** The script of the start document, run after the scripts that kill or stop a member. */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
@@ -60,7 +60,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     expect(await starts()).toBe(1);
   });
 
-  it('starts what the same eviction has killed, but not after an operator has stopped it again', async () => {
+  it('starts a service that the same eviction killed, but not after an operator has stopped it again', async () => {
     expect((await host.run()).exitCode).toBe(0);
     await end('inactive');
     expect((await start()).exitCode).toBe(0);
@@ -68,7 +68,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     expect(await starts()).toBe(1);
   });
 
-  it('starts what the same command has stopped', async () => {
+  it('starts a service that the same command stopped', async () => {
     await writeFile(join(host.root, 'on-stop'), `kill -INT ${member.pid}`);
     await host.load('stop-member');
     expect((await host.run()).exitCode).toBe(0);
@@ -77,7 +77,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     expect(await starts()).toBe(1);
   });
 
-  it('does not start what another eviction has killed', async () => {
+  it('does not start a service that another eviction killed', async () => {
     await host.run();
     await end('inactive');
     expect((await start('6')).exitCode).toBe(13);
@@ -88,7 +88,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
   it.each([
     ['had stopped', async () => await end('inactive')],
     ['was stopping', async () => await unitIs('deactivating')],
-  ])('does not start what an operator %s before the kill', async (_, stop) => {
+  ])('does not start a service that an operator %s before the kill', async (_, stop) => {
     await stop();
     expect((await host.run()).exitCode).toBe(0);
     await end('inactive');

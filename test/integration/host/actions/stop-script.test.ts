@@ -32,14 +32,14 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     await host.remove();
   });
 
-  /** What the unit does when it is asked to stop; the victim itself ignores SIGTERM. */
+  /** Sets what the unit does when it is asked to stop. The test process itself ignores SIGTERM. */
   const onStop = async (script: string): Promise<void> => {
     await writeFile(join(host.root, 'on-stop'), script);
   };
 
   const isAlive = (): boolean => member.process.exitCode === null && member.process.signalCode === null;
 
-  it('waits until the member has ended, and says how long that took', async () => {
+  it('waits until the member has exited, and reports how long that took', async () => {
     await onStop(`(sleep 1; kill -INT ${member.pid}) >/dev/null 2>&1 &`);
     const ran = await host.run();
     expect(ran).toMatchObject({ exitCode: 0, stderr: '' });
@@ -47,7 +47,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     expect(await member.ended).toBe('SIGINT');
   });
 
-  it('asks systemd only to stop the unit, and keeps it from being started again afterwards', async () => {
+  it('only asks systemd to stop the unit, and then masks it to prevent a restart', async () => {
     await onStop(`kill -INT ${member.pid}`);
     await host.run();
     expect(await host.systemctlCalls()).toEqual([
@@ -57,7 +57,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     ]);
   });
 
-  it('kills no process when the time has passed, and names the ones that are left', async () => {
+  it('kills no process on timeout, and lists the remaining ones', async () => {
     expect(await host.run({ StopMs: '300' })).toMatchObject({
       exitCode: 20,
       lastLine: expect.stringMatching(
@@ -68,7 +68,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     expect(await host.systemctlCalls()).not.toContain('mask --runtime member.service');
   });
 
-  it('waits for the main process also when no process listens any more', async () => {
+  it('waits for the main process even when no process is listening any more', async () => {
     const wrapper = await createWrapper();
     await host.setMainPid(wrapper.pid);
     await onStop(`kill -KILL ${wrapper.listener}`);
@@ -77,7 +77,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     expect(ran.lastLine).toContain(`failed: pid ${wrapper.pid} is still there`);
   });
 
-  it('lets a kill of the same eviction through while it waits', async () => {
+  it('does not block a kill of the same eviction while it waits', async () => {
     const killer = await createHost(member.port);
     const stopping = host.run({ StopMs: '20000' });
     await expect.poll(() => host.systemctlCalls(), { timeout: 15_000 }).toContain('stop --no-block member.service');
@@ -101,7 +101,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     expect(await host.systemctlCalls()).toContain('mask --runtime member.service');
   });
 
-  it('says so when systemd takes no stop of the unit', async () => {
+  it('fails when systemd rejects the stop request', async () => {
     await onStop('exit 5');
     expect(await host.run()).toMatchObject({
       exitCode: 21,
@@ -126,7 +126,7 @@ describe.skipIf(!canRun)('the stop script (needs Linux, ss and flock)', () => {
     expect(await readdir(host.root)).not.toContain('owned');
   });
 
-  it('shares its numbers with the kills of the same instance', async () => {
+  it('shares its fencing tokens with the kills on the same instance', async () => {
     const killer = await createHost(member.port);
     await killer.run({ Fence: '8', StartedBefore: '1000000000000' }, { QUORATE_ROOT: host.root });
     const refused = await host.run();

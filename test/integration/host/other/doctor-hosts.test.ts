@@ -42,14 +42,14 @@ describe('the script', () => {
     await host.remove();
   });
 
-  it('passes on a good host, and leaves no file', async () => {
+  it('passes on a healthy host, and leaves no file', async () => {
     expect(await check()).toEqual([]);
     expect(await readdir(join(host.root, 'run'))).toEqual([]);
     expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
     expect(member.process.signalCode).toBeNull();
   });
 
-  it('touches neither the lock nor the fence number', async () => {
+  it('touches neither the lock nor the fencing token', async () => {
     const folder = join(host.root, 'run/quorate');
     await mkdir(folder);
     await writeFile(join(folder, `fence-${INSTANCE}`), '9\n');
@@ -59,7 +59,7 @@ describe('the script', () => {
     expect(await readFile(join(folder, `fence-${INSTANCE}`), 'utf8')).toBe('9\n');
   });
 
-  it('names a host that cannot store the fence number', async () => {
+  it('reports a host that cannot store the fencing token', async () => {
     await writeFile(join(host.root, 'run/quorate'), '');
     expect(await check()).toEqual([expect.stringMatching(/^disk failed/)]);
   });
@@ -79,7 +79,7 @@ describe('the script', () => {
     ]);
   });
 
-  it('names a host without the member, and one that takes itself for another', async () => {
+  it('reports a host without the member, and one with the wrong instance ID', async () => {
     await host.setMainPid(0);
     expect(await check({ Port: '1', Hosts: 'i-00000000' })).toEqual([
       expect.stringMatching(/^identity failed/),
@@ -124,7 +124,7 @@ describe('the timing', () => {
     expect(problemsOf(at(hostMs), repliedMs)).toEqual(expected);
   });
 
-  it('fails a host that has not answered, and never passes what a host left out', () => {
+  it('fails a host that has not responded, and never passes a check that the host omitted', () => {
     expect(problemsOf('')).toEqual([expect.stringMatching(/^agent failed/)]);
     expect(problemsOf(at(0).replace('\nfence=ok', ''))).toEqual([expect.stringMatching(/^fence not-checked/)]);
   });

@@ -31,13 +31,13 @@ describe.skipIf(!canRun)('the hang script (needs Linux, ss, flock and setsid)', 
     await host.remove();
   });
 
-  /** `T`: held still. */
+  /** Returns the process state from /proc. `T` means stopped. */
   const stateOf = async (): Promise<string | undefined> => {
     const stat = await readFile(`/proc/${member.pid}/stat`, 'utf8');
     return stat.slice(stat.lastIndexOf(')') + 2).at(0);
   };
 
-  it('holds the member still, and lets it go on by itself', async () => {
+  it('freezes the member, and resumes it automatically', async () => {
     const ran = await host.run({ Seconds: '5' });
 
     expect(ran).toMatchObject({

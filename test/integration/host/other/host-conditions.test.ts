@@ -1,4 +1,4 @@
-/** The host scripts on hosts that differ from a healthy one with GNU's tools. */
+/** The host scripts on hosts that are degraded or lack the GNU tools. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -32,7 +32,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   it.each([
     ['ignores the width of %N, like uutils 0.8', 's/%3N/%N/'],
     ['does not know %N, like BusyBox', 's/%3*N/%%N/'],
-  ])('keeps time with a date that %s', async (_, edit) => {
+  ])('gets the correct time from a date command that %s', async (_, edit) => {
     host = await createHost(victim.port);
     const date = execFileSync('sh', ['-c', 'command -v date'], { encoding: 'utf8' }).trim();
     await install('date', `[ $# = 1 ] && set -- "$(echo "$1" | sed '${edit}')"; exec ${date} "$@"`);
@@ -42,7 +42,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
     expect(await victim.ended).toBe('SIGKILL');
   });
 
-  it('kills the listener when systemd does not answer', async () => {
+  it('kills the listener when systemd does not respond', async () => {
     host = await createHost(victim.port);
     await install('systemctl', '[ "$1" != show ] || exec sleep 600');
     expect(await host.run()).toMatchObject({ exitCode: 0, stderr: '' });
@@ -50,7 +50,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   });
 
   describe.skipIf(!canMount)('on a full disk (needs to mount)', () => {
-    /** Mounts a file system without free space on /var, for the script alone. */
+    /** Mounts a full file system on /var, visible only to the script. */
     const FULL_VAR = `mount -t tmpfs -o size=4k full "$QUORATE_ROOT/var" &&
       head -c 4096 /dev/zero >"$QUORATE_ROOT/var/filler" && exec "$@"`;
 
@@ -60,7 +60,7 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
       await mkdir(join(host.root, 'var'));
     });
 
-    it('kills the member, and keeps the fence number and the evidence in /run', async () => {
+    it('kills the member, and stores the fencing token and the evidence in /run', async () => {
       expect(await host.run({ CaptureMs: '9000' })).toMatchObject({ exitCode: 0, stderr: '' });
       expect(await victim.ended).toBe('SIGKILL');
       expect(await readdir(join(host.root, 'run/quorate'))).toContain('fence-7-sockets.txt');

@@ -1,6 +1,6 @@
 /**
- * What the scripts on a host, which run as root, make of things that the service's user controls: names of processes, tools
- * beside its binary, folders; and what they keep of its secrets. With real processes.
+ * The host scripts run as root. These tests use real processes to check how the scripts handle input that the service's
+ * user controls (process names, tools beside its binary, folders), and whether they store its secrets.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import {
@@ -74,14 +74,14 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       expect(isAlive(bystander)).toBe(true);
     });
 
-    it('kill it when it names a pid and an open file of process 1', async () => {
+    it('kill the listener when its name refers to pid 1 and one of its file descriptors', async () => {
       const member = await victim('pid=1,fd=3');
       const host = await hostOf(member.port);
       expect(await host.run()).toMatchObject({ exitCode: 0, stderr: '' });
       expect(await member.ended).toBe('SIGKILL');
     });
 
-    it('wait for the end of the listener only when they stop it', async () => {
+    it('wait only for the listener to exit when they stop it', async () => {
       const bystander = await victim();
       const member = await victim(`pid=${bystander.pid}`);
       const host = await hostOf(member.port, 'stop-member');
@@ -111,14 +111,14 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
     expect(isAlive(main)).toBe(survives);
   });
 
-  describe('in what they keep', () => {
+  describe('when they store evidence', () => {
     const evidenceOf = async (folder: string): Promise<string> => {
       const files = await readdir(folder);
       const texts = await Promise.all(files.map((file) => readFile(join(folder, file), 'utf8')));
       return texts.join('\n');
     };
 
-    it('have no values of options that may be secrets, and how the JVM was sized', async () => {
+    it("redact option values that may be secrets, and keep the JVM's size options", async () => {
       const member = await victim('', [
         '-Djdbc.password=hunter1',
         '-Dnote=two\n-Xmx1g\n-Dhunter2',
@@ -137,7 +137,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       expect(kept).not.toContain('hunter');
     });
 
-    it('let no other user read, also in a folder that was open before', async () => {
+    it('deny access to other users, even in a folder that was readable before', async () => {
       const member = await victim();
       const host = await hostOf(member.port);
       const folder = join(host.root, 'var/log/quorate');
@@ -152,7 +152,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       }
     });
 
-    it('follow no link that stands in the place of the folder', async () => {
+    it('do not follow a symlink in place of the folder', async () => {
       const member = await victim();
       const host = await hostOf(member.port);
       const elsewhere = join(host.root, 'elsewhere');
@@ -165,7 +165,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
     });
   });
 
-  /** The user and group `nobody` of most systems; any that is not root's would do. */
+  /** The user and group `nobody` on most systems. Any non-root ID would work. */
   const OTHER = 65_534;
   const canBeOther = process.getuid?.() === 0 && ['java', 'jcmd', 'setpriv'].every(pathOf);
 
@@ -173,7 +173,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
     let home: string;
     let member: Victim;
 
-    /** A JDK in a folder of that user, whose `jcmd` tells and notes who runs it. */
+    /** Creates a JDK in that user's folder, with a `jcmd` that prints and records which user runs it. */
     beforeEach(async () => {
       home = await mkdtemp(join(tmpdir(), 'quorate-home-'));
       const java = await realpath(pathOf('java'));
@@ -205,7 +205,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
     const evidence = async (host: Host, what: string): Promise<string> =>
       await readFile(join(host.root, `var/log/quorate/fence-7-${member.pid}-${what}.txt`), 'utf8');
 
-    it('run the tools beside its binary as that user, and tell them nothing', async () => {
+    it('run the tools beside its binary as that user, without the SSM environment', async () => {
       const host = await hostOf(member.port);
       expect(await host.run({ CaptureMs: '9000' })).toMatchObject({ exitCode: 0, stderr: '' });
       const told = await evidence(host, 'threads');
@@ -213,7 +213,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       expect(told).not.toContain('SSM_');
     });
 
-    it('keep its thread dump and its Metaspace', async () => {
+    it('capture its thread dump and Metaspace usage', async () => {
       await rm(join(home, 'bin/jcmd'));
       const host = await hostOf(member.port);
       expect(await host.run({ CaptureMs: '9000' })).toMatchObject({ exitCode: 0, stderr: '' });
@@ -221,7 +221,7 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       expect(await evidence(host, 'metaspace')).toContain('Non-class space');
     });
 
-    it('do without when the host has no setpriv', async () => {
+    it('skip those tools when the host has no setpriv', async () => {
       const host = await hostOf(member.port);
       const tools = join(host.root, 'tools');
       await mkdir(tools);

@@ -12,9 +12,11 @@ const UNSHARE = ['unshare', '-Urnpf', '--mount-proc', '--kill-child'] as const;
 const PORT = 5701;
 
 /**
- * A host with two containers that listen on the same port, each in namespaces of its own; HOLDER, which has the host's port
- * and ends with the first of them, as a docker-proxy does; and the unit's main process, a client. Then the command that it
- * is given, and a line for each live process.
+ * Simulates a host with:
+ * - two containers that listen on the same port, each in its own namespaces;
+ * - HOLDER, which holds the host's port and exits with the first container, like docker-proxy;
+ * - the unit's main process, a Docker client.
+ * The script then runs the given command, and writes one line for each surviving process.
  */
 const WORLD = `
   set -u
@@ -47,7 +49,7 @@ const canRun =
   spawnSync(UNSHARE[0], [...UNSHARE.slice(1), 'sh', '-c', 'ip link set lo up && command -v ss nsenter flock'])
     .status === 0;
 
-describe.skipIf(!canRun)('the kill script, the member in a container (needs namespaces)', () => {
+describe.skipIf(!canRun)('the kill script with the member in a container (needs namespaces)', () => {
   let host: Host;
 
   beforeEach(async () => {
@@ -60,7 +62,7 @@ describe.skipIf(!canRun)('the kill script, the member in a container (needs name
 
   const run = async (holder: string, address: string): ReturnType<Host['run']> =>
     await host.run(
-      // The host's processes start with the script.
+      // The host's processes start together with the script, so `StartedBefore` must be in the future.
       { StartedBefore: `${Date.now() + 60_000}` },
       { NODE: process.execPath, LISTENER, HOLDER: holder, ADDRESS: address },
     );
@@ -75,7 +77,7 @@ describe.skipIf(!canRun)('the kill script, the member in a container (needs name
     expect(await alive()).toEqual(['other', 'client']);
   });
 
-  it('kills the member itself when it shares the network of the host', async () => {
+  it("kills the member itself when it shares the host's network", async () => {
     expect(await run('java', '172.17.0.2')).toMatchObject({ exitCode: 0 });
     expect(await alive()).toEqual(['member', 'other', 'client']);
   });
@@ -83,7 +85,7 @@ describe.skipIf(!canRun)('the kill script, the member in a container (needs name
   it.each([
     ['a docker-proxy whose container cannot be found', 'docker-proxy', '172.17.0.9'],
     ['an engine that only keeps the port', 'dockerd', '172.17.0.2'],
-  ])('kills no process behind %s, and says so', async (_, holder, address) => {
+  ])('kills no process behind %s, and reports why', async (_, holder, address) => {
     expect(await run(holder, address)).toMatchObject({
       exitCode: 22,
       lastLine: `failed: the member runs in a container behind ${holder}, and its process cannot be told`,

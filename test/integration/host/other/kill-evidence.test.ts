@@ -106,7 +106,7 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
     expect(await kill()).toMatchObject({ stacks: [STACK] });
   });
 
-  it('has the frames from the journal when the output is no file', async () => {
+  it('has the frames from the journal when the output is not a file', async () => {
     const log = await startMember('pipe');
     const jcmd = `#!/bin/sh\nuntil grep -q '^JNI global' '${log}'; do sleep 0.05; done\n`;
     writeFileSync(join(host.root, 'bin/jcmd'), jcmd, { mode: 0o755 });
@@ -114,7 +114,7 @@ describe.skipIf(jdk === null)('the evidence of a kill (needs Linux and a JDK)', 
     expect(await kill()).toMatchObject({ stacks: [STACK] });
   });
 
-  it('has the counters of a JVM that answers nothing', async () => {
+  it('has the counters of an unresponsive JVM', async () => {
     await startMember();
     member.kill('SIGSTOP');
     expect(await kill()).toMatchObject({ processState: 'T', fullCollections: 1, stacks: [] });

@@ -8,7 +8,10 @@ import { hasTool } from '../../../support/host/has-tool.ts';
 import { createHost, type Host, type Ran, type Victim, victimOf } from '../../../support/host/victim.ts';
 import { once as madeOnce } from '../../../support/package/once.ts';
 
-/** With `answer` it closes every connection, as Hazelcast does after bytes that it does not know. Otherwise it is silent. */
+/**
+ * With `answer`, the program closes every connection, as Hazelcast does after unrecognized bytes. Otherwise it never
+ * responds.
+ */
 const MEMBER = `
   class Member {
     public static void main(String[] task) throws Exception {
@@ -53,7 +56,10 @@ describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, floc
       ...more,
     });
 
-  /** Nothing was asked of systemd but the unit's state, and no file is left that a later command would read. */
+  /**
+   * Expects that the script only queried the unit's state from systemd, and left no file that a later command would
+   * read.
+   */
   const expectSpared = async (ran: Ran, why: RegExp): Promise<void> => {
     expect(ran).toMatchObject({ exitCode: 27, lastLine: expect.stringMatching(why), stderr: '' });
     expect((await host.systemctlCalls()).filter((call) => !call.startsWith('show'))).toEqual([]);
@@ -67,7 +73,7 @@ describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, floc
     await host.remove();
   });
 
-  it('kills a frozen JVM, and not before the time', async () => {
+  it('kills a frozen JVM, but not before IfSilentAt', async () => {
     await start('answer');
     member.process.kill('SIGSTOP');
     const atMs = Date.now() + 1_000;
@@ -81,7 +87,7 @@ describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, floc
     expect(await endedAtMs).toBeGreaterThanOrEqual(atMs);
   });
 
-  it('spares a JVM that answers, and the usual kill still works', async () => {
+  it('spares a JVM that responds, and an unconditional kill still works', async () => {
     await start('answer');
     await expectSpared(await kill(), /it answers/);
     expect((await kill({ IfSilentAt: '0', Fence: '6', CaptureMs: '0' })).exitCode).toBe(0);
@@ -96,7 +102,7 @@ describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, floc
     await expectSpared(await ran, /has ended/);
   });
 
-  it.each(['collect', 'dump'])('spares a silent JVM that is busy: %s', async (task) => {
+  it.each(['collect', 'dump'])('spares an unresponsive JVM that is busy: %s', async (task) => {
     await start(task);
     await expectSpared(await kill(), /garbage collection is running|is busy|using the processor/);
   });

@@ -1,4 +1,4 @@
-/** The script of the document that asks a host, with systemd's answers as `systemctl show` gives them. */
+/** The script of the host query document, with systemd's responses in the format of `systemctl show`. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { globSync } from 'node:fs';
@@ -9,7 +9,7 @@ import { countAs } from '../../../support/host/counters-file.ts';
 import { hasTool } from '../../../support/host/has-tool.ts';
 import { createHost, type Host, listeningClass, victimOf } from '../../../support/host/victim.ts';
 
-describe('the question to a host', () => {
+describe('the host query', () => {
   let host: Host;
 
   beforeEach(async () => {
@@ -36,7 +36,7 @@ describe('the question to a host', () => {
     ['masked', 'inactive', 'inactive'],
     ['not-found', 'inactive', 'unknown'],
     ['loaded', 'maintenance', 'unknown'],
-  ])('is answered in one word: %s and %s is "%s"', async (load, active, word) => {
+  ])('reports the unit\'s state: %s and %s is "%s"', async (load, active, word) => {
     await systemctl(`echo LoadState=${load}; echo ActiveState=${active}`);
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
   });
@@ -47,12 +47,12 @@ describe('the question to a host', () => {
     ['took too long to start', 'timeout', 143, 'failed'],
     ['crashed', 'exit-code', 1, 'failed'],
     ['was killed', 'signal', 9, 'failed'],
-  ])('tells why systemd calls a JVM failed that %s', async (_, result, status, word) => {
+  ])('classifies a unit that systemd marks as failed because its JVM %s', async (_, result, status, word) => {
     await systemctl(`echo Result=${result}; echo ExecMainStatus=${status}; echo ActiveState=failed`);
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
   });
 
-  it('is answered with "unknown" where there is no systemd', async () => {
+  it('reports "unknown" without systemd', async () => {
     await systemctl('echo "System has not been booted with systemd" >&2; exit 1');
     expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: 'unknown', stderr: '' });
   });
@@ -65,7 +65,7 @@ describe('the question to a host', () => {
   });
 
   describe.skipIf(!hasTool('java'))('about a JVM (needs a JDK)', () => {
-    /** Leaks classes or objects until there is no room for more, and goes on trying; or does neither. */
+    /** Leaks classes or objects until memory is exhausted and then keeps trying, or leaks nothing. */
     const SOURCE = `import java.net.*; import java.util.*;
       class Member { public static void main(String[] what) throws Exception {
         var kept = new ArrayList<Object>();
@@ -87,7 +87,7 @@ describe('the question to a host', () => {
         'nothing',
         expect.stringMatching(/^running classes=\d{4} heap=\d+ collections=\d+ since=\d+ age=\d+$/),
       ],
-    ])('%s tells what its counters say', async (_, what, word) => {
+    ])('%s reports its memory state from its counters', async (_, what, word) => {
       await writeFile(join(host.root, 'Member.java'), SOURCE);
       const flags = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx64m', '-XX:MaxMetaspaceSize=36m'];
       const jvm = spawn('java', [...flags, 'Member.java', what], { cwd: host.root });
@@ -95,7 +95,7 @@ describe('the question to a host', () => {
       try {
         await systemctl(`echo ActiveState=active; echo MainPID=${jvm.pid}`);
         let said = await host.run();
-        // The JVM has yet to start, or has some room left.
+        // Retry while the JVM has not started yet or still has free memory.
         const isEarly = (line: string): boolean =>
           /^running( age=\d+)?$|classes=0 /.test(line) || (word === 'exhausted' && line !== word);
         for (let tries = 0; isEarly(said.lastLine) && tries < 20; tries += 1) said = await host.run();
@@ -108,7 +108,7 @@ describe('the question to a host', () => {
   });
 
   it.for(['java', ...globSync('/usr/lib/jvm/*25*/bin/java').slice(0, 1)])(
-    'tells the time since the last collection, and that the collector is G1, on %s',
+    'reports the time since the last collection, and that the collector is G1, on %s',
     async (java, { skip }) => {
       skip(!hasTool('javac'), 'needs a JDK');
       const flags = ['-XX:+UseG1GC', '-XX:TieredStopAtLevel=1', '-Xmx64m'];
@@ -161,7 +161,7 @@ describe('the question to a host', () => {
     ['some Metaspace, without a limit', metaspace(35, '-Xmx1g'), 'running'],
     ['all of its PermGen', permGen(64), 'exhausted'],
     ['half of its PermGen', permGen(35), 'running'],
-  ])('tells a JVM that collects all the time and has taken %s', async (_, classes, word) => {
+  ])('classifies a JVM that collects garbage constantly and uses %s', async (_, classes, word) => {
     const end = countAs((ms) => ({
       'sun.gc.collector.1.invocations': ms / 150,
       'sun.gc.collector.1.time': 0.9 * ms,
@@ -183,7 +183,7 @@ describe('the question to a host', () => {
   it.each([
     [150, 'running classes=9687 heap=5000 collections=7 since=3'],
     [4_000, 'running heap=5000 collections=7 since=3'],
-  ])('tells nothing of the memory for classes where many come and go: %i of 15,000', async (gone, words) => {
+  ])('omits class memory when many classes are unloaded: %i of 15,000', async (gone, words) => {
     const end = countAs(() => ({
       'sun.gc.collector.1.invocations': 7,
       'sun.gc.collector.1.time': 900,

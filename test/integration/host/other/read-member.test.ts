@@ -1,4 +1,4 @@
-/** The audit on what the real script prints about a real JVM, whose Hazelcast configuration is a file. */
+/** Parses the real script's output as the audit does, for a real JVM whose Hazelcast configuration is a file. */
 import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -40,7 +40,7 @@ describe.skipIf(!hasTool('javac') || !hasTool('ss'))('the read-member script (ne
     ['from its counters', []],
     ['that has no counters', ['-XX:-UsePerfData']],
     ['whose list of options is cut', [`-Dlong=${'x'.repeat(1_100)}`]],
-  ])('reads only the flags that a JVM took, %s', async (_, more) => {
+  ])('reads only the flags that a JVM applied, %s', async (_, more) => {
     const { settings } = await read({
       flags: [...more, '-Xmx64m', '-XX:+ExitOnOutOfMemoryError', '-XX:OnOutOfMemoryError=kill -9 %p'],
       programArguments: ['-XX:MaxMetaspaceSize=256m'],

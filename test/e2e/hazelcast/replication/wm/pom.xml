@@ -11,7 +11,7 @@
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
-    <!-- The test sets this: it is where member.jar and lib/ go. -->
+    <!-- The output directory for member.jar and lib/, set by the test. -->
     <lab.output>${project.build.directory}</lab.output>
   </properties>
 

@@ -6,7 +6,10 @@ import com.hazelcast.core.HazelcastInstance;
 import java.io.BufferedReader;
 import java.io.InputStreamReader;
 
-/** A member of any line of Hazelcast, told by lines on its standard input what to suffer from. Ends with it. */
+/**
+ * A member of any Hazelcast release line. It reads fault commands from standard input, one per line, and exits when the
+ * input ends.
+ */
 public final class Member {
   private Member() {}
 

@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
-/** 3.x: an entry processor for each own partition that never returns. The first to reach a thread blocks it. */
+/**
+ * 3.x: submits an entry processor that never returns to each owned partition. The first to reach a thread blocks it.
+ */
 final class Stick {
   private static final CountDownLatch ENTERED = new CountDownLatch(1);
 
@@ -40,7 +42,7 @@ final class Stick {
         try {
           Thread.sleep(Long.MAX_VALUE);
         } catch (InterruptedException error) {
-          // A deadlock does not listen either.
+          // A deadlocked thread ignores interrupts too.
         }
       }
     }

@@ -7,9 +7,9 @@ import com.hazelcast.partition.Partition;
 import com.hazelcast.partition.PartitionService;
 import java.util.Map;
 
-/** Partition threads that have more to do than they manage: whatever comes waits for some hundred ms, and is done. */
+/** Overloads the partition threads: every operation queues for a few hundred ms, and then completes. */
 final class Crawl {
-  /** One of an even number and one of an odd one meet both threads that the test gives its members. */
+  /** The test's members have two partition threads, so an even and an odd partition cover both. */
   private static final int THREADS = 2;
   private static final int WAITING = 4;
   private static final long PAUSE_MS = 100;

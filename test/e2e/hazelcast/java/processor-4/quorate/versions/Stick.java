@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
-/** Since 4.0: an entry processor for each own partition that never returns. The first to reach a thread blocks it. */
+/**
+ * Since 4.0: submits an entry processor that never returns to each owned partition. The first to reach a thread blocks
+ * it.
+ */
 final class Stick {
   private static final CountDownLatch ENTERED = new CountDownLatch(1);
 
@@ -49,7 +52,7 @@ final class Stick {
         try {
           Thread.sleep(Long.MAX_VALUE);
         } catch (InterruptedException error) {
-          // A deadlock does not listen either.
+          // A deadlocked thread ignores interrupts too.
         }
       }
     }

@@ -6,8 +6,8 @@ import com.hazelcast.config.MapConfig;
 import com.hazelcast.config.NetworkConfig;
 
 /**
- * The configuration of the embedded member: 2.6's defaults, except where a line says why. So its REST API
- * is on, with the data of every map, and a member that joins waits 5 s for others.
+ * The configuration of the embedded member: the defaults of 2.6, unless a comment gives a reason. The REST API is
+ * therefore on and exposes every map's data, and a joining member waits 5 s for others.
  */
 final class Cluster {
   static final int PORT = 5701;
@@ -19,7 +19,7 @@ final class Cluster {
   static Config config(Settings settings) {
     Config config = new Config();
     config.getGroupConfig().setName(settings.clusterName());
-    // Phones home. There is no network here.
+    // The version check calls an external server, and the lab has no internet access.
     config.setProperty("hazelcast.version.check.enabled", "false");
     MapConfig sessions = config.getMapConfig(SESSIONS);
     sessions.setBackupCount(1);

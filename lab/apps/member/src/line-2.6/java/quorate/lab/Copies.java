@@ -3,7 +3,7 @@ package quorate.lab;
 import com.hazelcast.core.HazelcastInstance;
 import java.util.Set;
 
-/** Not asked of 2.x: the scenarios that count copies play on the newest line. */
+/** Unsupported on 2.x: the scenarios that count copies run on the newest release line. */
 final class Copies {
   Copies(HazelcastInstance hazelcast) {}
 

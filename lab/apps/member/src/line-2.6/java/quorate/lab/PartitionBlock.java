@@ -3,8 +3,8 @@ package quorate.lab;
 import com.hazelcast.core.HazelcastInstance;
 
 /**
- * Not to be had in 2.x: one service thread does the work of all partitions and sends the heart-beats as
- * well, so a member whose partitions are stuck is a member that hangs.
+ * Unsupported on 2.x: one service thread handles all partitions and also sends the heartbeats, so blocking its
+ * partitions hangs the whole member.
  */
 final class PartitionBlock {
   private static final String WHY = "Hazelcast 2.x has no partition threads";

@@ -8,12 +8,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Finds the other members as 2.x does on EC2: it asks which instances run, whenever it joins and whenever
- * it looks for another part of its cluster. 2.x has no discovery SPI, so this takes the place of the list
- * of addresses that its TCP joiner reads each time. The answer comes from a file that the lab's hypervisor
- * keeps, instead of DescribeInstances.
+ * Discovers members as 2.x does on EC2: it lists the running instances whenever the member joins or searches for
+ * another part of a split cluster. 2.x has no discovery SPI, so this class replaces the address list that the TCP
+ * joiner reads each time. The addresses come from a file that the lab's hypervisor maintains, instead of
+ * DescribeInstances.
  */
-@SuppressWarnings("serial") // its parent is Serializable, but a joiner's list is never serialised
+@SuppressWarnings("serial") // the superclass is Serializable, but a joiner's list is never serialised
 final class RunningInstances extends TcpIpConfig {
   private final Path file;
 
@@ -25,7 +25,7 @@ final class RunningInstances extends TcpIpConfig {
   @Override
   public List<String> getMembers() {
     if (!Files.exists(file)) {
-      return List.of(); // a tag that no instance has
+      return List.of(); // no instance has the discovery tag
     }
     try {
       return Files.readAllLines(file);

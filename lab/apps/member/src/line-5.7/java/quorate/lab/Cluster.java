@@ -12,7 +12,7 @@ import com.hazelcast.config.SplitBrainProtectionConfig;
 import com.hazelcast.core.LifecycleEvent.LifecycleState;
 import com.hazelcast.core.LifecycleListener;
 
-/** The configuration of the embedded member: defaults, except where a line says why. */
+/** The configuration of the embedded member: Hazelcast's defaults, unless a comment gives a reason. */
 final class Cluster {
   static final int PORT = Integer.parseInt(System.getenv().getOrDefault("MEMBER_PORT", "5701"));
   /** Names the session map of an application that has its own. */
@@ -32,9 +32,9 @@ final class Cluster {
     config.setLiteMember(settings.isLite());
     config.setProperty("hazelcast.logging.type", "jdk");
     config.setProperty("hazelcast.phone.home.enabled", "false");
-    // Default 5 s: waits for more members that start at the same time. Only makes every rehearsal longer.
+    // The default wait of 5 s for members that start at the same time would only make every run longer.
     config.setProperty("hazelcast.wait.seconds.before.join", "0");
-    // Not used here, and each costs memory and threads on a machine that carries many members.
+    // These features are unused, and each costs memory and threads on a machine that runs many members.
     config.getJetConfig().setEnabled(false);
     config.getMetricsConfig().setEnabled(false);
     config.getMapConfig(SESSIONS).setBackupCount(1).setTimeToLiveSeconds(SESSION_TTL_SECONDS);
@@ -44,7 +44,7 @@ final class Cluster {
       config.getMapConfig(SESSIONS).setSplitBrainProtectionName("minimum");
     }
     config.getMapConfig(Workloads.PRODUCTS).setMapStoreConfig(Workloads.productLoader());
-    // One that has joined gets data at once, and the others' calls wait until it has started.
+    // A member receives data as soon as it joins, and its peers' operations wait until it has started.
     LifecycleListener joins =
         event -> {
           if (event.getState() == LifecycleState.STARTING) {

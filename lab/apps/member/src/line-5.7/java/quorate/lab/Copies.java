@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The sessions that this member holds a copy of, as owner or as backup: read from its own memory, past
- * every operation, so that no other member and no partition thread is waited for.
+ * The sessions that this member holds as owner or backup. They are read directly from its memory, without Hazelcast
+ * operations, so the read waits for no other member and no partition thread.
  */
 final class Copies {
   private final NodeEngine engine;

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Partition threads that never come back, as after a deadlock in an entry processor: heart-beats and
- * every HTTP endpoint of the member go on, operations on its partitions hang.
+ * Blocks partition threads permanently, like a deadlock in an entry processor. Heartbeats and all the member's HTTP
+ * endpoints keep working, but operations on its partitions hang.
  */
 final class PartitionBlock {
   private static final String MAP = "partition-block";
@@ -30,8 +30,10 @@ final class PartitionBlock {
   }
 
   /**
-   * Blocks every partition thread: one task for each own partition; the first to reach a thread blocks
-   * it, the others wait behind. @return how many partitions were hit
+   * Blocks every partition thread by submitting one task for each owned partition. The first task to reach a thread
+   * blocks it, and the others queue.
+   *
+   * @return the number of affected partitions
    */
   long all() throws InterruptedException {
     return block(Integer.MAX_VALUE).size();
@@ -71,7 +73,7 @@ final class PartitionBlock {
         try {
           FOR_EVER.await();
         } catch (InterruptedException error) {
-          // A deadlock does not listen either.
+          // A deadlocked thread ignores interrupts too.
         }
       }
     }

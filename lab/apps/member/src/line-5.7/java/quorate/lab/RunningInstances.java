@@ -18,8 +18,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the other members as hazelcast-aws does, through the same discovery SPI: it asks which instances
- * run, all of them or those of one group. The answer comes from a file that the lab's hypervisor keeps, instead of DescribeInstances.
+ * Discovers members as hazelcast-aws does, through the same discovery SPI: it lists all running instances, or those of
+ * one group. The addresses come from a file that the lab's hypervisor maintains, instead of DescribeInstances.
  */
 final class RunningInstances extends AbstractDiscoveryStrategy {
   private final Path file;
@@ -32,7 +32,7 @@ final class RunningInstances extends AbstractDiscoveryStrategy {
   @Override
   public Iterable<DiscoveryNode> discoverNodes() {
     if (!Files.exists(file)) {
-      return List.of(); // a tag that no instance has
+      return List.of(); // no instance has the discovery tag
     }
     try {
       return Files.readAllLines(file).stream().map(RunningInstances::node).toList();
@@ -49,7 +49,7 @@ final class RunningInstances extends AbstractDiscoveryStrategy {
     }
   }
 
-  /** Makes the strategy for one file. */
+  /** Creates the strategy for one address file. */
   record Factory(Path file) implements DiscoveryStrategyFactory {
     @Override
     public Class<? extends DiscoveryStrategy> getDiscoveryStrategyType() {
@@ -57,7 +57,7 @@ final class RunningInstances extends AbstractDiscoveryStrategy {
     }
 
     @Override
-    @SuppressWarnings("rawtypes") // as the interface has it
+    @SuppressWarnings("rawtypes") // the interface declares a raw type
     public DiscoveryStrategy newDiscoveryStrategy(
         DiscoveryNode localNode, ILogger logger, Map<String, Comparable> properties) {
       return new RunningInstances(logger, file);

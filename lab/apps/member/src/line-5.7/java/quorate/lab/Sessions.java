@@ -5,7 +5,7 @@ import com.hazelcast.map.IMap;
 import java.util.Optional;
 import java.util.UUID;
 
-/** The sessions of all users, in a distributed map. Every write starts the session's life time anew. */
+/** The sessions of all users, in a distributed map. Every write resets the session's time to live. */
 final class Sessions {
   private final IMap<String, Session> map;
 
@@ -24,7 +24,7 @@ final class Sessions {
     return Optional.ofNullable(map.get(id));
   }
 
-  /** @return whether the session existed: a write never brings a session back */
+  /** @return whether the session existed; a write never recreates a session */
   boolean write(String id, String data) {
     return read(id).map(session -> map.replace(id, session.with(data)) != null).orElse(false);
   }

@@ -9,8 +9,8 @@ import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
 
 /**
- * Tells whom this member lists, also where its REST API is off. With threads of its own: those of the application may all wait for a
- * sick member. Users who are sent here find nothing.
+ * Serves this member's member list, even if its REST API is off. The server has its own threads, because all
+ * application threads may be waiting for an unresponsive member. The port serves no user requests.
  */
 final class AdminPort {
   private static final int PORT = 9091;
@@ -28,7 +28,7 @@ final class AdminPort {
     server.start();
   }
 
-  /** In the words of the REST API before 4.0. */
+  /** Formats the list as the REST API did before 4.0. */
   private static String list(Set<?> members) {
     return members.stream()
         .map(member -> "\t" + member + "\n")

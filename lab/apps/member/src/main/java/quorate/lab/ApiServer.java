@@ -8,11 +8,11 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executors;
 
-/** An API server with an embedded Hazelcast member: what runs on every host of the lab's fleet. */
+/** The API server with an embedded Hazelcast member that runs on every host of the lab's fleet. */
 public final class ApiServer {
   private static final int PORT = 8080;
 
-  /** Tomcat's default `maxThreads`: how many calls can hang before nothing is answered any more. */
+  /** Tomcat's default `maxThreads`. When this many requests hang, the server stops responding. */
   private static final int THREADS = 200;
 
   private volatile HazelcastInstance hazelcast;
@@ -48,14 +48,17 @@ public final class ApiServer {
     hazelcast = instance;
   }
 
-  /** As load balancers are told to ask, and no deeper: the application has started, has its database, and one of its threads is free. */
+  /**
+   * A typical shallow load balancer health check: the application has started, reaches its database, and has a free
+   * thread.
+   */
   private void health(HttpExchange exchange) throws IOException {
     Database.ask();
     boolean started = sessions != null;
     Http.reply(exchange, started ? 200 : 503, started ? "up" : "starting");
   }
 
-  /** The member has joined and was not shut down. Asks this member only, never another one. */
+  /** Reports whether the member has joined and is still running, without contacting another member. */
   private void ready(HttpExchange exchange) throws IOException {
     HazelcastInstance instance = hazelcast;
     boolean running = instance != null && instance.getLifecycleService().isRunning();

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** The application's database. It stores nothing: it only answers, fails or keeps its callers waiting. */
+/** The application's database, which stores nothing: it only responds, fails or blocks its callers. */
 final class Database {
   enum State {
     UP,
@@ -17,7 +17,7 @@ final class Database {
 
   private Database() {}
 
-  /** @return the ordinal of the new state, because every fault switch answers with a number */
+  /** @return the ordinal of the new state, because every fault switch responds with a number */
   static long set(State next) {
     state = next;
     return next.ordinal();

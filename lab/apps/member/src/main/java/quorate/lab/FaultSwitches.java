@@ -11,7 +11,10 @@ import java.util.Locale;
 import java.util.Set;
 import java.util.concurrent.Executors;
 
-/** Breaks this server on request, and tells what it holds. Listens on the host's loop-back only: no user and no prober gets here. */
+/**
+ * Injects faults into this server on request, and lists the sessions that it holds. The endpoints listen only on the
+ * host's loopback address, so users and probers cannot reach them.
+ */
 final class FaultSwitches {
   private static final int PORT = 9090;
 
@@ -62,7 +65,7 @@ final class FaultSwitches {
     server.start();
   }
 
-  /** One a line, and a last line that says that there are no more. */
+  /** Responds with one id per line, followed by an end marker. */
   private static void tell(HttpExchange exchange, Set<String> ids) throws IOException {
     Http.reply(exchange, 200, String.join("\n", ids) + "\nend\n");
   }
@@ -72,8 +75,8 @@ final class FaultSwitches {
   }
 
   /**
-   * Answers in two lines: once it leaks, and when Metaspace was full. An answer that begins only then
-   * needs classes that can no longer be loaded.
+   * Responds with one line when the leak starts, and another with the time at which Metaspace was full. A response that
+   * began only then would need classes that can no longer be loaded.
    */
   private static void exhaust(HttpExchange exchange, MetaspaceLeak leak)
       throws IOException, InterruptedException {

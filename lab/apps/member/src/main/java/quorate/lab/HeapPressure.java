@@ -3,7 +3,7 @@ package quorate.lab;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Takes heap and keeps it. */
+/** Allocates heap memory and retains it. */
 final class HeapPressure {
   private static final int CHUNK_BYTES = 1 << 20;
 

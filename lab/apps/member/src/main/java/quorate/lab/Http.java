@@ -5,11 +5,11 @@ import com.sun.net.httpserver.HttpHandler;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
-/** The little that the handlers need on top of the JDK's HTTP server. */
+/** Helpers for the handlers of the JDK's HTTP server. */
 final class Http {
   private Http() {}
 
-  /** One endpoint; what it throws becomes a 500, as in every web framework. */
+  /** An endpoint. Anything that it throws becomes a 500 response, as in a web framework. */
   interface Endpoint {
     void serve(HttpExchange exchange) throws Exception;
   }
@@ -19,7 +19,7 @@ final class Http {
       try (exchange) {
         try {
           endpoint.serve(exchange);
-        } catch (Throwable error) { // an OutOfMemoryError too: that is what this server is for
+        } catch (Throwable error) { // includes OutOfMemoryError, which this server exists to reproduce
           reply(exchange, 500, error.toString());
         }
       }
@@ -33,7 +33,7 @@ final class Http {
   static void reply(HttpExchange exchange, int status, String text) throws IOException {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     exchange.getResponseHeaders().set("Content-Type", "text/plain; charset=utf-8");
-    // The lab's users note who served them.
+    // The lab's users record which server responded.
     String server = exchange.getLocalAddress().getAddress().getHostAddress();
     exchange.getResponseHeaders().set("X-Served-By", server);
     exchange.sendResponseHeaders(status, bytes.length == 0 ? -1 : bytes.length);

@@ -11,15 +11,15 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * The incident's leak: class loaders that are never collected, each with a class of its own, until
- * Metaspace (PermGen then) is full. It goes on for ever, as the calls of a busy application would: what a
- * collection frees is taken again, and the JVM goes from one full collection to the next.
+ * The leak of the original incident: class loaders that are never collected, each with its own class, fill Metaspace
+ * (PermGen at the time). The leak never stops, like the requests of a busy application: whatever a collection frees is
+ * allocated again, so the JVM runs one full collection after another.
  *
- * <p>Stopping at the first failure makes a much milder zombie (measured): code that ran before the
- * failure goes on running, so a member that was probed all along answers its probes as if nothing were.
+ * <p>Stopping at the first failure causes a much milder fault (measured): code that ran before the failure keeps
+ * working, so a member that was probed all along still responds normally to its probes.
  */
 final class MetaspaceLeak {
-  /** Implemented by each leaked class. Public: a proxy class sees it through another class loader. */
+  /** Implemented by each leaked class. The interface is public, because proxies in other class loaders use it. */
   public interface Leaked {}
 
   /** How many of the application's threads leak. */
@@ -49,10 +49,10 @@ final class MetaspaceLeak {
   }
 
   /**
-   * Leaks evenly until Metaspace is full after so many seconds, as a bad release does over days.
-   * From then on it leaks like {@link #exhaust}. Those threads start now, while classes can be loaded.
+   * Leaks at a constant rate so that Metaspace is full after `seconds`, as a bad release does over days, and then leaks
+   * like {@link #exhaust}. The threads for that second phase start now, while classes can still be loaded.
    *
-   * @return since when, in ms since the epoch
+   * @return when the leak began, in ms since the epoch
    */
   long fillWithin(int seconds) {
     start(this::leakOnceFull);

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * What users call: log in, read, write, log out. The session id travels in a cookie and is also the
- * body of the answer to a log-in.
+ * The users' endpoints: login, read, write and logout. The session id is sent in a cookie, and is also the body of the
+ * login response.
  */
 final class SessionApi {
   private static final String COOKIE = "session";

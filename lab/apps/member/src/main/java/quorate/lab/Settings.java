@@ -4,15 +4,15 @@ import java.nio.file.Path;
 import java.util.Map;
 
 /**
- * What the host tells its API server at start, by environment variables.
+ * The API server's startup settings, which the host passes as environment variables.
  *
- * @param address the host's private address: what the member and the API bind to
+ * @param address the host's private address, to which the member and the API bind
  * @param clusterName members with another cluster name never join
- * @param runningInstances file with the addresses of all running instances, one a line (see {@link RunningInstances})
- * @param hasRest whether the member has its REST API on; Hazelcast's default is off
- * @param isLite whether the member holds no data, from Hazelcast 3 on
- * @param sessionFormat the session map's `in-memory-format`, from Hazelcast 3 on
- * @param bootDelayMs a slow application: how long it takes before it even opens its port
+ * @param runningInstances a file with one address per running instance and line (see {@link RunningInstances})
+ * @param hasRest whether the member's REST API is on; Hazelcast's default is off
+ * @param isLite whether the member holds no data (Hazelcast 3 and later)
+ * @param sessionFormat the session map's `in-memory-format` (Hazelcast 3 and later)
+ * @param bootDelayMs the delay before the application opens its port, to emulate a slow start
  */
 record Settings(
     String address,

@@ -7,19 +7,21 @@ import java.nio.file.StandardOpenOption;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
-/** The end of giving way: a server that boots lets all others run first (host/bin/api-server), one that joins is like them. */
+/**
+ * Restores the normal CPU priority when the member joins. A server starts with a lower one (lab/hosts/bin/api-server).
+ */
 final class Turn {
   private static final Path AUTOGROUP = Path.of("/proc/self/autogroup");
   private static final String USUAL = "0";
 
-  /** A minute: the kernel takes ten such changes a second, of all hosts together, and refuses the others. */
+  /** Retries for a minute: the kernel accepts ten priority changes a second across all hosts, and rejects the rest. */
   private static final int TRIES = 1200;
 
   private static final long PAUSE_MS = 50;
 
   private Turn() {}
 
-  /** Returns at once. */
+  /** Restores the priority in a background thread, and returns immediately. */
   static void take() {
     Thread taking = new Thread(Turn::untilTaken, "turn");
     taking.setDaemon(true);
@@ -32,7 +34,7 @@ final class Turn {
         Files.writeString(AUTOGROUP, USUAL, StandardOpenOption.WRITE);
         return;
       } catch (IOException | RuntimeException refused) {
-        // EAGAIN, which NIO tells as a RuntimeException: "no bytes written".
+        // NIO reports EAGAIN as a RuntimeException: "no bytes written".
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(PAUSE_MS));
       }
     }

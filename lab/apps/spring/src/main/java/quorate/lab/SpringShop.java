@@ -67,7 +67,7 @@ public class SpringShop {
     };
   }
 
-  /** The lab's users note which server has answered. */
+  /** The lab's users record which server responded. */
   @Bean
   FilterRegistrationBean<Filter> servedBy() {
     Filter filter =
@@ -101,7 +101,7 @@ public class SpringShop {
     return name -> User.withUsername(name).password("lab").roles("USER").build();
   }
 
-  /** Hashing passwords would take the processor from the other members, which share it. */
+  /** Hashing passwords would take CPU from the other members on the machine. */
   @Bean
   @SuppressWarnings("deprecation")
   PasswordEncoder passwords() {
