@@ -5,7 +5,7 @@
 
 import { bundledFleets, fleetsSource } from '../src/config/bundled-fleets.ts';
 import type { Fleet } from '../src/config/fleet.ts';
-import { type CourierRequest, readCourierRequest } from '../src/sessions/replication/event.ts';
+import { readSessionsRequest, type SessionsRequest } from '../src/sessions/replication/event.ts';
 import { sliceUntilMs } from '../src/sessions/replication/slice.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { createFunctionLog } from '../src/system/log.ts';
@@ -14,11 +14,11 @@ import { composeReplication, type ReplicationResult } from '../src/wiring/replic
 
 interface ReplicationJob {
   readonly fleet: Fleet;
-  readonly asked: CourierRequest;
+  readonly asked: SessionsRequest;
 }
 
 const read = (event: unknown): ParsedEvent<ReplicationJob, ReplicationResult> => {
-  const request = readCourierRequest(event);
+  const request = readSessionsRequest(event);
   if (!request.ok) return { answer: { stoodBack: `it refused the request: ${request.error}` } };
   const { value: asked } = request;
   const fleet = bundledFleets.find(({ name }) => name === asked.fleet);
@@ -28,7 +28,7 @@ const read = (event: unknown): ParsedEvent<ReplicationJob, ReplicationResult> =>
 };
 
 const isCheck = (event: unknown): boolean => {
-  const request = readCourierRequest(event);
+  const request = readSessionsRequest(event);
   return request.ok && 'check' in request.value;
 };
 

@@ -7,12 +7,12 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
 import type { Client } from 'hazelcast-client';
-import { connectSides, type Endpoints } from '../src/sessions/hazelcast/connect.ts';
-import { carry } from '../src/sessions/replication/replicate.ts';
+import { connectClusters, type ReplicationEndpoints } from '../src/sessions/hazelcast/connect.ts';
+import { replicateSessions } from '../src/sessions/replication/replicate.ts';
 import { systemClock } from '../src/system/clock.ts';
 import { startCluster } from '../test/e2e/hazelcast/cluster.ts';
 import type { Release } from '../test/e2e/hazelcast/releases.ts';
-import { clientOf, releaseNamed, sideOf } from '../test/e2e/hazelcast/replication/clusters.ts';
+import { clientOf, connectionTo, releaseNamed } from '../test/e2e/hazelcast/replication/clusters.ts';
 import { createMemoryRow } from '../test/support/fakes/memory-row.ts';
 
 const MAP = 'sessions';
@@ -58,7 +58,7 @@ const cpuSeconds = (): number => {
 };
 
 /** Runs in the measured process, in which nothing else has run. */
-const measure = async (replicationEndpoints: Endpoints): Promise<ReplicationMeasurement> => {
+const measure = async (replicationEndpoints: ReplicationEndpoints): Promise<ReplicationMeasurement> => {
   const memory = createMemoryRow();
   // Journal entries are discarded here, because in production they are stored outside the process.
   const journal = { ...memory.journal, append: async () => ({ ok: true, value: null }) as const };
@@ -69,12 +69,12 @@ const measure = async (replicationEndpoints: Endpoints): Promise<ReplicationMeas
     doneMs ??= performance.now();
     memory.instruction = { endJob: 1 };
   }, 10);
-  const word = await carry(
+  const replicationResult = await replicateSessions(
     {
       clock: systemClock,
       row: memory.row,
       journalOf: () => journal,
-      connect: async (hear) => await connectSides(replicationEndpoints, hear),
+      connect: async (hear) => await connectClusters(replicationEndpoints, hear),
       random: Math.random,
     },
     {
@@ -90,9 +90,9 @@ const measure = async (replicationEndpoints: Endpoints): Promise<ReplicationMeas
     },
   );
   clearInterval(watch);
-  if ('stoodBack' in word) throw new Error(word.stoodBack);
+  if ('stoodBack' in replicationResult) throw new Error(replicationResult.stoodBack);
   return {
-    entries: word.moved,
+    entries: replicationResult.moved,
     seconds: ((doneMs ?? performance.now()) - begunMs) / 1_000,
     cpuSeconds: cpuSeconds(),
     peakMib: process.resourceUsage().maxRSS / 1024,
@@ -116,10 +116,14 @@ const main = async (): Promise<void> => {
   const old = await startCluster(withMap(releaseNamed('old'), backups), NET, shape);
   const fresh = await startCluster(withMap(releaseNamed('fresh'), backups), NET + 1, shape);
   try {
-    const client = await clientOf(sideOf(old, 'old'));
+    const client = await clientOf(connectionTo(old, 'old'));
     await fill(client, entries, bytes);
     await client.shutdown();
-    const replicationEndpoints: Endpoints = { from: sideOf(old, 'old'), to: sideOf(fresh, 'fresh'), maps: [MAP] };
+    const replicationEndpoints: ReplicationEndpoints = {
+      from: connectionTo(old, 'old'),
+      to: connectionTo(fresh, 'fresh'),
+      maps: [MAP],
+    };
     console.log(`${size} members a side, ${shape.heapMb} MB of heap each; ${backups} backups; ${bytes} bytes a value`);
     const child = fork(import.meta.filename, [], {
       env: { ...process.env, COURIER_WAY: JSON.stringify(replicationEndpoints) },
@@ -130,12 +134,12 @@ const main = async (): Promise<void> => {
   }
 };
 
-const told = process.env['COURIER_WAY'];
-if (told === undefined) {
+const endpointsJson = process.env['COURIER_WAY'];
+if (endpointsJson === undefined) {
   await main();
 } else {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- from this same program
-  const endpoints = JSON.parse(told) as Endpoints;
+  const endpoints = JSON.parse(endpointsJson) as ReplicationEndpoints;
   const { entries, seconds, cpuSeconds: cpu, peakMib } = await measure(endpoints);
   console.log(
     `${entries} entries in ${seconds.toFixed(1)} s: ${Math.round(entries / seconds)} entries/s, ${Math.round(entries / cpu)} in a second of its own CPU, at most ${Math.round(peakMib)} MiB`,

@@ -183,6 +183,6 @@ const main = async (): Promise<void> => {
   process.exit(0);
 };
 
-const told = process.env['PROBED'];
+const caseJson = process.env['PROBED'];
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- from this same program
-await (told === undefined ? main() : measure(JSON.parse(told) as ProbeBenchmarkCase));
+await (caseJson === undefined ? main() : measure(JSON.parse(caseJson) as ProbeBenchmarkCase));

@@ -10,7 +10,7 @@ import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { QuorateError } from '../src/controller/errors.ts';
 import { HOME } from '../src/deploy/home.ts';
-import { copyFunctions, type Packaging, packageService } from '../src/deploy/package.ts';
+import { copyFunctions, type PackageServiceOptions, packageService } from '../src/deploy/package.ts';
 import { buildAll, chooseFleets } from './build.ts';
 
 const { values } = parseArgs({
@@ -29,7 +29,7 @@ const options = [
 ];
 const folder = values.out === undefined ? HOME : resolve(values.out);
 const { functions } = values;
-const putFunctions: Packaging['putFunctions'] =
+const putFunctions: PackageServiceOptions['putFunctions'] =
   functions === undefined ? buildAll : async (watched, dir) => await copyFunctions(resolve(functions), watched, dir);
 try {
   await packageService(chooseFleets(values.fleets), { folder, options, putFunctions });

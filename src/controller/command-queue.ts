@@ -7,9 +7,9 @@ const RETAINED_MAX = 20;
 
 /** @returns the list with the command added, or `null` if its id is already in the list. */
 export const withQueuedCommand = (
-  orders: readonly OperatorCommand[],
+  commands: readonly OperatorCommand[],
   command: OperatorCommand,
 ): readonly OperatorCommand[] | null =>
-  orders.some(({ id }) => id === command.id)
+  commands.some(({ id }) => id === command.id)
     ? null
-    : [...orders.filter(({ atMs }) => command.atMs - atMs < RETENTION_MS), command].slice(-RETAINED_MAX);
+    : [...commands.filter(({ atMs }) => command.atMs - atMs < RETENTION_MS), command].slice(-RETAINED_MAX);

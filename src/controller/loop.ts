@@ -16,7 +16,7 @@ import { InventoryCache } from './inventory-cache.ts';
 import { isLive } from './lease.ts';
 import { createMemoryTrendStore } from './memory-trends.ts';
 import type { Deps, Row, TickReport } from './ports.ts';
-import { Rechecks } from './rechecks.ts';
+import { RecheckRunner } from './rechecks.ts';
 import { type LeasedRow, tick, tickWithoutStore } from './tick.ts';
 
 export interface LoopOptions {
@@ -52,7 +52,7 @@ export const runLoop = async (deps: Deps, options: LoopOptions): Promise<LoopRes
 
 const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> => {
   const { clock } = deps;
-  const rechecks = new Rechecks();
+  const rechecks = new RecheckRunner();
   const isSingleTick = options.policy.tickEveryMs >= SINGLE_TICK_INTERVAL_MS;
   const readers = { cache: new InventoryCache(), counts: new CountsPoller(isSingleTick) };
   const memoryTrends = createMemoryTrendStore(deps.store, options.fleet);

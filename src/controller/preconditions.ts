@@ -112,8 +112,8 @@ const isDisruptive = (action: MemberAction | HostQuery, { fences }: State): bool
 /** An operator may have tagged the instance as protected a moment ago. */
 const refusalForProtected = (
   inventory: Fallible<Inventory>,
-  nodes: readonly Pick<InstanceRef, 'instanceId'>[],
-): PreconditionFailure | null => nodes.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
+  members: readonly Pick<InstanceRef, 'instanceId'>[],
+): PreconditionFailure | null => members.flatMap(({ instanceId }) => blocksKept(inventory, instanceId)).at(0) ?? null;
 
 /** Actions that restore a setting, or end something that Quorate started. They harm no member. */
 const RESTORING_ACTIONS: readonly Action['kind'][] = ['markHealthy', 'unsuspend', 'endPreview', 'endCarry'];

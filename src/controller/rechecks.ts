@@ -13,7 +13,7 @@ type RecheckContext = Omit<ObserveContext, 'pause' | 'orders'>;
 /** As in the final check, a canary read is sent even while an earlier one is open: only a read shows an `OutOfMemoryError`. */
 const RECHECK_PROBES = { turn: 0, confirm: {}, isLast: true, crossings: [], safety: false };
 
-export class Rechecks {
+export class RecheckRunner {
   #answered: readonly Round[] = [];
   #askedAtMs = -Infinity;
   #turn = 0;

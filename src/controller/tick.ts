@@ -248,8 +248,8 @@ const queryHosts = async (
 ): Promise<Readonly<Record<InstanceId, string | null>>> => {
   const asked = questions.map(async (question) => {
     const signal = AbortSignal.timeout(HOST_QUERY_DEADLINE_MS);
-    const performed = await actuator.ask?.(withReachedPort(question, state), state.active, signal);
-    return [question.target.instanceId, performed?.commandId ?? null] as const;
+    const actionResult = await actuator.ask?.(withReachedPort(question, state), state.active, signal);
+    return [question.target.instanceId, actionResult?.commandId ?? null] as const;
   });
   return Object.fromEntries(await Promise.all(asked));
 };
@@ -292,7 +292,7 @@ const perform = async (
     const ms = Math.min(leaseRemainingMs(context, lease), ACTION_DEADLINE_MS);
     const late = ms > 0 ? null : 'the lease was about to end';
     const why = refusal === null || isRestoringAction(each) ? late : `${refusal.rail}: ${refusal.reason}`;
-    const performed =
+    const actionResult =
       why === null
         ? await performOne(actuator, withReachedPort(each, state), state, AbortSignal.timeout(ms))
         : deferredOutcome(each, clock.nowMs(), why);
@@ -300,7 +300,7 @@ const perform = async (
     const instanceId = 'target' in each ? each.target.instanceId : null;
     const hosts = 'hosts' in each ? each.hosts : [];
     const group = each.kind === 'suspend' && { side: each.side };
-    outcomes.push({ ...performed, instanceId, fence, hosts, ...group });
+    outcomes.push({ ...actionResult, instanceId, fence, hosts, ...group });
   }
   return outcomes;
 };

@@ -23,7 +23,7 @@ const grant = (service: string, actions: string, ...on: readonly string[]): Gran
   on,
 });
 
-const only = (key: string, value: string, granted: Grant): Grant => ({
+const withCondition = (key: string, value: string, granted: Grant): Grant => ({
   ...granted,
   when: [key, value],
 });
@@ -61,9 +61,9 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
   'AWS::EC2::SecurityGroup': [
     grant('ec2', 'CreateSecurityGroup', 'vpc/VPC', 'security-group/*'),
-    only('ec2:CreateAction', 'CreateSecurityGroup', grant('ec2', 'CreateTags', 'security-group/*')),
-    only(`aws:RequestTag/${STACK_TAG}`, 'STACK', grant('ec2', 'CreateTags', 'security-group/*')),
-    only(
+    withCondition('ec2:CreateAction', 'CreateSecurityGroup', grant('ec2', 'CreateTags', 'security-group/*')),
+    withCondition(`aws:RequestTag/${STACK_TAG}`, 'STACK', grant('ec2', 'CreateTags', 'security-group/*')),
+    withCondition(
       `aws:ResourceTag/${STACK_TAG}`,
       'STACK',
       grant('ec2', 'DeleteSecurityGroup CreateTags DeleteTags', 'security-group/*'),
@@ -108,7 +108,11 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
   ],
   // These actions have no resource-level permissions, so they are allowed only as part of a stack operation.
   'AWS::Events::EventBusPolicy': [
-    only('aws:CalledViaFirst', 'cloudformation.amazonaws.com', grant('events', 'PutPermission RemovePermission', '*')),
+    withCondition(
+      'aws:CalledViaFirst',
+      'cloudformation.amazonaws.com',
+      grant('events', 'PutPermission RemovePermission', '*'),
+    ),
   ],
   'AWS::Events::Rule': [
     grant(
@@ -193,7 +197,7 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
  * The actions that set a role's permissions. With a permissions boundary, they are allowed only on roles that have that
  * boundary.
  */
-export const ROLE_WRITING = grant(
+export const ROLE_WRITE_GRANT = grant(
   'iam',
   'CreateRole PutRolePolicy DeleteRolePolicy PutRolePermissionsBoundary',
   'role/PREFIX*',

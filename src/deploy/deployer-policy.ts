@@ -1,7 +1,7 @@
 /** The IAM policy for whoever runs `quorate deploy` and `remove`, derived from the resource types of the packaged template. */
 import type { DeployConfig } from '../config/deploy-field.ts';
-import { type Grant, ROLE_WRITING, TOOL_GRANTS, TYPE_GRANTS } from './deployer-actions.ts';
-import { type Resources, stackNameOf } from './template.ts';
+import { type Grant, ROLE_WRITE_GRANT, TOOL_GRANTS, TYPE_GRANTS } from './deployer-actions.ts';
+import { type PackagedResources, stackNameOf } from './template.ts';
 
 /** The file's name in a package. */
 export const DEPLOYER_POLICY = 'deployer-policy.json';
@@ -19,21 +19,21 @@ export interface PolicyDocument {
 }
 
 /** CloudFormation shortens the stack's name in the names that it generates for buckets, roles, rules and schedules. */
-const KEPT_CHARS = 23;
+const STACK_PREFIX_CHARS = 23;
 
 /** A logical id longer than this may be shortened in a generated name of 64 characters. */
-const KEPT_ID_CHARS = 40;
+const ID_PREFIX_CHARS = 40;
 
 /** CloudFormation names connections and API destinations after their logical ids, without the stack's name. */
-const generatedNames = (resources: Resources, type: string): readonly string[] =>
+const generatedNames = (resources: PackagedResources, type: string): readonly string[] =>
   Object.entries(resources)
     .filter(([, { Type }]) => Type === type)
-    .map(([id]) => (id.length > KEPT_ID_CHARS ? `${id.slice(0, KEPT_ID_CHARS)}*` : `${id}-*`));
+    .map(([id]) => (id.length > ID_PREFIX_CHARS ? `${id.slice(0, ID_PREFIX_CHARS)}*` : `${id}-*`));
 
 /** The values of the upper-case placeholders in a grant. A placeholder with several values expands to several ARNs. */
-const wordsOf = (resources: Resources, { vpc = '*' }: DeployConfig) => {
+const placeholdersOf = (resources: PackagedResources, { vpc = '*' }: DeployConfig) => {
   const stack = stackNameOf(resources);
-  const prefix = stack.slice(0, KEPT_CHARS);
+  const prefix = stack.slice(0, STACK_PREFIX_CHARS);
   const rules = Object.values(resources).filter(({ Type }) => Type === 'AWS::EC2::SecurityGroupIngress');
   const secrets = JSON.stringify(resources).matchAll(/\{\{resolve:secretsmanager:([^:}]+)/g);
   return new Map([
@@ -48,26 +48,26 @@ const wordsOf = (resources: Resources, { vpc = '*' }: DeployConfig) => {
   ]);
 };
 
-const arnOf = (service: string, end: string, deploy: DeployConfig): string => {
-  if (end === '*') return end;
-  if (service === 's3') return `arn:aws:s3:::${end}`;
+const arnOf = (service: string, arnSuffix: string, deploy: DeployConfig): string => {
+  if (arnSuffix === '*') return arnSuffix;
+  if (service === 's3') return `arn:aws:s3:::${arnSuffix}`;
   const { region = '*', account = '*' } = deploy;
-  const isGlobal = service === 'iam' || end.startsWith('dashboard/');
-  return `arn:aws:${service}:${isGlobal ? '' : region}:${account}:${end}`;
+  const isGlobal = service === 'iam' || arnSuffix.startsWith('dashboard/');
+  return `arn:aws:${service}:${isGlobal ? '' : region}:${account}:${arnSuffix}`;
 };
 
 const unique = <T>(items: readonly T[]): readonly T[] => [...new Set(items)];
 
-export const deployerPolicy = (resources: Resources, deploy: DeployConfig): PolicyDocument => {
-  const words = wordsOf(resources, deploy);
-  const expand = (end: string): readonly string[] => {
-    const [word, values] = [...words].find(([each]) => end.includes(each)) ?? ['', ['']];
-    return values.map((value) => end.replace(word, value));
+export const deployerPolicy = (resources: PackagedResources, deploy: DeployConfig): PolicyDocument => {
+  const placeholders = placeholdersOf(resources, deploy);
+  const expand = (arnSuffix: string): readonly string[] => {
+    const [placeholder, values] = [...placeholders].find(([each]) => arnSuffix.includes(each)) ?? ['', ['']];
+    return values.map((value) => arnSuffix.replace(placeholder, value));
   };
   const statementOf = ({ service, actions, on, when }: Grant): PolicyStatement => ({
     Effect: 'Allow',
     Action: actions.split(' ').map((action) => `${service}:${action}`),
-    Resource: unique(on.flatMap(expand)).map((end) => arnOf(service, end, deploy)),
+    Resource: unique(on.flatMap(expand)).map((arnSuffix) => arnOf(service, arnSuffix, deploy)),
     ...(when !== undefined && { Condition: { StringEquals: { [when[0]]: expand(when[1])[0] } } }),
   });
   const types = unique(Object.values(resources).map(({ Type }) => Type)).toSorted();
@@ -75,17 +75,17 @@ export const deployerPolicy = (resources: Resources, deploy: DeployConfig): Poli
   const statements = [
     ...[...TOOL_GRANTS, ...types.flatMap((type) => TYPE_GRANTS[type] ?? [])].map(statementOf),
     {
-      ...statementOf(ROLE_WRITING),
+      ...statementOf(ROLE_WRITE_GRANT),
       ...(permissionsBoundary !== undefined && {
         Condition: { StringEquals: { 'iam:PermissionsBoundary': permissionsBoundary } },
       }),
     },
   ];
-  return { Version: '2012-10-17', Statement: merged(statements) };
+  return { Version: '2012-10-17', Statement: mergeStatements(statements) };
 };
 
 /** Statements on the same resources are merged, because IAM limits the length of a policy. */
-const merged = (statements: readonly PolicyStatement[]): readonly PolicyStatement[] => {
+const mergeStatements = (statements: readonly PolicyStatement[]): readonly PolicyStatement[] => {
   const byScope = new Map<string, PolicyStatement>();
   for (const statement of statements.filter(({ Resource }) => Resource.length > 0)) {
     const scope = JSON.stringify([statement.Resource, statement.Condition]);

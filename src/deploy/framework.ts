@@ -7,12 +7,12 @@ import { QuorateError } from '../controller/errors.ts';
 import { remedyFor } from './remedies.ts';
 
 /** The framework is next to Quorate in node_modules, or nested inside Quorate if the team has installed another one. */
-const programOf = (): string => {
+const frameworkPath = (): string => {
   const manifest = createRequire(import.meta.url).resolve('serverless/package.json');
   return join(dirname(manifest), 'bin/serverless.js');
 };
 
-export interface Running {
+export interface FrameworkOptions {
   /** The folder that contains serverless.yml. */
   readonly folder: string;
   readonly signal?: AbortSignal;
@@ -24,11 +24,11 @@ export interface Running {
  * @returns the framework's output
  * @throws QuorateError with the reason and a remedy, in one sentence
  */
-export const framework = async (
+export const runFramework = async (
   args: readonly string[],
-  { folder, signal, isVerbose = false }: Running,
+  { folder, signal, isVerbose = false }: FrameworkOptions,
 ): Promise<string> => {
-  const child = spawn(process.execPath, [programOf(), ...args], {
+  const child = spawn(process.execPath, [frameworkPath(), ...args], {
     cwd: folder,
     stdio: ['ignore', 'pipe', 'pipe'],
     ...(signal === undefined ? {} : { signal }),
@@ -53,8 +53,8 @@ export const framework = async (
 
 /** The framework prints its version and links first; the reason follows `Error:`. */
 const reasonIn = (output: string, command: string): string => {
-  const told = output.split(/^\s*(?:✖ )?Error:?\s*$/m).at(-1) ?? output;
-  const lines = told.split('\n').map((line) => line.trim());
+  const errorText = output.split(/^\s*(?:✖ )?Error:?\s*$/m).at(-1) ?? output;
+  const lines = errorText.split('\n').map((line) => line.trim());
   const [first = `${command} ended without a word`, second] = lines.filter((line) => line !== '');
   // The framework repeats one error for each place that it affects.
   const isHeading = first.endsWith('errored with:') && second !== undefined;

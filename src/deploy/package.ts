@@ -5,14 +5,14 @@ import { cp, mkdir, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { QuorateError } from '../controller/errors.ts';
 import { DEPLOYER_POLICY, deployerPolicy } from './deployer-policy.ts';
-import { framework, type Running } from './framework.ts';
+import { type FrameworkOptions, runFramework } from './framework.ts';
 import { HOME, IS_CHECKOUT } from './home.ts';
 import { writePlainTemplate } from './plain-template.ts';
 import { checkRoles } from './role-sizes.ts';
 import { readResources } from './template.ts';
 import { putFleets, type WatchedFleets } from './watched-fleets.ts';
 
-export interface Packaging extends Running {
+export interface PackageServiceOptions extends FrameworkOptions {
   /** The Serverless Framework's options: stage and params. */
   readonly options: readonly string[];
   /** Writes the function bundles and their fleet configuration to a folder. */
@@ -32,18 +32,18 @@ export const TEMPLATE = 'cloudformation-template-update-stack.json';
  */
 export const packageService = async (
   watched: WatchedFleets,
-  { options, putFunctions = putBuilt, ...running }: Packaging,
+  { options, putFunctions = writeBuiltFunctions, ...runOptions }: PackageServiceOptions,
 ): Promise<void> => {
-  const { folder } = running;
+  const { folder } = runOptions;
   if (folder !== HOME) await copyService(folder);
   await putFunctions(watched, join(folder, 'dist'));
-  const signal = running.signal ?? AbortSignal.timeout(PACKAGE_TIMEOUT_MS);
-  await framework(['package', ...options], { ...running, signal });
-  const made = join(folder, '.serverless');
-  const resources = await readResources(join(made, TEMPLATE));
+  const signal = runOptions.signal ?? AbortSignal.timeout(PACKAGE_TIMEOUT_MS);
+  await runFramework(['package', ...options], { ...runOptions, signal });
+  const outputFolder = join(folder, '.serverless');
+  const resources = await readResources(join(outputFolder, TEMPLATE));
   checkRoles(resources, watched.deploy.region);
   if (folder === HOME) return;
-  await lift(made, folder);
+  await moveContents(outputFolder, folder);
   await writePlainTemplate(folder, watched.deploy);
   const policy = JSON.stringify(deployerPolicy(resources, watched.deploy), null, 2);
   await writeFile(join(folder, DEPLOYER_POLICY), `${policy}\n`);
@@ -59,7 +59,7 @@ export const copyFunctions = async (from: string, watched: WatchedFleets, dir: s
 /**
  * Uses the functions shipped in the npm package. In a checkout they are rebuilt, because the source may have changed.
  */
-const putBuilt = async (watched: WatchedFleets, dir: string): Promise<void> => {
+const writeBuiltFunctions = async (watched: WatchedFleets, dir: string): Promise<void> => {
   if (!IS_CHECKOUT) return await copyFunctions(join(HOME, 'lib/functions'), watched, dir);
   const build = [join(HOME, 'tools/build.ts'), '--fleets', watched.path, '--out', dir];
   const child = spawn(process.execPath, build, { stdio: ['ignore', 'ignore', 'inherit'] });
@@ -74,7 +74,7 @@ const copyService = async (service: string): Promise<void> => {
   }
 };
 
-const lift = async (from: string, to: string): Promise<void> => {
+const moveContents = async (from: string, to: string): Promise<void> => {
   for (const name of await readdir(from)) await rename(join(from, name), join(to, name));
   await rm(from, { recursive: true });
 };

@@ -12,23 +12,23 @@ import type { DeployConfig } from '../config/deploy-field.ts';
 export const PLAIN_FOLDER = 'cloudformation';
 
 const Json = v.record(v.string(), v.unknown());
-const Template = v.looseObject({
+const PackagedTemplate = v.looseObject({
   Resources: v.record(v.string(), v.looseObject({ Type: v.string(), Properties: v.optional(Json) })),
   Outputs: v.optional(Json, {}),
 });
-type Template = v.InferOutput<typeof Template>;
+type PackagedTemplate = v.InferOutput<typeof PackagedTemplate>;
 
 const Code = v.object({ S3Key: v.string() });
-const Network = v.object({
+const VpcConfigSchema = v.object({
   SecurityGroupIds: v.tuple([v.unknown()]),
   SubnetIds: v.array(v.string()),
 });
 
 /** The Serverless Framework's own deployment bucket, to which it uploads the code. */
-const isBucket = (id: string): boolean => id.startsWith('ServerlessDeploymentBucket');
+const isDeploymentBucket = (id: string): boolean => id.startsWith('ServerlessDeploymentBucket');
 
-const without = <T>(entries: Readonly<Record<string, T>>): Record<string, T> =>
-  Object.fromEntries(Object.entries(entries).filter(([id]) => !isBucket(id)));
+const withoutDeploymentBucket = <T>(entries: Readonly<Record<string, T>>): Record<string, T> =>
+  Object.fromEntries(Object.entries(entries).filter(([id]) => !isDeploymentBucket(id)));
 
 /** @param folder a package folder, with its template and zips */
 export const writePlainTemplate = async (
@@ -36,7 +36,7 @@ export const writePlainTemplate = async (
   { subnets = [], securityGroup, vpc }: DeployConfig,
 ): Promise<void> => {
   const text = await readFile(join(folder, 'cloudformation-template-update-stack.json'), 'utf8');
-  const template = v.parse(Template, JSON.parse(text));
+  const template = v.parse(PackagedTemplate, JSON.parse(text));
   const out = join(folder, PLAIN_FOLDER);
   await rm(out, { recursive: true, force: true });
   await mkdir(out);
@@ -61,21 +61,21 @@ export const writePlainTemplate = async (
       }),
     },
     Resources: Object.fromEntries(
-      Object.entries(without(template.Resources)).map(([id, resource]) => [
+      Object.entries(withoutDeploymentBucket(template.Resources)).map(([id, resource]) => [
         id,
         resource.Type === 'AWS::Lambda::Function' ? withParameters(resource, zips) : resource,
       ]),
     ),
-    Outputs: without(template.Outputs),
+    Outputs: withoutDeploymentBucket(template.Outputs),
   };
   // No whitespace: CloudFormation limits a template to 1 MB, and serverless.yml is the readable version.
   await writeFile(join(out, 'template.json'), `${JSON.stringify(plain)}\n`);
 };
 
-const subnet = (where: string, standard: string | undefined) => ({
+const subnet = (where: string, defaultSubnet: string | undefined) => ({
   Type: 'AWS::EC2::Subnet::Id',
   Description: `In ${where}, from which the nodes are reached`,
-  ...(standard === undefined ? {} : { Default: standard }),
+  ...(defaultSubnet === undefined ? {} : { Default: defaultSubnet }),
 });
 
 /**
@@ -83,7 +83,7 @@ const subnet = (where: string, standard: string | undefined) => ({
  * @returns the new names, keyed by the old names
  */
 const nameByContent = async (
-  { Resources }: Template,
+  { Resources }: PackagedTemplate,
   folder: string,
   out: string,
 ): Promise<ReadonlyMap<string, string>> => {
@@ -105,12 +105,12 @@ const nameByContent = async (
 const zipOf = (properties: unknown): string => basename(v.parse(v.object({ Code }), properties).Code.S3Key);
 
 const withParameters = (
-  resource: Template['Resources'][string],
+  resource: PackagedTemplate['Resources'][string],
   zips: ReadonlyMap<string, string>,
-): Template['Resources'][string] => {
+): PackagedTemplate['Resources'][string] => {
   const { Properties = {} } = resource;
   const name = zips.get(zipOf(Properties)) ?? '';
-  const network = v.safeParse(Network, Properties['VpcConfig']);
+  const network = v.safeParse(VpcConfigSchema, Properties['VpcConfig']);
   const subnets = network.success ? network.output.SubnetIds.length : 0;
   // The first prober runs in the first subnet, the second prober in the second, and session replication in both.
   const both = [{ Ref: 'SubnetA' }, { Ref: 'SubnetB' }];

@@ -21,14 +21,14 @@ const REMEDIES: readonly (readonly [when: RegExp, remedy: string])[] = [
 ];
 
 /** AWS's message about a name conflict has over 300 characters, of which only the name matters. */
-const TAKEN = /already ?exists|ResourceExistenceCheck/i;
+const NAME_CONFLICT = /already ?exists|ResourceExistenceCheck/i;
 
-const takenRemedy = (name: string | undefined): string =>
+const nameConflictRemedy = (name: string | undefined): string =>
   `${name ?? 'a resource'} already exists. After a remove, delete the state that it kept: npx --no-install quorate remove --state. If another stack owns it, deploy another --stage. To see the owner: aws cloudformation describe-stack-resources --physical-resource-id ${name ?? 'NAME'}`;
 
 /** @returns the reason on one line, followed by a remedy if one is known */
 export const remedyFor = (reason: string): string => {
-  if (TAKEN.test(reason)) return takenRemedy(/([\w./-]+)'? already ?exists/i.exec(reason)?.[1]);
+  if (NAME_CONFLICT.test(reason)) return nameConflictRemedy(/([\w./-]+)'? already ?exists/i.exec(reason)?.[1]);
   const [, remedy] = REMEDIES.find(([when]) => when.test(reason)) ?? [];
   // Removes the link to the Serverless Framework's own documentation, because our remedy is more specific.
   const plain = reason

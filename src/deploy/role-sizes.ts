@@ -4,7 +4,7 @@
  */
 import * as v from 'valibot';
 import { QuorateError } from '../controller/errors.ts';
-import { type Resources, stackNameOf } from './template.ts';
+import { type PackagedResources, stackNameOf } from './template.ts';
 
 /** The limit for all inline policies of a role together, not counting whitespace (IAM quotas). */
 const ROLE_CHARS_MAX = 10_240;
@@ -32,7 +32,7 @@ const SHAPES: Readonly<Record<string, readonly [property: string, arn: string]>>
 const OTHER_SHAPE = ['Name', 'states:PLACE:stateMachine:NAME'] as const;
 
 /** @returns a replacer for `JSON.stringify` that fills in references with values as long as the real ones */
-const createFiller = (resources: Resources, region: string) => {
+const createReferenceReplacer = (resources: PackagedResources, region: string) => {
   const pseudo: Readonly<Record<string, string>> = {
     'AWS::Partition': 'aws',
     'AWS::Region': region,
@@ -61,21 +61,21 @@ const createFiller = (resources: Resources, region: string) => {
 };
 
 /** @returns the characters that IAM counts for each role, by logical id */
-export const roleSizes = (resources: Resources, region = LONGEST_REGION): ReadonlyMap<string, number> => {
-  const filledIn = createFiller(resources, region);
+export const roleSizes = (resources: PackagedResources, region = LONGEST_REGION): ReadonlyMap<string, number> => {
+  const replacer = createReferenceReplacer(resources, region);
   const roles = Object.entries(resources).filter(([, { Type }]) => Type === 'AWS::IAM::Role');
   return new Map(
     roles.map(([id, { Properties }]) => [
       id,
       v
         .parse(Policies, Properties['Policies'])
-        .reduce((sum, each) => sum + JSON.stringify(each.PolicyDocument, filledIn).length, 0),
+        .reduce((sum, each) => sum + JSON.stringify(each.PolicyDocument, replacer).length, 0),
     ]),
   );
 };
 
 /** @throws QuorateError with a remedy, if a role exceeds the limit */
-export const checkRoles = (resources: Resources, region: string | undefined): void => {
+export const checkRoles = (resources: PackagedResources, region: string | undefined): void => {
   for (const [name, chars] of roleSizes(resources, region)) {
     if (chars <= ROLE_CHARS_MAX) continue;
     throw new QuorateError(

@@ -14,10 +14,10 @@ export const StackTemplate = v.object({
     }),
   ),
 });
-type Resources = v.InferOutput<typeof StackTemplate>['Resources'];
+type ComparedResources = v.InferOutput<typeof StackTemplate>['Resources'];
 
 export interface StackVersion {
-  readonly resources: Resources;
+  readonly resources: ComparedResources;
   readonly tags: Readonly<Record<string, string>>;
 }
 
@@ -71,7 +71,7 @@ const settingChanges = (before: StackVersion['tags'], after: StackVersion['tags'
 /** Every version uses this description for a fleet's schedule (infra/stack/fleets.cjs). */
 const SCHEDULE = /^Quorate watches fleet (\S+) \((\w+)\)$/;
 
-const modesOf = (resources: Resources): StackVersion['tags'] =>
+const modesOf = (resources: ComparedResources): StackVersion['tags'] =>
   Object.fromEntries(
     Object.values(resources).flatMap(({ Properties, Metadata: { failover } }): [string, string][] => {
       const [, fleet, mode = ''] = SCHEDULE.exec(textOf(Properties['Description'])) ?? [];
@@ -81,7 +81,7 @@ const modesOf = (resources: Resources): StackVersion['tags'] =>
     }),
   );
 
-type Resource = Resources[string] | undefined;
+type Resource = ComparedResources[string] | undefined;
 
 const resourceChange = (id: string, before: Resource, after: Resource): readonly ResourceChange[] => {
   const type = (after ?? before)?.Type ?? '';
@@ -120,7 +120,8 @@ const statementsIn = (value: unknown): readonly string[] => {
   if (typeof value !== 'object' || value === null) return [];
   const { Effect, Action, Resource, Principal, Condition } = Object.fromEntries(Object.entries(value));
   if (Effect === undefined) return Object.values(value).flatMap(statementsIn);
-  const part = (word: string, given: unknown): string => (given === undefined ? '' : ` ${word} ${textOf(given)}`);
+  const part = (preposition: string, given: unknown): string =>
+    given === undefined ? '' : ` ${preposition} ${textOf(given)}`;
   return [Action]
     .flat()
     .flatMap((action: unknown) =>

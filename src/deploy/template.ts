@@ -9,11 +9,11 @@ const Template = v.object({
   ),
 });
 
-export type Resources = v.InferOutput<typeof Template>['Resources'];
+export type PackagedResources = v.InferOutput<typeof Template>['Resources'];
 
-export const readResources = async (file: string): Promise<Resources> =>
+export const readResources = async (file: string): Promise<PackagedResources> =>
   v.parse(Template, JSON.parse(await readFile(file, 'utf8'))).Resources;
 
 /** `quorate-STAGE`. The template does not name its stack, but the state table is named after it. */
-export const stackNameOf = (resources: Resources): string =>
+export const stackNameOf = (resources: PackagedResources): string =>
   String(resources['StateTable']?.Properties['TableName']).replace(/-state$/, '');

@@ -39,7 +39,7 @@ export const attempt = <T>(
   use: (socket: Socket, settle: Settle<T>) => void,
 ): Promise<Probe<T>> =>
   new Promise((resolve) => {
-    const begunMs = performance.now();
+    const startedAtMs = performance.now();
     const socket = connect({ host: address, port });
     let connected = false;
     let done = false;
@@ -47,21 +47,21 @@ export const attempt = <T>(
       if (done) return;
       done = true;
       clearTimeout(timer);
-      clearTimeout(early);
-      signal.removeEventListener('abort', giveUp);
+      clearTimeout(connectTimer);
+      signal.removeEventListener('abort', timeOut);
       socket.destroy();
-      resolve({ ...verdict, tookMs: Math.round(performance.now() - begunMs) });
+      resolve({ ...verdict, tookMs: Math.round(performance.now() - startedAtMs) });
     };
-    const giveUp = (): void => settle({ answer: 'silent', cause: connected ? 'answerTimeout' : 'connectTimeout' });
+    const timeOut = (): void => settle({ answer: 'silent', cause: connected ? 'answerTimeout' : 'connectTimeout' });
     // A busy process runs late timers before it reads its sockets: read first what has already arrived.
-    const timer = setTimeout(() => setImmediate(giveUp), deadlineMs);
-    const early = setTimeout(() => setImmediate(() => connected || giveUp()), connectMs);
-    if (isBackground) for (const handle of [socket, timer, early]) handle.unref();
-    signal.addEventListener('abort', giveUp);
+    const timer = setTimeout(() => setImmediate(timeOut), deadlineMs);
+    const connectTimer = setTimeout(() => setImmediate(() => connected || timeOut()), connectMs);
+    if (isBackground) for (const handle of [socket, timer, connectTimer]) handle.unref();
+    signal.addEventListener('abort', timeOut);
     socket.once('connect', () => {
       connected = true;
     });
     socket.on('error', (error) => settle(failureOf(error, connected)));
-    if (signal.aborted) giveUp();
+    if (signal.aborted) timeOut();
     else use(socket, settle);
   });

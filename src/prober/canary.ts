@@ -76,8 +76,8 @@ export const createCanary = (pool: ConnectionPool): CanaryProbe => {
   return async (target, questions, bounds) => {
     const member = canaryStateOf(target);
     // A member that fails its health probe is not read: a hung one would only have one more connection in its queue (ADR 0001).
-    const why = bounds.isAnswering ? await probe(pool, member, { target, questions, bounds }) : null;
-    const canary = member.reads.report() ?? { answer: 'none', why: why ?? 'notConnected' };
+    const absence = bounds.isAnswering ? await probe(pool, member, { target, questions, bounds }) : null;
+    const canary = member.reads.report() ?? { answer: 'none', why: absence ?? 'notConnected' };
     member.isMute = canary.answer === 'silent' && canary.fastestMs === undefined;
     if (canary.answer === 'ok' && canary.tookMs >= SLOW_FROM_MS) {
       member.slow = { partition: canary.partition, atMs: performance.now() };
@@ -104,10 +104,10 @@ interface CanaryRound {
 const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRound): Promise<CanaryAbsence | null> => {
   const { target, bounds } = round;
   const untilMs = performance.now() + bounds.deadlineMs;
-  const leftMs = (): number => Math.max(0, untilMs - performance.now());
-  const connection = await within(connect(pool, member, `${target.address}:${bounds.port}`), leftMs());
+  const remainingMs = (): number => Math.max(0, untilMs - performance.now());
+  const connection = await within(connect(pool, member, `${target.address}:${bounds.port}`), remainingMs());
   if (connection === 'late' || connection === null) return 'notConnected';
-  const owned = await within(connection.partitionsOf(target.address), leftMs());
+  const owned = await within(connection.partitionsOf(target.address), remainingMs());
   if (owned === 'late') return 'notConnected';
   const { reads } = member;
   reads.keepOnly(owned);
@@ -115,13 +115,13 @@ const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRou
 
   const { first, more } = sampleOf(member, owned, round);
   const sent = first.map(async (partition) => await reads.send(connection, partition));
-  const hasReplied = sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, leftMs() / 2)));
+  const hasReplied = sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, remainingMs() / 2)));
   if (hasReplied !== true) {
     for (const partition of more) void reads.send(connection, partition);
     // No partition thread takes part in this request, so a response shows that the connection works.
     void connection.state();
   }
-  await within(reads.allEnded(), leftMs());
+  await within(reads.allEnded(), remainingMs());
   return null;
 };
 
@@ -150,12 +150,12 @@ const connect = async (
   member: CanaryState,
   hostPort: HostPort,
 ): Promise<MemberConnection | null> => {
-  const kept = await pool.kept(hostPort);
-  if (!isOpenConnection(kept)) return null;
-  const isSuspect = (): boolean => member.isMute && kept.silentMs() >= PATIENCE_MS;
-  if (!isSuspect() || performance.now() < member.reconnectAfterMs) return kept;
+  const pooled = await pool.kept(hostPort);
+  if (!isOpenConnection(pooled)) return null;
+  const isSuspect = (): boolean => member.isMute && pooled.silentMs() >= PATIENCE_MS;
+  if (!isSuspect() || performance.now() < member.reconnectAfterMs) return pooled;
   const fresh = await pool.fresh(hostPort);
-  if (!isOpenConnection(fresh) || !isSuspect()) return kept;
+  if (!isOpenConnection(fresh) || !isSuspect()) return pooled;
   pool.promote(hostPort, fresh);
   member.reconnectAfterMs = performance.now() + RECONNECT_EVERY_MS;
   void allowReconnectOnAnswer(member, fresh);

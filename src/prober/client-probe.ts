@@ -38,8 +38,8 @@ export const probeAsClient = async (
   };
   const hostPort = `${address}:${port}` as const;
   const open = async (): Promise<MemberConnection | ConnectFailure> => {
-    const kept = await pool.kept(hostPort);
-    return isOpenConnection(kept) && kept.silentMs() > RENEW_MS ? await pool.fresh(hostPort) : kept;
+    const pooled = await pool.kept(hostPort);
+    return isOpenConnection(pooled) && pooled.silentMs() > RENEW_MS ? await pool.fresh(hostPort) : pooled;
   };
   const connection = await within(open(), deadlineMs);
   if (connection === 'late') return failed(TIMED_OUT);

@@ -68,10 +68,10 @@ const mayBeLogin = (status: number): boolean => status === 401 || (status >= 300
 const recognisingLogins = <T>(spec: HttpProbeRequest<T>): HttpProbeRequest<T> => ({
   ...spec,
   isExpected: (status) => spec.isExpected(status) || mayBeLogin(status),
-  read: (answer) => {
-    if (spec.isExpected(answer.status)) return spec.read(answer);
-    const why = isLogin(answer) ? `: ${NEEDS_LOGIN}, so it is probed less often` : '';
-    return wrong('status', `HTTP ${answer.status}${why}`);
+  read: (response) => {
+    if (spec.isExpected(response.status)) return spec.read(response);
+    const why = isLogin(response) ? `: ${NEEDS_LOGIN}, so it is probed less often` : '';
+    return wrong('status', `HTTP ${response.status}${why}`);
   },
 });
 

@@ -33,21 +33,21 @@ export const preview = async (
     return wrong(`no address of the load balancer is private or inside the networks of fleet ${fleet.name}`);
   }
   const { path, headers } = verificationRequestOf(fleet, routing, token);
-  const usual = { ...applicationRequest(path), headers, isSecure: routing.isSecure };
+  const baseRequest = { ...applicationRequest(path), headers, isSecure: routing.isSecure };
   const expected = routing.verify?.status;
-  const question = {
-    ...usual,
+  const probeRequest = {
+    ...baseRequest,
     // Only the status code counts, so a page of any size is accepted.
     isExpected: () => true,
     readsBody: false,
     read: ({ status }: HttpProbeResponse) => ({ answer: 'ok', value: status }) as const,
   };
   const isExpected = (status: number): boolean =>
-    expected === undefined ? usual.isExpected(status) : status === expected;
+    expected === undefined ? baseRequest.isExpected(status) : status === expected;
   const bounds = { deadlineMs: clampDeadline(deadlineMs), signal };
   const replies = await Promise.all(
     addresses.map(async (address) =>
-      replyOf(address, await probeHttp({ address, port: routing.port }, bounds, question), isExpected),
+      replyOf(address, await probeHttp({ address, port: routing.port }, bounds, probeRequest), isExpected),
     ),
   );
   return replies.toSorted(mostSignificantFirst)[0] ?? wrong('no address to ask');

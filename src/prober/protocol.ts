@@ -23,7 +23,7 @@ import {
  * The most members in one request. At two concurrent connections each, this stays far below Lambda's 1,024 file
  * descriptors.
  */
-export const SLICE_NODES_MAX = 50;
+export const SLICE_MEMBERS_MAX = 50;
 /** More addresses than a load balancer in three zones has, unless it is very large. The self-test needs only one. */
 export const BALANCER_ADDRESSES_MAX = 16;
 
@@ -70,7 +70,7 @@ const Request = v.strictObject({
   fleet: Fleet,
   // During a deployment, an older controller that does not know blue/green groups asks about the only group there is.
   side: v.optional(v.picklist(['blue', 'green']), 'blue'),
-  nodes: v.pipe(v.array(InstanceRefSchema), v.maxLength(SLICE_NODES_MAX)),
+  nodes: v.pipe(v.array(InstanceRefSchema), v.maxLength(SLICE_MEMBERS_MAX)),
   balancerAddresses: BalancerAddresses,
   probeDeadlineMs: Milliseconds,
   questions: v.strictObject({
@@ -126,7 +126,7 @@ export const CommonReplyFields = {
   sighted: v.boolean(),
   crossings: v.pipe(v.array(PeerCheckSchema), v.maxLength(PEER_CHECKS_MAX)),
   unserved: v.exactOptional(Unserved),
-  refused: v.pipe(v.array(Instance), v.maxLength(SLICE_NODES_MAX)),
+  refused: v.pipe(v.array(Instance), v.maxLength(SLICE_MEMBERS_MAX)),
 };
 
 const ReplySchema = v.union([

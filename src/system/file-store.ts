@@ -48,7 +48,7 @@ const SET_PAUSE = `INSERT INTO fleets (fleet, version, pause) VALUES (:fleet, 1,
 
 const FLEETS = 'SELECT fleet FROM fleets ORDER BY fleet';
 
-const SET_ORDERS = `INSERT INTO fleets (fleet, version, orders) VALUES (:fleet, 1, :orders)
+const SET_COMMANDS = `INSERT INTO fleets (fleet, version, orders) VALUES (:fleet, 1, :orders)
   ON CONFLICT (fleet) DO UPDATE SET version = version + 1, orders = excluded.orders
   WHERE version = :expectedVersion`;
 
@@ -148,13 +148,13 @@ export const createFileStore = (path: string): FileStore => {
       return changes === 1 ? undefined : 'conflict';
     },
     fleets: async () => guarded(path, () => opened.get().prepare(FLEETS).all()).map(({ fleet }) => String(fleet)),
-    addOrder: async (fleet, order) => {
+    addOrder: async (fleet, command) => {
       for (let tries = 0; tries < ADD_COMMAND_ATTEMPTS; tries += 1) {
         const { version: expectedVersion, orders: known } = await load(fleet);
-        const orders = withQueuedCommand(known, order);
+        const orders = withQueuedCommand(known, command);
         if (orders === null) return;
         const values = { fleet, orders: JSON.stringify(orders), expectedVersion };
-        if ((await run(SET_ORDERS, values)) === 1) return;
+        if ((await run(SET_COMMANDS, values)) === 1) return;
       }
       throw new StoreUnavailable('the row is written all the time: ask again');
     },

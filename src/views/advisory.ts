@@ -172,7 +172,7 @@ const replacingOf = (state: State): Advisory | null => {
     const { instanceId, evictedAtMs } = eviction;
     if (evictedAtMs === null) return { now: `evicting ${instanceId}`, you: null };
     // Auto Scaling drains the instance for minutes after the recovery notification has been sent.
-    const isFilled = seats.every((seat) => nodes[seat.instanceId ?? '']?.condition === 'Healthy');
+    const isFilled = seats.every((slot) => nodes[slot.instanceId ?? '']?.condition === 'Healthy');
     const now = isFilled ? `has replaced ${instanceId}, which is shutting down` : `replacing ${instanceId}`;
     return { now, you: null };
   }

@@ -12,7 +12,7 @@ import { describeBlockWithOverride } from '../text/tick.ts';
 
 export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEvaluation): readonly string[] => {
   const { rounds, inventory, startedAtMs, nowMs } = observation;
-  const blind = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
+  const blindProbers = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
   const ageMs = startedAtMs - activeGroupState(before).lastTickMs;
   const tookMs = nowMs - startedAtMs;
   const caveats: (string | null)[] = [
@@ -22,7 +22,7 @@ export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEv
       : null,
     isLive(row.lease, nowMs) ? null : 'the controller is not running now: due actions wait for the next scheduled run',
     inventory.ok ? null : `the inventory cannot be read: ${inventory.error}`,
-    blind.length === 0 ? null : `${blind.join(' and ')} saw nothing`,
+    blindProbers.length === 0 ? null : `${blindProbers.join(' and ')} saw nothing`,
     canaryCaveat(activeGroupState(stepped.state)),
     ...memoryCaveats(activeGroupState(stepped.state), nowMs),
     tookMs > policy.lateAfterMs + SLOW_PROBES * policy.probeDeadlineMs

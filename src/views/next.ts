@@ -20,8 +20,8 @@ export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, block
   const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(member));
   // Follow-up actions on a member that has left the cluster, such as keeping its peers from readmitting it, are not
   // reported.
-  const acts = eviction?.evictedAtMs == null ? describeActionsOn(stepped.plan, instanceId) : null;
-  if (acts !== null) return acts;
+  const plannedActions = eviction?.evictedAtMs == null ? describeActionsOn(stepped.plan, instanceId) : null;
+  if (plannedActions !== null) return plannedActions;
   if (eviction !== undefined) {
     const then =
       stepped.state.summary?.restarting?.includes(instanceId) === true ? '; then it is restarted on its host' : '';

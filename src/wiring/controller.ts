@@ -20,7 +20,7 @@ import { withChecksAlias } from '../config/checks-alias.ts';
 import type { Fleet, RuntimeSettings } from '../config/fleet.ts';
 import { readSettings } from '../config/settings.ts';
 import type { Clock, Deps, Recorder, StateStore } from '../controller/ports.ts';
-import { isFrugal, readsBalancerMetrics } from '../deploy/cost/cost.ts';
+import { isLowCost, readsBalancerMetrics } from '../deploy/cost/cost.ts';
 import { createRecorder, type RecorderParts } from '../incidents/recording/recorder.ts';
 import { systemClock } from '../system/clock.ts';
 import { createLog, type Log } from '../system/log.ts';
@@ -88,7 +88,7 @@ export const composeDeps = (
       recorder: composeRecorder(fleet, clients, log, {
         writer: createSegmentWriter(settings.recordings, clients),
         // A write a minute would add a quarter to the cost of a fleet that ticks once a minute.
-        calmTicks: isFrugal(fleet) ? 'lead-up' : 'all',
+        calmTicks: isLowCost(fleet) ? 'lead-up' : 'all',
       }),
     }),
   };

@@ -3,9 +3,9 @@ import { createReplicationRow, type ReplicationTable } from '../aws/store/replic
 import type { Fleet } from '../config/fleet.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
-import { checkSide } from '../sessions/hazelcast/connect.ts';
-import { sideOf } from '../sessions/hazelcast/endpoints.ts';
-import type { End } from '../sessions/replication/event.ts';
+import { checkClusterMaps } from '../sessions/hazelcast/connect.ts';
+import { clusterAddressesOf } from '../sessions/hazelcast/endpoints.ts';
+import type { GroupMembers } from '../sessions/replication/event.ts';
 import type { ComposedSnapshots } from './snapshots.ts';
 
 interface CheckParts {
@@ -16,7 +16,7 @@ interface CheckParts {
 /** Never rejects. The three checks run in parallel, each with its own deadline. */
 export const checkReplication = async (
   fleet: Fleet,
-  end: End,
+  end: GroupMembers,
   { own, vault }: CheckParts,
 ): Promise<ReplicationCheck> => {
   const [row, bucket, cluster] = await Promise.all([
@@ -27,9 +27,9 @@ export const checkReplication = async (
   return { row: withoutValue(row), bucket: bucket && withoutValue(bucket), ...cluster };
 };
 
-const checkCluster = async (fleet: Fleet, end: End): ReturnType<typeof checkSide> => {
-  const side = end.nodes.length === 0 ? NO_MEMBERS : sideOf(fleet, end);
-  return side.ok ? await checkSide(side.value, fleet.sessions?.maps ?? []) : { member: side, maps: side };
+const checkCluster = async (fleet: Fleet, end: GroupMembers): ReturnType<typeof checkClusterMaps> => {
+  const side = end.nodes.length === 0 ? NO_MEMBERS : clusterAddressesOf(fleet, end);
+  return side.ok ? await checkClusterMaps(side.value, fleet.sessions?.maps ?? []) : { member: side, maps: side };
 };
 
 const NO_MEMBERS = { ok: false, error: 'there is no healthy member to connect to' } as const;

@@ -6,24 +6,28 @@ import type { Fleet } from '../config/fleet.ts';
 import { readTable } from '../config/settings.ts';
 import type { SnapshotReport } from '../core/model/observed/failover.ts';
 import type { ReplicationCheck } from '../core/model/replication-check.ts';
-import { connectSides } from '../sessions/hazelcast/connect.ts';
+import { connectClusters } from '../sessions/hazelcast/connect.ts';
 import { endpointsOf } from '../sessions/hazelcast/endpoints.ts';
-import type { CourierRequest, End } from '../sessions/replication/event.ts';
-import type { CourierJob } from '../sessions/replication/job.ts';
-import { type Carried, type CourierParts, carry } from '../sessions/replication/replicate.ts';
+import type { GroupMembers, SessionsRequest } from '../sessions/replication/event.ts';
+import type { SessionCopyJob } from '../sessions/replication/job.ts';
+import {
+  type ReplicationDependencies,
+  type ReplicationOutcome,
+  replicateSessions,
+} from '../sessions/replication/replicate.ts';
 import { systemClock } from '../system/clock.ts';
 import { checkReplication } from './replication-check.ts';
 import { composeSnapshots } from './snapshots.ts';
 
-type InvocationLease = Pick<CourierJob, 'holder' | 'untilMs'>;
+type InvocationLease = Pick<SessionCopyJob, 'holder' | 'untilMs'>;
 
 /** The result of one invocation. */
-export type ReplicationResult = Carried | SnapshotReport | ReplicationCheck;
+export type ReplicationResult = ReplicationOutcome | SnapshotReport | ReplicationCheck;
 
 /** @returns the invocation handler, which never rejects. @throws ConfigInvalid when the environment is invalid. */
 export const composeReplication = (): ((
   fleet: Fleet,
-  request: CourierRequest,
+  request: SessionsRequest,
   slice: InvocationLease,
 ) => Promise<ReplicationResult>) => {
   const clients = createClients();
@@ -34,10 +38,10 @@ export const composeReplication = (): ((
     if ('check' in request) return await checkReplication(fleet, request.check, { own, vault });
     if ('keep' in request) return await vault.keep(fleet, request.keep, { own, slice });
     const runJob = async (
-      connect: CourierParts['connect'],
-      ends: Pick<CourierJob, 'undoes' | 'from' | 'to' | 'isRestoring'>,
-    ): Promise<Carried> =>
-      await carry(
+      connect: ReplicationDependencies['connect'],
+      ends: Pick<SessionCopyJob, 'undoes' | 'from' | 'to' | 'isRestoring'>,
+    ): Promise<ReplicationOutcome> =>
+      await replicateSessions(
         {
           clock: systemClock,
           row: createReplicationRow(own),
@@ -53,7 +57,7 @@ export const composeReplication = (): ((
     }
     const endpoints = endpointsOf(fleet, request);
     const { undoes, from, to } = request;
-    return await runJob(async (hear) => (endpoints.ok ? await connectSides(endpoints.value, hear) : endpoints), {
+    return await runJob(async (hear) => (endpoints.ok ? await connectClusters(endpoints.value, hear) : endpoints), {
       undoes,
       from: idsOf(from),
       to: idsOf(to),
@@ -61,7 +65,7 @@ export const composeReplication = (): ((
   };
 };
 
-const idsOf = ({ nodes }: End): readonly string[] => nodes.map(({ instanceId }) => instanceId);
+const idsOf = ({ nodes }: GroupMembers): readonly string[] => nodes.map(({ instanceId }) => instanceId);
 
-const limitsOf = (sessions: Fleet['sessions']): Pick<CourierJob, 'maps' | 'entriesPerS' | 'leastTtlMs'> =>
+const limitsOf = (sessions: Fleet['sessions']): Pick<SessionCopyJob, 'maps' | 'entriesPerS' | 'leastTtlMs'> =>
   sessions ?? { maps: [], entriesPerS: Infinity, leastTtlMs: 0 };

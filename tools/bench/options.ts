@@ -94,9 +94,9 @@ const countOf = (text: string, option: string): number => {
   return count;
 };
 
-const oneOf = <Name extends string>(names: readonly Name[], asked: string, option: string): Name => {
-  const name = names.find((each) => each === asked);
-  if (name === undefined) throw new Error(`${option} ${asked}: there are ${names.join(', ')}`);
+const oneOf = <Name extends string>(names: readonly Name[], requested: string, option: string): Name => {
+  const name = names.find((each) => each === requested);
+  if (name === undefined) throw new Error(`${option} ${requested}: there are ${names.join(', ')}`);
   return name;
 };
 

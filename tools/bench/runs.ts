@@ -52,14 +52,14 @@ export const playRuns = async (
 
 export const labOptionsOf = (run: PlannedRun): Omit<RunOptions, 'build'> => {
   const { scenario, controller, profile, seed, offCapMs, settings } = run;
-  const asked = { controller, profile, seed, ssmDelay: SSM_DELAY_MS, cap: offCapMs / 1_000 };
+  const baseOptions = { controller, profile, seed, ssmDelay: SSM_DELAY_MS, cap: offCapMs / 1_000 };
   if (settings === undefined) {
     const elb = controller === 'on' && HAS_ELB_CHECKS.has(scenario);
-    return runOptionsOf(scenario, { ...asked, elb }, 0);
+    return runOptionsOf(scenario, { ...baseOptions, elb }, 0);
   }
   const members = settings === 'tuned' ? { tuned: true } : { heartbeat: DEFAULT_HEARTBEAT_S };
-  const shared = { elb: true, production: true, watch: asked.cap, settle: SETTLE_S };
-  return runOptionsOf(scenario, { ...asked, ...members, ...shared }, 0);
+  const shared = { elb: true, production: true, watch: baseOptions.cap, settle: SETTLE_S };
+  return runOptionsOf(scenario, { ...baseOptions, ...members, ...shared }, 0);
 };
 
 /** Never rejects. */

@@ -43,14 +43,14 @@ const sentence = (text: string): string => `${text.charAt(0).toUpperCase()}${tex
 type Row = readonly string[];
 
 /** An option with the same description in at least this many commands is listed once, as a shared option. */
-const SHARED_BY = 3;
+const MIN_COMMANDS_TO_SHARE = 3;
 
 /**
  * A flag with two frequent descriptions is listed under its commands, or the reader could not tell which one applies.
  */
 const sharedRows = (commands: readonly Command[]): readonly Row[] => {
   const frequent = [...Map.groupBy(commands.flatMap(optionRows), String).values()].flatMap((rows) =>
-    rows.length >= SHARED_BY ? rows.slice(0, 1) : [],
+    rows.length >= MIN_COMMANDS_TO_SHARE ? rows.slice(0, 1) : [],
   );
   return frequent.filter(([flag]) => frequent.filter(([other]) => other === flag).length === 1);
 };

@@ -3,7 +3,7 @@ import { InvokeCommand } from '@aws-sdk/client-lambda';
 import * as v from 'valibot';
 import type { ReplicationChecker } from '../../controller/ports.ts';
 import { ReplicationCheck } from '../../core/model/replication-check.ts';
-import type { CheckRequest } from '../../sessions/replication/event.ts';
+import type { ReplicationCheckRequest } from '../../sessions/replication/event.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { printableIn, quoted } from '../../text/printable.ts';
 import { call, readingOf, within } from '../sdk/call.ts';
@@ -21,7 +21,7 @@ export const createReplicationChecker =
       return { ok: false, error: 'the session replication function is not deployed: deploy again' };
     }
     const nodes = members.slice(0, MEMBERS_MAX).map(({ instanceId, address }) => ({ instanceId, address }));
-    const request: CheckRequest = { fleet: fleet.name, check: { side, nodes } };
+    const request: ReplicationCheckRequest = { fleet: fleet.name, check: { side, nodes } };
     const command = new InvokeCommand({
       FunctionName: settings.courier,
       Payload: new TextEncoder().encode(JSON.stringify(request)),

@@ -18,7 +18,7 @@ import {
   REFUSED,
   readPreview,
   readReply,
-  SLICE_NODES_MAX,
+  SLICE_MEMBERS_MAX,
 } from '../../prober/protocol.ts';
 import { type EvaluatedReply, readEvaluatedReply } from '../../prober/protocol-results.ts';
 import { parseJson } from '../../text/parse-json.ts';
@@ -113,7 +113,7 @@ const isRefusal = (answer: unknown): boolean => {
 const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
   // Slices are about equal in size, because a member is compared with the peers in its slice.
-  const size = Math.ceil(length / Math.ceil(length / SLICE_NODES_MAX));
+  const size = Math.ceil(length / Math.ceil(length / SLICE_MEMBERS_MAX));
   const slices = length === 0 ? [[]] : slicesOf(request.nodes, size);
   return slices.map((nodes, index) => ({
     fleet: request.fleet,

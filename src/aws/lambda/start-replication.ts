@@ -5,7 +5,7 @@
 import { InvokeCommand } from '@aws-sdk/client-lambda';
 import type { GroupAction } from '../../core/model/actions.ts';
 import { type GroupColor, type InstanceRef, oppositeGroup } from '../../core/model/observed/identity.ts';
-import type { CourierRequest, End } from '../../sessions/replication/event.ts';
+import type { GroupMembers, SessionsRequest } from '../../sessions/replication/event.ts';
 import { done, failed, mutate, type Result } from '../sdk/action-result.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
@@ -32,8 +32,8 @@ export const invokeReplication = async (
   });
 };
 
-const requestOf = (fleet: string, act: ReplicationAction): CourierRequest => {
-  const end = (side: GroupColor, nodes: readonly InstanceRef[]): End => ({
+const requestOf = (fleet: string, act: ReplicationAction): SessionsRequest => {
+  const end = (side: GroupColor, nodes: readonly InstanceRef[]): GroupMembers => ({
     side,
     nodes: nodes.map(({ instanceId, address }) => ({ instanceId, address })),
   });

@@ -1,6 +1,6 @@
 /** The session replication journal: write-once items in the state table that expire by TTL. */
 import { PutItemCommand } from '@aws-sdk/client-dynamodb';
-import type { Journal } from '../../sessions/replication/ports.ts';
+import type { ReplicationJournal } from '../../sessions/replication/ports.ts';
 import { call, readingOf, within } from '../sdk/call.ts';
 import { readItem } from './items.ts';
 import type { ReplicationTable } from './replication-row.ts';
@@ -18,7 +18,7 @@ export const createReplicationJournal = (
   { table, fleet, clients }: ReplicationTable,
   job: number,
   nowMs: () => number,
-): Journal => {
+): ReplicationJournal => {
   const { dynamo } = clients.retried;
   const keyOf = (segment: string, item: number): string => `courier#${fleet}#${job}#${segment}#${item}`;
   return {

@@ -4,7 +4,11 @@
  */
 import * as v from 'valibot';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import { type CourierRow, type Instruction, Standing } from '../../sessions/replication/ports.ts';
+import {
+  type ReplicationInstruction,
+  ReplicationRecord,
+  type ReplicationRow,
+} from '../../sessions/replication/ports.ts';
 import { parseJson } from '../../text/parse-json.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import { changeItem, type Item, readItem, type TableClients } from './items.ts';
@@ -21,13 +25,13 @@ export interface ReplicationTable {
   readonly clients: TableClients;
 }
 
-export const createReplicationRow = ({ table, fleet, clients }: ReplicationTable): CourierRow => {
+export const createReplicationRow = ({ table, fleet, clients }: ReplicationTable): ReplicationRow => {
   const itemKey = { table, pk: `courier#${fleet}` };
   const write = async (
     { dynamo }: TableClients['once'],
-    own: Standing,
+    own: ReplicationRecord,
     onlyIf: string,
-    before: Standing | null = null,
+    before: ReplicationRecord | null = null,
   ): Promise<Fallible<Item | 'refused'>> => {
     const values = { ...valuesOf(own), before: before?.holder, beatBefore: before?.word.beat };
     const change = { onlyIf, update: WRITE, values, isTold: true } as const;
@@ -58,7 +62,7 @@ export const createReplicationRow = ({ table, fleet, clients }: ReplicationTable
 
 const WRITE = 'SET #job = :job, #holder = :holder, #beat = :beat, #word = :word, #standing = :standing';
 
-const valuesOf = (own: Standing) => ({
+const valuesOf = (own: ReplicationRecord) => ({
   job: own.job,
   holder: own.holder,
   beat: own.word.beat,
@@ -67,15 +71,17 @@ const valuesOf = (own: Standing) => ({
   standing: packed(JSON.stringify(own)),
 });
 
-const instructionIn = (item: Item): Instruction => ({
+const instructionIn = (item: Item): ReplicationInstruction => ({
   endJob: Number(item['endJob']?.N ?? 0),
 });
 
-const rowIn = (item: Item): Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }> => {
+const rowIn = (
+  item: Item,
+): Fallible<{ readonly standing: ReplicationRecord | null; readonly instruction: ReplicationInstruction }> => {
   const instruction = instructionIn(item);
   const text = item['standing'];
   if (text === undefined) return { ok: true, value: { standing: null, instruction } };
-  const standing = v.safeParse(Standing, parseJson(String(unpacked(text))));
+  const standing = v.safeParse(ReplicationRecord, parseJson(String(unpacked(text))));
   return standing.success
     ? { ok: true, value: { standing: standing.output, instruction } }
     : { ok: false, error: `its row makes no sense: ${standing.issues[0].message}` };

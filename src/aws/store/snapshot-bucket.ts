@@ -10,7 +10,7 @@ import {
   S3Client,
 } from '@aws-sdk/client-s3';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import type { StoredObject, Vault, VaultObject } from '../../sessions/replication/ports.ts';
+import type { ObjectReadResult, SnapshotBucket, SnapshotObject } from '../../sessions/replication/ports.ts';
 import { CallFailed, call, pagesOf, readingOf, slicesOf, within } from '../sdk/call.ts';
 
 /** A 4 MB object takes some 100 ms through a gateway endpoint. The deadline covers three attempts with backoff. */
@@ -41,7 +41,7 @@ export const createSnapshotClient = (): S3Client =>
     },
   });
 
-export const createSnapshotBucket = (client: S3Client, fleet: string, place: SnapshotBucketConfig): Vault => {
+export const createSnapshotBucket = (client: S3Client, fleet: string, place: SnapshotBucketConfig): SnapshotBucket => {
   const { bucket: Bucket, key } = place;
   const prefix = prefixOf(fleet);
   return {
@@ -65,7 +65,7 @@ export const createSnapshotBucket = (client: S3Client, fleet: string, place: Sna
   };
 };
 
-const get = async (client: S3Client, command: GetObjectCommand, key: string): Promise<StoredObject> => {
+const get = async (client: S3Client, command: GetObjectCommand, key: string): Promise<ObjectReadResult> => {
   const abortSignal = within(OBJECT_DEADLINE_MS);
   const read = async () => {
     const { Body, SSEKMSKeyId } = await client.send(command, { abortSignal });
@@ -84,7 +84,7 @@ const get = async (client: S3Client, command: GetObjectCommand, key: string): Pr
   }
 };
 
-const list = async (client: S3Client, Bucket: string, Prefix: string): Promise<Fallible<readonly VaultObject[]>> => {
+const list = async (client: S3Client, Bucket: string, Prefix: string): Promise<Fallible<readonly SnapshotObject[]>> => {
   const abortSignal = within(LIST_DEADLINE_MS);
   const pages = paginateListObjectsV2({ client }, { Bucket, Prefix }, { abortSignal });
   const listed = await readingOf(pagesOf('s3:ListBucket', pages));

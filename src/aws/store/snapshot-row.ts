@@ -5,7 +5,7 @@
 
 import { SnapshotReport } from '../../core/model/observed/failover.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import type { KeeperRow } from '../../sessions/replication/ports.ts';
+import type { SnapshotRow } from '../../sessions/replication/ports.ts';
 import { readingOf, within } from '../sdk/call.ts';
 import { changeItem } from './items.ts';
 import { type ReplicationTable, ROW_DEADLINE_MS } from './replication-row.ts';
@@ -21,7 +21,7 @@ export const readSnapshotReport = async (
   signal: AbortSignal,
 ): Promise<Fallible<SnapshotReport | null>> => await readReport(parts, keyOf(parts.fleet), SNAPSHOT_REPORT, signal);
 
-export const createSnapshotRow = ({ table, fleet, clients }: ReplicationTable): KeeperRow => {
+export const createSnapshotRow = ({ table, fleet, clients }: ReplicationTable): SnapshotRow => {
   // One attempt only: a retry would mistake its own first write for another invocation's.
   const write = async (change: Parameters<typeof changeItem>[2]) =>
     await readingOf(changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)));

@@ -1,9 +1,9 @@
 /** `quorate check --cost`: itemises the monthly cost of each fleet in a fleets file. */
 import { readFleetsFile } from '../../config/read-fleets.ts';
 import { ConfigInvalid, fileInvalid } from '../../controller/errors.ts';
-import { type CostLine, fleetCost, isFrugal, sharedCost, sumOf } from '../../deploy/cost/cost.ts';
+import { type CostLine, fleetCost, isLowCost, sharedCost, sumOf } from '../../deploy/cost/cost.ts';
 import { PRICES, PRICES_AS_OF } from '../../deploy/cost/prices.ts';
-import { readDeployed } from '../../deploy/cost/template.ts';
+import { readBilledResources } from '../../deploy/cost/template.ts';
 import { printResult } from '../shared/answer.ts';
 import { WrongUsage } from '../shared/options.ts';
 import { printConfigProblems } from '../shared/refusal.ts';
@@ -46,7 +46,7 @@ const printEstimate = (file: string, options: CostOptions, terminal: Terminal): 
     throw new WrongUsage(`--nodes is a number from 1 to ${MEMBERS_MAX}, not ${options.nodes}`);
   }
   const known = readFleetsFile(file);
-  const deployed = readDeployed(template);
+  const deployed = readBilledResources(template);
   const unknown = known.filter(({ name }) => deployed.alarms[name] === undefined);
   if (unknown.length > 0) {
     const names = unknown.map(({ name }) => name).join(', ');
@@ -54,7 +54,7 @@ const printEstimate = (file: string, options: CostOptions, terminal: Terminal): 
   }
   const fleets = known.map((fleet) => {
     const lines = fleetCost({ fleet, nodes, deployed, prices });
-    const kind = isFrugal(fleet) ? 'frugal' : 'watchful';
+    const kind = isLowCost(fleet) ? 'frugal' : 'watchful';
     return { fleet: fleet.name, kind, lines, usd: sumOf(lines) };
   });
   const shared = sharedCost(deployed, prices);

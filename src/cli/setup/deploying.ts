@@ -12,7 +12,7 @@ import { readDeployment, readFleetsFile } from '../../config/read-fleets.ts';
 import { QuorateError } from '../../controller/errors.ts';
 import { DEPLOYER_POLICY } from '../../deploy/deployer-policy.ts';
 import { compareWithDeployed } from '../../deploy/dry-run.ts';
-import { framework, type Running } from '../../deploy/framework.ts';
+import { type FrameworkOptions, runFramework } from '../../deploy/framework.ts';
 import { packageService } from '../../deploy/package.ts';
 import { PLAIN_FOLDER } from '../../deploy/plain-template.ts';
 import { type WatchedFleets, watchedFleets } from '../../deploy/watched-fleets.ts';
@@ -44,7 +44,7 @@ export interface RemoveOptions extends PackageOptions {
   readonly yes?: boolean;
 }
 
-const frameworkOptions = ({ out, verbose }: PackageOptions, { signal }: Session): Running => ({
+const frameworkOptions = ({ out, verbose }: PackageOptions, { signal }: Session): FrameworkOptions => ({
   folder: resolve(out),
   isVerbose: verbose === true,
   signal,
@@ -109,10 +109,10 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
     printResult({ ok: true, dryRun: true, stage, fleets, ...changes }, terminal, (shown) => dryRunLines(shown, stage));
     return EXIT.fine;
   }
-  const deploying = framework(['deploy', '--verbose', ...argumentsOf(options)], frameworkOptions(options, terminal));
+  const deploying = runFramework(['deploy', '--verbose', ...argumentsOf(options)], frameworkOptions(options, terminal));
   const output = await withProgress('the deployment', deploying, terminal);
   const readStackInfo = async (): Promise<string> =>
-    await framework(['info', '--verbose', ...argumentsOf(options)], frameworkOptions(options, terminal));
+    await runFramework(['info', '--verbose', ...argumentsOf(options)], frameworkOptions(options, terminal));
   const topic = (TOPIC.exec(output) ?? TOPIC.exec(await readStackInfo()))?.[1] ?? null;
   const isStarted = await startControllers(stage, fleets, terminal.nowMs());
   // The deploy has succeeded whatever the checks find, so they do not change the exit code.
@@ -171,7 +171,7 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   }
   // The folder may hold the package of another fleets file, for another region.
   await buildPackage(options, terminal);
-  const removing = framework(['remove', ...argumentsOf(options)], frameworkOptions(options, terminal));
+  const removing = runFramework(['remove', ...argumentsOf(options)], frameworkOptions(options, terminal));
   try {
     await withProgress('CloudFormation', removing, terminal);
   } catch (error) {

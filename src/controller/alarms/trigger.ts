@@ -58,10 +58,10 @@ export const wake = async (event: unknown, context: WakeContext): Promise<WakeRe
   const read = readWakeUp(event);
   if (!read.ok) return end('refused', `the event is ${read.error}`);
   const { what } = read.value;
-  const foreign = refusalForOrigin(read.value, context);
-  if (foreign !== null) return end('refused', `${what} ${foreign}`);
-  const quiet = read.value.quiet ?? refusalForAge(read.value, context.clock.nowMs());
-  if (quiet !== null) return end('ignored', `${what}: ${quiet}`);
+  const originRefusal = refusalForOrigin(read.value, context);
+  if (originRefusal !== null) return end('refused', `${what} ${originRefusal}`);
+  const ignoreReason = read.value.quiet ?? refusalForAge(read.value, context.clock.nowMs());
+  if (ignoreReason !== null) return end('ignored', `${what}: ${ignoreReason}`);
   const found = await fleetsOf(read.value, context);
   if ('unknown' in found) return end('refused', `${what}: ${found.unknown}`);
   const names = found.fleets.map(({ name }) => name).join(' and ');

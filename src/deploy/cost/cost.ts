@@ -5,26 +5,26 @@
 import type { Fleet } from '../../config/fleet.ts';
 import { RETENTION_DAYS } from '../../incidents/recording/segments.ts';
 import {
-  FRUGAL_LOADS,
-  FRUGAL_METRIC_CALLS_A_MINUTE,
-  FRUGAL_METRICS,
-  FRUGAL_ROUND_FACTOR,
-  FRUGAL_TICK_S,
-  FRUGAL_WRITES,
   HANDOVER_LOADS,
   HANDOVER_WRITES,
+  LOW_COST_LOADS,
+  LOW_COST_METRIC_CALLS_PER_MINUTE,
+  LOW_COST_METRICS,
+  LOW_COST_ROUND_FACTOR,
+  LOW_COST_TICK_S,
+  LOW_COST_WRITES,
   lineBytes,
-  METRIC_CALLS_A_MINUTE,
+  METRIC_CALLS_PER_MINUTE,
   METRICS,
-  MINUTES_A_MONTH,
-  RENEWALS_A_MINUTE,
+  MINUTES_PER_MONTH,
+  RENEWALS_PER_MINUTE,
   recordedBytes,
   roundMs,
   rowBytes,
   WATCH_S,
 } from './measured.ts';
 import type { Prices } from './prices.ts';
-import type { Deployed } from './template.ts';
+import type { BilledResources } from './template.ts';
 
 export interface CostLine {
   readonly what: string;
@@ -37,33 +37,33 @@ export interface CostLine {
 /**
  * Whether the fleet is in low-cost mode: it is probed once a minute and not watched in between (controller/loop.ts).
  */
-export const isFrugal = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
+export const isLowCost = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
 
 /** In low-cost mode the reads would cost more than everything else together. infra/stack/finalize-template.cjs repeats this rule. */
-export const readsBalancerMetrics = (fleet: Fleet): boolean => fleet.balancerMetrics ?? !isFrugal(fleet);
+export const readsBalancerMetrics = (fleet: Fleet): boolean => fleet.balancerMetrics ?? !isLowCost(fleet);
 
-interface Fleetwise {
+interface FleetCostInput {
   readonly fleet: Fleet;
   readonly nodes: number;
-  readonly deployed: Deployed;
+  readonly deployed: BilledResources;
   readonly prices: Prices;
 }
 
-export const fleetCost = (about: Fleetwise): readonly CostLine[] => [
-  ...controllerCost(about),
-  ...proberCost(about),
-  ...storeCost(about),
-  ...tellingCost(about),
-  ...(readsBalancerMetrics(about.fleet) ? [balancerMetricsCost(about)] : []),
+export const fleetCost = (input: FleetCostInput): readonly CostLine[] => [
+  ...controllerCost(input),
+  ...proberCost(input),
+  ...storeCost(input),
+  ...telemetryCost(input),
+  ...(readsBalancerMetrics(input.fleet) ? [balancerMetricsCost(input)] : []),
   // In low-cost mode only incidents are recorded.
-  ...(isFrugal(about.fleet)
+  ...(isLowCost(input.fleet)
     ? []
-    : recordingCost(1, ticksAMinute(about.fleet) * recordedBytes(about.nodes), about.prices)),
+    : recordingCost(1, ticksPerMinute(input.fleet) * recordedBytes(input.nodes), input.prices)),
 ];
 
 /** Storage is calculated for the steady state, in which as much data expires as is added. */
 export const recordingCost = (writesPerMinute: number, bytesPerMinute: number, prices: Prices): readonly CostLine[] => [
-  line('recordings, writes', [[MINUTES_A_MONTH, 'minutes'], [writesPerMinute]], prices.s3PutPer1000, THOUSAND),
+  line('recordings, writes', [[MINUTES_PER_MONTH, 'minutes'], [writesPerMinute]], prices.s3PutPer1000, THOUSAND),
   line(
     'recordings, storage',
     [
@@ -76,7 +76,7 @@ export const recordingCost = (writesPerMinute: number, bytesPerMinute: number, p
 ];
 
 /** The cost of the resources that exist once per deployment, however many fleets it has. */
-export const sharedCost = (deployed: Deployed, prices: Prices): readonly CostLine[] => [
+export const sharedCost = (deployed: BilledResources, prices: Prices): readonly CostLine[] => [
   line('dashboard', [[deployed.dashboards]], prices.dashboard),
   line('alarms of the deployment', [[deployed.sharedAlarms]], prices.alarm),
 ];
@@ -88,12 +88,12 @@ const THOUSAND = { per: 1_000, name: 'a thousand' };
 const GB = { per: 1024 ** 3, name: 'a GB' };
 const ONE = { per: 1, name: '' };
 
-const ticksAMinute = (fleet: Fleet): number => (isFrugal(fleet) ? 1 : 60_000 / fleet.policy.tickEveryMs);
+const ticksPerMinute = (fleet: Fleet): number => (isLowCost(fleet) ? 1 : 60_000 / fleet.policy.tickEveryMs);
 
-const controllerCost = ({ fleet, deployed, prices }: Fleetwise): readonly CostLine[] => {
-  const seconds = isFrugal(fleet) ? FRUGAL_TICK_S : WATCH_S;
+const controllerCost = ({ fleet, deployed, prices }: FleetCostInput): readonly CostLine[] => {
+  const seconds = isLowCost(fleet) ? LOW_COST_TICK_S : WATCH_S;
   const gb = deployed.scheduleMb / 1024;
-  const invocations: Factor = [MINUTES_A_MONTH];
+  const invocations: Factor = [MINUTES_PER_MONTH];
   return [
     line('schedule', [invocations], prices.schedulePerMillion, MILLION),
     line('controller, invocations', [invocations], prices.lambdaPerMillionRequests, MILLION),
@@ -101,11 +101,11 @@ const controllerCost = ({ fleet, deployed, prices }: Fleetwise): readonly CostLi
   ];
 };
 
-const proberCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly CostLine[] =>
+const proberCost = ({ fleet, nodes, deployed, prices }: FleetCostInput): readonly CostLine[] =>
   deployed.probersMb.flatMap((memoryMb, index) => {
     const prober = `prober ${index + 1}`;
-    const rounds: Factor = [MINUTES_A_MONTH * ticksAMinute(fleet)];
-    const factor = isFrugal(fleet) ? FRUGAL_ROUND_FACTOR : 1;
+    const rounds: Factor = [MINUTES_PER_MONTH * ticksPerMinute(fleet)];
+    const factor = isLowCost(fleet) ? LOW_COST_ROUND_FACTOR : 1;
     const seconds = (factor * roundMs(nodes, memoryMb)) / 1000;
     const gb = memoryMb / 1024;
     return [
@@ -114,10 +114,10 @@ const proberCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly Cos
     ];
   });
 
-const storeCost = ({ fleet, nodes, prices }: Fleetwise): readonly CostLine[] => {
-  const writes = isFrugal(fleet) ? FRUGAL_WRITES : RENEWALS_A_MINUTE + HANDOVER_WRITES;
-  const loads = isFrugal(fleet) ? FRUGAL_LOADS : ticksAMinute(fleet) + HANDOVER_LOADS;
-  const minutes: Factor = [MINUTES_A_MONTH, 'minutes'];
+const storeCost = ({ fleet, nodes, prices }: FleetCostInput): readonly CostLine[] => {
+  const writes = isLowCost(fleet) ? LOW_COST_WRITES : RENEWALS_PER_MINUTE + HANDOVER_WRITES;
+  const loads = isLowCost(fleet) ? LOW_COST_LOADS : ticksPerMinute(fleet) + HANDOVER_LOADS;
+  const minutes: Factor = [MINUTES_PER_MONTH, 'minutes'];
   return [
     line(
       'state, writes',
@@ -134,12 +134,12 @@ const storeCost = ({ fleet, nodes, prices }: Fleetwise): readonly CostLine[] => 
   ];
 };
 
-const tellingCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly CostLine[] => {
-  const calls = isFrugal(fleet) ? FRUGAL_METRIC_CALLS_A_MINUTE : METRIC_CALLS_A_MINUTE;
-  const lines = MINUTES_A_MONTH * ticksAMinute(fleet);
+const telemetryCost = ({ fleet, nodes, deployed, prices }: FleetCostInput): readonly CostLine[] => {
+  const calls = isLowCost(fleet) ? LOW_COST_METRIC_CALLS_PER_MINUTE : METRIC_CALLS_PER_MINUTE;
+  const lines = MINUTES_PER_MONTH * ticksPerMinute(fleet);
   return [
-    line('metrics', [[isFrugal(fleet) ? FRUGAL_METRICS : METRICS]], prices.metric),
-    line('metrics, calls', [[MINUTES_A_MONTH, 'minutes'], [calls]], prices.metricCallPer1000, THOUSAND),
+    line('metrics', [[isLowCost(fleet) ? LOW_COST_METRICS : METRICS]], prices.metric),
+    line('metrics, calls', [[MINUTES_PER_MONTH, 'minutes'], [calls]], prices.metricCallPer1000, THOUSAND),
     line('alarms', [[deployed.alarms[fleet.name] ?? 0]], prices.alarm),
     line(
       'log',
@@ -156,8 +156,13 @@ const tellingCost = ({ fleet, nodes, deployed, prices }: Fleetwise): readonly Co
 /** Assumes one target group: three metrics of the target group, and one of its load balancer. */
 const BALANCER_METRICS = 4;
 
-const balancerMetricsCost = ({ prices }: Fleetwise): CostLine =>
-  line('load balancer metrics', [[MINUTES_A_MONTH, 'minutes'], [BALANCER_METRICS]], prices.metricReadPer1000, THOUSAND);
+const balancerMetricsCost = ({ prices }: FleetCostInput): CostLine =>
+  line(
+    'load balancer metrics',
+    [[MINUTES_PER_MONTH, 'minutes'], [BALANCER_METRICS]],
+    prices.metricReadPer1000,
+    THOUSAND,
+  );
 
 type Factor = readonly [value: number, unit?: string];
 
@@ -167,13 +172,13 @@ const line = (
   priceUsd: number,
   unit: { readonly per: number; readonly name: string } = ONE,
 ): CostLine => {
-  const told = factors.map(([value, name]) => [text(value), name ?? ''].join(' ').trim());
+  const factorTexts = factors.map(([value, name]) => [formatNumber(value), name ?? ''].join(' ').trim());
   return {
     what,
-    arithmetic: `${told.join(' x ')} x $${text(priceUsd)} ${unit.name}`.trim(),
+    arithmetic: `${factorTexts.join(' x ')} x $${formatNumber(priceUsd)} ${unit.name}`.trim(),
     usd: factors.reduce((product, [value]) => product * value, priceUsd / unit.per),
   };
 };
 
 /** Six significant digits match the precision of the inputs. */
-const text = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 6 });
+const formatNumber = (value: number): string => value.toLocaleString('en-US', { maximumSignificantDigits: 6 });

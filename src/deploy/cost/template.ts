@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import * as v from 'valibot';
 import { fileInvalid } from '../../controller/errors.ts';
 
-export interface Deployed {
+export interface BilledResources {
   readonly scheduleMb: number;
   /** The memory size of each prober. */
   readonly probersMb: readonly number[];
@@ -41,7 +41,7 @@ const Alarm = v.looseObject({
  * @param file the path of a packaged template
  * @throws ConfigInvalid
  */
-export const readDeployed = (file: string): Deployed => {
+export const readBilledResources = (file: string): BilledResources => {
   let text: string;
   try {
     text = readFileSync(file, 'utf8');

@@ -30,7 +30,7 @@ const OUTPUT_TIMEOUT_MS = 60_000;
 const FINISH_MS = 6_000;
 const POLL_MS = 1_000;
 
-interface Pending extends KillCommand {
+interface PendingKillCommand extends KillCommand {
   readonly atMs: number;
   waiting: string;
 }
@@ -40,11 +40,11 @@ export const createEvidenceCollector = (
   readOutput: ReadOutput,
   store: (line: EvidenceLine) => void,
 ): EvidenceCollector => {
-  const pending = new Map<string, Pending>();
+  const pending = new Map<string, PendingKillCommand>();
   const settled = new Set<string>();
   let polling: Promise<unknown> | null = null;
 
-  const settle = (command: Pending, output: string | null): void => {
+  const settle = (command: PendingKillCommand, output: string | null): void => {
     const { commandId, instanceId, atMs, waiting } = command;
     if (!pending.delete(commandId)) return;
     settled.add(commandId);
@@ -59,7 +59,7 @@ export const createEvidenceCollector = (
       ...(!evidence && { missing }),
     });
   };
-  const fetchOutput = async (command: Pending): Promise<void> => {
+  const fetchOutput = async (command: PendingKillCommand): Promise<void> => {
     const result = await readOutput(command);
     if ('output' in result) settle(command, result.output);
     else command.waiting = result.waiting;
@@ -93,7 +93,7 @@ export const createEvidenceCollector = (
 };
 
 /** Kills that this tick sent, and recent ones in the state: the invocation that sent those may have ended before the host answered. */
-const killsIn = ({ before, report }: TickRecord): readonly Omit<Pending, 'waiting'>[] => {
+const killsIn = ({ before, report }: TickRecord): readonly Omit<PendingKillCommand, 'waiting'>[] => {
   const outcomes = report.outcome?.kind === 'acted' ? report.outcome.outcomes : [];
   const inherited = evictionsOf(before).flatMap((eviction) => {
     const kill = evictionStepOf(eviction, 'kill');

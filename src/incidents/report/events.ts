@@ -111,7 +111,7 @@ const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly Timeline
     const text = sentence(`Action cancelled by ${ruleName(rail)}: ${reason}`);
     return [{ atMs, type: 'block', name: rail, instanceId: null, text }];
   }
-  const isConditional = [plan['acts']].flat().some((act) => v.is(ConditionalKill, act));
+  const isConditional = [plan['acts']].flat().some((action) => v.is(ConditionalKill, action));
   return outcome.outcomes.map(({ kind, instanceId, startedAtMs, outcome: result, detail }) => {
     const name = kind === 'kill' && isConditional ? KILL_IF_SILENT : kind;
     const text = sentence(`${ACTIONS.get(name) ?? name}: ${result}${detail === '' ? '' : ` (${detail})`}`);

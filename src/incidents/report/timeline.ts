@@ -10,15 +10,15 @@ import type { Moment, Timeline, TimelineEvent, TimelineMember } from './model.ts
 import { observedIn } from './observed.ts';
 import { duration } from './units.ts';
 
-interface Lane extends TimelineMember {
+interface MemberLane extends TimelineMember {
   readonly impairments: string[];
   readonly statuses: TimelineMember['statuses'][number][];
   readonly memory: TimelineMember['memory'][number][];
 }
 
-interface Draft {
+interface TimelineDraft {
   readonly moments: Moment[];
-  readonly lanes: Map<string, Lane>;
+  readonly lanes: Map<string, MemberLane>;
   readonly events: TimelineEvent[];
   readonly gaps: Gap[];
   /** The first incident in the recording, as the latest tick described it. */
@@ -30,7 +30,7 @@ interface Draft {
 /** @throws RecordingRefused */
 export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promise<Timeline> => {
   const lists = { moments: [], lanes: new Map(), events: [], gaps: [] };
-  const draft: Draft = { ...lists, incident: null, replication: null, last: null };
+  const draft: TimelineDraft = { ...lists, incident: null, replication: null, last: null };
   const evidence = new Map<string, EvidenceLine>();
   const counts: Timeline['counts'][] = [];
   let header: Header | undefined;
@@ -89,7 +89,7 @@ export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promis
   };
 };
 
-const addTick = (draft: Draft, tick: RecordedTick, next: RecordedTick | null): void => {
+const addTick = (draft: TimelineDraft, tick: RecordedTick, next: RecordedTick | null): void => {
   const { verdict } = tick;
   const gap = next && gapBetween(tick, next);
   if (gap) draft.gaps.push(gap);
@@ -99,7 +99,7 @@ const addTick = (draft: Draft, tick: RecordedTick, next: RecordedTick | null): v
   const serving: string[] = [];
   for (const { instanceId, address, group, ...status } of verdict.members) {
     const empty = { impairments: [], statuses: [], memory: [] };
-    const lane: Lane = draft.lanes.get(instanceId) ?? { instanceId, address, group, ...empty };
+    const lane: MemberLane = draft.lanes.get(instanceId) ?? { instanceId, address, group, ...empty };
     draft.lanes.set(instanceId, lane);
     const isActive = group === verdict.activeGroup;
     const seen = observed.member(instanceId, isActive);

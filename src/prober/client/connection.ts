@@ -126,16 +126,16 @@ const openOver = async (
 ): Promise<MemberConnection | ConnectFailure> => {
   const pushed = createPushedLayout();
   const peer = connectPeer(endpoint, isSecure, pushed.hear);
-  const answer = await within(peer.ask(authenticate(cluster)), CONNECT_MS);
-  const welcome = answer === 'late' || answer === null ? null : authResultIn(answer);
-  if (welcome !== null && typeof welcome === 'object') {
+  const response = await within(peer.ask(authenticate(cluster)), CONNECT_MS);
+  const authResult = response === 'late' || response === null ? null : authResultIn(response);
+  if (authResult !== null && typeof authResult === 'object') {
     void peer.ask(SUBSCRIBE_TO_CLUSTER_VIEW);
-    return memberConnectionOf(peer, pushed, { ...welcome, map, address: endpoint.address });
+    return memberConnectionOf(peer, pushed, { ...authResult, map, address: endpoint.address });
   }
   const failure = peer.failure();
   peer.close();
-  if (welcome !== null) return { answer: 'unwelcome', why: welcome };
-  if (answer === 'late') return failure ?? { answer: 'silent', cause: 'answerTimeout' };
+  if (authResult !== null) return { answer: 'unwelcome', why: authResult };
+  if (response === 'late') return failure ?? { answer: 'silent', cause: 'answerTimeout' };
   // A member responds with an error until it has joined the cluster.
   return failure ?? { answer: 'wrong', cause: 'status', detail: 'lets no client in yet' };
 };
@@ -180,17 +180,17 @@ const memberConnectionOf = (
 ): MemberConnection => {
   let hasTriggeredAssignment = false;
   const state = onceAtATime(async (): Promise<StateReply> => {
-    const answer = await peer.ask(GET_CLUSTER_STATE);
-    if (answer === null) return { says: 'lost' };
-    const clusterState = stateIn(answer);
-    return clusterState === null ? { says: 'error', error: errorIn(answer) ?? '' } : { says: 'state', clusterState };
+    const response = await peer.ask(GET_CLUSTER_STATE);
+    if (response === null) return { says: 'lost' };
+    const clusterState = stateIn(response);
+    return clusterState === null ? { says: 'error', error: errorIn(response) ?? '' } : { says: 'state', clusterState };
   });
   const read = async (partition: number): Promise<ReadOutcome> => {
     const stop = startStopwatch();
-    const answer = await peer.ask(readIn(map, partition));
+    const response = await peer.ask(readIn(map, partition));
     const tookMs = stop();
-    if (answer === null) return { outcome: 'lost' };
-    const detail = outOfMemoryDetail(errorIn(answer) ?? '');
+    if (response === null) return { outcome: 'lost' };
+    const detail = outOfMemoryDetail(errorIn(response) ?? '');
     return detail === null ? { outcome: 'replied', tookMs } : { outcome: 'outOfMemory', detail };
   };
   const uuidOfOwner = async (owner: Address): Promise<string | undefined> =>
@@ -216,13 +216,13 @@ const memberConnectionOf = (
     },
     read,
     serviceOf: async (name, partition) => {
-      const answer = await peer.ask(readIn(name, partition));
-      return answer === null ? 'unknown' : serviceIn(answer);
+      const response = await peer.ask(readIn(name, partition));
+      return response === null ? 'unknown' : serviceIn(response);
     },
     layout: () => ({ ...pushed.latest(), partitionCount: partitions }),
     maps: async () => {
-      const answer = await peer.ask(LIST_OBJECTS);
-      return answer === null ? [] : mapsIn(answer);
+      const response = await peer.ask(LIST_OBJECTS);
+      return response === null ? [] : mapsIn(response);
     },
     close: peer.close,
   };

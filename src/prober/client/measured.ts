@@ -35,18 +35,18 @@ export const createMetricsReader = (
   let next = 0n;
   let last: MetricsResponse | null = null;
   const renewed = onceAtATime(async (): Promise<void> => {
-    const askedAtMs = performance.now();
+    const requestedAtMs = performance.now();
     const stop = startStopwatch();
-    const answer = await peer.ask(readMetrics(uuid, next));
-    const answeredAtMs = askedAtMs + stop();
-    const metrics = answer && metricsIn(answer);
-    const hasWaited = next > 0n && answeredAtMs - askedAtMs >= WAITED_FROM_MS;
+    const response = await peer.ask(readMetrics(uuid, next));
+    const answeredAtMs = requestedAtMs + stop();
+    const metrics = response && metricsIn(response);
+    const hasWaited = next > 0n && answeredAtMs - requestedAtMs >= WAITED_FROM_MS;
     // A member responds only with a measurement that is newer than its previous response.
-    const storedSinceMs = Math.max(askedAtMs - MEASURED_EVERY_MS, last?.answeredAtMs ?? -Infinity);
+    const storedSinceMs = Math.max(requestedAtMs - MEASURED_EVERY_MS, last?.answeredAtMs ?? -Infinity);
     if (metrics !== null) next = metrics.next;
     last = {
       migrations: metrics && metricIn(metrics.packed, 'partitions', 'migrationQueueSize'),
-      isError: answer !== null && errorIn(answer) !== null,
+      isError: response !== null && errorIn(response) !== null,
       measuredAtMs: hasWaited ? answeredAtMs : storedSinceMs,
       answeredAtMs,
     };

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { FIELDS, type ProtocolMessage, type Request, typeOf, type Value } from './frames.ts';
 
-const NOTHING = Buffer.alloc(0);
+const EMPTY = Buffer.alloc(0);
 /** A UUID field is a null flag followed by two 64-bit numbers. */
 const UUID_BYTES = 17;
 
@@ -26,13 +26,13 @@ const uuidBytes = (uuid: string): Buffer => {
 const CLIENT = { type: 'NJS', version: '5.7.0', name: 'quorate', serialization: 1 };
 
 export const authenticate = (cluster: string): Request => {
-  const own = Buffer.from(randomUUID().replaceAll('-', ''), 'hex');
+  const clientUuid = Buffer.from(randomUUID().replaceAll('-', ''), 'hex');
   const texts = [CLIENT.type, CLIENT.version, CLIENT.name].map((text) => Buffer.from(text));
   return {
     type: 0x00_01_00,
-    fields: Buffer.concat([Buffer.from([0]), own, Buffer.from([CLIENT.serialization])]),
+    fields: Buffer.concat([Buffer.from([0]), clientUuid, Buffer.from([CLIENT.serialization])]),
     // No user name, password or labels.
-    values: [Buffer.from(cluster), NOTHING, NOTHING, ...texts, []],
+    values: [Buffer.from(cluster), EMPTY, EMPTY, ...texts, []],
   };
 };
 
@@ -51,9 +51,9 @@ const STATUS = { welcome: 0, notAllowed: 3 };
 const PARTITIONS_MAX = 65_536;
 
 /** @returns `null` if the message is not a valid authentication response */
-export const authResultIn = (answer: ProtocolMessage): AuthSuccess | AuthRejection | null => {
-  const [head] = answer;
-  if (typeOf(answer) !== 0x00_01_01 || head.length < FIELDS.answer + 2 * UUID_BYTES) return null;
+export const authResultIn = (response: ProtocolMessage): AuthSuccess | AuthRejection | null => {
+  const [head] = response;
+  if (typeOf(response) !== 0x00_01_01 || head.length < FIELDS.answer + 2 * UUID_BYTES) return null;
   const status = head.readUInt8(FIELDS.answer);
   if (status === STATUS.notAllowed) return 'notAllowed';
   if (status !== STATUS.welcome) return 'credentials';
@@ -101,7 +101,7 @@ export const ownersIn = (event: ProtocolMessage): ReadonlyMap<number, string> | 
 
 const listOf = (value: Value | undefined): readonly Value[] =>
   value === undefined || Buffer.isBuffer(value) ? [] : value;
-const bytesOf = (value: Value | undefined): Buffer => (Buffer.isBuffer(value) ? value : NOTHING);
+const bytesOf = (value: Value | undefined): Buffer => (Buffer.isBuffer(value) ? value : EMPTY);
 
 /** The type ID of `java.lang.String` in Hazelcast's serialization. */
 const STRING = -11;
@@ -128,8 +128,8 @@ export const LIST_OBJECTS: Request = { type: 0x00_08_00 };
 const MAP_SERVICE = 'hz:impl:mapService';
 
 /** Returns the names of the maps among the objects, or an empty list for any other type of response. */
-export const mapsIn = (answer: ProtocolMessage): readonly string[] =>
-  (typeOf(answer) === 0x00_08_01 ? listOf(answer[1]) : []).flatMap((object) => {
+export const mapsIn = (response: ProtocolMessage): readonly string[] =>
+  (typeOf(response) === 0x00_08_01 ? listOf(response[1]) : []).flatMap((object) => {
     const [service, name] = listOf(object);
     return bytesOf(service).toString() === MAP_SERVICE ? [bytesOf(name).toString()] : [];
   });
@@ -139,8 +139,8 @@ export const GET_CLUSTER_STATE: Request = { type: 0x20_0e_00 };
 const STATES = ['ACTIVE', 'NO_MIGRATION', 'FROZEN', 'PASSIVE', 'IN_TRANSITION'];
 
 /** Returns the cluster state, or `null` for any other type of response. */
-export const stateIn = (answer: ProtocolMessage): string | null =>
-  typeOf(answer) === 0x20_0e_01 ? (STATES[answer[0][FIELDS.answer] ?? -1] ?? null) : null;
+export const stateIn = (response: ProtocolMessage): string | null =>
+  typeOf(response) === 0x20_0e_01 ? (STATES[response[0][FIELDS.answer] ?? -1] ?? null) : null;
 
 /**
  * `MC.ReadMetrics`: the member's own metrics. The member responds once it has a measurement newer than the last one
@@ -157,9 +157,9 @@ export const readMetrics = (uuid: string, from: bigint): Request => {
  * Returns the newest metrics, compressed (`metrics.ts`), and the next sequence number, or `null` for any other type of
  * response.
  */
-export const metricsIn = (answer: ProtocolMessage): { readonly packed: Buffer; readonly next: bigint } | null => {
-  const [head, measured] = answer;
-  return typeOf(answer) === 0x20_01_01 && head.length >= FIELDS.answer + 8
+export const metricsIn = (response: ProtocolMessage): { readonly packed: Buffer; readonly next: bigint } | null => {
+  const [head, measured] = response;
+  return typeOf(response) === 0x20_01_01 && head.length >= FIELDS.answer + 8
     ? { packed: bytesOf(listOf(measured).at(-1)), next: head.readBigInt64LE(FIELDS.answer) }
     : null;
 };
@@ -171,8 +171,8 @@ const ERROR = 0;
 const OUT_OF_MEMORY = /OutOfMemoryError[ -~]{0,100}/;
 
 /** Returns the member's error text with all its causes, or `null` if the response is not an error. */
-export const errorIn = (answer: ProtocolMessage): string | null =>
-  typeOf(answer) === ERROR ? textsOf(answer.slice(1)).join(' ') : null;
+export const errorIn = (response: ProtocolMessage): string | null =>
+  typeOf(response) === ERROR ? textsOf(response.slice(1)).join(' ') : null;
 
 export const outOfMemoryDetail = (error: string): string | null => OUT_OF_MEMORY.exec(error)?.[0] ?? null;
 
@@ -190,8 +190,8 @@ const UNREACHABLE =
  */
 export type Service = 'served' | 'refused' | 'unreachable' | 'unknown';
 
-export const serviceIn = (answer: ProtocolMessage): Service => {
-  const error = errorIn(answer);
+export const serviceIn = (response: ProtocolMessage): Service => {
+  const error = errorIn(response);
   if (error === null) return 'served';
   if (REFUSED.test(error)) return 'refused';
   return UNREACHABLE.test(error) ? 'unreachable' : 'unknown';

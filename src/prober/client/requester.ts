@@ -24,7 +24,7 @@ export type SendResult =
 
 export interface Requester {
   /** Never rejects. Takes a few seconds at most, because connecting has its own timeout. */
-  readonly ask: (question: PeerCheckRequest) => Promise<SendResult>;
+  readonly ask: (peerCheck: PeerCheckRequest) => Promise<SendResult>;
 }
 
 export const createConnectionPool = (settings: ClientSettings): ConnectionPool =>

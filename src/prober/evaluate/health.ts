@@ -22,7 +22,7 @@ import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
 import type { Canary, MemberHealth, ProbeResponses, View } from './responses.ts';
 
 /** Node states in which a member is healthy. `PASSIVE` is an operator's choice for the whole cluster. */
-const WORKING_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
+const HEALTHY_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
 
 /**
  * @param answered the probes that the current process passed before this round
@@ -82,7 +82,7 @@ const failureOf = (probe: Probe<MemberHealth | View>): Failure | null => {
 };
 
 const stateFailure = (health: Probe<MemberHealth>): Failure | null =>
-  health.answer === 'ok' && !WORKING_STATES.includes(health.value.nodeState)
+  health.answer === 'ok' && !HEALTHY_STATES.includes(health.value.nodeState)
     ? {
         says: 'fails',
         evidence: 'fault',

@@ -39,7 +39,7 @@ export const toEvaluatedRound = (round: Round | RawRound, known: ProbeHistories)
   return { ...rest, findings: probeResultsOf(sights, known) };
 };
 
-const NOTHING: Answered = { health: false, view: false };
+const NO_PROBES_PASSED: Answered = { health: false, view: false };
 
 /** @param given the unmodified responses, which are described to operators */
 const probeResultOf = (
@@ -49,17 +49,17 @@ const probeResultOf = (
   version: MemberVersion | undefined,
 ): ProbeResult => {
   const { canary, application, memory, safe, client } = responses;
-  const answered = known?.answered ?? NOTHING;
+  const answered = known?.answered ?? NO_PROBES_PASSED;
   // An older controller does not send whether a known member has ever been healthy.
   const hasWorked = known?.hasWorked ?? known !== undefined;
   const judgement = evaluateHealth(responses, answered, hasWorked, version);
-  const ifNew = evaluateHealth(responses, NOTHING, hasWorked, version);
+  const ifNew = evaluateHealth(responses, NO_PROBES_PASSED, hasWorked, version);
   const latency = latencyOf(canary);
   const ifStuck = (judgement.says === 'works' ? latencyFailure(latency) : null) ?? judgement;
   const view = viewOf(responses);
   const names = namesOf(responses);
   const isNameless = view.answer === 'wrong' && view.detail === HOST_NAMES;
-  const noList = isNameless ? NAMELESS : unreadableListReason(responses);
+  const noList = isNameless ? HOST_NAMES_REMEDY : unreadableListReason(responses);
   const work = workIn(responses);
   const remark = remarkOn(responses, judgement);
   const health = healthOf(responses);
@@ -99,7 +99,8 @@ const selfIn = ({ shut }: ProbeResponses, names: MemberUuids | undefined): Pick<
   };
 };
 
-const NAMELESS = 'it has host names: set hazelcast.network.public-address to the private address of each instance';
+const HOST_NAMES_REMEDY =
+  'it has host names: set hazelcast.network.public-address to the private address of each instance';
 
 /** The port to probe from now on. Reported only if it is or was different from the configured port, which is 0 here. */
 const portAnswered = (
@@ -144,16 +145,16 @@ const hidesState = (responses: ProbeResponses): boolean => {
   return health.answer === 'ok' && health.value.clusterState === 'UNKNOWN';
 };
 
-const HIDDEN =
+const HIDDEN_STATE_REMARK =
   "but does not tell the cluster state, so FROZEN goes unseen: add the probers' subnets to management-center.trusted-interfaces, or switch the REST API on";
 
-const BEHIND_LOGIN =
+const LOGIN_REMARK =
   'but application.path asks for a login, so failing requests go unseen: name a path that needs none';
 
 const remarkOn = (responses: ProbeResponses, { says }: ProbeVerdict): string | null => {
   if (says !== 'works') return null;
-  if (hidesState(responses)) return HIDDEN;
-  if (needsLogin(responses.application)) return BEHIND_LOGIN;
+  if (hidesState(responses)) return HIDDEN_STATE_REMARK;
+  if (needsLogin(responses.application)) return LOGIN_REMARK;
   if (responses.port !== undefined) return `on port ${responses.port}: that of the fleets file was taken`;
   return healthOf(responses).answer === 'ok' ? null : 'but its state cannot be read: is HEALTH_CHECK on?';
 };

@@ -4,22 +4,22 @@
  */
 import { Client, type ClientConfig, LifecycleState, ReconnectMode } from 'hazelcast-client';
 import type { Address } from '../../core/model/observed/identity.ts';
-import { type Alone, connectionsOf } from './wire.ts';
+import { connectionsOf, type SingleMemberClient } from './wire.ts';
 
 /** A healthy member responds within 100 ms (measured). A hung member accepts the connection and never responds. */
-const CONNECT_MS = 3_000;
+const CONNECT_TIMEOUT_MS = 3_000;
 const NEVER_MS = 86_400_000;
 
-interface Cluster {
+interface ClusterEndpoint {
   readonly cluster: string;
   readonly port: number;
 }
 
-const configOf = ({ cluster, port }: Cluster, address: Address): ClientConfig => ({
+const configOf = ({ cluster, port }: ClusterEndpoint, address: Address): ClientConfig => ({
   clusterName: cluster,
   network: {
     clusterMembers: [`${address}:${port}`],
-    connectionTimeout: CONNECT_MS,
+    connectionTimeout: CONNECT_TIMEOUT_MS,
     smartRouting: false,
   },
   connectionStrategy: {
@@ -46,15 +46,18 @@ const configOf = ({ cluster, port }: Cluster, address: Address): ClientConfig =>
 });
 
 /** Never rejects. Returns `null` if the connection fails for any reason. */
-export const connectAlone = async (cluster: Cluster, address: Address): Promise<Alone | null> => {
+export const connectToSingleMember = async (
+  cluster: ClusterEndpoint,
+  address: Address,
+): Promise<SingleMemberClient | null> => {
   const connected = Promise.withResolvers<boolean>();
-  const timer = setTimeout(() => connected.resolve(false), CONNECT_MS);
-  const follow = (state: LifecycleState): void => {
+  const timer = setTimeout(() => connected.resolve(false), CONNECT_TIMEOUT_MS);
+  const onLifecycleChange = (state: LifecycleState): void => {
     if (state === LifecycleState.CONNECTED) connected.resolve(true);
     if (state === LifecycleState.SHUTTING_DOWN) connected.resolve(false);
   };
   try {
-    const config = { ...configOf(cluster, address), lifecycleListeners: [follow] };
+    const config = { ...configOf(cluster, address), lifecycleListeners: [onLifecycleChange] };
     const client = await Client.newHazelcastClient(config);
     const [connection] = (await connected.promise) ? connectionsOf(client) : [];
     if (connection !== undefined) return { client, connection };

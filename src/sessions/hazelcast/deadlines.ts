@@ -8,42 +8,42 @@ export interface Deadlines {
   readonly close: () => void;
 }
 
-const LOOK_MS = 200;
+const CHECK_INTERVAL_MS = 200;
 
-interface Waiting {
+interface PendingDeadline {
   readonly untilMs: number;
   readonly late: () => void;
 }
 
 export const createDeadlines = (): Deadlines => {
-  const waiting = new Set<Waiting>();
-  const look = (): void => {
+  const pending = new Set<PendingDeadline>();
+  const expireOverdue = (): void => {
     const nowMs = performance.now();
-    const late = [...waiting].filter(({ untilMs }) => untilMs < nowMs);
+    const late = [...pending].filter(({ untilMs }) => untilMs < nowMs);
     // A busy process runs overdue timers before it reads pending responses, so those are read first.
     setImmediate(() => {
-      for (const each of late) if (waiting.delete(each)) each.late();
+      for (const each of late) if (pending.delete(each)) each.late();
     });
   };
-  const timer = setInterval(look, LOOK_MS).unref();
+  const timer = setInterval(expireOverdue, CHECK_INTERVAL_MS).unref();
   return {
     within: async <T>(promise: Promise<T>, ms: number) => {
       const first = Promise.withResolvers<T | 'late'>();
-      const own = { untilMs: performance.now() + ms, late: () => first.resolve('late') };
-      waiting.add(own);
+      const deadline = { untilMs: performance.now() + ms, late: () => first.resolve('late') };
+      pending.add(deadline);
       // Cheaper than `Promise.race`, which creates three more promises.
       promise.then(first.resolve, first.reject);
       try {
         return await first.promise;
       } finally {
-        waiting.delete(own);
+        pending.delete(deadline);
       }
     },
     close: () => {
       clearInterval(timer);
       // No deadline is checked after closing, so all pending requests time out now.
-      for (const each of waiting) each.late();
-      waiting.clear();
+      for (const each of pending) each.late();
+      pending.clear();
     },
   };
 };

@@ -5,15 +5,15 @@
 import { describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { networksOf } from '../../prober/networks.ts';
-import type { CarryRequest, End } from '../replication/event.ts';
-import type { Endpoints } from './connect.ts';
-import type { Side } from './members.ts';
+import type { GroupMembers, ReplicateRequest } from '../replication/event.ts';
+import type { ReplicationEndpoints } from './connect.ts';
+import type { ClusterAddresses } from './members.ts';
 
-export const endpointsOf = (fleet: Fleet, { from, to }: CarryRequest): Fallible<Endpoints> => {
+export const endpointsOf = (fleet: Fleet, { from, to }: ReplicateRequest): Fallible<ReplicationEndpoints> => {
   if (fleet.sessions === null) {
     return { ok: false, error: `fleet "${fleet.name}" has no \`sessions\` in the fleets file` };
   }
-  const [source, target] = [sideOf(fleet, from), sideOf(fleet, to)];
+  const [source, target] = [clusterAddressesOf(fleet, from), clusterAddressesOf(fleet, to)];
   if (!source.ok) return source;
   if (!target.ok) return target;
   const { maps } = fleet.sessions;
@@ -21,11 +21,11 @@ export const endpointsOf = (fleet: Fleet, { from, to }: CarryRequest): Fallible<
 };
 
 /** Resolves the one cluster that a snapshot is taken from or restored to. */
-export const vaultEndpointOf = (
+export const snapshotEndpointOf = (
   fleet: Fleet,
-  end: End,
+  end: GroupMembers,
 ): Fallible<{
-  readonly side: Side;
+  readonly side: ClusterAddresses;
   readonly sessions: NonNullable<Fleet['sessions']>;
   readonly vault: NonNullable<NonNullable<Fleet['sessions']>['vault']>;
 }> => {
@@ -33,18 +33,18 @@ export const vaultEndpointOf = (
   if (sessions === null || sessions.vault === null) {
     return { ok: false, error: `fleet "${fleet.name}" has no vault in the fleets file` };
   }
-  const side = sideOf(fleet, end);
+  const side = clusterAddressesOf(fleet, end);
   if (!side.ok) return side;
   return { ok: true, value: { side: side.value, sessions, vault: sessions.vault } };
 };
 
-export const sideOf = (fleet: Fleet, { side, nodes }: End): Fallible<Side> => {
-  const there = fleetOn(fleet, side);
-  if (there === null) return { ok: false, error: describeMissingGroup(fleet, side) };
+export const clusterAddressesOf = (fleet: Fleet, { side, nodes }: GroupMembers): Fallible<ClusterAddresses> => {
+  const groupFleet = fleetOn(fleet, side);
+  if (groupFleet === null) return { ok: false, error: describeMissingGroup(fleet, side) };
   const addresses = nodes.map(({ address }) => address).filter(networksOf(fleet));
   if (addresses.length === 0) {
     return { ok: false, error: `no node of ${side} is in the networks of fleet "${fleet.name}"` };
   }
-  const { cluster, port } = there.member;
+  const { cluster, port } = groupFleet.member;
   return { ok: true, value: { cluster, port, addresses } };
 };

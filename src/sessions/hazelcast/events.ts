@@ -1,15 +1,15 @@
 /** Decodes the events that a member sends for the entries it owns. */
-import type { Change } from '../replication/ports.ts';
-import type { Message } from './wire.ts';
+import type { EntryChange } from '../replication/ports.ts';
+import type { LibraryMessage } from './wire.ts';
 
 const EVENT_TYPE = 0x01_19_02;
-const KIND_AT = 16;
+const KIND_OFFSET = 16;
 
 /**
  * Bits of `EntryEventType`. Evictions (under memory pressure, or of a whole map) are omitted because they are not
  * logouts.
  */
-const KINDS: Readonly<Record<number, Change['what']>> = {
+const KINDS: Readonly<Record<number, EntryChange['what']>> = {
   1: 'put',
   2: 'gone',
   4: 'put',
@@ -20,10 +20,10 @@ const KINDS: Readonly<Record<number, Change['what']>> = {
 };
 export const EVENT_FLAGS = Object.keys(KINDS).reduce((flags, kind) => flags | Number(kind), 0);
 
-export const eventIn = (message: Message): Pick<Change, 'what' | 'key'> | null => {
+export const decodeEvent = (message: LibraryMessage): Pick<EntryChange, 'what' | 'key'> | null => {
   if (message.getMessageType() !== EVENT_TYPE) return null;
   const { content } = message.nextFrame();
-  const what = KINDS[content.readInt32LE(KIND_AT)];
+  const what = KINDS[content.readInt32LE(KIND_OFFSET)];
   const key = message.nextFrame();
   return what === undefined || key.isNullFrame() ? null : { what, key: key.content };
 };

@@ -2,8 +2,8 @@
 import type { MapSize } from '../../core/model/map-sizes.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { within } from '../../prober/within.ts';
-import type { Member } from './members.ts';
-import { ask, library, type Message } from './wire.ts';
+import type { ConnectedMember } from './members.ts';
+import { invokeOnMember, type LibraryMessage, library } from './wire.ts';
 
 const MAP_SERVICE = 'hz:impl:mapService';
 /** The prefix of Hazelcast's internal maps, such as `__sql.catalog`. */
@@ -11,18 +11,21 @@ const INTERNAL_PREFIX = '__';
 /** Every member takes part in a size request, so the response never arrives while any member hangs. */
 const DEADLINE_MS = 2_000;
 /** Limits the number of concurrent size requests. Maps beyond the limit are listed with an unknown size. */
-const SIZED_MAX = 500;
+const MAX_SIZE_REQUESTS = 500;
 
 /**
  * Never rejects.
  * @param named the maps in the fleets file, which are listed first whether or not they exist
  */
-export const readMapSizes = async (member: Member, named: readonly string[]): Promise<Fallible<readonly MapSize[]>> => {
+export const readMapSizes = async (
+  member: ConnectedMember,
+  named: readonly string[],
+): Promise<Fallible<readonly MapSize[]>> => {
   const codec = library.ClientGetDistributedObjectsCodec;
-  const answer = await answerTo(member, codec.encodeRequest());
-  if (answer === null) return { ok: false, error: 'the member did not list its maps' };
+  const response = await responseTo(member, codec.encodeRequest());
+  if (response === null) return { ok: false, error: 'the member did not list its maps' };
   const others = codec
-    .decodeResponse(answer)
+    .decodeResponse(response)
     .filter(({ serviceName }) => serviceName === MAP_SERVICE)
     .map(({ name }) => name)
     .filter((name) => !named.includes(name) && !name.startsWith(INTERNAL_PREFIX))
@@ -30,23 +33,23 @@ export const readMapSizes = async (member: Member, named: readonly string[]): Pr
   const value = await Promise.all(
     [...named, ...others].map(async (name, at) => ({
       name,
-      size: at < SIZED_MAX ? await sizeOf(member, name) : null,
+      size: at < MAX_SIZE_REQUESTS ? await sizeOf(member, name) : null,
       isNamed: at < named.length,
     })),
   );
   return { ok: true, value };
 };
 
-const sizeOf = async (member: Member, name: string): Promise<number | null> => {
-  const answer = await answerTo(member, library.MapSizeCodec.encodeRequest(name));
-  return answer === null ? null : library.MapSizeCodec.decodeResponse(answer);
+const sizeOf = async (member: ConnectedMember, name: string): Promise<number | null> => {
+  const response = await responseTo(member, library.MapSizeCodec.encodeRequest(name));
+  return response === null ? null : library.MapSizeCodec.decodeResponse(response);
 };
 
 /** Unlike in `tryInvoke`, a timeout does not suspend the member, because it may be waiting for another member. */
-const answerTo = async (member: Member, request: Message): Promise<Message | null> => {
-  const answer = await within(
-    ask(member, request, -1).catch(() => null),
+const responseTo = async (member: ConnectedMember, request: LibraryMessage): Promise<LibraryMessage | null> => {
+  const response = await within(
+    invokeOnMember(member, request, -1).catch(() => null),
     DEADLINE_MS,
   );
-  return typeof answer === 'object' ? answer : null;
+  return typeof response === 'object' ? response : null;
 };

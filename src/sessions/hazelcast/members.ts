@@ -5,11 +5,11 @@
 
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
-import { connectAlone } from './connect-alone.ts';
+import { connectToSingleMember } from './connect-alone.ts';
 import { createDeadlines, type Deadlines } from './deadlines.ts';
-import { type Alone, ask, dataOf, library, type Message, type Uuid } from './wire.ts';
+import { dataOf, invokeOnMember, type LibraryMessage, library, type SingleMemberClient, type Uuid } from './wire.ts';
 
-export interface Member extends Alone {
+export interface ConnectedMember extends SingleMemberClient {
   /** Unique for each connection. */
   readonly number: number;
   readonly uuid: Uuid;
@@ -20,68 +20,68 @@ export interface Member extends Alone {
   isSuspect: boolean;
 }
 
-export interface Members {
-  readonly all: () => readonly Member[];
+export interface ConnectedMembers {
+  readonly all: () => readonly ConnectedMember[];
   /** The member that reports itself as the owner of this partition. */
-  readonly ownerOf: (partition: number) => Member | null;
+  readonly ownerOf: (partition: number) => ConnectedMember | null;
   readonly close: () => void;
 }
 
-export interface Side {
+export interface ClusterAddresses {
   readonly cluster: string;
   readonly port: number;
   readonly addresses: readonly Address[];
 }
 
-const REOPEN_MS = 3_000;
+const RECONNECT_INTERVAL_MS = 3_000;
 /** How long a member is suspended after a timeout. Its partitions count as unreadable during that time. */
-const REST_MS = 5_000;
+const SUSPENSION_MS = 5_000;
 /** A ping needs no partition thread, so a member that has just accepted a connection responds within milliseconds. */
-const PING_MS = 500;
+const PING_TIMEOUT_MS = 500;
 
-let opened = 0;
+let connectionCount = 0;
 
 /**
  * Resolves after one connection attempt to every member. Never rejects.
  * @param prepare sets up a new connection; if it returns `false`, the member is not used
  */
 export const openMembers = async (
-  { cluster, port, addresses }: Side,
-  prepare: (member: Member) => Promise<boolean>,
-): Promise<Members> => {
-  const open = new Map<Address, Member>();
+  { cluster, port, addresses }: ClusterAddresses,
+  prepare: (member: ConnectedMember) => Promise<boolean>,
+): Promise<ConnectedMembers> => {
+  const open = new Map<Address, ConnectedMember>();
   /** Replaced connections stay open, because they may still deliver logouts that happened before the replacement. */
-  const stalled: Member[] = [];
+  const stalled: ConnectedMember[] = [];
   const deadlines = createDeadlines();
   let isClosed = false;
-  const tryOne = async (address: Address): Promise<void> => {
-    const alone = await connectAlone({ cluster, port }, address);
-    if (alone === null) return;
-    opened += 1;
-    const uuid = alone.connection.getRemoteUuid();
-    const member = { ...alone, number: opened, uuid, deadlines, restsUntilMs: 0, isSuspect: false };
+  const tryConnect = async (address: Address): Promise<void> => {
+    const connected = await connectToSingleMember({ cluster, port }, address);
+    if (connected === null) return;
+    connectionCount += 1;
+    const uuid = connected.connection.getRemoteUuid();
+    const member = { ...connected, number: connectionCount, uuid, deadlines, restsUntilMs: 0, isSuspect: false };
     const before = open.get(address);
     const isNeeded = before === undefined || (await isStalled(before));
-    if (!isNeeded || isClosed || !(await prepare(member)) || isClosed) return closeOne(member);
+    if (!isNeeded || isClosed || !(await prepare(member)) || isClosed) return closeMember(member);
     if (before !== undefined) stalled.push(before);
     open.set(address, member);
   };
-  const look = async (): Promise<void> => {
+  const maintainConnections = async (): Promise<void> => {
     for (const [address, member] of open) {
       if (!member.connection.isAlive()) {
         open.delete(address);
-        closeOne(member);
+        closeMember(member);
       } else if (!member.isSuspect) {
         // A stalled connection just stops delivering events, so only a ping reveals the stall.
-        void ping(member, REOPEN_MS);
+        void ping(member, RECONNECT_INTERVAL_MS);
       }
     }
-    await Promise.all(addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryOne));
-    if (!isClosed) timer = setTimeout(() => void look(), REOPEN_MS);
+    await Promise.all(addresses.filter((address) => open.get(address)?.isSuspect ?? true).map(tryConnect));
+    if (!isClosed) timer = setTimeout(() => void maintainConnections(), RECONNECT_INTERVAL_MS);
   };
   let timer: NodeJS.Timeout | null = null;
-  await look();
-  const all = (): readonly Member[] => [...open.values()].filter(isUsable);
+  await maintainConnections();
+  const all = (): readonly ConnectedMember[] => [...open.values()].filter(isUsable);
   return {
     all,
     ownerOf: (partition) => {
@@ -94,16 +94,16 @@ export const openMembers = async (
       isClosed = true;
       if (timer !== null) clearTimeout(timer);
       deadlines.close();
-      for (const member of [...open.values(), ...stalled]) closeOne(member);
+      for (const member of [...open.values(), ...stalled]) closeMember(member);
     },
   };
 };
 
 /** Marks the connection as suspect unless the member responds in time. Never rejects. */
-const ping = async (member: Member, deadlineMs: number): Promise<void> => {
-  const asked = ask(member, library.ClientPingCodec.encodeRequest(), -1);
-  const answer = await member.deadlines.within(asked, deadlineMs).catch(() => 'late');
-  if (answer === 'late') member.isSuspect = true;
+const ping = async (member: ConnectedMember, deadlineMs: number): Promise<void> => {
+  const pending = invokeOnMember(member, library.ClientPingCodec.encodeRequest(), -1);
+  const response = await member.deadlines.within(pending, deadlineMs).catch(() => 'late');
+  if (response === 'late') member.isSuspect = true;
 };
 
 /**
@@ -111,33 +111,34 @@ const ping = async (member: Member, deadlineMs: number): Promise<void> => {
  * threads can starve its connections while the other threads work
  * (docs/adr/0019-a-dropped-member-is-killed-while-its-peers-stall.md).
  */
-const isStalled = async (member: Member): Promise<boolean> => {
+const isStalled = async (member: ConnectedMember): Promise<boolean> => {
   member.isSuspect = false;
-  await ping(member, PING_MS);
+  await ping(member, PING_TIMEOUT_MS);
   return member.isSuspect;
 };
 
-const closeOne = ({ client }: Member): void => void client.shutdown().catch(() => {});
+const closeMember = ({ client }: ConnectedMember): void => void client.shutdown().catch(() => {});
 
-const isUsable = ({ connection, restsUntilMs }: Member): boolean =>
+const isUsable = ({ connection, restsUntilMs }: ConnectedMember): boolean =>
   connection.isAlive() && restsUntilMs <= performance.now();
 
 /** Returns `undefined` while no member owns the partition, although the client's types do not declare that. */
-const ownerUuid = ({ client }: Member, partition: number): Uuid | undefined =>
+const ownerUuid = ({ client }: ConnectedMember, partition: number): Uuid | undefined =>
   client.getPartitionService().getPartitionOwner(partition);
 
-const owns = (member: Member, partition: number): boolean => ownerUuid(member, partition)?.equals(member.uuid) ?? false;
+const owns = (member: ConnectedMember, partition: number): boolean =>
+  ownerUuid(member, partition)?.equals(member.uuid) ?? false;
 
 /** Sends one request with a deadline, and suspends the member if it times out. Never rejects. */
-export const tryAsk = async (
-  member: Member,
-  request: Message,
+export const tryInvoke = async (
+  member: ConnectedMember,
+  request: LibraryMessage,
   { partition, deadlineMs }: { readonly partition: number; readonly deadlineMs: number },
-): Promise<Fallible<Message>> => {
+): Promise<Fallible<LibraryMessage>> => {
   try {
-    const answer = await member.deadlines.within(ask(member, request, partition), deadlineMs);
-    if (answer !== 'late') return { ok: true, value: answer };
-    member.restsUntilMs = performance.now() + REST_MS;
+    const response = await member.deadlines.within(invokeOnMember(member, request, partition), deadlineMs);
+    if (response !== 'late') return { ok: true, value: response };
+    member.restsUntilMs = performance.now() + SUSPENSION_MS;
     member.isSuspect = true;
     return { ok: false, error: `no answer within ${deadlineMs} ms` };
   } catch (error) {
@@ -146,15 +147,15 @@ export const tryAsk = async (
 };
 
 /** The partition of a key, as the cluster numbers it. All members have the same partition count. */
-export const partitionOf = ({ client }: Member, key: Buffer): number =>
+export const partitionOf = ({ client }: ConnectedMember, key: Buffer): number =>
   Math.abs(dataOf(key).getPartitionHash()) % client.getPartitionService().getPartitionCount();
 
-const AWAKEN_MS = 2_000;
+const ASSIGN_TIMEOUT_MS = 2_000;
 /** Any key will do: the first operation on an unused cluster makes it assign its partitions. */
 const ANY_KEY = Buffer.from([0, 0, 0, 0, 0, 0, 0, 0]);
 
-export const assignPartitions = async (member: Member, map: string): Promise<void> => {
+export const assignPartitions = async (member: ConnectedMember, map: string): Promise<void> => {
   if (ownerUuid(member, 0) !== undefined) return;
   const request = library.MapGetCodec.encodeRequest(map, dataOf(ANY_KEY), 0);
-  await tryAsk(member, request, { partition: 0, deadlineMs: AWAKEN_MS });
+  await tryInvoke(member, request, { partition: 0, deadlineMs: ASSIGN_TIMEOUT_MS });
 };

@@ -4,91 +4,96 @@
  * appear only in the record itself.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import type { Bytes, SchemaText } from '../replication/ports.ts';
-import { type Member, type Members, tryAsk } from './members.ts';
-import { dataOf, insideOf, type Long, library, type Schema } from './wire.ts';
+import type { Bytes, SchemaDefinition } from '../replication/ports.ts';
+import { type ConnectedMember, type ConnectedMembers, tryInvoke } from './members.ts';
+import { type CompactSchema, dataOf, internalsOf, type Long, library } from './wire.ts';
 
-export interface Schemas {
+export interface SchemaReplicator {
   /** Delivers the schemas that an entry needs. After an error the entry must not be written. Never rejects. */
   readonly bring: (key: Bytes, value: Bytes) => Promise<Fallible<null>>;
 }
 
 /** Delivers a schema to the target. Never rejects. */
-type Deliver = (schema: Schema) => Promise<Fallible<null>>;
+type DeliverSchema = (schema: CompactSchema) => Promise<Fallible<null>>;
 
-const TYPE_AT = 4;
+const TYPE_OFFSET = 4;
 const COMPACT = -55;
-const SCHEMA_AT = 8;
+const SCHEMA_ID_OFFSET = 8;
 /** The `FieldKind` values for a nested record and for an array of records. */
-const RECORDS = new Set([29, 30]);
+const RECORD_KINDS = new Set([29, 30]);
 const DEADLINE_MS = 3_000;
 /** Sending is retried because a member that has just joined may be missing from the first response. */
-const SEND = { tries: 10, pauseMs: 200 };
+const SEND_RETRY = { tries: 10, pauseMs: 200 };
 /** Sessions are assumed not to be nested more deeply than this. */
 const DEPTH_MAX = 64;
 
-const DONE = { ok: true, value: null } as const;
+const SUCCESS = { ok: true, value: null } as const;
 
 /** Copies schemas from the source to the target. */
-export const createSchemas = (source: Members, target: Members): Schemas =>
+export const createSchemaReplicator = (source: ConnectedMembers, target: ConnectedMembers): SchemaReplicator =>
   schemasOf(source, async (schema) => await sendSchema(target, schema));
 
 /** Collects the source's schemas, which are stored with a snapshot. */
-export const createSchemaBook = (source: Members): Schemas & { readonly all: () => readonly SchemaText[] } => {
-  const found: SchemaText[] = [];
+export const createSchemaCollector = (
+  source: ConnectedMembers,
+): SchemaReplicator & { readonly all: () => readonly SchemaDefinition[] } => {
+  const found: SchemaDefinition[] = [];
   const schemas = schemasOf(source, async ({ typeName, fields }) => {
     const plain = fields.map(({ fieldName, kind }) => ({ fieldName, kind }));
     found.push({ typeName, fields: plain });
-    return DONE;
+    return SUCCESS;
   });
   return { ...schemas, all: () => found };
 };
 
 /** Sends stored schemas to every member of the target. Never rejects. */
-export const sendSchemas = async (target: Members, schemas: readonly SchemaText[]): Promise<Fallible<null>> => {
+export const sendSchemas = async (
+  target: ConnectedMembers,
+  schemas: readonly SchemaDefinition[],
+): Promise<Fallible<null>> => {
   for (const each of schemas) {
     const sent = await sendSchema(target, each);
     if (!sent.ok) return sent;
   }
-  return DONE;
+  return SUCCESS;
 };
 
-const schemasOf = (source: Members, deliver: Deliver): Schemas => {
+const schemasOf = (source: ConnectedMembers, deliver: DeliverSchema): SchemaReplicator => {
   /** The IDs (as bytes) of delivered schemas without nested records. Their values need not be inspected again. */
-  const flat = new Set<string>();
-  const bringing = new Map<string, Promise<Fallible<Schema>>>();
-  const bringOne = async (reader: Member, id: Long): Promise<Fallible<Schema>> => {
+  const flatSchemaIds = new Set<string>();
+  const deliveries = new Map<string, Promise<Fallible<CompactSchema>>>();
+  const deliverOnce = async (reader: ConnectedMember, id: Long): Promise<Fallible<CompactSchema>> => {
     const name = id.toString();
-    const begun = bringing.get(name) ?? fetchSchema(reader, id, deliver);
-    bringing.set(name, begun);
-    const brought = await begun;
-    if (!brought.ok) bringing.delete(name);
-    return brought;
+    const delivery = deliveries.get(name) ?? fetchSchema(reader, id, deliver);
+    deliveries.set(name, delivery);
+    const result = await delivery;
+    if (!result.ok) deliveries.delete(name);
+    return result;
   };
   const bring = async (bytes: Bytes): Promise<Fallible<null>> => {
-    if (bytes.length < SCHEMA_AT + 8 || bytes.readInt32BE(TYPE_AT) !== COMPACT) return DONE;
-    const own = bytes.toString('latin1', SCHEMA_AT, SCHEMA_AT + 8);
-    if (flat.has(own)) return DONE;
+    if (bytes.length < SCHEMA_ID_OFFSET + 8 || bytes.readInt32BE(TYPE_OFFSET) !== COMPACT) return SUCCESS;
+    const schemaKey = bytes.toString('latin1', SCHEMA_ID_OFFSET, SCHEMA_ID_OFFSET + 8);
+    if (flatSchemaIds.has(schemaKey)) return SUCCESS;
     const [reader] = source.all();
     if (reader === undefined) return { ok: false, error: 'no member to ask for a schema' };
     for (let depth = 0; depth < DEPTH_MAX; depth += 1) {
-      const missing = missingIn(reader, bytes);
-      if (missing === null) return DONE;
-      const brought = await bringOne(reader, missing);
-      if (!brought.ok) return brought;
-      insideOf(reader.client).schemaService.putIfAbsent(brought.value);
-      const isFlat = !brought.value.fields.some(({ kind }) => RECORDS.has(kind));
+      const missing = firstMissingSchemaId(reader, bytes);
+      if (missing === null) return SUCCESS;
+      const result = await deliverOnce(reader, missing);
+      if (!result.ok) return result;
+      internalsOf(reader.client).schemaService.putIfAbsent(result.value);
+      const isFlat = !result.value.fields.some(({ kind }) => RECORD_KINDS.has(kind));
       if (depth === 0 && isFlat) {
-        flat.add(own);
-        return DONE;
+        flatSchemaIds.add(schemaKey);
+        return SUCCESS;
       }
     }
     return { ok: false, error: 'a record with too many schemas' };
   };
   return {
     bring: async (key, value) => {
-      const brought = await bring(key);
-      return brought.ok ? await bring(value) : brought;
+      const result = await bring(key);
+      return result.ok ? await bring(value) : result;
     },
   };
 };
@@ -96,9 +101,9 @@ const schemasOf = (source: Members, deliver: Deliver): Schemas => {
 /**
  * The ID of the first schema that the client needs to deserialize the value and does not have. The value is discarded.
  */
-const missingIn = ({ client }: Member, bytes: Bytes): Long | null => {
+const firstMissingSchemaId = ({ client }: ConnectedMember, bytes: Bytes): Long | null => {
   try {
-    insideOf(client).getSerializationService().toObject(dataOf(bytes));
+    internalsOf(client).getSerializationService().toObject(dataOf(bytes));
     return null;
   } catch (error) {
     if (error instanceof Error && 'schemaId' in error) {
@@ -110,34 +115,38 @@ const missingIn = ({ client }: Member, bytes: Bytes): Long | null => {
   }
 };
 
-const fetchSchema = async (reader: Member, id: Long, deliver: Deliver): Promise<Fallible<Schema>> => {
-  const asked = library.ClientFetchSchemaCodec.encodeRequest(id);
-  const answer = await tryAsk(reader, asked, { partition: -1, deadlineMs: DEADLINE_MS });
-  if (!answer.ok) return answer;
-  const schema = library.ClientFetchSchemaCodec.decodeResponse(answer.value);
+const fetchSchema = async (
+  reader: ConnectedMember,
+  id: Long,
+  deliver: DeliverSchema,
+): Promise<Fallible<CompactSchema>> => {
+  const fetchRequest = library.ClientFetchSchemaCodec.encodeRequest(id);
+  const response = await tryInvoke(reader, fetchRequest, { partition: -1, deadlineMs: DEADLINE_MS });
+  if (!response.ok) return response;
+  const schema = library.ClientFetchSchemaCodec.decodeResponse(response.value);
   if (schema === null) return { ok: false, error: `the old side has no schema ${id.toString()}` };
   const delivered = await deliver(schema);
   return delivered.ok ? { ok: true, value: schema } : delivered;
 };
 
-const sendSchema = async (target: Members, schema: SchemaText): Promise<Fallible<null>> => {
-  for (let tries = 0; tries < SEND.tries; tries += 1) {
+const sendSchema = async (target: ConnectedMembers, schema: SchemaDefinition): Promise<Fallible<null>> => {
+  for (let tries = 0; tries < SEND_RETRY.tries; tries += 1) {
     const [writer] = target.all();
-    if (writer !== undefined && (await isKnownTo(writer, schema))) return DONE;
-    await new Promise((resolve) => setTimeout(resolve, SEND.pauseMs));
+    if (writer !== undefined && (await sendToAllMembers(writer, schema))) return SUCCESS;
+    await new Promise((resolve) => setTimeout(resolve, SEND_RETRY.pauseMs));
   }
   return { ok: false, error: `the new side does not take the schema of ${schema.typeName}` };
 };
 
 /** Sends the schema, and returns whether every member of the target cluster has it. */
-const isKnownTo = async (writer: Member, schema: SchemaText): Promise<boolean> => {
+const sendToAllMembers = async (writer: ConnectedMember, schema: SchemaDefinition): Promise<boolean> => {
   const request = library.ClientSendSchemaCodec.encodeRequest(schema);
-  const sent = await tryAsk(writer, request, { partition: -1, deadlineMs: DEADLINE_MS });
+  const sent = await tryInvoke(writer, request, { partition: -1, deadlineMs: DEADLINE_MS });
   if (!sent.ok) return false;
   const codec = library.ClientSendSchemaCodec;
-  const knowing = new Set([...codec.decodeResponse(sent.value)].map((uuid) => uuid.toString()));
+  const acknowledged = new Set([...codec.decodeResponse(sent.value)].map((uuid) => uuid.toString()));
   return writer.client
     .getCluster()
     .getMembers()
-    .every(({ uuid }) => knowing.has(uuid.toString()));
+    .every(({ uuid }) => acknowledged.has(uuid.toString()));
 };

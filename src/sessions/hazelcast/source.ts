@@ -3,23 +3,31 @@
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { within } from '../../prober/within.ts';
-import type { Change, Source } from '../replication/ports.ts';
-import { entryIn } from './entry.ts';
-import { EVENT_FLAGS, eventIn } from './events.ts';
-import { keysRequest, pageIn } from './keys.ts';
+import type { EntryChange, SessionSource } from '../replication/ports.ts';
+import { decodeEntry } from './entry.ts';
+import { decodeEvent, EVENT_FLAGS } from './events.ts';
+import { decodeKeyPage, keysRequest } from './keys.ts';
 import { readMapSizes } from './map-sizes.ts';
-import { assignPartitions, type Member, type Members, openMembers, partitionOf, type Side, tryAsk } from './members.ts';
-import { ask, dataOf, library } from './wire.ts';
+import {
+  assignPartitions,
+  type ClusterAddresses,
+  type ConnectedMember,
+  type ConnectedMembers,
+  openMembers,
+  partitionOf,
+  tryInvoke,
+} from './members.ts';
+import { dataOf, invokeOnMember, library } from './wire.ts';
 
 /** A healthy member responds within 10 ms, or within a second during a garbage collection. */
-const READ_MS = 3_000;
-const LISTEN_MS = 3_000;
+const READ_TIMEOUT_MS = 3_000;
+const LISTEN_TIMEOUT_MS = 3_000;
 /** A page of 200 keys of 50 bytes each is 10 KB. The entries are then read one by one. */
 const PAGE_KEYS = 200;
 
 export interface OpenSource {
-  readonly source: Source;
-  readonly members: Members;
+  readonly source: SessionSource;
+  readonly members: ConnectedMembers;
 }
 
 /**
@@ -27,14 +35,14 @@ export interface OpenSource {
  * @param onChange `null` registers no listeners
  */
 export const openSource = async (
-  side: Side,
+  side: ClusterAddresses,
   maps: readonly string[],
-  hear: ((change: Change) => void) | null,
+  onChange: ((change: EntryChange) => void) | null,
 ): Promise<Fallible<OpenSource>> => {
   const members = await openMembers(side, async (member) => {
-    if (hear !== null) {
-      const listening = listenAll(member, maps, hear);
-      if ((await within(listening, LISTEN_MS)) !== true) return false;
+    if (onChange !== null) {
+      const listening = listenAll(member, maps, onChange);
+      if ((await within(listening, LISTEN_TIMEOUT_MS)) !== true) return false;
     }
     await assignPartitions(member, maps[0] ?? '');
     return true;
@@ -52,16 +60,20 @@ export const openSource = async (
   return { ok: true, value: { source: sourceOf(members, maps, partitionCount), members } };
 };
 
-const listenAll = async (member: Member, maps: readonly string[], hear: (change: Change) => void): Promise<boolean> => {
+const listenAll = async (
+  member: ConnectedMember,
+  maps: readonly string[],
+  onChange: (change: EntryChange) => void,
+): Promise<boolean> => {
   try {
     await Promise.all(
       maps.map(async (name, map) => {
         // Listens only to the member's own entries. A cluster-wide listener would wait for every member, including
         // unresponsive ones.
         const request = library.MapAddEntryListenerCodec.encodeRequest(name, false, EVENT_FLAGS, true);
-        await ask(member, request, -1, (message) => {
-          const event = eventIn(message);
-          if (event !== null) hear({ ...event, map, partition: partitionOf(member, event.key) });
+        await invokeOnMember(member, request, -1, (message) => {
+          const event = decodeEvent(message);
+          if (event !== null) onChange({ ...event, map, partition: partitionOf(member, event.key) });
         });
       }),
     );
@@ -75,16 +87,16 @@ const NO_OWNER = { ok: false, error: 'no member that can be read owns it' } as c
 
 /** Reads pages of keys, each from the member that owns the partition. */
 export const pagesOf =
-  (members: Members, maps: readonly string[]): Source['page'] =>
-  async (map, partition, place) => {
+  (members: ConnectedMembers, maps: readonly string[]): SessionSource['page'] =>
+  async (map, partition, pageToken) => {
     const owner = members.ownerOf(partition);
     if (owner === null) return NO_OWNER;
-    const request = keysRequest(maps[map] ?? '', place, PAGE_KEYS);
-    const answer = await tryAsk(owner, request, { partition, deadlineMs: READ_MS });
-    return answer.ok ? { ok: true, value: pageIn(answer.value) } : answer;
+    const request = keysRequest(maps[map] ?? '', pageToken, PAGE_KEYS);
+    const response = await tryInvoke(owner, request, { partition, deadlineMs: READ_TIMEOUT_MS });
+    return response.ok ? { ok: true, value: decodeKeyPage(response.value) } : response;
   };
 
-const sourceOf = (members: Members, maps: readonly string[], partitionCount: number): Source => ({
+const sourceOf = (members: ConnectedMembers, maps: readonly string[], partitionCount: number): SessionSource => ({
   partitionCount: () => partitionCount,
   readerOf: (partition) => members.ownerOf(partition)?.number ?? null,
   ownerOf: (partition) => members.ownerOf(partition)?.uuid.toString() ?? null,
@@ -93,8 +105,8 @@ const sourceOf = (members: Members, maps: readonly string[], partitionCount: num
     const owner = members.ownerOf(partition);
     if (owner === null) return NO_OWNER;
     const request = library.MapGetEntryViewCodec.encodeRequest(maps[map] ?? '', dataOf(key), 0);
-    const answer = await tryAsk(owner, request, { partition, deadlineMs: READ_MS });
-    return answer.ok ? { ok: true, value: entryIn(answer.value, Date.now()) } : answer;
+    const response = await tryInvoke(owner, request, { partition, deadlineMs: READ_TIMEOUT_MS });
+    return response.ok ? { ok: true, value: decodeEntry(response.value, Date.now()) } : response;
   },
   mapSizes: async () => {
     const [member] = members.all();

@@ -23,41 +23,41 @@ import * as unlock from 'hazelcast-client/lib/codec/MapUnlockCodec.js';
 import * as invocations from 'hazelcast-client/lib/invocation/InvocationService.js';
 import * as messages from 'hazelcast-client/lib/protocol/ClientMessage.js';
 import * as heapData from 'hazelcast-client/lib/serialization/HeapData.js';
-import type { SchemaText } from '../replication/ports.ts';
+import type { SchemaDefinition } from '../replication/ports.ts';
 
 export interface Uuid {
   toString(): string;
   equals(other: Uuid): boolean;
 }
 
-interface Connection {
+interface ClientConnection {
   isAlive(): boolean;
   getRemoteUuid(): Uuid;
 }
 
 /** A client with exactly one connection, to one member. */
-export interface Alone {
+export interface SingleMemberClient {
   readonly client: Client;
-  readonly connection: Connection;
+  readonly connection: ClientConnection;
 }
 
-export interface Frame {
+export interface LibraryFrame {
   readonly content: Buffer;
   isNullFrame(): boolean;
   isEndFrame(): boolean;
 }
 
-export interface Message {
-  nextFrame(): Frame;
-  peekNextFrame(): Frame;
+export interface LibraryMessage {
+  nextFrame(): LibraryFrame;
+  peekNextFrame(): LibraryFrame;
   getMessageType(): number;
-  addFrame(frame: Frame): void;
+  addFrame(frame: LibraryFrame): void;
   setRetryable(isRetryable: boolean): void;
   setMessageType(type: number): void;
   setPartitionId(partition: number): void;
 }
 
-export interface Data {
+export interface SerializedData {
   getPartitionHash(): number;
 }
 
@@ -66,30 +66,30 @@ export interface Long {
   toString(): string;
 }
 
-export interface Schema extends SchemaText {
+export interface CompactSchema extends SchemaDefinition {
   readonly schemaId: Long;
 }
 
-interface Invocation {
-  connection: Connection;
+interface ClientInvocation {
+  connection: ClientConnection;
   partitionId: number;
-  eventHandler: (message: Message) => void;
+  eventHandler: (message: LibraryMessage) => void;
 }
 
 interface InvocationService {
-  invoke(invocation: Invocation): Promise<Message>;
+  invoke(invocation: ClientInvocation): Promise<LibraryMessage>;
 }
 
-interface Inside {
+interface ClientInternals {
   getConnectionManager(): {
-    getConnectionRegistry(): { getConnections(): readonly Connection[] };
+    getConnectionRegistry(): { getConnections(): readonly ClientConnection[] };
   };
   getInvocationService(): InvocationService;
-  getSerializationService(): { toObject(data: Data): unknown };
-  readonly schemaService: { putIfAbsent(schema: Schema): void };
+  getSerializationService(): { toObject(data: SerializedData): unknown };
+  readonly schemaService: { putIfAbsent(schema: CompactSchema): void };
 }
 
-interface Library {
+interface LibraryInternals {
   readonly MapGetCodec: KeyCodec;
   readonly MapGetEntryViewCodec: KeyCodec;
   readonly MapPutIfAbsentWithMaxIdleCodec: WriteCodec;
@@ -97,43 +97,43 @@ interface Library {
   readonly MapDeleteCodec: KeyCodec;
   readonly MapEvictCodec: KeyCodec;
   readonly MapTryLockCodec: {
-    encodeRequest(...lock: [string, Data, number, number, number, number]): Message;
+    encodeRequest(...lock: [string, SerializedData, number, number, number, number]): LibraryMessage;
   };
   readonly MapUnlockCodec: {
-    encodeRequest(map: string, key: Data, thread: number, reference: number): Message;
+    encodeRequest(map: string, key: SerializedData, thread: number, reference: number): LibraryMessage;
   };
   readonly MapAddEntryListenerCodec: {
-    encodeRequest(map: string, withValue: boolean, flags: number, isLocal: boolean): Message;
+    encodeRequest(map: string, withValue: boolean, flags: number, isLocal: boolean): LibraryMessage;
   };
   readonly MapSizeCodec: {
-    encodeRequest(map: string): Message;
-    decodeResponse(message: Message): number;
+    encodeRequest(map: string): LibraryMessage;
+    decodeResponse(message: LibraryMessage): number;
   };
   readonly ClientGetDistributedObjectsCodec: {
-    encodeRequest(): Message;
-    decodeResponse(message: Message): readonly { serviceName: string; name: string }[];
+    encodeRequest(): LibraryMessage;
+    decodeResponse(message: LibraryMessage): readonly { serviceName: string; name: string }[];
   };
-  readonly ClientPingCodec: { encodeRequest(): Message };
+  readonly ClientPingCodec: { encodeRequest(): LibraryMessage };
   readonly ClientFetchSchemaCodec: {
-    encodeRequest(id: Long): Message;
-    decodeResponse(message: Message): Schema | null;
+    encodeRequest(id: Long): LibraryMessage;
+    decodeResponse(message: LibraryMessage): CompactSchema | null;
   };
   readonly ClientSendSchemaCodec: {
-    encodeRequest(schema: SchemaText): Message;
-    decodeResponse(message: Message): Iterable<Uuid>;
+    encodeRequest(schema: SchemaDefinition): LibraryMessage;
+    decodeResponse(message: LibraryMessage): Iterable<Uuid>;
   };
-  readonly ClientMessage: { createForEncode(): Message };
-  readonly Frame: (new (content: Buffer) => Frame) & { createInitialFrame(size: number): Frame };
-  readonly HeapData: new (bytes: Buffer) => Data;
-  readonly Invocation: new (service: InvocationService, request: Message, timeoutMs: number) => Invocation;
+  readonly ClientMessage: { createForEncode(): LibraryMessage };
+  readonly Frame: (new (content: Buffer) => LibraryFrame) & { createInitialFrame(size: number): LibraryFrame };
+  readonly HeapData: new (bytes: Buffer) => SerializedData;
+  readonly Invocation: new (service: InvocationService, request: LibraryMessage, timeoutMs: number) => ClientInvocation;
 }
 
 interface KeyCodec {
-  encodeRequest(map: string, key: Data, thread: number): Message;
+  encodeRequest(map: string, key: SerializedData, thread: number): LibraryMessage;
 }
 
 interface WriteCodec {
-  encodeRequest(...write: [string, Data, Data, number, number, number]): Message;
+  encodeRequest(...write: [string, SerializedData, SerializedData, number, number, number]): LibraryMessage;
 }
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- undeclared, see above
@@ -155,14 +155,14 @@ export const library = {
   ...invocations,
   ...messages,
   ...heapData,
-} as unknown as Library;
+} as unknown as LibraryInternals;
 
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- undeclared, see above
-export const insideOf = (client: Client): Inside => client as unknown as Inside;
+export const internalsOf = (client: Client): ClientInternals => client as unknown as ClientInternals;
 
 /** The authenticated connections. A single-member client has at most one. */
-export const connectionsOf = (client: Client): readonly Connection[] =>
-  insideOf(client).getConnectionManager().getConnectionRegistry().getConnections();
+export const connectionsOf = (client: Client): readonly ClientConnection[] =>
+  internalsOf(client).getConnectionManager().getConnectionRegistry().getConnections();
 
 /** A deadline in the past makes the client return errors at once, instead of retrying for two minutes. */
 const NO_RETRY_MS = -1;
@@ -172,18 +172,18 @@ const NO_RETRY_MS = -1;
  * @param partition -1 if the request concerns no partition
  * @param onEvent receives the events that follow the request
  */
-export const ask = (
-  { client, connection }: Alone,
-  request: Message,
+export const invokeOnMember = (
+  { client, connection }: SingleMemberClient,
+  request: LibraryMessage,
   partition: number,
-  hear?: (event: Message) => void,
-): Promise<Message> => {
-  const service = insideOf(client).getInvocationService();
+  onEvent?: (event: LibraryMessage) => void,
+): Promise<LibraryMessage> => {
+  const service = internalsOf(client).getInvocationService();
   const invocation = new library.Invocation(service, request, NO_RETRY_MS);
   invocation.connection = connection;
   invocation.partitionId = partition;
-  if (hear !== undefined) invocation.eventHandler = hear;
+  if (onEvent !== undefined) invocation.eventHandler = onEvent;
   return service.invoke(invocation);
 };
 
-export const dataOf = (bytes: Buffer): Data => new library.HeapData(bytes);
+export const dataOf = (bytes: Buffer): SerializedData => new library.HeapData(bytes);

@@ -5,45 +5,45 @@
  * already started. The clocks of two invocations are never compared.
  */
 import type { Clock } from '../../controller/ports.ts';
-import type { CourierRow, Standing } from './ports.ts';
+import type { ReplicationRecord, ReplicationRow } from './ports.ts';
 
 /**
  * A live holder reports every second and stops writing after `WRITE_LEASE_MS` without a successful report, so this must
  * be longer.
  */
-export const SILENCE_MS = 5_000;
+export const TAKEOVER_AFTER_MS = 5_000;
 /** How long the holder keeps writing without confirmation that it still holds the row. */
-export const HELD_MS = 3_000;
-const LOOK_MS = 500;
+export const WRITE_LEASE_MS = 3_000;
+const POLL_INTERVAL_MS = 500;
 
-export type Claimed =
-  | { readonly claimed: true; readonly before: Standing | null }
+export type ClaimResult =
+  | { readonly claimed: true; readonly before: ReplicationRecord | null }
   | { readonly claimed: false; readonly why: string };
 
-interface Claiming {
-  readonly row: CourierRow;
+interface ClaimOptions {
+  readonly row: ReplicationRow;
   readonly clock: Pick<Clock, 'nowMs' | 'sleep'>;
   readonly job: number;
   /** Builds the record that this invocation writes from the record that it found. */
-  readonly own: (before: Standing | null) => Standing;
+  readonly own: (before: ReplicationRecord | null) => ReplicationRecord;
 }
 
 /** Never rejects, and takes a few seconds at most. */
-export const claim = async ({ row, clock, job, own }: Claiming): Promise<Claimed> => {
-  const untilMs = clock.nowMs() + SILENCE_MS;
-  let first: Standing | null = null;
+export const claim = async ({ row, clock, job, own }: ClaimOptions): Promise<ClaimResult> => {
+  const untilMs = clock.nowMs() + TAKEOVER_AFTER_MS;
+  let first: ReplicationRecord | null = null;
   for (;;) {
     const read = await row.read();
     if (!read.ok) return { claimed: false, why: `its row cannot be read: ${read.error}` };
     const { standing, instruction } = read.value;
     // A job that a dead invocation had started is finished by its successor.
-    const isBegun = standing?.job === job;
+    const hasStarted = standing?.job === job;
     const refused =
-      refusalOf(job, standing) ?? (instruction.endJob >= job && !isBegun ? `job ${job} was asked to end` : null);
+      refusalOf(job, standing) ?? (instruction.endJob >= job && !hasStarted ? `job ${job} was asked to end` : null);
     if (refused !== null) return { claimed: false, why: refused };
     const isSilent = clock.nowMs() >= untilMs;
     if (standing === null || standing.job < job || standing.isResting || isSilent) {
-      const taken = await take(row, own, standing);
+      const taken = await tryTakeOver(row, own, standing);
       // `changed` means that the row was written between the read and the claim. Only a newer job or a live holder
       // stops the takeover.
       if (taken !== 'changed') return taken;
@@ -54,21 +54,21 @@ export const claim = async ({ row, clock, job, own }: Claiming): Promise<Claimed
     if (first.holder !== standing.holder || first.word.beat !== standing.word.beat) {
       return { claimed: false, why: `${standing.holder} is carrying already` };
     }
-    await clock.sleep(LOOK_MS);
+    await clock.sleep(POLL_INTERVAL_MS);
   }
 };
 
-const refusalOf = (job: number, standing: Standing | null): string | null => {
+const refusalOf = (job: number, standing: ReplicationRecord | null): string | null => {
   if (standing === null || standing.job < job) return null;
   if (standing.job > job) return `job ${standing.job} is newer`;
   return standing.word.phase === 'ended' ? `job ${job} has ended` : null;
 };
 
-const take = async (
-  row: CourierRow,
-  own: (before: Standing | null) => Standing,
-  before: Standing | null,
-): Promise<Claimed | 'changed'> => {
+const tryTakeOver = async (
+  row: ReplicationRow,
+  own: (before: ReplicationRecord | null) => ReplicationRecord,
+  before: ReplicationRecord | null,
+): Promise<ClaimResult | 'changed'> => {
   const taken = await row.claim(own(before), before);
   if (!taken.ok) return { claimed: false, why: `its row cannot be written: ${taken.error}` };
   return taken.value ? { claimed: true, before } : 'changed';

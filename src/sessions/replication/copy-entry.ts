@@ -13,26 +13,26 @@
  * Only one task works on a key at a time: see `key-locks.ts`.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import { type Digest, digestOf, isSame } from './digest.ts';
-import { endsThereInMs } from './expiry.ts';
-import { type Fate, isOurWrite, type Ledger, type Written } from './ledger.ts';
-import type { Bytes, Condition, Entry, Stored, Target } from './ports.ts';
+import { type Digest, digestOf, isSameDigest } from './digest.ts';
+import { expiresOnTargetInMs } from './expiry.ts';
+import { type CopyOutcome, isOurWrite, type Ledger, type LedgerEntry } from './ledger.ts';
+import type { Bytes, SessionEntry, SessionTarget, VersionedEntry, WriteCondition } from './ports.ts';
 
-export interface Tally {
+export interface CopyCounts {
   moved: number;
   expired: number;
   conflicts: number;
 }
 
-export interface Carrying {
-  readonly target: Target;
+export interface EntryCopierOptions {
+  readonly target: SessionTarget;
   /** One ledger per map. */
   readonly ledgers: readonly Ledger[];
   /** Called for every change to a ledger. */
-  readonly note: (map: number, key: Digest, written: Written) => void;
+  readonly note: (map: number, key: Digest, written: LedgerEntry) => void;
   /** Resolves when everything noted so far is in the journal. */
   readonly journaled: () => Promise<Fallible<unknown>>;
-  readonly tally: Tally;
+  readonly tally: CopyCounts;
   readonly nowMs: () => number;
   /** An entry that expires sooner than this is not copied. */
   readonly leastTtlMs: number;
@@ -51,95 +51,109 @@ export interface Carrying {
 }
 
 /** After an error it is unknown whether the entry was written. The write may be retried. */
-type Done = Fallible<null>;
+type CopyResult = Fallible<null>;
 
-export interface Carrier {
+export interface EntryCopier {
   /** @param isNew a user has just put the entry on the source, so it may replace an entry that was removed earlier */
-  readonly put: (map: number, key: Bytes, entry: Entry, isNew: boolean) => Promise<Done>;
+  readonly put: (map: number, key: Bytes, entry: SessionEntry, isNew: boolean) => Promise<CopyResult>;
   /** Replicates the removal of an entry from the source. */
-  readonly remove: (map: number, key: Bytes) => Promise<Done>;
+  readonly remove: (map: number, key: Bytes) => Promise<CopyResult>;
   /** Whether the target has been seen to load entries of this map from a MapStore. */
   readonly loadsEntries: (map: number) => boolean;
 }
 
-const DONE: Done = { ok: true, value: null };
-const NOT_OURS: Done = { ok: false, error: 'another courier has taken over' };
-const NOTHING: Digest = { high: 0, low: 0 };
+const SUCCESS: CopyResult = { ok: true, value: null };
+const ROW_LOST: CopyResult = { ok: false, error: 'another courier has taken over' };
+const EMPTY_DIGEST: Digest = { high: 0, low: 0 };
 /** Covers clock skew and write latency, so that an expired entry is not mistaken for a logout. */
-export const ENDED_MARGIN_MS = 2_000;
+export const EXPIRY_MARGIN_MS = 2_000;
 /**
  * Each write restarts an entry's idle time. The entry is rewritten when this fraction (1/4) of the idle time has
  * passed.
  */
-const IDLE_PART = 4;
+const IDLE_REFRESH_DIVISOR = 4;
 /** Expiry times closer than this count as equal: members report milliseconds, and the ledger stores seconds. */
-const MOVED_END_MS = 2_000;
+const EXPIRY_TOLERANCE_MS = 2_000;
 
-export const createCarrier = (carrying: Carrying): Carrier => {
-  const work: Work = { ...carrying, loading: new Set() };
+export const createEntryCopier = (options: EntryCopierOptions): EntryCopier => {
+  const context: CopyContext = { ...options, loading: new Set() };
   return {
-    put: async (map, key, entry, isNew) => await put(work, lockedEntry(work, map, key), entry, isNew),
-    remove: async (map, key) => await remove(work, lockedEntry(work, map, key)),
-    loadsEntries: (map) => work.loading.has(map),
+    put: async (map, key, entry, isNew) => await put(context, lockedEntry(context, map, key), entry, isNew),
+    remove: async (map, key) => await remove(context, lockedEntry(context, map, key)),
+    loadsEntries: (map) => context.loading.has(map),
   };
 };
 
-interface Work extends Carrying {
+interface CopyContext extends EntryCopierOptions {
   /** The maps in which the first pass found entries that replication had not written. */
   readonly loading: Set<number>;
 }
 
 /** A source entry, with the digest of its value. */
-interface Copy {
-  readonly entry: Entry;
+interface EntryCopy {
+  readonly entry: SessionEntry;
   readonly value: Digest;
 }
 
-const put = async (work: Work, locked: Locked, entry: Entry, isNew: boolean): Promise<Done> => {
+const put = async (
+  context: CopyContext,
+  locked: LockedEntry,
+  entry: SessionEntry,
+  isNew: boolean,
+): Promise<CopyResult> => {
   const fate = locked.before?.fate ?? 'unknown';
-  if (fate === 'theirs' || (fate === 'gone' && !isNew)) return DONE;
-  if (entry.endsInMs < work.leastTtlMs) {
-    if (fate !== 'unknown') return DONE;
-    work.tally.expired += 1;
+  if (fate === 'theirs' || (fate === 'gone' && !isNew)) return SUCCESS;
+  if (entry.endsInMs < context.leastTtlMs) {
+    if (fate !== 'unknown') return SUCCESS;
+    context.tally.expired += 1;
     return locked.settle('ending');
   }
   const copy = { entry, value: digestOf(entry.value) };
-  if (locked.isUpToDate(copy)) return DONE;
+  if (locked.isUpToDate(copy)) return SUCCESS;
   if (fate !== 'written') {
     // The intent is journaled before the first write, so that after a crash the successor recognizes the entry as a
     // copy.
     if (fate !== 'unsure') locked.settle('unsure', copy);
-    const kept = await work.journaled();
-    if (!kept.ok) return kept;
+    const flushed = await context.journaled();
+    if (!flushed.ok) return flushed;
   }
-  if (!(await work.mayWrite())) return NOT_OURS;
-  if (fate === 'written') return await replace(work, locked, copy);
+  if (!(await context.mayWrite())) return ROW_LOST;
+  if (fate === 'written') return await replace(context, locked, copy);
   // `putIfAbsent` is four times cheaper, but loads from a MapStore. Only a first pass can tell a loaded entry from a user's.
-  return isNew || work.isFailback ? await insertLocked(work, locked, copy, true) : await insert(work, locked, copy);
+  return isNew || context.isFailback
+    ? await insertLocked(context, locked, copy, true)
+    : await insert(context, locked, copy);
 };
 
-const insert = async (work: Work, locked: Locked, copy: Copy): Promise<Done> => {
-  const there = await work.target.putIfAbsent(locked.map, locked.key, copy.entry);
-  if (!there.ok) {
+const insert = async (context: CopyContext, locked: LockedEntry, copy: EntryCopy): Promise<CopyResult> => {
+  const existing = await context.target.putIfAbsent(locked.map, locked.key, copy.entry);
+  if (!existing.ok) {
     locked.settle('unsure', copy);
-    return { ok: false, error: there.error };
+    return { ok: false, error: existing.error };
   }
-  return there.value === null ? inserted(work, locked, copy, 0) : await insertLocked(work, locked, copy, false);
+  return existing.value === null
+    ? recordInsert(context, locked, copy, 0)
+    : await insertLocked(context, locked, copy, false);
 };
 
 /** @param mayBeAbsent `false` if the entry existed a moment ago, so that its absence means a logout */
-const insertLocked = async (work: Work, locked: Locked, copy: Copy, mayBeAbsent: boolean): Promise<Done> => {
+const insertLocked = async (
+  context: CopyContext,
+  locked: LockedEntry,
+  copy: EntryCopy,
+  mayBeAbsent: boolean,
+): Promise<CopyResult> => {
   const { before } = locked;
-  const version = await writeIf(work, locked, copy, (found) =>
+  const version = await writeIf(context, locked, copy, (found) =>
     found === null
       ? mayBeAbsent
-      : (before?.fate === 'unsure' && isOurWrite(found, before)) || isLoaded(work, locked, found),
+      : (before?.fate === 'unsure' && isOurWrite(found, before)) || isLoaded(context, locked, found),
   );
   if (!version.ok) return version;
-  return version.value === null ? conflict(work, locked) : inserted(work, locked, copy, version.value);
+  return version.value === null ? recordConflict(context, locked) : recordInsert(context, locked, copy, version.value);
 };
 
-const inserted = ({ tally }: Work, locked: Locked, copy: Copy, version: number): Done => {
+const recordInsert = ({ tally }: CopyContext, locked: LockedEntry, copy: EntryCopy, version: number): CopyResult => {
   const fate = locked.before?.fate;
   if (fate === 'ending') tally.expired -= 1;
   if (fate !== 'gone') tally.moved += 1;
@@ -147,19 +161,19 @@ const inserted = ({ tally }: Work, locked: Locked, copy: Copy, version: number):
 };
 
 /** Whether the target loaded the entry from a MapStore, and nobody has updated it since. */
-const isLoaded = (work: Work, { map }: Locked, found: Stored): boolean => {
-  if (work.isTargetUnused()) work.loading.add(map);
-  return work.loading.has(map) && found.version === 0;
+const isLoaded = (context: CopyContext, { map }: LockedEntry, found: VersionedEntry): boolean => {
+  if (context.isTargetUnused()) context.loading.add(map);
+  return context.loading.has(map) && found.version === 0;
 };
 
-const replace = async (work: Work, locked: Locked, copy: Copy): Promise<Done> => {
+const replace = async (context: CopyContext, locked: LockedEntry, copy: EntryCopy): Promise<CopyResult> => {
   const { before } = locked;
-  const version = await writeIf(work, locked, copy, (found) =>
+  const version = await writeIf(context, locked, copy, (found) =>
     // An entry that is missing before its expiry time was removed by a logout.
     found === null ? locked.endedThere() : before !== null && isOurWrite(found, before),
   );
   if (!version.ok) return version;
-  return version.value === null ? conflict(work, locked) : locked.settle('written', copy, version.value);
+  return version.value === null ? recordConflict(context, locked) : locked.settle('written', copy, version.value);
 };
 
 /**
@@ -169,12 +183,12 @@ const replace = async (work: Work, locked: Locked, copy: Copy): Promise<Done> =>
  * @returns the entry's version on the target, or `null` if the entry there is not a copy and is left unchanged
  */
 const writeIf = async (
-  { target }: Work,
-  { map, key }: Locked,
-  { entry }: Copy,
-  condition: Condition,
+  { target }: CopyContext,
+  { map, key }: LockedEntry,
+  { entry }: EntryCopy,
+  condition: WriteCondition,
 ): Promise<Fallible<number | null>> => {
-  const expires = Number.isFinite(endsThereInMs(entry));
+  const expires = Number.isFinite(expiresOnTargetInMs(entry));
   const decided: { version: number | null } = { version: null };
   const attempt = await target.putIf(map, key, entry, (found) => {
     const isEqual = found?.value.equals(entry.value) === true;
@@ -185,51 +199,51 @@ const writeIf = async (
   });
   if (attempt.ok) return { ok: true, value: decided.version };
   // The write may have succeeded although its response was lost.
-  const there = decided.version === null ? null : await target.get(map, key);
-  const found = there?.ok === true ? there.value : null;
+  const existing = decided.version === null ? null : await target.get(map, key);
+  const found = existing?.ok === true ? existing.value : null;
   const isDone = target.keepsBytes(map)
     ? found?.value.equals(entry.value) === true
     : found?.version === decided.version;
   return isDone ? { ok: true, value: decided.version } : { ok: false, error: attempt.error };
 };
 
-const remove = async (work: Work, locked: Locked): Promise<Done> => {
+const remove = async (context: CopyContext, locked: LockedEntry): Promise<CopyResult> => {
   const { map, key, before } = locked;
-  if (before?.fate === 'theirs') return DONE;
+  if (before?.fate === 'theirs') return SUCCESS;
   const isCopied = before?.fate === 'written' || before?.fate === 'unsure';
-  if (!isCopied && !work.isTargetUnused() && !work.loading.has(map)) return locked.settle('gone');
-  if (!(await work.mayWrite())) return NOT_OURS;
-  const attempt = await work.target.removeIf(map, key, (found) => {
+  if (!isCopied && !context.isTargetUnused() && !context.loading.has(map)) return locked.settle('gone');
+  if (!(await context.mayWrite())) return ROW_LOST;
+  const attempt = await context.target.removeIf(map, key, (found) => {
     if (found === null) return false;
     if (isCopied && isOurWrite(found, before)) return true;
-    return before?.fate !== 'written' && isLoaded(work, locked, found);
+    return before?.fate !== 'written' && isLoaded(context, locked, found);
   });
   if (!attempt.ok) return { ok: false, error: attempt.error };
   const { isDone, found } = attempt.value;
-  return isDone || found === null ? locked.settle('gone') : conflict(work, locked);
+  return isDone || found === null ? locked.settle('gone') : recordConflict(context, locked);
 };
 
-const conflict = ({ tally }: Work, locked: Locked): Done => {
+const recordConflict = ({ tally }: CopyContext, locked: LockedEntry): CopyResult => {
   tally.conflicts += 1;
   return locked.settle('theirs');
 };
 
 /** One key, while a task holds the in-process lock on it. */
-interface Locked {
+interface LockedEntry {
   readonly map: number;
   readonly key: Bytes;
-  readonly before: Written | null;
+  readonly before: LedgerEntry | null;
   /** Whether the entry has expired on the target, according to the ledger. */
   readonly endedThere: () => boolean;
-  readonly isUpToDate: (copy: Copy) => boolean;
+  readonly isUpToDate: (copy: EntryCopy) => boolean;
   /**
    * Records the entry's outcome in the ledger.
    * @param version the entry's version on the target
    */
-  readonly settle: (fate: Fate, copy?: Copy, version?: number) => Done;
+  readonly settle: (fate: CopyOutcome, copy?: EntryCopy, version?: number) => CopyResult;
 }
 
-const lockedEntry = ({ ledgers, note, nowMs, target }: Work, map: number, key: Bytes): Locked => {
+const lockedEntry = ({ ledgers, note, nowMs, target }: CopyContext, map: number, key: Bytes): LockedEntry => {
   const id = digestOf(key);
   const ledger = ledgers[map];
   const before = ledger?.get(id) ?? null;
@@ -238,24 +252,24 @@ const lockedEntry = ({ ledgers, note, nowMs, target }: Work, map: number, key: B
     map,
     key,
     before,
-    endedThere: () => nowMs() > endsAtMs - ENDED_MARGIN_MS,
+    endedThere: () => nowMs() > endsAtMs - EXPIRY_MARGIN_MS,
     isUpToDate: ({ entry, value }) =>
-      before?.fate === 'written' && isSame(before.value, value) && !isStretched(entry, endsAtMs - nowMs()),
+      before?.fate === 'written' && isSameDigest(before.value, value) && !isExpiryExtended(entry, endsAtMs - nowMs()),
     settle: (fate, copy, version = 0) => {
-      const endMs = copy === undefined ? Infinity : nowMs() + endsThereInMs(copy.entry);
+      const endMs = copy === undefined ? Infinity : nowMs() + expiresOnTargetInMs(copy.entry);
       const endsAtS = Number.isFinite(endMs) ? Math.floor(endMs / 1_000) : 0;
-      const plain = { fate, value: copy?.value ?? NOTHING, endsAtS };
+      const plain = { fate, value: copy?.value ?? EMPTY_DIGEST, endsAtS };
       const needsVersion = copy !== undefined && !target.keepsBytes(map);
       const written = needsVersion ? { ...plain, version } : plain;
       ledger?.set(id, written);
       note(map, id, written);
-      return DONE;
+      return SUCCESS;
     },
   };
 };
 
 /** Whether the entry expires noticeably later on the source than its copy does on the target. */
-const isStretched = ({ maxIdleMs, endsInMs }: Entry, endsThereMs: number): boolean => {
-  const slackMs = Math.max(MOVED_END_MS, maxIdleMs / IDLE_PART);
-  return endsThereMs !== Infinity && endsInMs > endsThereMs + slackMs;
+const isExpiryExtended = ({ maxIdleMs, endsInMs }: SessionEntry, targetExpiresInMs: number): boolean => {
+  const slackMs = Math.max(EXPIRY_TOLERANCE_MS, maxIdleMs / IDLE_REFRESH_DIVISOR);
+  return targetExpiresInMs !== Infinity && endsInMs > targetExpiresInMs + slackMs;
 };

@@ -25,4 +25,4 @@ const numberAt = (digest: string, at: number): number =>
     (digest.charCodeAt(at + 3) << 24)) >>>
   0;
 
-export const isSame = (a: Digest, b: Digest): boolean => a.high === b.high && a.low === b.low;
+export const isSameDigest = (a: Digest, b: Digest): boolean => a.high === b.high && a.low === b.low;

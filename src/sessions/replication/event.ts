@@ -8,65 +8,65 @@ import { GroupColor } from '../../core/model/observed/identity.ts';
 import type { DataOf } from '../../core/model/stored/fields.ts';
 
 /** A larger cluster is read through the first 100 of its members. */
-const NODES_MAX = 100;
+const MEMBERS_MAX = 100;
 
-const Node = v.strictObject({
+const RequestMember = v.strictObject({
   instanceId: v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/)),
   address: v.pipe(v.string(), v.ipv4()),
 });
-const End = v.strictObject({
+const GroupMembers = v.strictObject({
   side: GroupColor,
   /** The members to connect to. For the source, only the readable members are listed. */
-  nodes: v.pipe(v.array(Node), v.minLength(1), v.maxLength(NODES_MAX)),
+  nodes: v.pipe(v.array(RequestMember), v.minLength(1), v.maxLength(MEMBERS_MAX)),
 });
-export type End = DataOf<typeof End>;
+export type GroupMembers = DataOf<typeof GroupMembers>;
 
-const Fleet = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,31}$/));
-const Job = v.pipe(v.number(), v.integer(), v.minValue(1));
+const RequestFleetName = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,31}$/));
+const JobNumber = v.pipe(v.number(), v.integer(), v.minValue(1));
 
-const CarryRequest = v.pipe(
+const ReplicateRequest = v.pipe(
   v.strictObject({
-    fleet: Fleet,
-    job: Job,
-    from: End,
-    to: End,
+    fleet: RequestFleetName,
+    job: JobNumber,
+    from: GroupMembers,
+    to: GroupMembers,
     /** The earlier job that this job rolls back, or `null`. */
-    undoes: v.optional(v.nullable(Job), null),
+    undoes: v.optional(v.nullable(JobNumber), null),
   }),
   v.check(({ from, to }) => from.side !== to.side, 'both ends are the same side'),
 );
-export type CarryRequest = DataOf<typeof CarryRequest>;
+export type ReplicateRequest = DataOf<typeof ReplicateRequest>;
 
 /** Restores the latest snapshot, when no member of the source can be read. */
-const RestoreRequest = v.strictObject({ fleet: Fleet, job: Job, restore: End });
+const RestoreRequest = v.strictObject({ fleet: RequestFleetName, job: JobNumber, restore: GroupMembers });
 export type RestoreRequest = DataOf<typeof RestoreRequest>;
 
 /** Takes a session snapshot. */
-const KeepRequest = v.strictObject({ fleet: Fleet, keep: End });
-export type KeepRequest = DataOf<typeof KeepRequest>;
+const TakeSnapshotRequest = v.strictObject({ fleet: RequestFleetName, keep: GroupMembers });
+export type TakeSnapshotRequest = DataOf<typeof TakeSnapshotRequest>;
 
 /** Checks, without writing anything, that the function can reach its row, these members and the snapshot bucket. */
-const CheckRequest = v.strictObject({
-  fleet: Fleet,
+const ReplicationCheckRequest = v.strictObject({
+  fleet: RequestFleetName,
   check: v.strictObject({
     side: GroupColor,
-    nodes: v.pipe(v.array(Node), v.maxLength(NODES_MAX)),
+    nodes: v.pipe(v.array(RequestMember), v.maxLength(MEMBERS_MAX)),
   }),
 });
-export type CheckRequest = DataOf<typeof CheckRequest>;
+export type ReplicationCheckRequest = DataOf<typeof ReplicationCheckRequest>;
 
-export type CourierRequest = CarryRequest | RestoreRequest | KeepRequest | CheckRequest;
+export type SessionsRequest = ReplicateRequest | RestoreRequest | TakeSnapshotRequest | ReplicationCheckRequest;
 
-export const readCourierRequest = (event: unknown): Fallible<CourierRequest> => {
-  const parsed = v.safeParse(shapeOf(event), event);
+export const readSessionsRequest = (event: unknown): Fallible<SessionsRequest> => {
+  const parsed = v.safeParse(schemaFor(event), event);
   if (parsed.success) return { ok: true, value: parsed.output };
   const [issue] = parsed.issues;
   return { ok: false, error: `${v.getDotPath(issue) ?? 'the request'}: ${issue.message}` };
 };
 
-const shapeOf = (event: unknown): v.GenericSchema<unknown, CourierRequest> => {
+const schemaFor = (event: unknown): v.GenericSchema<unknown, SessionsRequest> => {
   const has = (name: string): boolean => typeof event === 'object' && event !== null && name in event;
-  if (has('check')) return CheckRequest;
-  if (has('keep')) return KeepRequest;
-  return has('restore') ? RestoreRequest : CarryRequest;
+  if (has('check')) return ReplicationCheckRequest;
+  if (has('keep')) return TakeSnapshotRequest;
+  return has('restore') ? RestoreRequest : ReplicateRequest;
 };

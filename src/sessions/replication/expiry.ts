@@ -1,11 +1,11 @@
 /** Computes an entry's remaining lifetime from the times that the source reports. Pure. */
-import type { Life } from './ports.ts';
+import type { EntryLifetime } from './ports.ts';
 
 /**
  * An entry's times as a member reports them, in ms. Timestamps count from the epoch on the member's clock.
  * `Long.MAX_VALUE` means never.
  */
-export interface Times {
+export interface EntryTimes {
   readonly ttlMs: number;
   readonly maxIdleMs: number;
   /** The expiry by time to live or by idle time, whichever comes first. */
@@ -17,28 +17,28 @@ export interface Times {
 /** Longer than any configured time, shorter than a member's value for "never". */
 const NEVER_MS = 2 ** 62;
 
-const ends = (ms: number): boolean => ms > 0 && ms < NEVER_MS;
+const isFiniteTime = (ms: number): boolean => ms > 0 && ms < NEVER_MS;
 
 /**
  * Returns the remaining time to live, the full idle time (an entry's last access time cannot be set on a cluster), and
  * the time until expiry. Host clocks differ by a few ms, which is harmless because an entry that is about to expire is
  * not copied.
  */
-export const lifeLeft = (times: Times, nowMs: number): Life & { readonly endsInMs: number } => {
-  const endsInMs = ends(times.endsAtMs) ? times.endsAtMs - nowMs : Infinity;
+export const remainingLifetime = (times: EntryTimes, nowMs: number): EntryLifetime & { readonly endsInMs: number } => {
+  const endsInMs = isFiniteTime(times.endsAtMs) ? times.endsAtMs - nowMs : Infinity;
   return {
-    ttlMs: ends(times.ttlMs) ? Math.max(1, ttlLeft(times, nowMs)) : 0,
-    maxIdleMs: ends(times.maxIdleMs) ? times.maxIdleMs : 0,
+    ttlMs: isFiniteTime(times.ttlMs) ? Math.max(1, remainingTtl(times, nowMs)) : 0,
+    maxIdleMs: isFiniteTime(times.maxIdleMs) ? times.maxIdleMs : 0,
     endsInMs,
   };
 };
 
-const ttlLeft = ({ ttlMs, maxIdleMs, endsAtMs, updatedAtMs }: Times, nowMs: number): number => {
+const remainingTtl = ({ ttlMs, maxIdleMs, endsAtMs, updatedAtMs }: EntryTimes, nowMs: number): number => {
   // Without an idle time, the expiry time alone gives the remaining time to live.
-  if (!ends(maxIdleMs) && ends(endsAtMs)) return endsAtMs - nowMs;
+  if (!isFiniteTime(maxIdleMs) && isFiniteTime(endsAtMs)) return endsAtMs - nowMs;
   return updatedAtMs > 0 ? ttlMs - (nowMs - updatedAtMs) : ttlMs;
 };
 
 /** The time until the entry expires on the target if it is not used there. `Infinity` means never. */
-export const endsThereInMs = ({ ttlMs, maxIdleMs }: Life): number =>
+export const expiresOnTargetInMs = ({ ttlMs, maxIdleMs }: EntryLifetime): number =>
   Math.min(ttlMs > 0 ? ttlMs : Infinity, maxIdleMs > 0 ? maxIdleMs : Infinity);

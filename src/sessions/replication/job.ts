@@ -2,7 +2,7 @@
 import type { MapSize } from '../../core/model/map-sizes.ts';
 import type { ReadBack, ReplicationReport } from '../../core/model/observed/failover.ts';
 
-export interface CourierJob {
+export interface SessionCopyJob {
   readonly job: number;
   /** The earlier job that this job rolls back, or `null`. */
   readonly undoes: number | null;
@@ -22,10 +22,10 @@ export interface CourierJob {
 }
 
 /** How long an invocation keeps working after `untilMs` while it waits for its successor to take over. */
-export const REST_MS = 45_000;
+export const HANDOVER_WAIT_MS = 45_000;
 
 /** Progress of the two loops, for the report. */
-export interface Status {
+export interface ReplicationProgress {
   passes: number;
   /** Describes where the entries come from, if not from the other group. */
   readonly origin: string;
@@ -39,7 +39,7 @@ export interface Status {
   idleMinMs: number;
 }
 
-export const freshStatus = (before: ReplicationReport, origin: string): Status => ({
+export const initialProgress = (before: ReplicationReport, origin: string): ReplicationProgress => ({
   passes: before.passes,
   origin,
   isFirstOver: false,

@@ -5,50 +5,50 @@
  */
 
 import { idOf } from './changes.ts';
-import type { Carrier } from './copy-entry.ts';
+import type { EntryCopier } from './copy-entry.ts';
 import { digestOf } from './digest.ts';
 import type { KeyLocks } from './key-locks.ts';
 import type { Ledger } from './ledger.ts';
 import { inParallel } from './parallel.ts';
-import type { Part } from './partitions.ts';
-import type { PagePlace, Place, Source, Target } from './ports.ts';
+import type { MapPartition } from './partitions.ts';
+import type { EntryKey, PageToken, SessionSource, SessionTarget } from './ports.ts';
 
 /** Whether entries that are missing from this partition were removed by a logout, rather than lost. */
-export type WasEnded = (map: number, partition: number) => boolean;
+export type IsMissingByLogout = (map: number, partition: number) => boolean;
 
-interface Sides {
-  readonly source: Source;
-  readonly target: Target;
-  readonly carrier: Carrier;
+interface SweepContext {
+  readonly source: SessionSource;
+  readonly target: SessionTarget;
+  readonly carrier: EntryCopier;
   readonly locks: KeyLocks;
   readonly ledgers: readonly Ledger[];
 }
 
-interface Ending extends Sides {
-  readonly hasEnded: WasEnded;
+interface LogoutSweepContext extends SweepContext {
+  readonly hasEnded: IsMissingByLogout;
 }
 
 /** @returns whether the key could be checked */
-type Visit = (place: Place) => Promise<boolean>;
+type VisitKey = (place: EntryKey) => Promise<boolean>;
 
-const WIDTH = { partitions: 8, keys: 64 };
+const CONCURRENCY = { partitions: 8, keys: 64 };
 
 /**
  * Never rejects.
  * @returns whether every key could be checked
  */
-export const carryMissedLogOuts = async (ending: Ending): Promise<boolean> =>
-  await visitTargetKeys(ending, [...ending.ledgers.keys()], async (key) => await endKey(ending, key));
+export const replicateMissedLogouts = async (sweep: LogoutSweepContext): Promise<boolean> =>
+  await visitTargetKeys(sweep, [...sweep.ledgers.keys()], async (key) => await removeIfLoggedOut(sweep, key));
 
 /**
  * Evicts the entries that the target has loaded from a MapStore and that the source does not have. The MapStore is not
  * changed, so an entry that is still valid is loaded again on use. Never rejects.
  * @returns whether every entry could be checked
  */
-export const evictLoadedLeftovers = async (sides: Sides): Promise<boolean> => {
-  const { source, target, carrier, locks, ledgers } = sides;
+export const evictLoadedLeftovers = async (context: SweepContext): Promise<boolean> => {
+  const { source, target, carrier, locks, ledgers } = context;
   const maps = [...ledgers.keys()].filter(carrier.loadsEntries);
-  return await visitTargetKeys(sides, maps, async (place) => {
+  return await visitTargetKeys(context, maps, async (place) => {
     const { map, key } = place;
     return await locks.withKey(idOf(place), async () => {
       if (ledgers[map]?.get(digestOf(key))?.fate === 'written') return true;
@@ -59,34 +59,41 @@ export const evictLoadedLeftovers = async (sides: Sides): Promise<boolean> => {
   });
 };
 
-const visitTargetKeys = async ({ source, target }: Sides, maps: readonly number[], visit: Visit): Promise<boolean> => {
+const visitTargetKeys = async (
+  { source, target }: SweepContext,
+  maps: readonly number[],
+  visit: VisitKey,
+): Promise<boolean> => {
   const partitions = Array.from({ length: target.partitionCount() }, (_, partition) => partition);
   // With equal partition counts, a key has the same partition in both clusters. Otherwise its owner is unknown.
   if (source.partitionCount() !== partitions.length) return true;
-  let isAll = true;
+  let isComplete = true;
   for (const map of maps) {
-    await inParallel(partitions, WIDTH.partitions, async (partition) => {
-      isAll = (await visitPartition(target, { map, partition }, visit)) && isAll;
+    await inParallel(partitions, CONCURRENCY.partitions, async (partition) => {
+      isComplete = (await visitPartition(target, { map, partition }, visit)) && isComplete;
     });
   }
-  return isAll;
+  return isComplete;
 };
 
-const visitPartition = async (target: Target, part: Part, visit: Visit): Promise<boolean> => {
-  let isAll = true;
-  let place: PagePlace | null = null;
+const visitPartition = async (target: SessionTarget, part: MapPartition, visit: VisitKey): Promise<boolean> => {
+  let isComplete = true;
+  let place: PageToken | null = null;
   do {
     const page = await target.page(part.map, part.partition, place);
     if (!page.ok) return false;
-    await inParallel(page.value.keys, WIDTH.keys, async (key) => {
-      isAll = (await visit({ ...part, key })) && isAll;
+    await inParallel(page.value.keys, CONCURRENCY.keys, async (key) => {
+      isComplete = (await visit({ ...part, key })) && isComplete;
     });
     place = page.value.next;
   } while (place !== null);
-  return isAll;
+  return isComplete;
 };
 
-const endKey = async ({ source, carrier, locks, ledgers, hasEnded }: Ending, place: Place): Promise<boolean> =>
+const removeIfLoggedOut = async (
+  { source, carrier, locks, ledgers, hasEnded }: LogoutSweepContext,
+  place: EntryKey,
+): Promise<boolean> =>
   await locks.withKey(idOf(place), async () => {
     const { map, partition, key } = place;
     const fate = ledgers[map]?.get(digestOf(key))?.fate;

@@ -1,15 +1,15 @@
 /** A job that finds nothing to copy reports which maps the cluster has, because the fleets file may name the wrong ones. */
 import { type MapSize, otherMapsInUse } from '../../core/model/map-sizes.ts';
-import type { Tally } from './copy-entry.ts';
-import type { Source } from './ports.ts';
+import type { CopyCounts } from './copy-entry.ts';
+import type { SessionSource } from './ports.ts';
 
 /** Bounds the size of the report. */
 const OTHERS_MAX = 20;
 
 /** Never rejects. @returns `null` if an entry was found, or the maps cannot be listed */
 export const mapsIfNothingFound = async (
-  source: Source,
-  { moved, expired, conflicts }: Tally,
+  source: SessionSource,
+  { moved, expired, conflicts }: CopyCounts,
 ): Promise<readonly MapSize[] | null> => {
   if (moved + expired + conflicts > 0) return null;
   const maps = await source.mapSizes?.();

@@ -1,7 +1,7 @@
 /** Runs `work` for each item, at most `concurrency` at a time. `work` must not reject. */
 export const inParallel = async <T>(
   items: readonly T[],
-  width: number,
+  concurrency: number,
   work: (item: T) => Promise<void>,
 ): Promise<void> => {
   let next = 0;
@@ -11,5 +11,5 @@ export const inParallel = async <T>(
       await work(item);
     }
   };
-  await Promise.all(Array.from({ length: Math.min(width, items.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, worker));
 };

@@ -1,15 +1,15 @@
 /** Tracks which partitions of which maps have been copied, and from which member. */
-import type { Cursor, Source } from './ports.ts';
+import type { ReplicationCheckpoint, SessionSource } from './ports.ts';
 
 /** One partition of one map. */
-export interface Part {
+export interface MapPartition {
   readonly map: number;
   readonly partition: number;
 }
 
-export interface Work {
+export interface PartitionBacklog {
   /** Partitions that have not yet been read over the current connection to their owner. */
-  readonly urgent: readonly Part[];
+  readonly urgent: readonly MapPartition[];
   /**
    * Since when entries of the urgent partitions may be missing on the target: the time of their last copy, or the
    * start. `null` means that nothing is missing, apart from unreadable partitions.
@@ -19,7 +19,7 @@ export interface Work {
    * Partitions that were read long ago. They are read again, because an access extends an entry's life without sending
    * an event.
    */
-  readonly old: readonly Part[];
+  readonly old: readonly MapPartition[];
 }
 
 interface PartitionState {
@@ -35,26 +35,26 @@ interface PartitionState {
 }
 
 /** Where a partition was read from. */
-export interface ReadFrom {
+export interface PartitionReader {
   readonly reader: number;
   readonly owner: string;
 }
 
-export interface Partitions {
-  readonly carried: (part: Part, from: ReadFrom, entries: number, nowMs: number) => void;
-  readonly failed: (part: Part, nowMs: number) => void;
+export interface PartitionTracker {
+  readonly carried: (part: MapPartition, from: PartitionReader, entries: number, nowMs: number) => void;
+  readonly failed: (part: MapPartition, nowMs: number) => void;
   /** The partitions to read now. Those never copied come first, and those that failed come last. */
-  readonly work: (nowMs: number) => Work;
+  readonly work: (nowMs: number) => PartitionBacklog;
   /** Estimates the number of entries in partitions that were never copied and are unreadable. */
   readonly unreachable: () => { readonly partitions: number; readonly entries: number };
   readonly parts: () => { readonly carried: number; readonly all: number };
   /** Serializes the progress for the checkpoint. */
-  readonly text: () => Pick<Cursor, 'carried' | 'owners'>;
+  readonly text: () => Pick<ReplicationCheckpoint, 'carried' | 'owners'>;
 }
 
-interface PartitionsOptions {
+interface PartitionTrackerOptions {
   /** The progress of an earlier invocation. */
-  readonly before: Pick<Cursor, 'carried' | 'owners'>;
+  readonly before: Pick<ReplicationCheckpoint, 'carried' | 'owners'>;
   readonly repassMs: () => number;
   readonly nowMs: number;
 }
@@ -62,11 +62,11 @@ interface PartitionsOptions {
 /** The delay after a failure. Without it, every task would run into its timeout while a member hangs. */
 const RETRY_MS = 2_000;
 
-export const createPartitions = (
-  source: Pick<Source, 'partitionCount' | 'readerOf' | 'ownerOf'>,
+export const createPartitionTracker = (
+  source: Pick<SessionSource, 'partitionCount' | 'readerOf' | 'ownerOf'>,
   maps: number,
-  { before, repassMs, nowMs: startedAtMs }: PartitionsOptions,
-): Partitions => {
+  { before, repassMs, nowMs: startedAtMs }: PartitionTrackerOptions,
+): PartitionTracker => {
   const count = source.partitionCount();
   const states = Array.from({ length: maps * count }, (_, n): PartitionState => {
     const [map, partition] = [Math.floor(n / count), n % count];
@@ -76,8 +76,8 @@ export const createPartitions = (
     const owner = before.owners[map]?.[partition] ?? source.ownerOf(partition) ?? '';
     return { reader: null, owner, atMs: startedAtMs, wasCarried, entries: 0, failedAtMs: null };
   });
-  const at = ({ map, partition }: Part): PartitionState | undefined => states[map * count + partition];
-  const partOf = (n: number): Part => ({ map: Math.floor(n / count), partition: n % count });
+  const at = ({ map, partition }: MapPartition): PartitionState | undefined => states[map * count + partition];
+  const partOf = (n: number): MapPartition => ({ map: Math.floor(n / count), partition: n % count });
   const isReadable = (state: PartitionState, n: number): boolean =>
     source.readerOf(n % count) !== null && state.failedAtMs === null;
   return {
@@ -91,10 +91,10 @@ export const createPartitions = (
       if (state !== undefined) state.failedAtMs = nowMs;
     },
     work: (nowMs) => {
-      const urgent: Part[] = [];
-      const again: Part[] = [];
-      const failed: Part[] = [];
-      const old: Part[] = [];
+      const urgent: MapPartition[] = [];
+      const toReread: MapPartition[] = [];
+      const failed: MapPartition[] = [];
+      const old: MapPartition[] = [];
       let behindSinceMs: number | null = null;
       for (const [n, state] of states.entries()) {
         const reader = source.readerOf(n % count);
@@ -103,25 +103,25 @@ export const createPartitions = (
         if (state.reader === reader) {
           if (nowMs - state.atMs >= repassMs()) old.push(partOf(n));
         } else {
-          const list = state.wasCarried ? again : urgent;
+          const list = state.wasCarried ? toReread : urgent;
           (state.failedAtMs === null ? list : failed).push(partOf(n));
           if (state.failedAtMs === null) behindSinceMs = Math.min(behindSinceMs ?? nowMs, state.atMs);
         }
       }
-      return { urgent: [...urgent, ...again, ...failed], behindSinceMs, old };
+      return { urgent: [...urgent, ...toReread, ...failed], behindSinceMs, old };
     },
     unreachable: () => {
       let partitions = 0;
       let entries = 0;
       for (let map = 0; map < maps; map += 1) {
-        const own = states.slice(map * count, (map + 1) * count);
-        const known = own.filter(({ reader }) => reader !== null);
+        const mapStates = states.slice(map * count, (map + 1) * count);
+        const known = mapStates.filter(({ reader }) => reader !== null);
         const sum = known.reduce((total, state) => total + state.entries, 0);
-        const each = known.length === 0 ? 1 : sum / known.length;
-        const lacking = own.filter((state, n) => !state.wasCarried && !isReadable(state, n)).length;
-        partitions += lacking;
+        const averageEntries = known.length === 0 ? 1 : sum / known.length;
+        const unreadable = mapStates.filter((state, n) => !state.wasCarried && !isReadable(state, n)).length;
+        partitions += unreadable;
         // Never 0 while a partition is unread, because the controller treats 0 as a complete copy.
-        entries += Math.max(Math.ceil(lacking * each), Math.min(lacking, 1));
+        entries += Math.max(Math.ceil(unreadable * averageEntries), Math.min(unreadable, 1));
       }
       return { partitions, entries };
     },
@@ -132,8 +132,8 @@ export const createPartitions = (
     text: () => {
       const byMap = Array.from({ length: maps }, (_, map) => states.slice(map * count, (map + 1) * count));
       return {
-        carried: byMap.map((own) => own.map(({ wasCarried }) => (wasCarried ? '1' : '0')).join('')),
-        owners: byMap.map((own) => own.map(({ owner }) => owner)),
+        carried: byMap.map((mapStates) => mapStates.map(({ wasCarried }) => (wasCarried ? '1' : '0')).join('')),
+        owners: byMap.map((mapStates) => mapStates.map(({ owner }) => owner)),
       };
     },
   };

@@ -11,28 +11,28 @@ import { Count, type DataOf } from '../../core/model/stored/fields.ts';
 export type Bytes = Buffer;
 
 /** An entry's expiry settings, in the form that a cluster accepts. 0 means no limit. */
-export interface Life {
+export interface EntryLifetime {
   readonly ttlMs: number;
   readonly maxIdleMs: number;
 }
 
-export interface Entry extends Life {
+export interface SessionEntry extends EntryLifetime {
   readonly value: Bytes;
   /** The time until the entry expires on the source if it is not used there. `Infinity` means never. */
   readonly endsInMs: number;
 }
 
 /** An opaque token that marks where the next page begins. */
-export type PagePlace = Bytes;
+export type PageToken = Bytes;
 
-export interface Page {
+export interface KeyPage {
   readonly keys: readonly Bytes[];
   /** `null` on the last page. */
-  readonly next: PagePlace | null;
+  readonly next: PageToken | null;
 }
 
 /** A change that the source reported. `map` is the map's index in the job's list. */
-export interface Change {
+export interface EntryChange {
   readonly map: number;
   readonly partition: number;
   readonly key: Bytes;
@@ -41,7 +41,7 @@ export interface Change {
 }
 
 /** The cluster that is read. Only members with an entry listener are read, so that no change after a read is missed. */
-export interface Source {
+export interface SessionSource {
   readonly partitionCount: () => number;
   /**
    * Identifies the uninterrupted connection to the partition's owner, or returns `null` if there is none. A new number
@@ -54,9 +54,9 @@ export interface Source {
    */
   readonly ownerOf: (partition: number) => string | null;
   /** Reads one page of keys. Never rejects, and has its own timeout. */
-  readonly page: (map: number, partition: number, place: PagePlace | null) => Promise<Fallible<Page>>;
+  readonly page: (map: number, partition: number, place: PageToken | null) => Promise<Fallible<KeyPage>>;
   /** Returns `null` if there is no such entry. Never rejects, and has its own timeout. */
-  readonly entry: (place: Place) => Promise<Fallible<Entry | null>>;
+  readonly entry: (place: EntryKey) => Promise<Fallible<SessionEntry | null>>;
   /** Lists the cluster's maps. Absent when the source is a snapshot. Never rejects, and has its own timeout. */
   readonly mapSizes?: () => Promise<Fallible<readonly MapSize[]>>;
   /** Signals that the reader has finished or abandoned this partition of this map, so its buffers can be freed. */
@@ -64,14 +64,14 @@ export interface Source {
   readonly close: () => void;
 }
 
-export interface Place {
+export interface EntryKey {
   readonly map: number;
   readonly partition: number;
   readonly key: Bytes;
 }
 
 /** An entry in the target cluster's memory. */
-export interface Stored {
+export interface VersionedEntry {
   readonly value: Bytes;
   /**
    * Starts at 0 when the entry is created or loaded from a MapStore, and increases with each update. Migrations
@@ -81,56 +81,61 @@ export interface Stored {
 }
 
 /** Decides, under the entry's lock, whether a change is made. `found` is `null` if the entry is not in memory. */
-export type Condition = (found: Stored | null) => boolean;
+export type WriteCondition = (found: VersionedEntry | null) => boolean;
 
 /** The outcome of a conditional change. */
-export interface Attempt {
+export interface ConditionalWriteResult {
   readonly isDone: boolean;
-  readonly found: Stored | null;
+  readonly found: VersionedEntry | null;
 }
 
 /**
  * The cluster that is written to. No method rejects. After an error it is unknown whether the write happened. Only
  * `putIfAbsent` makes a member load the entry from its MapStore.
  */
-export interface Target {
+export interface SessionTarget {
   /**
    * Takes one request instead of four.
    * @returns the value that was found or loaded, which is left unchanged, or `null` if the entry was written
    */
-  readonly putIfAbsent: (map: number, key: Bytes, entry: Entry) => Promise<Fallible<Bytes | null>>;
-  readonly putIf: (map: number, key: Bytes, entry: Entry, condition: Condition) => Promise<Fallible<Attempt>>;
-  readonly removeIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
+  readonly putIfAbsent: (map: number, key: Bytes, entry: SessionEntry) => Promise<Fallible<Bytes | null>>;
+  readonly putIf: (
+    map: number,
+    key: Bytes,
+    entry: SessionEntry,
+    condition: WriteCondition,
+  ) => Promise<Fallible<ConditionalWriteResult>>;
+  readonly removeIf: (map: number, key: Bytes, condition: WriteCondition) => Promise<Fallible<ConditionalWriteResult>>;
   /** Removes the entry from memory, but not from a MapStore. */
-  readonly evictIf: (map: number, key: Bytes, condition: Condition) => Promise<Fallible<Attempt>>;
-  readonly get: (map: number, key: Bytes) => Promise<Fallible<Stored | null>>;
+  readonly evictIf: (map: number, key: Bytes, condition: WriteCondition) => Promise<Fallible<ConditionalWriteResult>>;
+  readonly get: (map: number, key: Bytes) => Promise<Fallible<VersionedEntry | null>>;
   /** Whether the map is known to return the bytes that were written. With `in-memory-format: OBJECT` it serializes them anew. */
   readonly keepsBytes: (map: number) => boolean;
   readonly partitionCount: () => number;
   /** Reads one page of the target's keys. */
-  readonly page: Source['page'];
+  readonly page: SessionSource['page'];
   readonly close: () => void;
 }
 
 /** The number of journal items that one invocation has written. */
-const Segment = v.looseObject({ holder: v.string(), items: Count });
-export type Segment = DataOf<typeof Segment>;
+const JournalSegment = v.looseObject({ holder: v.string(), items: Count });
+export type JournalSegment = DataOf<typeof JournalSegment>;
 
 /** The checkpoint from which a successor resumes after a crash. */
-const Cursor = v.looseObject({
+const ReplicationCheckpoint = v.looseObject({
   /** The journal's segments, oldest first. Together they record every write to the target. */
-  segments: v.array(Segment),
+  segments: v.array(JournalSegment),
   /** For each map, one character per partition: `1` if it has been copied. Empty at first. */
   carried: v.array(v.pipe(v.string(), v.regex(/^[01]*$/))),
   /** For each map and partition, the member that it was or would have been read from. Empty if unknown. */
   owners: v.optional(v.array(v.array(v.string())), []),
 });
-export type Cursor = DataOf<typeof Cursor>;
+export type ReplicationCheckpoint = DataOf<typeof ReplicationCheckpoint>;
 
 /** The earlier job that is being rolled back. */
 const EarlierJob = v.looseObject({
   job: Count,
-  segments: v.array(Segment),
+  segments: v.array(JournalSegment),
   /** Every member that the job wrote to is now being read, so missing entries were logged out rather than lost. */
   isWhole: v.boolean(),
   /** The job restored a snapshot, so the other group may hold the same entry, a newer one, or none. */
@@ -139,11 +144,11 @@ const EarlierJob = v.looseObject({
 export type EarlierJob = DataOf<typeof EarlierJob>;
 
 /** The contents of the replication row. */
-export const Standing = v.looseObject({
+export const ReplicationRecord = v.looseObject({
   job: Count,
   holder: v.string(),
   word: ReplicationReport,
-  cursor: Cursor,
+  cursor: ReplicationCheckpoint,
   /** The holder has used up its time and is waiting for a successor, which may take over at once. */
   isResting: v.boolean(),
   /** Instance ids of the members that are written to. */
@@ -151,33 +156,35 @@ export const Standing = v.looseObject({
   isRestoring: v.exactOptional(v.literal(true)),
   back: v.optional(v.nullable(EarlierJob), null),
 });
-export type Standing = DataOf<typeof Standing>;
+export type ReplicationRecord = DataOf<typeof ReplicationRecord>;
 
-export interface Instruction {
+export interface ReplicationInstruction {
   /** Jobs up to this number have been asked to end. */
   readonly endJob: number;
 }
 
 /** No method rejects. Every write is conditional on the holder. */
-export interface CourierRow {
-  readonly read: () => Promise<Fallible<{ readonly standing: Standing | null; readonly instruction: Instruction }>>;
+export interface ReplicationRow {
+  readonly read: () => Promise<
+    Fallible<{ readonly standing: ReplicationRecord | null; readonly instruction: ReplicationInstruction }>
+  >;
   /**
    * Takes over the row if it still matches `before`. Returns `false` if another invocation was faster, or the holder is
    * still alive.
    */
-  readonly claim: (own: Standing, before: Standing | null) => Promise<Fallible<boolean>>;
+  readonly claim: (own: ReplicationRecord, before: ReplicationRecord | null) => Promise<Fallible<boolean>>;
   /** Returns `lost` if another invocation now holds the row. */
-  readonly report: (own: Standing) => Promise<Fallible<Instruction | 'lost'>>;
+  readonly report: (own: ReplicationRecord) => Promise<Fallible<ReplicationInstruction | 'lost'>>;
 }
 
 /** Records the writes to the target, for a successor to read. No method rejects. */
-export interface Journal {
+export interface ReplicationJournal {
   readonly append: (segment: string, item: number, bytes: Bytes) => Promise<Fallible<null>>;
   /** Returns `null` if there is no such item. */
   readonly read: (segment: string, item: number) => Promise<Fallible<Bytes | null>>;
 }
 
-export interface VaultObject {
+export interface SnapshotObject {
   /** The name relative to the fleet's prefix in the snapshot bucket. */
   readonly name: string;
   readonly bytes: number;
@@ -185,21 +192,21 @@ export interface VaultObject {
 }
 
 /** `isPassing` marks a transient read failure. Any other failure means that the object is unusable. */
-export type StoredObject =
+export type ObjectReadResult =
   | { readonly ok: true; readonly value: Bytes }
   | { readonly ok: false; readonly error: string; readonly isPassing?: true };
 
 /** Stores session snapshots as encrypted objects. No method rejects, and each has a timeout. */
-export interface Vault {
-  readonly list: () => Promise<Fallible<readonly VaultObject[]>>;
+export interface SnapshotBucket {
+  readonly list: () => Promise<Fallible<readonly SnapshotObject[]>>;
   /** Also returns an error if the object is not encrypted with the expected key. */
-  readonly get: (name: string) => Promise<StoredObject>;
+  readonly get: (name: string) => Promise<ObjectReadResult>;
   readonly put: (name: string, bytes: Bytes) => Promise<Fallible<null>>;
   readonly remove: (names: readonly string[]) => Promise<Fallible<null>>;
 }
 
 /** The row that ensures only one snapshot is taken at a time. No method rejects. */
-export interface KeeperRow {
+export interface SnapshotRow {
   /** Claims the row until `untilMs` at the latest. Returns `taken` if another invocation is taking a snapshot. */
   readonly claim: (
     holder: string,
@@ -211,16 +218,16 @@ export interface KeeperRow {
 }
 
 /** The schema of Compact values, which is stored with the entries. */
-export const SchemaText = v.looseObject({
+export const SchemaDefinition = v.looseObject({
   typeName: v.string(),
   fields: v.array(v.looseObject({ fieldName: v.string(), kind: v.number() })),
 });
-export type SchemaText = DataOf<typeof SchemaText>;
+export type SchemaDefinition = DataOf<typeof SchemaDefinition>;
 
 /** The cluster that a snapshot is taken from. It is read once, without listening for changes. */
-export interface KeptSource extends Source {
+export interface SnapshotSource extends SessionSource {
   /** Fetches the schemas that an entry needs. Returns an error if any of them cannot be read. */
   readonly learn: (key: Bytes, value: Bytes) => Promise<Fallible<null>>;
   /** All schemas found so far. */
-  readonly schemas: () => readonly SchemaText[];
+  readonly schemas: () => readonly SchemaDefinition[];
 }

@@ -1,7 +1,7 @@
 /** Limits how fast entries are read, because the source cluster is unhealthy and the target has only just started. */
 import type { Clock } from '../../controller/ports.ts';
 
-export interface Rate {
+export interface RateLimiter {
   /** Resolves when `count` more entries may be read. */
   readonly take: (count: number) => Promise<void>;
 }
@@ -10,7 +10,7 @@ export interface Rate {
 const BURST_MS = 100;
 
 /** @param entriesPerS `Infinity` for no limit */
-export const createRate = (entriesPerS: number, clock: Pick<Clock, 'nowMs' | 'sleep'>): Rate => {
+export const createRateLimiter = (entriesPerS: number, clock: Pick<Clock, 'nowMs' | 'sleep'>): RateLimiter => {
   let freeAtMs = -Infinity;
   return {
     take: async (count) => {

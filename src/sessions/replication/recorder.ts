@@ -5,35 +5,39 @@
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Digest } from './digest.ts';
-import { type Ledger, LINE_BYTES, replay, type Written, writeLine } from './ledger.ts';
-import type { Journal, Segment } from './ports.ts';
+import { type Ledger, type LedgerEntry, LINE_BYTES, replay, writeLine } from './ledger.ts';
+import type { JournalSegment, ReplicationJournal } from './ports.ts';
 
-export interface Recorder {
-  readonly note: (map: number, key: Digest, written: Written) => void;
+export interface JournalWriter {
+  readonly note: (map: number, key: Digest, written: LedgerEntry) => void;
   /**
    * Writes everything noted so far, in one batch for all callers. Never rejects. Lines that cannot be written are
    * retried on the next call.
    */
   readonly flush: () => Promise<Fallible<null>>;
-  readonly segments: () => readonly Segment[];
+  readonly segments: () => readonly JournalSegment[];
 }
 
 /** DynamoDB limits an item to 400 KB. */
 const ITEM_BYTES = Math.floor((380 * 1024) / LINE_BYTES) * LINE_BYTES;
 
-export const createRecorder = (journal: Journal, holder: string, before: readonly Segment[]): Recorder => {
+export const createJournalWriter = (
+  journal: ReplicationJournal,
+  holder: string,
+  before: readonly JournalSegment[],
+): JournalWriter => {
   /** The item that is being filled. Earlier ones are complete. */
   let lines = Buffer.allocUnsafe(ITEM_BYTES);
   let end = 0;
   const filled: Buffer[] = [];
   let items = 0;
-  const turn = (): void => {
+  const startNewItem = (): void => {
     if (end > 0) filled.push(lines.subarray(0, end));
     lines = Buffer.allocUnsafe(ITEM_BYTES);
     end = 0;
   };
   const write = async (): Promise<Fallible<null>> => {
-    if (end > 0) turn();
+    if (end > 0) startNewItem();
     for (let item = filled[0]; item !== undefined; item = filled[0]) {
       const written = await journal.append(holder, items, item);
       if (!written.ok) return written;
@@ -47,7 +51,7 @@ export const createRecorder = (journal: Journal, holder: string, before: readonl
   return {
     note: (map, key, written) => {
       // An entry with a version takes two lines, which must be in the same item.
-      if (end + 2 * LINE_BYTES > ITEM_BYTES) turn();
+      if (end + 2 * LINE_BYTES > ITEM_BYTES) startNewItem();
       end = writeLine(lines, end, { map, key, written });
     },
     flush: async () => {
@@ -69,8 +73,8 @@ export const createRecorder = (journal: Journal, holder: string, before: readonl
  * @returns an error if part of the journal is missing, because continuing without it could restore logged-out sessions
  */
 export const readJournal = async (
-  journal: Journal,
-  segments: readonly Segment[],
+  journal: ReplicationJournal,
+  segments: readonly JournalSegment[],
   ledgers: readonly Ledger[],
 ): Promise<Fallible<null>> => {
   for (const { holder, items } of segments) {

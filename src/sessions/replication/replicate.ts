@@ -9,43 +9,50 @@
 import type { Clock } from '../../controller/ports.ts';
 import type { ReplicationReport } from '../../core/model/observed/failover.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import { type Changes, createChanges } from './changes.ts';
-import { claim, HELD_MS } from './claim.ts';
-import { type Carrier, createCarrier, type Tally } from './copy-entry.ts';
-import { follow, readyWith } from './follow-changes.ts';
-import { type CourierJob, freshStatus, type Status } from './job.ts';
+import { type ChangeQueue, createChangeQueue } from './changes.ts';
+import { claim, WRITE_LEASE_MS } from './claim.ts';
+import { type CopyCounts, createEntryCopier, type EntryCopier } from './copy-entry.ts';
+import { readyWith, replicateReadyChanges } from './follow-changes.ts';
+import { initialProgress, type ReplicationProgress, type SessionCopyJob } from './job.ts';
 import { createKeyLocks, type KeyLocks } from './key-locks.ts';
 import { createLedger, type Ledger } from './ledger.ts';
-import { carryMissedLogOuts, evictLoadedLeftovers, type WasEnded } from './missed-logouts.ts';
+import { evictLoadedLeftovers, type IsMissingByLogout, replicateMissedLogouts } from './missed-logouts.ts';
 import { mapsIfNothingFound } from './nothing-found.ts';
-import { createPartitions, type Partitions } from './partitions.ts';
-import { type Passing, pass } from './pass.ts';
-import type { Change, CourierRow, Journal, Source, Standing, Target } from './ports.ts';
-import { createRate } from './rate.ts';
-import { createRecorder, type Recorder, readJournal } from './recorder.ts';
-import { type CourierReporter, createCourierReporter } from './reporter.ts';
-import { earlierJobOf, recallLedgers } from './rollback.ts';
-import { createSample, type Sample } from './sample.ts';
+import { createPartitionTracker, type PartitionTracker } from './partitions.ts';
+import { type PassContext, runPass } from './pass.ts';
+import type {
+  EntryChange,
+  ReplicationJournal,
+  ReplicationRecord,
+  ReplicationRow,
+  SessionSource,
+  SessionTarget,
+} from './ports.ts';
+import { createRateLimiter } from './rate.ts';
+import { createJournalWriter, type JournalWriter, readJournal } from './recorder.ts';
+import { createReplicationReporter, type ReplicationReporter } from './reporter.ts';
+import { earlierJobOf, loadEarlierLedgers } from './rollback.ts';
+import { createReadBackSampler, type ReadBackSampler } from './sample.ts';
 
-export interface CourierParts {
+export interface ReplicationDependencies {
   readonly clock: Clock;
-  readonly row: CourierRow;
+  readonly row: ReplicationRow;
   /** Each job has its own journal. */
-  readonly journalOf: (job: number) => Journal;
+  readonly journalOf: (job: number) => ReplicationJournal;
   /** Resolves when every responsive member is connected and reports its changes. Never rejects. */
-  readonly connect: (hear: (change: Change) => void) => Promise<Fallible<Ends> | Nothing>;
+  readonly connect: (hear: (change: EntryChange) => void) => Promise<Fallible<ConnectedClusters> | NothingToCopy>;
   readonly random: () => number;
 }
 
-export interface Ends {
-  readonly source: Source;
-  readonly target: Target;
+export interface ConnectedClusters {
+  readonly source: SessionSource;
+  readonly target: SessionTarget;
   /** Describes for operators where the entries come from, if not from the other group. */
   readonly origin?: string;
 }
 
 /** There is nothing to copy, and a retry would find nothing either. */
-export interface Nothing {
+export interface NothingToCopy {
   readonly ok: false;
   readonly error: string;
   readonly isFinal: true;
@@ -58,35 +65,38 @@ const PAUSE_MS = { changes: 20, passes: 200 };
  * The interval between reads of a partition. It is longer than most failovers take, unless the shortest idle time
  * requires less.
  */
-const REPASS_MS = { min: 20_000, max: 300_000 };
+const REREAD_INTERVAL_MS = { min: 20_000, max: 300_000 };
 /** Partitions without a responsive owner are retried continuously. After this long, the retries count as a pass. */
 const UNREADABLE_PASS_MS = 15_000;
 /** How many old partitions are read again in one batch, so that urgent partitions do not wait for all of them. */
-const OLD_PARTS = 32;
+const REREAD_BATCH_SIZE = 32;
 
 /** The invocation's last report, or the reason why it copied nothing. */
-export type Carried = ReplicationReport | { readonly stoodBack: string };
+export type ReplicationOutcome = ReplicationReport | { readonly stoodBack: string };
 
 /** Never rejects. */
-export const carry = async (parts: CourierParts, job: CourierJob): Promise<Carried> => {
-  const changes = createChanges();
-  const ends = await parts.connect((change) => changes.hear(change, parts.clock.nowMs()));
+export const replicateSessions = async (
+  dependencies: ReplicationDependencies,
+  job: SessionCopyJob,
+): Promise<ReplicationOutcome> => {
+  const changes = createChangeQueue();
+  const clusters = await dependencies.connect((change) => changes.hear(change, dependencies.clock.nowMs()));
   try {
-    const own = (before: Standing | null): Standing => ownStanding(job, before);
-    const claimed = await claim({ ...parts, job: job.job, own });
+    const own = (before: ReplicationRecord | null): ReplicationRecord => initialRecord(job, before);
+    const claimed = await claim({ ...dependencies, job: job.job, own });
     if (!claimed.claimed) return { stoodBack: claimed.why };
     const standing = own(claimed.before);
-    if (!ends.ok) return await giveUp(parts.row, standing, ends);
+    if (!clusters.ok) return await reportConnectFailure(dependencies.row, standing, clusters);
     // The previous holder stops writing within this time.
-    if (claimed.before !== null) await parts.clock.sleep(HELD_MS);
-    const journal = parts.journalOf(job.job);
+    if (claimed.before !== null) await dependencies.clock.sleep(WRITE_LEASE_MS);
+    const journal = dependencies.journalOf(job.job);
     const isUnheard = missedChanges(job, claimed.before);
-    const slice = { ...parts, ...ends.value, changes, job, journal, isUnheard };
-    return await carryOn(slice, standing);
+    const slice = { ...dependencies, ...clusters.value, changes, job, journal, isUnheard };
+    return await runReplication(slice, standing);
   } finally {
-    if (ends.ok) {
-      ends.value.source.close();
-      ends.value.target.close();
+    if (clusters.ok) {
+      clusters.value.source.close();
+      clusters.value.target.close();
     }
   }
 };
@@ -95,16 +105,16 @@ export const carry = async (parts: CourierParts, job: CourierJob): Promise<Carri
  * Whether part of this job was copied and no invocation has listened for changes since. An invocation that is waiting
  * for its successor still listens, but one that failed does not.
  */
-const missedChanges = ({ job }: CourierJob, before: Standing | null): boolean => {
+const missedChanges = ({ job }: SessionCopyJob, before: ReplicationRecord | null): boolean => {
   if (before?.job !== job) return false;
   const { isResting, word, cursor } = before;
   return isResting ? word.phase === 'failed' && cursor.segments.length > 0 : true;
 };
 
-const giveUp = async (
-  row: CourierRow,
-  own: Standing,
-  why: { readonly error: string } | Nothing,
+const reportConnectFailure = async (
+  row: ReplicationRow,
+  own: ReplicationRecord,
+  why: { readonly error: string } | NothingToCopy,
 ): Promise<ReplicationReport> => {
   const phase = 'isFinal' in why ? 'ended' : 'failed';
   const word: ReplicationReport = {
@@ -117,7 +127,7 @@ const giveUp = async (
   return word;
 };
 
-const ownStanding = (own: CourierJob, before: Standing | null): Standing => {
+const initialRecord = (own: SessionCopyJob, before: ReplicationRecord | null): ReplicationRecord => {
   const { job, holder, to: members } = own;
   const same = before?.job === job ? before : null;
   const word: ReplicationReport = same?.word ?? {
@@ -140,84 +150,88 @@ const ownStanding = (own: CourierJob, before: Standing | null): Standing => {
   return { job, holder, word: fresh, cursor, isResting: false, members, back, ...more };
 };
 
-interface Slice extends CourierParts, Ends {
-  readonly changes: Changes;
-  readonly job: CourierJob;
-  readonly journal: Journal;
+interface InvocationContext extends ReplicationDependencies, ConnectedClusters {
+  readonly changes: ChangeQueue;
+  readonly job: SessionCopyJob;
+  readonly journal: ReplicationJournal;
   /** The job's previous invocation is gone, so changes between the two invocations were missed. */
   readonly isUnheard: boolean;
 }
 
-interface Work {
+interface ReplicationComponents {
   readonly ledgers: readonly Ledger[];
-  readonly partitions: Partitions;
-  readonly carrier: Carrier;
+  readonly partitions: PartitionTracker;
+  readonly carrier: EntryCopier;
   readonly locks: KeyLocks;
-  readonly recorder: Recorder;
-  readonly sample: Sample;
-  readonly reporter: CourierReporter;
-  readonly status: Status;
-  readonly tally: Tally;
+  readonly recorder: JournalWriter;
+  readonly sample: ReadBackSampler;
+  readonly reporter: ReplicationReporter;
+  readonly status: ReplicationProgress;
+  readonly tally: CopyCounts;
   /**
    * Whether an entry that is missing on the source was logged out while no invocation was listening. `null` if no
    * change was missed.
    */
-  readonly hasEnded: WasEnded | null;
+  readonly hasEnded: IsMissingByLogout | null;
 }
 
-const carryOn = async (slice: Slice, standing: Standing): Promise<ReplicationReport> => {
+const runReplication = async (slice: InvocationContext, standing: ReplicationRecord): Promise<ReplicationReport> => {
   const { clock } = slice;
-  const work = workOf(slice, standing);
-  const { reporter } = work;
-  const telling = reporter.run();
-  const read = await remember(slice, standing, work.ledgers);
+  const components = createComponents(slice, standing);
+  const { reporter } = components;
+  const reporting = reporter.run();
+  const read = await loadLedgers(slice, standing, components.ledgers);
   if (!read.ok) return await reporter.end('failed', `its journal cannot be read: ${read.error}`);
   const isOver = (): boolean => reporter.isOver();
-  await Promise.all([telling, follows(slice, work, isOver), passes(slice, work, isOver)]);
+  await Promise.all([reporting, runChangeLoop(slice, components, isOver), passes(slice, components, isOver)]);
   if (reporter.why() === 'lost') {
     // The successor waits `WRITE_LEASE_MS` before it reads the journal, so work in progress is journaled by then.
-    await work.recorder.flush();
+    await components.recorder.flush();
     return reporter.word();
   }
   if (reporter.why() === 'time') return await reporter.end('rest', 'its time was over');
   const untilMs = clock.nowMs() + DRAIN_MS;
   while (clock.nowMs() < untilMs && slice.changes.waiting(readyWith(slice.source)).ready > 0) {
-    if (!(await followOnce(slice, work))) await clock.sleep(PAUSE_MS.changes);
+    if (!(await replicateChangesOnce(slice, components))) await clock.sleep(PAUSE_MS.changes);
   }
   return await reporter.end('ended', slice.origin ?? 'replication ended on request');
 };
 
 /** A member that has owned a partition throughout cannot have lost its entries, so a missing entry means a logout. */
-const hasEndedOf = ({ source, isUnheard }: Slice, { back, cursor }: Standing): WasEnded | null => {
+const logoutCheckOf = (
+  { source, isUnheard }: InvocationContext,
+  { back, cursor }: ReplicationRecord,
+): IsMissingByLogout | null => {
   if (back?.isWhole === true) return () => true;
   if (!isUnheard) return null;
   return (map, partition) => cursor.owners[map]?.[partition] === source.ownerOf(partition);
 };
 
-const remember = async (
-  { journal, journalOf }: Slice,
-  { back, cursor }: Standing,
+const loadLedgers = async (
+  { journal, journalOf }: InvocationContext,
+  { back, cursor }: ReplicationRecord,
   ledgers: readonly Ledger[],
 ): Promise<Fallible<null>> => {
-  const recalled = back === null ? null : await recallLedgers(journalOf(back.job), back, ledgers);
+  const recalled = back === null ? null : await loadEarlierLedgers(journalOf(back.job), back, ledgers);
   return recalled?.ok === false ? recalled : await readJournal(journal, cursor.segments, ledgers);
 };
 
-const workOf = (slice: Slice, standing: Standing): Work => {
+const createComponents = (slice: InvocationContext, standing: ReplicationRecord): ReplicationComponents => {
   const { clock, job, journal, random, source, target } = slice;
   const ledgers = job.maps.map(() => createLedger());
   const tally = { ...standing.word };
-  const status = freshStatus(standing.word, slice.origin ?? '');
-  const recorder = createRecorder(journal, job.holder, standing.cursor.segments);
-  const repassMs = (): number => Math.max(REPASS_MS.min, Math.min(REPASS_MS.max, status.idleMinMs / 4));
-  const partitions = createPartitions(source, job.maps.length, {
+  const status = initialProgress(standing.word, slice.origin ?? '');
+  const recorder = createJournalWriter(journal, job.holder, standing.cursor.segments);
+  const repassMs = (): number =>
+    Math.max(REREAD_INTERVAL_MS.min, Math.min(REREAD_INTERVAL_MS.max, status.idleMinMs / 4));
+  const partitions = createPartitionTracker(source, job.maps.length, {
     before: standing.cursor,
     repassMs,
     nowMs: clock.nowMs(),
   });
   const locks = createKeyLocks();
-  const sample = createSample(target, ledgers, locks, random);
-  const reporter = createCourierReporter({
+  const sample = createReadBackSampler(target, ledgers, locks, random);
+  const reporter = createReplicationReporter({
     ...slice,
     recorder,
     partitions,
@@ -225,7 +239,7 @@ const workOf = (slice: Slice, standing: Standing): Work => {
     status,
     standing,
   });
-  const carrier = createCarrier({
+  const carrier = createEntryCopier({
     target,
     ledgers,
     note: recorder.note,
@@ -238,7 +252,7 @@ const workOf = (slice: Slice, standing: Standing): Work => {
     isTargetUnused: () => status.passes === 0 && job.undoes === null && job.isRestoring !== true,
     isFailback: job.undoes !== null,
   });
-  const hasEnded = hasEndedOf(slice, standing);
+  const hasEnded = logoutCheckOf(slice, standing);
   return {
     ledgers,
     partitions,
@@ -253,24 +267,33 @@ const workOf = (slice: Slice, standing: Standing): Work => {
   };
 };
 
-const followOnce = async (slice: Slice, work: Work): Promise<boolean> =>
-  (await work.reporter.mayWrite()) && (await follow({ ...slice, carrier: work.carrier, locks: work.locks }));
+const replicateChangesOnce = async (slice: InvocationContext, components: ReplicationComponents): Promise<boolean> =>
+  (await components.reporter.mayWrite()) &&
+  (await replicateReadyChanges({ ...slice, carrier: components.carrier, locks: components.locks }));
 
-const follows = async (slice: Slice, work: Work, isOver: () => boolean): Promise<void> => {
+const runChangeLoop = async (
+  slice: InvocationContext,
+  components: ReplicationComponents,
+  isOver: () => boolean,
+): Promise<void> => {
   while (!isOver()) {
-    if (!(await followOnce(slice, work))) await slice.clock.sleep(PAUSE_MS.changes);
+    if (!(await replicateChangesOnce(slice, components))) await slice.clock.sleep(PAUSE_MS.changes);
   }
 };
 
-const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<void> => {
+const passes = async (
+  slice: InvocationContext,
+  components: ReplicationComponents,
+  isOver: () => boolean,
+): Promise<void> => {
   const { clock, job, source } = slice;
-  const { partitions, status, sample } = work;
-  const passing: Passing = {
+  const { partitions, status, sample } = components;
+  const passContext: PassContext = {
     source,
-    carrier: work.carrier,
-    locks: work.locks,
-    rate: createRate(job.entriesPerS, clock),
-    mayWrite: work.reporter.mayWrite,
+    carrier: components.carrier,
+    locks: components.locks,
+    rate: createRateLimiter(job.entriesPerS, clock),
+    mayWrite: components.reporter.mayWrite,
     saw: (map, key, { maxIdleMs }) => {
       if (maxIdleMs > 0) status.idleMinMs = Math.min(status.idleMinMs, maxIdleMs);
       sample.saw(map, key);
@@ -282,18 +305,19 @@ const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<
     },
   };
   let passedAtMs = clock.nowMs();
-  let { hasEnded } = work;
+  let { hasEnded } = components;
   while (!isOver()) {
     const { urgent, old } = partitions.work(clock.nowMs());
-    await pass(passing, urgent.length > 0 ? urgent : old.slice(0, OLD_PARTS));
-    if (hasEnded !== null && (await carryMissedLogOuts({ ...slice, ...work, hasEnded }))) hasEnded = null;
+    await runPass(passContext, urgent.length > 0 ? urgent : old.slice(0, REREAD_BATCH_SIZE));
+    if (hasEnded !== null && (await replicateMissedLogouts({ ...slice, ...components, hasEnded }))) hasEnded = null;
     if (isOver()) return;
     // Later, a leftover cannot be distinguished from a new login. An incomplete sweep is therefore not repeated, and
     // leaves the copy unverified.
-    if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...work }))) work.tally.conflicts += 1;
+    if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...components })))
+      components.tally.conflicts += 1;
     if (urgent.length > 0) {
       status.readBack = await sample.readBack(clock.nowMs(), status.readBack);
-      status.maps = await mapsIfNothingFound(source, work.tally);
+      status.maps = await mapsIfNothingFound(source, components.tally);
     }
     if (isOver()) return;
     const isTimeToRetry = partitions.unreachable().partitions > 0 && clock.nowMs() - passedAtMs >= UNREADABLE_PASS_MS;
@@ -303,7 +327,7 @@ const passes = async (slice: Slice, work: Work, isOver: () => boolean): Promise<
     }
     if (!status.isFirstOver) {
       status.isFirstOver = true;
-      work.reporter.reportNow();
+      components.reporter.reportNow();
     }
     await clock.sleep(PAUSE_MS.passes);
   }

@@ -7,13 +7,16 @@
  * are missing, and replaced or removed only where the target still has the snapshot's exact bytes.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
-import type { CourierJob } from './job.ts';
-import type { Ledger, Written } from './ledger.ts';
-import type { EarlierJob, Journal, Standing } from './ports.ts';
+import type { SessionCopyJob } from './job.ts';
+import type { Ledger, LedgerEntry } from './ledger.ts';
+import type { EarlierJob, ReplicationJournal, ReplicationRecord } from './ports.ts';
 import { readJournal } from './recorder.ts';
 
 /** Derives the earlier job that is being rolled back from the row as it was found. */
-export const earlierJobOf = ({ job, undoes, from }: CourierJob, before: Standing | null): EarlierJob | null => {
+export const earlierJobOf = (
+  { job, undoes, from }: SessionCopyJob,
+  before: ReplicationRecord | null,
+): EarlierJob | null => {
   if (before === null || before.job === job) return before?.back ?? null;
   if (before.job !== undoes) return null;
   const { segments } = before.cursor;
@@ -23,29 +26,29 @@ export const earlierJobOf = ({ job, undoes, from }: CourierJob, before: Standing
 };
 
 /** The earlier job wrote to one group what it had read from the other, so its ledger is valid in both directions. */
-export const recallLedgers = async (
-  journal: Journal,
+export const loadEarlierLedgers = async (
+  journal: ReplicationJournal,
   { segments, isRestored }: EarlierJob,
   ledgers: readonly Ledger[],
 ): Promise<Fallible<null>> => {
-  const mirror = isRestored === true ? ofVault : ofSide;
+  const mirror = isRestored === true ? mirrorRestored : mirrorReplicated;
   const mirrors = ledgers.map((ledger) => mirroredLedger(ledger, mirror));
   return await readJournal(journal, segments, mirrors);
 };
 
 /** Adopts the entries that both groups held, or may have held. A later change shows in the group where it was made. */
-const mirroredLedger = (ledger: Ledger, mirror: (written: Written) => Written | null): Ledger => ({
+const mirroredLedger = (ledger: Ledger, mirror: (written: LedgerEntry) => LedgerEntry | null): Ledger => ({
   ...ledger,
   // A version refers to the group that the earlier job wrote to, which is now the source.
   set: (key, { version: _version, ...written }) => {
-    const own = mirror(written);
-    if (own !== null) ledger.set(key, own);
+    const mirrored = mirror(written);
+    if (mirrored !== null) ledger.set(key, mirrored);
   },
 });
 
-const ofSide = (written: Written): Written | null =>
+const mirrorReplicated = (written: LedgerEntry): LedgerEntry | null =>
   written.fate === 'written' || written.fate === 'unsure' ? written : null;
 
 /** An entry that may never have been written to the target can be missing there without a logout. */
-const ofVault = (written: Written): Written | null =>
+const mirrorRestored = (written: LedgerEntry): LedgerEntry | null =>
   written.fate === 'written' ? { ...written, fate: 'unsure' } : null;

@@ -1,5 +1,5 @@
 /** Limits how long one invocation of the replication function runs. */
-import { REST_MS } from './job.ts';
+import { HANDOVER_WAIT_MS } from './job.ts';
 
 /** Lambda allows 15 minutes. Shorter slices let the controller notice a dead invocation sooner. */
 const SLICE_MS = 540_000;
@@ -8,4 +8,4 @@ const MARGIN_MS = 15_000;
 
 /** The time at which the invocation starts to wait for a successor. */
 export const sliceUntilMs = (nowMs: number, remainingMs: number): number =>
-  nowMs + Math.min(SLICE_MS, remainingMs - REST_MS - MARGIN_MS);
+  nowMs + Math.min(SLICE_MS, remainingMs - HANDOVER_WAIT_MS - MARGIN_MS);

@@ -1,10 +1,10 @@
 /** The format of one entry in a part: lengths, times, key, value. Pure. */
-import type { Bytes, Entry } from '../replication/ports.ts';
+import type { Bytes, SessionEntry } from '../replication/ports.ts';
 
 /** Two 32-bit lengths and four 64-bit floating-point times, which can be `Infinity`. */
-const HEAD_BYTES = 40;
+const HEADER_BYTES = 40;
 
-export const recordBytes = (key: Bytes, { value }: Entry): number => HEAD_BYTES + key.length + value.length;
+export const recordBytes = (key: Bytes, { value }: SessionEntry): number => HEADER_BYTES + key.length + value.length;
 
 /**
  * @param readAtMs when the entry's remaining times were measured
@@ -13,7 +13,7 @@ export const recordBytes = (key: Bytes, { value }: Entry): number => HEAD_BYTES 
 export const writeRecord = (
   into: Buffer,
   at: number,
-  record: { readonly key: Bytes; readonly entry: Entry; readonly readAtMs: number },
+  record: { readonly key: Bytes; readonly entry: SessionEntry; readonly readAtMs: number },
 ): number => {
   const { key, entry, readAtMs } = record;
   const { value, ttlMs, maxIdleMs, endsInMs } = entry;
@@ -22,22 +22,22 @@ export const writeRecord = (
   for (const [n, ms] of [readAtMs, ttlMs, maxIdleMs, endsInMs].entries()) {
     into.writeDoubleLE(ms, at + 8 + n * 8);
   }
-  key.copy(into, at + HEAD_BYTES);
-  value.copy(into, at + HEAD_BYTES + key.length);
-  return at + HEAD_BYTES + key.length + value.length;
+  key.copy(into, at + HEADER_BYTES);
+  value.copy(into, at + HEADER_BYTES + key.length);
+  return at + HEADER_BYTES + key.length + value.length;
 };
 
-export interface Kept {
+export interface SnapshotEntryRecord {
   readonly key: Bytes;
   /** The entry with its remaining time as of now, which is negative if it has expired. */
-  readonly entry: Entry;
+  readonly entry: SessionEntry;
   readonly next: number;
 }
 
 /** @returns `null` if there is no complete record at this offset */
-export const readRecord = (from: Bytes, at: number, nowMs: number): Kept | null => {
-  if (at + HEAD_BYTES > from.length) return null;
-  const keyAt = at + HEAD_BYTES;
+export const readRecord = (from: Bytes, at: number, nowMs: number): SnapshotEntryRecord | null => {
+  if (at + HEADER_BYTES > from.length) return null;
+  const keyAt = at + HEADER_BYTES;
   const valueAt = keyAt + from.readUInt32LE(at);
   const next = valueAt + from.readUInt32LE(at + 4);
   if (next > from.length) return null;

@@ -1,27 +1,27 @@
 /** Determines which snapshots exist, and which can be deleted. Pure. */
-import type { VaultObject } from '../replication/ports.ts';
+import type { SnapshotObject } from '../replication/ports.ts';
 import { manifestName } from './manifest.ts';
 
-export interface Generation {
+export interface ListedSnapshot {
   readonly name: string;
   /** The snapshot has its manifest. */
   readonly isWhole: boolean;
   /** The modification time of the snapshot's newest object. */
   readonly modifiedAtMs: number;
-  readonly objects: readonly VaultObject[];
+  readonly objects: readonly SnapshotObject[];
 }
 
 /** A name starts with the time, so that names sort by age, and ends with the invocation that took the snapshot. */
-export const generationName = (beganAtMs: number, holder: string): string =>
+export const snapshotName = (beganAtMs: number, holder: string): string =>
   `${new Date(beganAtMs).toISOString().replaceAll(/[:.]/g, '')}-${holder.slice(0, 8)}`;
 
 /** Other objects in the bucket are left alone. */
-const OURS = /^\d{4}-\d\d-\d\dT\d{9}Z-[\w-]{1,8}\//;
+const SNAPSHOT_NAME_PATTERN = /^\d{4}-\d\d-\d\dT\d{9}Z-[\w-]{1,8}\//;
 
 /** Groups the objects into snapshots, newest first. */
-export const generationsIn = (objects: readonly VaultObject[]): readonly Generation[] => {
-  const own = objects.filter(({ name }) => OURS.test(name));
-  const byName = Map.groupBy(own, ({ name }) => name.split('/')[0] ?? '');
+export const snapshotsIn = (objects: readonly SnapshotObject[]): readonly ListedSnapshot[] => {
+  const snapshotObjects = objects.filter(({ name }) => SNAPSHOT_NAME_PATTERN.test(name));
+  const byName = Map.groupBy(snapshotObjects, ({ name }) => name.split('/')[0] ?? '');
   return [...byName]
     .map(([name, all]) => ({
       name,
@@ -33,18 +33,18 @@ export const generationsIn = (objects: readonly VaultObject[]): readonly Generat
 };
 
 /** Two snapshots are retained, because the newest may turn out to be damaged when it is needed. */
-const KEPT = 2;
+const RETAINED_COUNT = 2;
 /** Lambda's maximum run time. After that, no invocation can still be writing the snapshot. */
-const HALF_WRITTEN_MS = 900_000;
+const ABANDONED_AFTER_MS = 900_000;
 
 /**
  * @returns the names of the objects to delete, manifests first so that a half-deleted snapshot does not look complete
  */
-export const surplusOf = (objects: readonly VaultObject[], nowMs: number): readonly string[] => {
-  const all = generationsIn(objects);
-  const kept = all.filter(({ isWhole }) => isWhole).slice(0, KEPT);
+export const objectsToDelete = (objects: readonly SnapshotObject[], nowMs: number): readonly string[] => {
+  const all = snapshotsIn(objects);
+  const retained = all.filter(({ isWhole }) => isWhole).slice(0, RETAINED_COUNT);
   const surplus = all.filter(
-    (each) => !kept.includes(each) && (each.isWhole || nowMs - each.modifiedAtMs >= HALF_WRITTEN_MS),
+    (each) => !retained.includes(each) && (each.isWhole || nowMs - each.modifiedAtMs >= ABANDONED_AFTER_MS),
   );
   const names = surplus.flatMap((each) => each.objects.map(({ name }) => name));
   const isManifest = (name: string): boolean => name === manifestName(name.split('/')[0] ?? '');

@@ -5,53 +5,53 @@
  */
 import { randomUUID } from 'node:crypto';
 import type { Clock } from '../../controller/ports.ts';
-import type { Bytes, Entry, Source, Vault } from '../replication/ports.ts';
+import type { Bytes, SessionEntry, SessionSource, SnapshotBucket } from '../replication/ports.ts';
 import { readPart } from './find.ts';
-import type { Manifest } from './manifest.ts';
+import type { SnapshotManifest } from './manifest.ts';
 import { readRecord } from './record.ts';
 
-interface Opened {
+interface OpenSnapshotPart {
   readonly bytes: Bytes;
   /** The entries of the current page, by key. */
-  readonly entries: Map<string, Entry>;
+  readonly entries: Map<string, SessionEntry>;
 }
 
-interface Generation {
+interface RestorableSnapshot {
   readonly name: string;
-  readonly manifest: Manifest;
+  readonly manifest: SnapshotManifest;
 }
 
 const PAGE_KEYS = 200;
 /** The reader number is constant: a snapshot never changes, so no part is read again. */
 const READER = 1;
-const PLACE_BYTES = 4;
+const PAGE_TOKEN_BYTES = 4;
 
-export const generationSource = (
-  vault: Pick<Vault, 'get'>,
-  { name, manifest }: Generation,
+export const sourceFromSnapshot = (
+  bucket: Pick<SnapshotBucket, 'get'>,
+  { name, manifest }: RestorableSnapshot,
   { maps, clock }: { readonly maps: readonly string[]; readonly clock: Pick<Clock, 'nowMs'> },
-): Source => {
-  const opened = new Map<number, Opened>();
+): SessionSource => {
+  const opened = new Map<number, OpenSnapshotPart>();
   // The owner never matches an earlier invocation's, because an entry that is missing from a snapshot is not a logout.
   const owner = randomUUID();
-  const open = async (number: number): Promise<Opened | string> => {
-    const read = await readPart(vault, { generation: name, number, part: manifest.parts[number] });
+  const open = async (number: number): Promise<OpenSnapshotPart | string> => {
+    const read = await readPart(bucket, { generation: name, number, part: manifest.parts[number] });
     if (!read.ok) return read.error;
-    const part = { bytes: read.value, entries: new Map<string, Entry>() };
+    const part = { bytes: read.value, entries: new Map<string, SessionEntry>() };
     opened.set(number, part);
     return part;
   };
-  const isOf = (map: number, partition: number): boolean => manifest.parts[partition]?.map === maps[map];
+  const isPartOfMap = (map: number, partition: number): boolean => manifest.parts[partition]?.map === maps[map];
   return {
     partitionCount: () => manifest.parts.length,
     readerOf: () => READER,
     ownerOf: () => owner,
-    page: async (map, partition, place) => {
-      if (!isOf(map, partition)) return { ok: true, value: { keys: [], next: null } };
-      const known = place === null ? undefined : opened.get(partition);
+    page: async (map, partition, pageToken) => {
+      if (!isPartOfMap(map, partition)) return { ok: true, value: { keys: [], next: null } };
+      const known = pageToken === null ? undefined : opened.get(partition);
       const part = known ?? (await open(partition));
       if (typeof part === 'string') return { ok: false, error: part };
-      return { ok: true, value: turn(part, place?.readUInt32LE(0) ?? 0, clock.nowMs()) };
+      return { ok: true, value: readPage(part, pageToken?.readUInt32LE(0) ?? 0, clock.nowMs()) };
     },
     entry: async ({ partition, key }) => {
       const part = opened.get(partition);
@@ -59,13 +59,13 @@ export const generationSource = (
       return { ok: true, value: part.entries.get(key.toString('latin1')) ?? null };
     },
     leave: (map, partition) => {
-      if (isOf(map, partition)) opened.delete(partition);
+      if (isPartOfMap(map, partition)) opened.delete(partition);
     },
     close: () => opened.clear(),
   };
 };
 
-const turn = ({ bytes, entries }: Opened, from: number, nowMs: number) => {
+const readPage = ({ bytes, entries }: OpenSnapshotPart, from: number, nowMs: number) => {
   entries.clear();
   const keys: Bytes[] = [];
   let at = from;
@@ -76,7 +76,7 @@ const turn = ({ bytes, entries }: Opened, from: number, nowMs: number) => {
     entries.set(record.key.toString('latin1'), record.entry);
     at = record.next;
   }
-  const next = Buffer.alloc(PLACE_BYTES);
+  const next = Buffer.alloc(PAGE_TOKEN_BYTES);
   next.writeUInt32LE(at);
   return { keys, next };
 };

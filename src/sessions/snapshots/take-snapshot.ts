@@ -10,21 +10,21 @@ import type { Clock } from '../../controller/ports.ts';
 import type { SnapshotReport } from '../../core/model/observed/failover.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { inParallel } from '../replication/parallel.ts';
-import type { Bytes, KeeperRow, KeptSource, PagePlace, Vault } from '../replication/ports.ts';
-import { createRate, type Rate } from '../replication/rate.ts';
-import { type Manifest, manifestName } from './manifest.ts';
-import { generationName, surplusOf } from './snapshots.ts';
-import { createWriter, type Parts, type Writer } from './writer.ts';
+import type { Bytes, PageToken, SnapshotBucket, SnapshotRow, SnapshotSource } from '../replication/ports.ts';
+import { createRateLimiter, type RateLimiter } from '../replication/rate.ts';
+import { manifestName, type SnapshotManifest } from './manifest.ts';
+import { objectsToDelete, snapshotName } from './snapshots.ts';
+import { createSnapshotWriter, type SnapshotPartList, type SnapshotWriter } from './writer.ts';
 
-export interface KeepParts {
+export interface SnapshotDependencies {
   readonly clock: Clock;
-  readonly row: KeeperRow;
-  readonly vault: Vault;
+  readonly row: SnapshotRow;
+  readonly vault: SnapshotBucket;
   /** Resolves when every responsive member is connected. Never rejects. */
-  readonly connect: () => Promise<Fallible<KeptSource>>;
+  readonly connect: () => Promise<Fallible<SnapshotSource>>;
 }
 
-export interface KeepJob {
+export interface SnapshotJob {
   readonly holder: string;
   readonly maps: readonly string[];
   readonly entriesPerS: number;
@@ -34,21 +34,21 @@ export interface KeepJob {
 }
 
 /** Lower than for replication, because the cluster is serving users meanwhile. */
-const WIDTH = { partitions: 4, keys: 16 };
+const CONCURRENCY = { partitions: 4, keys: 16 };
 /** A partition that is migrating between members briefly has no owner. */
-const AGAIN_MS = 500;
+const RETRY_DELAY_MS = 500;
 /**
  * How long to wait for a partition without a readable owner. The snapshot is then abandoned, because it must contain
  * every partition.
  */
-const PATIENCE_MS = 30_000;
+const PARTITION_TIMEOUT_MS = 30_000;
 
-const NOTHING: SnapshotReport = { takenAtMs: null, entries: 0, bytes: 0, tookMs: 0, error: null };
+const EMPTY_REPORT: SnapshotReport = { takenAtMs: null, entries: 0, bytes: 0, tookMs: 0, error: null };
 
 /** Returns the report, or the reason why no snapshot was taken. Never rejects. */
-export const keep = async (
-  parts: KeepParts,
-  job: KeepJob,
+export const takeSnapshot = async (
+  parts: SnapshotDependencies,
+  job: SnapshotJob,
 ): Promise<SnapshotReport | { readonly stoodBack: string }> => {
   const { clock, row, connect } = parts;
   const beganAtMs = clock.nowMs();
@@ -56,36 +56,36 @@ export const keep = async (
   if (!claimed.ok) return { stoodBack: `its row cannot be written: ${claimed.error}` };
   if (claimed.value === 'taken') return { stoodBack: 'a generation is being taken already' };
   const source = await connect();
-  const taken = source.ok ? await take(parts, job, source.value, beganAtMs) : source;
+  const taken = source.ok ? await writeSnapshot(parts, job, source.value, beganAtMs) : source;
   if (source.ok) source.value.close();
-  const word = taken.ok ? taken.value : { ...(claimed.value.before ?? NOTHING), error: taken.error };
-  await row.finish(job.holder, word);
-  return word;
+  const report = taken.ok ? taken.value : { ...(claimed.value.before ?? EMPTY_REPORT), error: taken.error };
+  await row.finish(job.holder, report);
+  return report;
 };
 
-interface Taking extends KeepParts, KeepJob {
-  readonly source: KeptSource;
-  readonly rate: Rate;
+interface SnapshotWriteContext extends SnapshotDependencies, SnapshotJob {
+  readonly source: SnapshotSource;
+  readonly rate: RateLimiter;
 }
 
-const take = async (
-  parts: KeepParts,
-  job: KeepJob,
-  source: KeptSource,
+const writeSnapshot = async (
+  parts: SnapshotDependencies,
+  job: SnapshotJob,
+  source: SnapshotSource,
   beganAtMs: number,
 ): Promise<Fallible<SnapshotReport>> => {
   const { clock, vault } = parts;
-  const name = generationName(beganAtMs, job.holder);
-  const written: Parts = { all: [] };
-  const taking = { ...parts, ...job, source, rate: createRate(job.entriesPerS, clock) };
+  const name = snapshotName(beganAtMs, job.holder);
+  const written: SnapshotPartList = { all: [] };
+  const context = { ...parts, ...job, source, rate: createRateLimiter(job.entriesPerS, clock) };
   for (const [map, each] of job.maps.entries()) {
-    const writer = createWriter(vault, name, { map: each, parts: written });
-    const error = await takeMap(taking, map, writer);
+    const writer = createSnapshotWriter(vault, name, { map: each, parts: written });
+    const error = await storeMap(context, map, writer);
     const done = await writer.end();
     if (error !== null) return { ok: false, error };
     if (!done.ok) return done;
   }
-  const manifest: Manifest = {
+  const manifest: SnapshotManifest = {
     schema: 1,
     beganAtMs,
     parts: written.all,
@@ -93,7 +93,7 @@ const take = async (
   };
   const put = await vault.put(manifestName(name), Buffer.from(JSON.stringify(manifest)));
   if (!put.ok) return put;
-  const cleared = await clear(vault, clock.nowMs());
+  const cleared = await deleteOldSnapshots(vault, clock.nowMs());
   return {
     ok: true,
     value: {
@@ -108,65 +108,71 @@ const take = async (
 
 const sum = (numbers: readonly number[]): number => numbers.reduce((all, each) => all + each, 0);
 
-const clear = async (vault: Vault, nowMs: number): Promise<Fallible<null>> => {
+const deleteOldSnapshots = async (vault: SnapshotBucket, nowMs: number): Promise<Fallible<null>> => {
   const listed = await vault.list();
-  return listed.ok ? await vault.remove(surplusOf(listed.value, nowMs)) : listed;
+  return listed.ok ? await vault.remove(objectsToDelete(listed.value, nowMs)) : listed;
 };
 
 /** @returns the error, or `null` on success */
-const takeMap = async (taking: Taking, map: number, writer: Writer): Promise<string | null> => {
-  const { source, clock, untilMs } = taking;
+const storeMap = async (context: SnapshotWriteContext, map: number, writer: SnapshotWriter): Promise<string | null> => {
+  const { source, clock, untilMs } = context;
   const partitions = Array.from({ length: source.partitionCount() }, (_, n) => n);
   let error: string | null = null;
-  await inParallel(partitions, WIDTH.partitions, async (partition) => {
-    const giveUpAtMs = Math.min(untilMs, clock.nowMs() + PATIENCE_MS);
+  await inParallel(partitions, CONCURRENCY.partitions, async (partition) => {
+    const giveUpAtMs = Math.min(untilMs, clock.nowMs() + PARTITION_TIMEOUT_MS);
     while (error === null) {
-      const done = await takePartition(taking, { map, partition }, writer);
+      const done = await storePartition(context, { map, partition }, writer);
       if (done.ok) return;
       // A retry stores the entries from before the failure twice, which is harmless.
       if (!done.isPassing || clock.nowMs() >= giveUpAtMs) error = done.error;
-      else await clock.sleep(AGAIN_MS);
+      else await clock.sleep(RETRY_DELAY_MS);
     }
   });
   return error;
 };
 
-type Done = { readonly ok: true } | { readonly ok: false; readonly error: string; readonly isPassing: boolean };
+type SnapshotStepResult =
+  | { readonly ok: true }
+  | { readonly ok: false; readonly error: string; readonly isPassing: boolean };
 
-interface Place {
+interface SnapshotPartition {
   readonly map: number;
   readonly partition: number;
 }
 
-const takePartition = async (taking: Taking, place: Place, writer: Writer): Promise<Done> => {
-  const { source, rate, clock, untilMs } = taking;
-  let at: PagePlace | null = null;
+const storePartition = async (
+  context: SnapshotWriteContext,
+  location: SnapshotPartition,
+  writer: SnapshotWriter,
+): Promise<SnapshotStepResult> => {
+  const { source, rate, clock, untilMs } = context;
+  let at: PageToken | null = null;
   do {
     if (clock.nowMs() >= untilMs) return { ok: false, error: 'its time is over', isPassing: false };
-    const page = await source.page(place.map, place.partition, at);
+    const page = await source.page(location.map, location.partition, at);
     if (!page.ok) return { ...page, isPassing: true };
     await rate.take(page.value.keys.length);
-    const done = await takeKeys(taking, place, { keys: page.value.keys, writer });
+    const done = await storeKeys(context, location, { keys: page.value.keys, writer });
     if (!done.ok) return done;
     at = page.value.next;
   } while (at !== null);
   return { ok: true };
 };
 
-const takeKeys = async (
-  { source, clock, leastTtlMs }: Taking,
-  place: Place,
-  { keys, writer }: { readonly keys: readonly Bytes[]; readonly writer: Writer },
-): Promise<Done> => {
-  let done: Done = { ok: true };
-  await inParallel(keys, WIDTH.keys, async (key) => {
+const storeKeys = async (
+  { source, clock, leastTtlMs }: SnapshotWriteContext,
+  location: SnapshotPartition,
+  { keys, writer }: { readonly keys: readonly Bytes[]; readonly writer: SnapshotWriter },
+): Promise<SnapshotStepResult> => {
+  let done: SnapshotStepResult = { ok: true };
+  await inParallel(keys, CONCURRENCY.keys, async (key) => {
     if (!done.ok) return;
-    const entry = await source.entry({ ...place, key });
+    const entry = await source.entry({ ...location, key });
     if (!entry.ok) done = { ...entry, isPassing: true };
     if (!entry.ok || entry.value === null || entry.value.endsInMs < leastTtlMs) return;
-    const learnt = await source.learn(key, entry.value.value);
-    if (!learnt.ok) done = { ...learnt, isPassing: true };
-    if (!learnt.ok) return;
+    const schemasFetched = await source.learn(key, entry.value.value);
+    if (!schemasFetched.ok) done = { ...schemasFetched, isPassing: true };
+    if (!schemasFetched.ok) return;
     const added = await writer.add(key, entry.value, clock.nowMs());
     if (!added.ok) done = { ...added, isPassing: false };
   });

@@ -17,10 +17,10 @@ import { missingTools } from '../../../lab/setup/tools.ts';
 import type { AuditReport } from '../../../src/doctor/audit/audit.ts';
 import type { AuditFinding } from '../../../src/doctor/audit/evaluate.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, type RegionSettings, startRegion, userEnvironment } from './region.ts';
+import { type RegionSettings, startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const QUORATE = resolve('bin/quorate.js');
-const PATIENCE = { timeout: 60_000, interval: 500 };
+const POLL = { timeout: 60_000, interval: 500 };
 /** Long enough for Quorate to have probed the fleet again. */
 const NEXT_PROBE_MS = 5_000;
 
@@ -36,13 +36,13 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
     Object.assign(environment, told);
   }, 240_000);
   afterAll(async () => {
-    await endRegion(region);
+    await stopRegion(region);
     rmSync(folder, { recursive: true });
   }, 60_000);
 
   const quorate = async (...args: readonly string[]) =>
     await run(process.execPath, [QUORATE, ...args], { cwd: folder, environment });
-  const write = (from: RegExp, to: string): void =>
+  const editFleetsFile = (from: RegExp, to: string): void =>
     writeFileSync(fleets, readFileSync(fleets, 'utf8').replace(from, to));
 
   const clients = () => {
@@ -63,32 +63,32 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
   const restartWith = async (flags: readonly string[]): Promise<void> => {
     const { autoScaling, ssm } = clients();
     const { AutoScalingGroups = [] } = await autoScaling.send(new DescribeAutoScalingGroupsCommand({}));
-    const isFine = async () => (await quorate('status')).exitCode;
+    const statusExitCode = async () => (await quorate('status')).exitCode;
     for (const { InstanceId = '' } of AutoScalingGroups[0]?.Instances ?? []) {
       const commands = [
         `echo "JAVA_OPTS='${flags.join(' ')}'" >>/run/lab/environment`,
         'systemctl restart api-server.service',
       ];
-      const order = { DocumentName: 'AWS-RunShellScript', Parameters: { commands } };
-      const sent = await ssm.send(new SendCommandCommand({ ...order, InstanceIds: [InstanceId] }));
-      const asked = { CommandId: sent.Command?.CommandId, InstanceId };
-      const restarted = async () => (await ssm.send(new GetCommandInvocationCommand(asked))).Status;
-      await expect.poll(restarted, PATIENCE).toBe('Success');
+      const runShellScript = { DocumentName: 'AWS-RunShellScript', Parameters: { commands } };
+      const sent = await ssm.send(new SendCommandCommand({ ...runShellScript, InstanceIds: [InstanceId] }));
+      const invocation = { CommandId: sent.Command?.CommandId, InstanceId };
+      const commandStatus = async () => (await ssm.send(new GetCommandInvocationCommand(invocation))).Status;
+      await expect.poll(commandStatus, POLL).toBe('Success');
       await sleep(NEXT_PROBE_MS);
-      await expect.poll(isFine, PATIENCE).toBe(0);
+      await expect.poll(statusExitCode, POLL).toBe(0);
     }
   };
 
-  const follow = async (findings: readonly AuditFinding[]): Promise<void> => {
+  const applyRemedies = async (findings: readonly AuditFinding[]): Promise<void> => {
     for (const command of findings.flatMap(({ commands }) => commands)) {
       await executeAwsCommand(command, clients());
     }
     const flags = [...new Set(findings.flatMap((finding) => finding.flags))];
     if (flags.length > 0) await restartWith(flags);
-    if (findings.some(({ name }) => name === 'shadow mode')) write(/mode: shadow$/m, 'mode: act');
+    if (findings.some(({ name }) => name === 'shadow mode')) editFleetsFile(/mode: shadow$/m, 'mode: act');
     if (findings.some(({ name }) => name === 'not deployed')) {
       expect(await quorate('deploy')).toMatchObject({ exitCode: 0 });
-      await expect.poll(async () => (await quorate('status')).exitCode, PATIENCE).toBe(0);
+      await expect.poll(async () => (await quorate('status')).exitCode, POLL).toBe(0);
     }
   };
 
@@ -102,7 +102,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('quorate audit in a la
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- said by the same program
       const { findings } = JSON.parse(stdout) as AuditReport;
       rounds.push(findings.map(({ name }) => name).toSorted());
-      await follow(findings);
+      await applyRemedies(findings);
     } while (rounds.at(-1)?.length !== 0 && rounds.length < 4);
 
     expect(rounds).toEqual([

@@ -15,10 +15,10 @@ import { missingTools } from '../../../lab/setup/tools.ts';
 import type { PlanReport } from '../../../src/views/plan.ts';
 import type { statusReport } from '../../../src/views/status-report.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, startRegion, userEnvironment } from './region.ts';
+import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const QUORATE = resolve('bin/quorate.js');
-const PATIENCE = { timeout: 240_000, interval: 2_000 };
+const POLL = { timeout: 240_000, interval: 2_000 };
 const SERVICE = 'api-server.service';
 const REQUESTS = 20;
 
@@ -40,9 +40,9 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
   const status = async () => JSON.parse((await quorate('status', '--json')).stdout) as ReturnType<typeof statusReport>;
   const healthy = async (): Promise<readonly string[]> =>
     (await status()).nodes.flatMap((node) => (node.condition === 'Healthy' ? node.instanceId : []));
-  const untilWhole = async (without: readonly string[] = []): Promise<readonly string[]> => {
+  const untilAllHealthy = async (without: readonly string[] = []): Promise<readonly string[]> => {
     const others = async () => (await healthy()).filter((id) => !without.includes(id));
-    await vi.waitFor(async () => expect(await others()).toHaveLength(3), PATIENCE);
+    await vi.waitFor(async () => expect(await others()).toHaveLength(3), POLL);
     return await others();
   };
   const onHosts = async (ids: readonly string[], command: string): Promise<void> => {
@@ -54,10 +54,10 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
   const hang = async (ids: readonly string[]): Promise<void> =>
     await onHosts(ids, `kill -STOP $(systemctl show -p MainPID ${SERVICE} | cut -d= -f2)`);
   /** Waits until the human-readable plan contains commands. */
-  const planned = async (summary: RegExp): Promise<{ script: string; afterwards: string }> => {
+  const waitForManualPlan = async (summary: RegExp): Promise<{ script: string; afterwards: string }> => {
     const manual = async () =>
       (JSON.parse((await quorate('plan', '--json')).stdout) as PlanReport).manual?.summary ?? '';
-    await expect.poll(manual, PATIENCE).toMatch(summary);
+    await expect.poll(manual, POLL).toMatch(summary);
     const { stdout } = await quorate('plan');
     console.log(stdout);
     const [, script = '', rest = ''] = /^(AWS_PAGER=.*\nEOF\n)(.*)/ms.exec(stdout) ?? [];
@@ -75,7 +75,7 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
     const ownGroup = ['--security-group', started.told['securityGroup'] ?? ''];
     expect(await quorate('init', '--cluster', 'lab', ...ownGroup)).toMatchObject({ exitCode: 0 });
     expect(await quorate('deploy')).toMatchObject({ exitCode: 0 });
-    const [first = ''] = await untilWhole();
+    const [first = ''] = await untilAllHealthy();
     const idOf = (name: string): string =>
       `$(aws ec2 describe-security-groups --filters Name=group-name,Values=${name} --query 'SecurityGroups[0].GroupId' --output text)`;
     const admit = `aws ec2 authorize-security-group-ingress --group-id ${idOf('balancer')} --ip-permissions "IpProtocol=tcp,FromPort=80,ToPort=80,UserIdGroupPairs=[{GroupId=${idOf('nodes')}}]"`;
@@ -86,36 +86,36 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
 
   beforeAll(deployAndSendRequests, 400_000);
   afterAll(async () => {
-    await endRegion(region);
+    await stopRegion(region);
     rmSync(folder, { recursive: true });
   }, 60_000);
 
   it('evicts a hung member', async () => {
-    const [victim = ''] = await untilWhole();
+    const [victim = ''] = await untilAllHealthy();
     await hang([victim]);
-    const { script } = await planned(new RegExp(`^evict ${victim}`));
+    const { script } = await waitForManualPlan(new RegExp(`^evict ${victim}`));
 
     expect(await paste(script)).toMatchObject({ exitCode: 0 });
     expect(await inService()).not.toContain(victim);
-    await untilWhole([victim]);
+    await untilAllHealthy([victim]);
   });
 
   it('rebuilds a cluster without quorum', async () => {
-    const victims = (await untilWhole()).slice(0, 2);
+    const victims = (await untilAllHealthy()).slice(0, 2);
     await hang(victims);
-    const { script, afterwards } = await planned(/^rebuild/);
+    const { script, afterwards } = await waitForManualPlan(/^rebuild/);
 
     expect(await paste(script)).toMatchObject({ exitCode: 0 });
     expect(await group('SuspendedProcesses[].ProcessName')).toContain('ReplaceUnhealthy');
-    await untilWhole(victims);
+    await untilAllHealthy(victims);
     expect(await paste(afterwards)).toMatchObject({ exitCode: 0 });
     expect((await group('SuspendedProcesses[].ProcessName')).trim()).toBe('');
   });
 
   it('terminates nothing if the member has restarted since the plan', async () => {
-    const [victim = ''] = await untilWhole();
+    const [victim = ''] = await untilAllHealthy();
     await hang([victim]);
-    const { script } = await planned(new RegExp(`^evict ${victim}`));
+    const { script } = await waitForManualPlan(new RegExp(`^evict ${victim}`));
     await onHosts([victim], `systemctl kill -s SIGKILL ${SERVICE}; systemctl restart ${SERVICE}`);
 
     const { exitCode, stdout } = await paste(script);
@@ -124,16 +124,16 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
   });
 
   it("evicts a hung member with the runbook's commands", async () => {
-    const [victim = ''] = await untilWhole();
+    const [victim = ''] = await untilAllHealthy();
     await hang([victim]);
-    const blocks = ['suspend-processes', 'AWS-RunShellScript', 'resume-processes'].map((words) =>
-      printedCommand('docs/runbook.md', words),
+    const blocks = ['suspend-processes', 'AWS-RunShellScript', 'resume-processes'].map((keyword) =>
+      printedCommand('docs/runbook.md', keyword),
     );
     const names = `set -e; instance=${victim} service=${SERVICE} group=${GROUP}`;
 
     expect(await paste([names, ...blocks].join('\n'))).toMatchObject({ exitCode: 0 });
     expect(await inService()).not.toContain(victim);
-    await untilWhole([victim]);
+    await untilAllHealthy([victim]);
   });
 
   it("has recorded the load balancer's requests, minutes later", async () => {
@@ -143,6 +143,6 @@ describe.skipIf(!canRun())('manual remediation in shadow mode', { timeout: 600_0
       const { counts } = JSON.parse(stdout) as { counts: { requests: number }[] };
       return counts.reduce((sum, minute) => sum + minute.requests, 0);
     };
-    await expect.poll(requests, PATIENCE).toBe(REQUESTS);
+    await expect.poll(requests, POLL).toBe(REQUESTS);
   });
 });

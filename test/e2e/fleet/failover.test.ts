@@ -12,7 +12,7 @@ import { prepare } from '../../../lab/setup/prepare.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { isThorough } from '../hazelcast/selection.ts';
 
-const move = async (): Promise<FailoverResult> => {
+const runSwitchover = async (): Promise<FailoverResult> => {
   await prepare();
   await mkdir(PATHS.logs, { recursive: true });
   const logs = await mkdtemp(join(PATHS.logs, 'check-move-'));
@@ -25,7 +25,7 @@ const move = async (): Promise<FailoverResult> => {
 describe.skipIf(!isThorough || missingTools().length > 0)('a manual switchover', () => {
   let found: FailoverResult;
   beforeAll(async () => {
-    found = await move();
+    found = await runSwitchover();
   }, 600_000);
 
   it('goes to new members that list only each other', () => {

@@ -14,13 +14,13 @@ import { missingTools } from '../../../lab/setup/tools.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { createStack } from '../../support/region/stacks.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, startRegion, userEnvironment } from './region.ts';
+import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const STEP_MS = 240_000;
-const SOON = { timeout: 120_000, interval: 2_000 };
+const POLL = { timeout: 120_000, interval: 2_000 };
 
-const commandsWith = (words: string): readonly string[] =>
-  printedCommand('docs/getting-started.md', words).trim().split('\n');
+const commandsWith = (keyword: string): readonly string[] =>
+  printedCommand('docs/getting-started.md', keyword).trim().split('\n');
 
 describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () => {
   const environment = userEnvironment();
@@ -29,7 +29,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
   let region: ChildProcess | undefined;
 
   /** There is no terminal, so `--yes` answers the questions. */
-  const typed = async (command: string, cwd = folder): Promise<string> => {
+  const runCommand = async (command: string, cwd = folder): Promise<string> => {
     const line = /quorate (init|rehearse|failover)/.test(command) ? `${command} --yes` : command;
     const signal = AbortSignal.timeout(STEP_MS);
     const { exitCode, stdout, stderr } = await run('bash', ['-c', line], {
@@ -42,7 +42,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     return stdout;
   };
   const untilHealthy = async (): Promise<void> => {
-    await expect.poll(async () => await typed('npx quorate status'), SOON).toContain('Quorate');
+    await expect.poll(async () => await runCommand('npx quorate status'), POLL).toContain('Quorate');
   };
 
   beforeAll(async () => {
@@ -51,7 +51,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     mkdirSync(folder);
     const signal = AbortSignal.timeout(STEP_MS);
     await mustRun('npm', ['pack', '--pack-destination', base], { signal });
-    for (const command of commandsWith('npm install')) await typed(command);
+    for (const command of commandsWith('npm install')) await runCommand(command);
     const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
@@ -59,7 +59,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
   }, 2 * STEP_MS);
 
   afterAll(async () => {
-    await endRegion(region);
+    await stopRegion(region);
     // npm's thousands of files are deleted in the background.
     spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
   }, STEP_MS);
@@ -67,27 +67,27 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
   it('leads to an evicted member in four commands', { timeout: 2 * STEP_MS }, async () => {
     const [init = '', deploy = '', doctor = '', rehearse = ''] = commandsWith('init --staging');
 
-    await typed(init);
+    await runCommand(init);
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([
       {
         member: { port: 5701, service: 'api-server.service', cluster: 'lab', version: '5.x' },
         memory: { format: 'prometheus', port: 8080, path: '/metrics' },
       },
     ]);
-    await typed(deploy);
+    await runCommand(deploy);
     await untilHealthy();
-    await typed(doctor);
+    await runCommand(doctor);
 
-    expect(await typed(rehearse)).toMatch(/was evicted after/);
+    expect(await runCommand(rehearse)).toMatch(/was evicted after/);
   });
 
   it('generates a standby group that accepts a planned switchover', { timeout: 2 * STEP_MS }, async () => {
     const endpoint = environment['AWS_ENDPOINT_URL'] ?? '';
     const [init = ''] = commandsWith('init --standby');
-    const [create = '', deploy = '', doctor = '', move = ''] = commandsWith('failover --planned');
+    const [create = '', deploy = '', doctor = '', switchover = ''] = commandsWith('failover --planned');
     const [, stack = '', file = ''] = /--stack-name (\S+) --template-file (\S+)/.exec(create) ?? [];
 
-    await typed(`${init} --launch-template ${await separateClusters(endpoint)}`);
+    await runCommand(`${init} --launch-template ${await createStandbyLaunchTemplate(endpoint)}`);
     expect(readFleetsFile(join(folder, 'fleets.yml'))).toMatchObject([{ sessions: { maps: ['sessions'] } }]);
     const engine = new CelEngine();
     const { diagnostics } = engine.validateStandard(new TemplateFile(join(folder, file)));
@@ -95,24 +95,24 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
     expect(diagnostics.filter(({ severity }) => /ERROR|FATAL/.test(severity))).toEqual([]);
     const template = readFileSync(join(folder, file), 'utf8');
     expect(await createStack(endpoint, stack, template)).toBe('CREATE_COMPLETE');
-    await typed(deploy);
+    await runCommand(deploy);
     await untilHealthy();
     // Nobody has logged in, so the empty session map is "not checked", which is exit code 3.
-    expect(await typed(`${doctor} || [ $? = 3 ]`)).toMatch(/fail over +OK/);
-    await typed(move);
+    expect(await runCommand(`${doctor} || [ $? = 3 ]`)).toMatch(/fail over +OK/);
+    await runCommand(switchover);
 
-    const status = async () => JSON.parse(await typed('npx quorate status --json')) as unknown;
-    await expect.poll(status, SOON).toMatchObject({ active: 'green' });
+    const status = async () => JSON.parse(await runCommand('npx quorate status --json')) as unknown;
+    await expect.poll(status, POLL).toMatchObject({ active: 'green' });
   });
 
   it('deploys from a fresh clone', { timeout: 2 * STEP_MS }, async () => {
     const clone = join(base, 'ci/clone');
     const commit = 'git -c user.name=ci -c user.email=ci@example.com commit -qm first';
-    await typed(`git init -q && git add -A && ${commit} && git clone -q . ${clone}`);
+    await runCommand(`git init -q && git add -A && ${commit} && git clone -q . ${clone}`);
     rmSync(join(base, /quorate-\S+\.tgz/.exec(commandsWith('npm install').join())?.[0] ?? ''));
 
     let last = '';
-    for (const command of commandsWith('npm ci')) last = await typed(command, clone);
+    for (const command of commandsWith('npm ci')) last = await runCommand(command, clone);
 
     expect(last).toContain('deployed');
   });
@@ -122,7 +122,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('Getting started', () 
  * Does the step that only the team can do: creates a launch template whose members have another cluster name and
  * discover only each other.
  */
-const separateClusters = async (endpoint: string): Promise<string> => {
+const createStandbyLaunchTemplate = async (endpoint: string): Promise<string> => {
   const credentials = { accessKeyId: 'person', secretAccessKey: 'lab' };
   const ec2 = new EC2Client({ endpoint, region: 'eu-central-1', credentials });
   const { LaunchTemplateVersions: [live] = [] } = await ec2.send(

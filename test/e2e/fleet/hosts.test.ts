@@ -28,10 +28,10 @@ const check = async <T>(name: string): Promise<T> => {
 };
 
 /** Counts the processes on the whole machine whose command line contains `marker`. */
-const processesWith = async (word: string): Promise<number> => {
+const countProcessesWith = async (marker: string): Promise<number> => {
   const pids = (await readdir('/proc')).filter((name) => /^\d+$/.test(name));
   const lines = await Promise.all(pids.map((pid) => readFile(`/proc/${pid}/cmdline`, 'utf8').catch(() => '')));
-  return lines.filter((line) => line.includes(word)).length;
+  return lines.filter((line) => line.includes(marker)).length;
 };
 
 it.runIf(process.env['CI'] === 'true')('has every tool that the lab needs', () => {
@@ -42,17 +42,17 @@ describe.skipIf(missing.length > 0)('lab', () => {
   beforeAll(async () => await prepare(), 600_000);
 
   it('exits when its parent process does, even after SIGKILL', async () => {
-    const word = randomUUID();
+    const marker = randomUUID();
     const inner = JSON.stringify(`console.log('inside'); setInterval(() => {}, 1000);`);
     const outer = `import { enter } from ${JSON.stringify(join(PATHS.lab, 'sandbox/enter.ts'))};
-      await enter('-e', [${inner}, '${word}']);`;
+      await enter('-e', [${inner}, '${marker}']);`;
     const child = spawn(process.execPath, ['--input-type=module', '-e', outer], {
       stdio: ['ignore', 'pipe', 'inherit'],
     });
     await new Promise((resolve) => child.stdout.once('data', resolve));
-    expect(await processesWith(word)).toBeGreaterThan(1);
+    expect(await countProcessesWith(marker)).toBeGreaterThan(1);
     child.kill('SIGKILL');
-    await expect.poll(() => processesWith(word), { timeout: 10_000 }).toBe(0);
+    await expect.poll(() => countProcessesWith(marker), { timeout: 10_000 }).toBe(0);
   });
 
   describe.runIf(isThorough)('four hosts with members', () => {
@@ -67,8 +67,8 @@ describe.skipIf(missing.length > 0)('lab', () => {
     });
 
     it.runIf(existsSync('/proc/self/autogroup'))('run at low priority while they boot, and not afterwards', () => {
-      const [third, whole] = ['5', '0'].map((share) => [share, share, share, share]);
-      expect(found.shares).toEqual({ booting: third, serving: whole });
+      const [bootPriority, normalPriority] = ['5', '0'].map((share) => [share, share, share, share]);
+      expect(found.shares).toEqual({ booting: bootPriority, serving: normalPriority });
     });
 
     it('drop a hung member once the master fences it, and not before', () => {

@@ -4,7 +4,7 @@
  */
 import { expect, it } from 'vitest';
 import { isReplacedAfterSlowKill } from '../../../lab/measure/verdict.ts';
-import { missing, played } from './played.ts';
+import { missing, runScenario } from './played.ts';
 
 const RESTARTED = {
   acts: ['deregister: done', 'kill: done', 'start: done', 'register: done'],
@@ -18,7 +18,7 @@ const REPLACED = { acts: ['deregister: done', 'kill: done', 'replace: done'], re
 it.skipIf(missing !== '')(
   'hung-member: drained, killed and restarted on its host, and no other member is touched',
   async () => {
-    const result = await played('hung-member');
+    const result = await runScenario('hung-member');
     expect(result).toMatchObject({
       scenario: 'hung-member',
       evictedAtMs: expect.any(Number),

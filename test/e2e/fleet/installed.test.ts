@@ -16,7 +16,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { mustRun, run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, type RegionSettings, startRegion, userEnvironment } from './region.ts';
+import { type RegionSettings, startRegion, stopRegion, userEnvironment } from './region.ts';
 import { sameAsSourceCases } from './same-as-source.ts';
 
 const STEP_MS = 240_000;
@@ -26,9 +26,9 @@ const STEP_MS = 240_000;
  */
 const REMEDIATION_POLL = { timeout: 120_000, interval: 3_000 };
 /** Shorter than the tolerance. */
-const HICCUP_MS = 6_000;
+const SHORT_PAUSE_MS = 6_000;
 
-const packed = async (folder: string): Promise<string> => {
+const packTarball = async (folder: string): Promise<string> => {
   const signal = AbortSignal.timeout(STEP_MS);
   const output = await mustRun('npm', ['pack', '--json', '--pack-destination', folder], { signal });
   return join(folder, /"filename": "([^"]+)"/.exec(output)?.[1] ?? '');
@@ -41,7 +41,7 @@ const packed = async (folder: string): Promise<string> => {
 const [source, packageIn] =
   process.env['INSTALL_FROM'] === 'git'
     ? ['a git URL', async () => await Promise.resolve(`git+file://${resolve('.')}`)]
-    : ['a tarball', packed];
+    : ['a tarball', packTarball];
 
 const parentOf = (pid: number): number => {
   try {
@@ -55,7 +55,7 @@ const isWithin = (pid: number, ancestor: number): boolean =>
   pid === ancestor || (pid > 1 && isWithin(parentOf(pid), ancestor));
 
 /** Returns the PID of the first member process, as seen from outside the lab. */
-const memberOf = ({ pid: ancestor = 0 }: ChildProcess): number => {
+const firstMemberPid = ({ pid: ancestor = 0 }: ChildProcess): number => {
   const member = readdirSync('/proc')
     .map(Number)
     .filter((pid) => pid > 1 && isWithin(pid, ancestor))
@@ -74,18 +74,18 @@ const base = mkdtempSync(join(tmpdir(), 'quorate-installed-'));
 const folder = join(base, 'our-quorate');
 const environment = userEnvironment();
 
-const typed = async (program: string, ...args: readonly string[]) => {
+const runCommand = async (program: string, ...args: readonly string[]) => {
   const signal = AbortSignal.timeout(STEP_MS);
   const ended = await run(program, args, { cwd: folder, environment, signal });
   return { exitCode: ended.exitCode, output: `${ended.stdout}${ended.stderr}` };
 };
-const quorate = async (...args: readonly string[]) => await typed('npx', 'quorate', ...args);
+const quorate = async (...args: readonly string[]) => await runCommand('npx', 'quorate', ...args);
 /** Matches a successful command. The matcher includes the output, so that a failed assertion shows it. */
-const fine = { exitCode: 0, output: expect.any(String) as string };
+const SUCCESS = { exitCode: 0, output: expect.any(String) as string };
 
 const install = async (): Promise<void> => {
   mkdirSync(folder);
-  expect(await typed('npm', 'install', '--save-dev', await packageIn(base))).toEqual(fine);
+  expect(await runCommand('npm', 'install', '--save-dev', await packageIn(base))).toEqual(SUCCESS);
 };
 
 beforeAll(install, 2 * STEP_MS);
@@ -111,10 +111,10 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
   }, STEP_MS);
 
   afterAll(async () => {
-    await endRegion(region);
+    await stopRegion(region);
   }, STEP_MS);
 
-  const person = () => ({
+  const clientOptions = () => ({
     region: told['AWS_REGION'] ?? '',
     endpoint: told['AWS_ENDPOINT_URL'] ?? '',
     credentials: { accessKeyId: 'person', secretAccessKey: 'lab' },
@@ -122,7 +122,7 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
 
   /** Shortens the drain as docs/tuning.md advises: with AWS's default, a replacement takes 300 s. */
   const shortenDrain = async (): Promise<void> => {
-    const client = new ElasticLoadBalancingV2Client(person());
+    const client = new ElasticLoadBalancingV2Client(clientOptions());
     const { TargetGroups = [] } = await client.send(new DescribeTargetGroupsCommand({}));
     for (const { TargetGroupArn } of TargetGroups) {
       const Attributes = [{ Key: 'deregistration_delay.timeout_seconds', Value: '5' }];
@@ -131,8 +131,8 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
     client.destroy();
   };
 
-  const serving = async (): Promise<readonly string[]> => {
-    const client = new AutoScalingClient(person());
+  const instancesInService = async (): Promise<readonly string[]> => {
+    const client = new AutoScalingClient(clientOptions());
     const { AutoScalingGroups = [] } = await client.send(new DescribeAutoScalingGroupsCommand({}));
     client.destroy();
     return (AutoScalingGroups[0]?.Instances ?? [])
@@ -142,23 +142,23 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
   };
 
   /** hung-member.test.ts shows the same in `npm test`, without the installation. */
-  const expectRemediation = async (isFine: () => Promise<number | null>): Promise<void> => {
-    const before = await serving();
-    const victim = memberOf(region);
+  const expectRemediation = async (statusExitCode: () => Promise<number | null>): Promise<void> => {
+    const before = await instancesInService();
+    const victim = firstMemberPid(region);
     process.kill(victim, 'SIGSTOP');
-    await sleep(HICCUP_MS);
+    await sleep(SHORT_PAUSE_MS);
     process.kill(victim, 'SIGCONT');
-    await sleep(HICCUP_MS);
-    await expect.poll(isFine, REMEDIATION_POLL).toBe(0);
-    expect(await serving()).toEqual(before);
+    await sleep(SHORT_PAUSE_MS);
+    await expect.poll(statusExitCode, REMEDIATION_POLL).toBe(0);
+    expect(await instancesInService()).toEqual(before);
 
     process.kill(victim, 'SIGSTOP');
     await expect.poll(() => existsSync(`/proc/${victim}`), REMEDIATION_POLL).toBe(false);
     // `init` turns the restart on, so the same instances serve again.
-    await expect.poll(isFine, REMEDIATION_POLL).toBe(0);
-    expect(await serving()).toEqual(before);
+    await expect.poll(statusExitCode, REMEDIATION_POLL).toBe(0);
+    expect(await instancesInService()).toEqual(before);
     expect((await quorate('report')).output).toContain('The process was suspended');
-    expect(await quorate('replay', 'latest')).toEqual(fine);
+    expect(await quorate('replay', 'latest')).toEqual(SUCCESS);
   };
 
   it(
@@ -167,7 +167,7 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
       expect(readdirSync(join(folder, 'node_modules/.bin'))).not.toContain('node');
 
       expect((await quorate('demo')).output).toContain('The JVM ran out of Metaspace');
-      expect(await quorate('init', '--yes')).toEqual(fine);
+      expect(await quorate('init', '--yes')).toEqual(SUCCESS);
       const fleets = join(folder, 'fleets.yml');
       const first = readFileSync(fleets, 'utf8');
       // The file contains what AWS and the host report.
@@ -175,13 +175,13 @@ describe.skipIf(missingTools().length > 0)('Quorate installed in a separate repo
       expect(first).toContain(told['subnetA']);
       expect(first).toContain('cluster: lab');
       writeFileSync(fleets, first.replace('mode: shadow', 'mode: act'));
-      expect(await quorate('check')).toEqual(fine);
-      expect(await quorate('package')).toEqual(fine);
-      expect(await quorate('deploy')).toEqual(fine);
-      const isFine = async () => (await quorate('status')).exitCode;
-      await expect.poll(isFine, REMEDIATION_POLL).toBe(0);
+      expect(await quorate('check')).toEqual(SUCCESS);
+      expect(await quorate('package')).toEqual(SUCCESS);
+      expect(await quorate('deploy')).toEqual(SUCCESS);
+      const statusExitCode = async () => (await quorate('status')).exitCode;
+      await expect.poll(statusExitCode, REMEDIATION_POLL).toBe(0);
 
-      if (isThorough) await expectRemediation(isFine);
+      if (isThorough) await expectRemediation(statusExitCode);
 
       // `remove` is refused until the restart has finished.
       const removed = async () => (await quorate('remove', '--state', '--yes')).exitCode;

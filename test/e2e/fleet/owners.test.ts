@@ -11,10 +11,10 @@ import { missingTools } from '../../../lab/setup/tools.ts';
 import { outputOf } from '../../../src/aws/ssm/run-document.ts';
 import { readFleetsFile } from '../../../src/config/read-fleets.ts';
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, startRegion, userEnvironment } from './region.ts';
+import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const STEP_MS = 240_000;
-const SOON = { timeout: 120_000, interval: 2_000 };
+const POLL = { timeout: 120_000, interval: 2_000 };
 
 describe.skipIf(!isThorough || missingTools().length > 0)('members without a systemd unit', () => {
   const environment = userEnvironment();
@@ -26,7 +26,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a sys
   });
 
   afterEach(async () => {
-    await endRegion(region);
+    await stopRegion(region);
     rmSync(folder, { recursive: true });
   });
 
@@ -66,13 +66,13 @@ describe.skipIf(!isThorough || missingTools().length > 0)('members without a sys
       { member: { port, service: null, cluster: 'lab', version: '5.x' } },
     ]);
     await quorate('deploy');
-    await expect.poll(async () => await quorate('status'), SOON).toContain('Quorate');
+    await expect.poll(async () => await quorate('status'), POLL).toContain('Quorate');
     expect(await quorate('doctor')).toContain(`the member runs as ${owner}`);
 
     const [instanceId = ''] = /\bi-[0-9a-f]{8,}/.exec(await quorate('status', '--json')) ?? [];
     await quorate('replace', instanceId, '--yes', '--reason', 'test');
     await expect
-      .poll(async () => await commandsTo(instanceId), SOON)
+      .poll(async () => await commandsTo(instanceId), POLL)
       .toEqual([expect.stringMatching(/stop-member: stopped pid \d+ in [\d.]+ s, fence \d+$/)]);
   });
 });

@@ -28,7 +28,7 @@ const OPTIONS: Omit<RunOptions, 'build'> = {
   pace: { launchMs: 0, resizeMs: 0 },
 };
 
-export const played = async (scenario: string): Promise<ScenarioResult> => {
+export const runScenario = async (scenario: string): Promise<ScenarioResult> => {
   const build = await createPackages().for({ ...OPTIONS, ...packageOf(scenario) });
   const { result, recording, report } = await rehearseWithFiles(scenario, { ...OPTIONS, build }, 'file');
   expect(shortcomings(result), `the run's logs are beside ${recording}`).toEqual([]);

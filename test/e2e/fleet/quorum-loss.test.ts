@@ -1,6 +1,6 @@
 /** A failover with sessions on real Hazelcast. */
 import { expect, it } from 'vitest';
-import { missing, played } from './played.ts';
+import { missing, runScenario } from './played.ts';
 
 it.runIf(process.env['CI'] === 'true')('has every tool that the scenarios need', () => {
   expect(missing).toBe('');
@@ -9,7 +9,7 @@ it.runIf(process.env['CI'] === 'true')('has every tool that the scenarios need',
 it.skipIf(missing !== '')(
   'quorum-loss: a new cluster receives the sessions that have a live copy, and then all traffic',
   async () => {
-    const { acts, sessions, forcedLogouts, realMembers } = await played('quorum-loss');
+    const { acts, sessions, forcedLogouts, realMembers } = await runScenario('quorum-loss');
     expect(realMembers).toBe(6);
     expect(sessions).toMatchObject({ lost: 0, unreachable: 0, resurrected: 0 });
     expect(sessions.moved).toBeGreaterThan(0);

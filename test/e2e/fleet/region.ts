@@ -26,7 +26,7 @@ export const startRegion = async (
 };
 
 /** Stops the region and everything in it. */
-export const endRegion = async (region: ChildProcess | undefined): Promise<void> => {
+export const stopRegion = async (region: ChildProcess | undefined): Promise<void> => {
   if (region?.pid === undefined || region.exitCode !== null) return;
   process.kill(-region.pid, 'SIGINT');
   await once(region, 'exit');

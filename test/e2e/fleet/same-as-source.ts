@@ -67,7 +67,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
     return ['--fleets', fleets, '--store', `file:${file}`, '--json'];
   };
 
-  const answerOf = async (program: string, args: readonly string[]) => {
+  const runJsonCommand = async (program: string, args: readonly string[]) => {
     const environment = awsEnvironment(wire().endpoint);
     const { exitCode, stdout } = await run(process.execPath, [STOP_CLOCK, program, ...args], {
       environment,
@@ -78,7 +78,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
   it.each(READ_ONLY)('%s prints the same as when run from the source', async (...command) => {
     const args = [...command, ...(await optionsFor(60_000))];
 
-    const [source, installed] = await Promise.all([answerOf(SOURCE, args), answerOf(INSTALLED, args)]);
+    const [source, installed] = await Promise.all([runJsonCommand(SOURCE, args), runJsonCommand(INSTALLED, args)]);
 
     expect(source.answer).not.toHaveProperty('why');
     expect(installed).toEqual(source);
@@ -86,7 +86,7 @@ export const sameAsSourceCases = (installedIn: string): void => {
 
   it('audit reads the grace period and the lifecycle hook', async () => {
     const auditWith = async (bootMs: number): Promise<AuditReport> => {
-      const { answer } = await answerOf(INSTALLED, ['audit', ...(await optionsFor(bootMs))]);
+      const { answer } = await runJsonCommand(INSTALLED, ['audit', ...(await optionsFor(bootMs))]);
       return answer as AuditReport;
     };
     const gracePeriodIn = ({ findings }: AuditReport) => findings.find(({ name }) => name === 'short grace period');

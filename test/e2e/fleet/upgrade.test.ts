@@ -13,7 +13,7 @@ import { run } from '../../../lab/sandbox/command.ts';
 import { missingTools } from '../../../lab/setup/tools.ts';
 import manifest from '../../../package.json' with { type: 'json' };
 import { isThorough } from '../hazelcast/selection.ts';
-import { endRegion, startRegion, userEnvironment } from './region.ts';
+import { startRegion, stopRegion, userEnvironment } from './region.ts';
 
 const PREVIOUS = { commit: 'b196375', version: '0.2.0' };
 const STEP_MS = 300_000;
@@ -21,7 +21,7 @@ const STEP_MS = 300_000;
 const OVERLAP_MS = 65_000;
 /** A rehearsal is refused for this long after an incident. */
 const QUIET_MS = 300_000;
-const SOON = { timeout: 120_000, interval: 2_000 };
+const POLL = { timeout: 120_000, interval: 2_000 };
 
 describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS.version}`, () => {
   const environment = userEnvironment();
@@ -29,7 +29,7 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
   let folder = '';
   let region: ChildProcess | undefined;
 
-  const typed = async (line: string, cwd = folder): Promise<string> => {
+  const runCommand = async (line: string, cwd = folder): Promise<string> => {
     const signal = AbortSignal.timeout(STEP_MS);
     const { exitCode, stdout, stderr } = await run('bash', ['-c', line], {
       cwd,
@@ -41,25 +41,25 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     return stdout;
   };
   const install = async (version: string): Promise<void> => {
-    await typed(`npm install --save-dev ../../quorate-${version}.tgz`);
-    expect(await typed('npx quorate --version')).toContain(version);
+    await runCommand(`npm install --save-dev ../../quorate-${version}.tgz`);
+    expect(await runCommand('npx quorate --version')).toContain(version);
   };
   const untilHealthy = async (): Promise<void> => {
-    await expect.poll(async () => await typed('npx quorate status'), SOON).toContain('Quorate');
+    await expect.poll(async () => await runCommand('npx quorate status'), POLL).toContain('Quorate');
   };
   /**
    * Deploys `version` and rehearses an eviction. The recording shows which version of the function evicted the member.
    */
-  const evictsWith = async (version: string, waitMs: number): Promise<void> => {
+  const expectEvictionWith = async (version: string, waitMs: number): Promise<void> => {
     await install(version);
-    await typed('npx quorate check && npx quorate deploy');
+    await runCommand('npx quorate check && npx quorate deploy');
     await sleep(waitMs);
     await untilHealthy();
-    expect(await typed('npx quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
+    expect(await runCommand('npx quorate rehearse hung-member --yes')).toMatch(/was evicted after/);
     await expect
-      .poll(async () => await typed('npx quorate replay latest || true'), SOON)
+      .poll(async () => await runCommand('npx quorate replay latest || true'), POLL)
       .toContain(`recorded by Quorate ${version}`);
-    await expect.poll(async () => await typed('npx quorate status'), SOON).toMatch(/in flight +nothing/);
+    await expect.poll(async () => await runCommand('npx quorate status'), POLL).toMatch(/in flight +nothing/);
   };
 
   beforeAll(async () => {
@@ -67,39 +67,39 @@ describe.skipIf(!isThorough || missingTools().length > 0)(`a fleet of ${PREVIOUS
     folder = join(base, 'our-quorate');
     const previous = join(base, 'previous');
     for (const each of [folder, previous]) mkdirSync(each);
-    await typed(`npm pack --silent --pack-destination ${base}`, '.');
-    await typed(`git archive ${PREVIOUS.commit} | tar -x -C ${previous}`, '.');
-    await typed('npm ci && npm pack --silent --pack-destination ..', previous);
+    await runCommand(`npm pack --silent --pack-destination ${base}`, '.');
+    await runCommand(`git archive ${PREVIOUS.commit} | tar -x -C ${previous}`, '.');
+    await runCommand('npm ci && npm pack --silent --pack-destination ..', previous);
     await install(PREVIOUS.version);
     const started = await startRegion('--unprepared');
     ({ region } = started);
     environment['AWS_ENDPOINT_URL'] = started.told['AWS_ENDPOINT_URL'] ?? '';
     environment['AWS_REGION'] = started.told['AWS_REGION'] ?? '';
-    await typed('npx quorate init --staging --email ops@example.com --yes');
+    await runCommand('npx quorate init --staging --email ops@example.com --yes');
     // Both rehearsals may pick the same member slot.
     const file = join(folder, 'fleets.yml');
     const fleets = parseDocument(readFileSync(file, 'utf8'));
     const [name] = Object.keys(fleets.toJS().fleets);
     fleets.setIn(['fleets', name, 'policy', 'seatKillsMax'], 2);
     writeFileSync(file, fleets.toString());
-    await typed('npx quorate deploy');
+    await runCommand('npx quorate deploy');
   }, 3 * STEP_MS);
 
   afterAll(async () => {
-    await endRegion(region);
+    await stopRegion(region);
     // npm's thousands of files are deleted in the background.
     spawn('rm', ['-rf', base], { detached: true, stdio: 'ignore' }).unref();
   }, STEP_MS);
 
   it('evicts a hung member after the upgrade', { timeout: 2 * STEP_MS }, async () => {
     await untilHealthy();
-    await evictsWith(manifest.version, OVERLAP_MS);
+    await expectEvictionWith(manifest.version, OVERLAP_MS);
   });
 
   it('evicts a hung member after the rollback, and keeps both incidents in the history', {
     timeout: 2 * STEP_MS,
   }, async () => {
-    await evictsWith(PREVIOUS.version, QUIET_MS);
-    expect(JSON.parse(await typed('npx quorate history --json')).incidents).toHaveLength(2);
+    await expectEvictionWith(PREVIOUS.version, QUIET_MS);
+    expect(JSON.parse(await runCommand('npx quorate history --json')).incidents).toHaveLength(2);
   });
 });

@@ -23,7 +23,7 @@ const errorsIn = async (...files: readonly string[]): Promise<readonly string[]>
   return findings.filter(({ Level }) => Level === 'Error').map(({ Rule, Message }) => `${Rule.Id} ${Message}`);
 };
 
-const saved = (name: string, text: string): string => {
+const writeScratchFile = (name: string, text: string): string => {
   const file = join(inject('scratch'), name);
   writeFileSync(file, text);
   return file;
@@ -48,8 +48,8 @@ describe.runIf(isThorough)('cfn-lint', () => {
     const shared = (await generate()).text;
     const own = (await generate('standby')).text;
 
-    expect(await errorsIn(saved('shared.yml', shared), saved('own.yml', own))).toEqual([]);
-    const planted = saved('planted.yml', shared.replace('MaxSize', 'MaximumSize'));
+    expect(await errorsIn(writeScratchFile('shared.yml', shared), writeScratchFile('own.yml', own))).toEqual([]);
+    const planted = writeScratchFile('planted.yml', shared.replace('MaxSize', 'MaximumSize'));
     expect(await errorsIn(planted)).not.toEqual([]);
   });
 });

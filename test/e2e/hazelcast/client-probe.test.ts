@@ -8,8 +8,8 @@ import { expectPartialStall } from './cases/stuck.ts';
 import { eventually, type Member } from './cluster.ts';
 import { canaryOf, crossingOf, memberResponsesOf } from './observer.ts';
 import { RELEASES, withElements, withoutRest, withPartitionThreads } from './releases.ts';
-import { chosenWithClient, isMissing } from './selection.ts';
-import { SOON_MS, setStage } from './stage.ts';
+import { isMissing, selectedClientReleases } from './selection.ts';
+import { SOON_MS, useClusterFixture } from './stage.ts';
 
 /** The second octet of 127.x.0.0/16. */
 const FIRST_NET = 100;
@@ -22,7 +22,7 @@ const STORE_ON_DEFAULT = `
   <map name="used"/>
   <map name="stick"/>`;
 
-const releases = chosenWithClient(['5.7.0']);
+const releases = selectedClientReleases(['5.7.0']);
 
 /** The state and member count that the client reads, such as `ACTIVE 3`, or the failure. */
 const clientSummaryOf = ({ health, client }: ProbeResponses): string => {
@@ -33,34 +33,34 @@ const clientSummaryOf = ({ health, client }: ProbeResponses): string => {
 };
 
 describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (release) => {
-  const { observer, all, addresses, first, second, third } = setStage(
+  const { observer, all, addresses, first, second, third } = useClusterFixture(
     withPartitionThreads(withElements(withoutRest(release), STORE_ON_DEFAULT), 2),
     FIRST_NET + RELEASES.indexOf(release),
   );
 
-  const see = async (members: readonly Member[], safety = false) => {
+  const probeMembers = async (members: readonly Member[], safety = false) => {
     const seen = await observer().see(all(), { safety });
     return members.map((member) => memberResponsesOf(seen, member));
   };
-  const until = async (members: readonly Member[], words: string): Promise<void> => {
-    let told: readonly string[] = [];
-    await eventually(SOON_MS, words, async () => {
-      told = (await see(members)).map(clientSummaryOf);
-      return told.every((each) => each === words);
+  const until = async (members: readonly Member[], expected: string): Promise<void> => {
+    let summaries: readonly string[] = [];
+    await eventually(SOON_MS, expected, async () => {
+      summaries = (await probeMembers(members)).map(clientSummaryOf);
+      return summaries.every((each) => each === expected);
     }).catch((error: unknown) => {
-      throw new Error(`${String(error)}, but ${told.join()}`);
+      throw new Error(`${String(error)}, but ${summaries.join()}`);
     });
   };
 
   it('reports state, member list, backups and canary', async () => {
     await first().tell('use', 'used');
     await until(all(), 'ACTIVE 3');
-    const { client } = (await see([first()]))[0] as ProbeResponses;
+    const { client } = (await probeMembers([first()]))[0] as ProbeResponses;
     const members = client?.view.answer === 'ok' ? client.view.value.members : [];
     expect(members.map(({ address }) => address).toSorted()).toEqual(addresses());
     expect(new Set(members.map(({ uuid }) => uuid)).size).toBe(3);
     await eventually(SOON_MS, 'all copies are made', async () =>
-      (await see(all(), true)).every(({ safe }) => safe?.answer === 'ok' && safe.value),
+      (await probeMembers(all(), true)).every(({ safe }) => safe?.answer === 'ok' && safe.value),
     );
     await eventually(SOON_MS, 'every canary is answered', async () => {
       const seen = await observer().see(all());
@@ -109,6 +109,6 @@ describe.skipIf(isMissing).each(releases)('Hazelcast $version without REST', (re
   it("drops a killed member from its member lists, and that member's host refuses connections", async () => {
     await third().kill();
     await until([first(), second()], 'ACTIVE 2');
-    expect((await see([third()])).map(({ health }) => health)).toMatchObject([{ cause: 'refused' }]);
+    expect((await probeMembers([third()])).map(({ health }) => health)).toMatchObject([{ cause: 'refused' }]);
   });
 });

@@ -11,16 +11,16 @@ import { PORT, type Release } from './releases.ts';
 /**
  * Three 2.6 members take up to 14 s to form a cluster on an idle machine (measured). The margin is for a busy machine.
  */
-const FORM_MS = 120_000;
-const TELL_MS = 30_000;
-const LOOK_MS = 200;
+const FORMATION_TIMEOUT_MS = 120_000;
+const COMMAND_TIMEOUT_MS = 30_000;
+const POLL_INTERVAL_MS = 200;
 
 /**
  * Sends SIGSTOP and waits until the process has stopped. One thread receives the signal and stops the others, so on a
  * busy machine they keep running until that thread is scheduled.
  */
 const hang = (child: ChildProcess): void => {
-  const untilMs = Date.now() + TELL_MS;
+  const untilMs = Date.now() + COMMAND_TIMEOUT_MS;
   child.kill('SIGSTOP');
   const isStopped = (): boolean => / T /.test(readFileSync(`/proc/${child.pid}/stat`, 'utf8'));
   while (!isStopped()) if (Date.now() > untilMs) throw new Error(`${child.pid} does not stop`);
@@ -32,7 +32,7 @@ const OPENS = ['java.lang', 'java.nio', 'java.util', 'sun.nio.ch', 'jdk.internal
 );
 /** A small heap, the serial collector and C1 only, so that three members and the tests fit on two cores. */
 const FLAGS = ['-Xms64m', '-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1'];
-const SHAPE = { size: 3, heapMb: 160 };
+const DEFAULT_CLUSTER = { size: 3, heapMb: 160 };
 
 export interface Member {
   readonly instanceId: string;
@@ -52,8 +52,17 @@ export interface Member {
   log(): string;
   /** Sends the member a command, and waits for its confirmation. */
   tell(
-    order: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
-    word: 'stuck' | 'one thread blocked' | 'crawls' | 'used' | 'loaded' | 'left' | 'frozen' | 'opened' | 'listed',
+    command: 'stick' | 'stick one' | 'crawl' | 'use' | 'load' | 'leave' | 'freeze' | 'open' | 'maps',
+    confirmation:
+      | 'stuck'
+      | 'one thread blocked'
+      | 'crawls'
+      | 'used'
+      | 'loaded'
+      | 'left'
+      | 'frozen'
+      | 'opened'
+      | 'listed',
   ): Promise<void>;
 }
 
@@ -76,7 +85,11 @@ export const hostNameOf = (address: string): string => `${address.replaceAll('.'
  * @param net second octet of the addresses, so that two clusters never meet
  * @throws Error if the members do not find each other
  */
-export const startCluster = async (release: Release, net: number, { size, heapMb } = SHAPE): Promise<Cluster> => {
+export const startCluster = async (
+  release: Release,
+  net: number,
+  { size, heapMb } = DEFAULT_CLUSTER,
+): Promise<Cluster> => {
   const folder = await mkdtemp(join(tmpdir(), `quorate-${release.version}-`));
   const addresses = Array.from({ length: size }, (_, n) => loopbackAddress(net, n + 1));
   const { java, classPath } = await prepareRelease(release);
@@ -112,7 +125,7 @@ export const startCluster = async (release: Release, net: number, { size, heapMb
       members.push(memberOf(child, { address, instanceId: `i-${members.length + 1}`, folder }, start));
     }
     await Promise.all(members.map(async (member) => await member.joined()));
-    if (release.hasRest !== false) await formed(addresses);
+    if (release.hasRest !== false) await untilFormed(addresses);
     return { members, stop };
   } catch (error) {
     await stop();
@@ -120,7 +133,7 @@ export const startCluster = async (release: Release, net: number, { size, heapMb
   }
 };
 
-const killAll = async (child: ChildProcess): Promise<void> => {
+const killAndWait = async (child: ChildProcess): Promise<void> => {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const gone = once(child, 'exit');
   child.kill('SIGKILL');
@@ -136,15 +149,15 @@ const memberOf = (
 ): Member => {
   let child = first;
   let output = '';
-  const hear = (): void => {
+  const captureOutput = (): void => {
     output = '';
     child.stdout?.setEncoding('utf8').on('data', (text: string) => {
       output += text;
     });
   };
-  const says = async (withinMs: number, word: string): Promise<void> =>
-    await eventually(withinMs, `${address} says ${word}`, () => output.includes(word));
-  hear();
+  const untilPrinted = async (withinMs: number, confirmation: string): Promise<void> =>
+    await eventually(withinMs, `${address} says ${confirmation}`, () => output.includes(confirmation));
+  captureOutput();
   return {
     instanceId,
     address,
@@ -152,30 +165,30 @@ const memberOf = (
     log: () => readFileSync(join(folder, `${address}.log`), 'utf8'),
     hang: () => hang(child),
     resume: () => void child.kill('SIGCONT'),
-    kill: async () => await killAll(child),
-    joined: async () => await says(FORM_MS, 'joined'),
+    kill: async () => await killAndWait(child),
+    joined: async () => await untilPrinted(FORMATION_TIMEOUT_MS, 'joined'),
     startAgain: async (config) => {
-      await killAll(child);
+      await killAndWait(child);
       child = await start(address, config);
-      hear();
-      await says(FORM_MS, 'joined');
+      captureOutput();
+      await untilPrinted(FORMATION_TIMEOUT_MS, 'joined');
     },
-    tell: async (order, word) => {
-      child.stdin?.write(`${order}\n`);
-      await says(TELL_MS, word);
+    tell: async (command, confirmation) => {
+      child.stdin?.write(`${command}\n`);
+      await untilPrinted(COMMAND_TIMEOUT_MS, confirmation);
     },
   };
 };
 
 /** Waits until every member lists all members, in any release's format. */
-const formed = async (addresses: readonly string[]): Promise<void> => {
+const untilFormed = async (addresses: readonly string[]): Promise<void> => {
   const lists = async (address: string): Promise<boolean> => {
     const url = `http://${address}:${PORT}/hazelcast/rest/cluster`;
     const answer = await fetch(url, { signal: AbortSignal.timeout(2_000) }).catch(() => null);
     const text = (await answer?.text().catch(() => '')) ?? '';
     return addresses.every((each) => text.includes(`[${each}]`));
   };
-  await eventually(FORM_MS, 'every member lists all', async () =>
+  await eventually(FORMATION_TIMEOUT_MS, 'every member lists all', async () =>
     (await Promise.all(addresses.map(lists))).every(Boolean),
   );
 };
@@ -189,6 +202,6 @@ export const eventually = async (
   const untilMs = performance.now() + withinMs;
   while (!(await isTrue())) {
     if (performance.now() > untilMs) throw new Error(`not within ${withinMs} ms: ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
 };

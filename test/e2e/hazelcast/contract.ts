@@ -8,20 +8,20 @@ import { healthyCases } from './cases/healthy.ts';
 import { hungCases } from './cases/hung.ts';
 import { killedCases } from './cases/killed.ts';
 import { proberCases } from './cases/observers.ts';
-import { notNamed, stuckByClient, stuckByRest } from './cases/stuck.ts';
+import { stuckByClient, stuckByRest, stuckUndetectable } from './cases/stuck.ts';
 import { RELEASES, type Release } from './releases.ts';
-import { type Stage, setStage } from './stage.ts';
+import { type ClusterFixture, useClusterFixture } from './stage.ts';
 
-const STUCK: Readonly<Record<HazelcastLine, (stage: Stage) => void>> = {
+const STUCK: Readonly<Record<HazelcastLine, (stage: ClusterFixture) => void>> = {
   '2.x': stuckByRest,
-  '3.x': notNamed,
+  '3.x': stuckUndetectable,
   '4.x': stuckByClient,
   '5.x': stuckByClient,
 };
 
 export const describeRelease = (release: Release, net: number): void => {
   describe(`Hazelcast ${release.version}`, () => {
-    const stage = setStage(release, net);
+    const stage = useClusterFixture(release, net);
     healthyCases(stage);
     if (stage.hasClient) clientCases(stage);
     if (release === RELEASES.at(-1)) proberCases(stage);

@@ -15,7 +15,7 @@ import { CLUSTER, PORT, type Release } from './releases.ts';
 /** Long enough for a healthy member on a busy machine, short enough to wait for an unresponsive one. */
 export const DEADLINE_MS = 2_000;
 
-type SightedReply = Extract<ProbeReply, { sighted: boolean }>;
+type RoundReply = Extract<ProbeReply, { sighted: boolean }>;
 
 export interface ClusterProber {
   readonly fleet: Fleet;
@@ -27,7 +27,7 @@ export interface ClusterProber {
     members: readonly InstanceRef[],
     questions?: Partial<ExtraProbes>,
     known?: ProbeRequest['known'],
-  ): Promise<SightedReply>;
+  ): Promise<RoundReply>;
   close(): void;
 }
 
@@ -54,8 +54,8 @@ export const createClusterProber = (
     see: async (members, questions = {}, known = {}) => {
       const request = { ...requestOf(fleet, members, questions), known };
       const reply = await probeRound(fleet, request, new AbortController().signal);
-      const heard = readReply(JSON.parse(JSON.stringify(reply)));
-      if (!heard.ok) throw new Error(`the controller refuses the reply: ${heard.error}`);
+      const parsed = readReply(JSON.parse(JSON.stringify(reply)));
+      if (!parsed.ok) throw new Error(`the controller refuses the reply: ${parsed.error}`);
       if ('failed' in reply) throw new Error(reply.failed);
       return reply;
     },
@@ -76,27 +76,27 @@ export const requestOf = (
   questions: { ...NO_EXTRA_PROBES, ...questions },
 });
 
-export const memberResponsesOf = ({ sights }: SightedReply, { instanceId }: InstanceRef): ProbeResponses => {
-  const sight = sights[instanceId];
-  if (sight === undefined) throw new Error(`no sight of ${instanceId}`);
-  return sight;
+export const memberResponsesOf = ({ sights }: RoundReply, { instanceId }: InstanceRef): ProbeResponses => {
+  const responses = sights[instanceId];
+  if (responses === undefined) throw new Error(`no sight of ${instanceId}`);
+  return responses;
 };
 
 /** `ok`, `silent/answerTimeout`, `wrong/refused`, ... */
-export const healthOf = (seen: SightedReply, member: InstanceRef): string => {
-  const { health } = memberResponsesOf(seen, member);
+export const healthOf = (roundReply: RoundReply, member: InstanceRef): string => {
+  const { health } = memberResponsesOf(roundReply, member);
   return health.answer === 'ok' ? 'ok' : `${health.answer}/${health.cause}`;
 };
 
 /** The addresses that the member lists, or why it lists none. */
-export const viewOf = (seen: SightedReply, member: InstanceRef): readonly string[] => {
-  const { view } = memberResponsesOf(seen, member);
+export const viewOf = (roundReply: RoundReply, member: InstanceRef): readonly string[] => {
+  const { view } = memberResponsesOf(roundReply, member);
   return view.answer === 'ok' ? view.value.members.map(({ address }) => address) : [`${view.answer}/${view.cause}`];
 };
 
 /** `ok`, `silent`, `none/off`, ... */
-export const canaryOf = (seen: SightedReply, member: InstanceRef): string => {
-  const { canary } = memberResponsesOf(seen, member);
+export const canaryOf = (roundReply: RoundReply, member: InstanceRef): string => {
+  const { canary } = memberResponsesOf(roundReply, member);
   return canary.answer === 'none' ? `none/${canary.why}` : canary.answer;
 };
 

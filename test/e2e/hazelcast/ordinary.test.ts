@@ -9,7 +9,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { type Cluster, eventually, hostNameOf, type Member, startCluster } from './cluster.ts';
 import { CLUSTER, PORT, RELEASES, type Release } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
-import { actsIn, LONG, nodesAfter, startWatcher, type Watcher } from './watcher.ts';
+import { actionsIn, lastDiagnoses, MANY_ROUNDS, startWatcher, type Watcher } from './watcher.ts';
 
 const newest = RELEASES.at(-1) as Release;
 /** The second octet of 127.x.0.0/16. */
@@ -43,9 +43,9 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     for (const [n, member] of cluster.members.entries()) {
       await member.kill();
       // A quick restart may fall between two rounds. The second member's restart does, so only its new UUID reveals it.
-      if (n !== 1) expect(actsIn(await watcher.watch(1))).toEqual([]);
+      if (n !== 1) expect(actionsIn(await watcher.watch(1))).toEqual([]);
       await member.startAgain(configOf(member, rest));
-      expect(actsIn(await watcher.watch(12))).toEqual([]);
+      expect(actionsIn(await watcher.watch(12))).toEqual([]);
     }
   };
 
@@ -69,8 +69,8 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     third.hang();
     const steps = await watcher.watch(12);
     third.resume();
-    expect(actsIn(steps)).toContain('kill');
-    expect(nodesAfter(steps).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Zombie']);
+    expect(actionsIn(steps)).toContain('kill');
+    expect(lastDiagnoses(steps).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Zombie']);
   });
 
   it('is left alone while operators have set a cluster state for maintenance', async () => {
@@ -82,7 +82,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
       await setState(state);
       await third.kill();
       const steps = await watcher.watch(60);
-      expect(actsIn(steps)).toEqual([]);
+      expect(actionsIn(steps)).toEqual([]);
       expect(JSON.stringify(steps.at(-1)?.plan)).toMatch(`cluster state was set to ${state}`);
       await third.startAgain(configOf(third, rest));
       await setState('ACTIVE');
@@ -90,7 +90,7 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
 
     await watcher.watch(40);
     third.hang();
-    expect(actsIn(await watcher.watch(12))).toContain('kill');
+    expect(actionsIn(await watcher.watch(12))).toContain('kill');
     await third.startAgain(configOf(third, rest));
   });
 
@@ -109,19 +109,19 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
 
       await deploy(rest);
       const steps = await watcher.watch(40);
-      expect(actsIn(steps)).toEqual([]);
+      expect(actionsIn(steps)).toEqual([]);
       expect(steps.at(-1)?.cluster.condition).toBe('Quorate');
       const [, , third] = cluster.members as [Member, Member, Member];
       // The pause stays within the tolerance, like a long garbage collection.
       third.hang();
-      expect(actsIn(await watcher.watch(5))).toEqual([]);
+      expect(actionsIn(await watcher.watch(5))).toEqual([]);
       third.resume();
-      expect(actsIn(await watcher.watch(10))).toEqual([]);
+      expect(actionsIn(await watcher.watch(10))).toEqual([]);
 
       third.hang();
-      const acts = actsIn(await watcher.watch(12));
+      const actions = actionsIn(await watcher.watch(12));
       third.resume();
-      expect(acts).toContain('kill');
+      expect(actions).toContain('kill');
     },
   );
 
@@ -130,16 +130,16 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${newest.version} as it com
     // The new watcher's applications replace those of the old one.
     await watcher.close();
     watcher = await startWatcher(newest, cluster.members, { cluster: 'another' });
-    const inPlace = await watcher.watch(LONG);
+    const inPlace = await watcher.watch(MANY_ROUNDS);
     watcher.replaceInstances();
-    const onNewInstances = await watcher.watch(LONG);
+    const onNewInstances = await watcher.watch(MANY_ROUNDS);
 
-    expect(actsIn([...inPlace, ...onNewInstances])).toEqual([]);
+    expect(actionsIn([...inPlace, ...onNewInstances])).toEqual([]);
     expect(onNewInstances.at(-1)?.cluster.condition).toBe('Unknown');
     for (const steps of [inPlace, onNewInstances]) {
-      const told = nodesAfter(steps).map(({ condition, because }) => `${condition}: ${because}`);
-      expect(told).toHaveLength(3);
-      for (const each of told) expect(each).toMatch(/^Unknown: .*set member\.cluster/);
+      const diagnoses = lastDiagnoses(steps).map(({ condition, because }) => `${condition}: ${because}`);
+      expect(diagnoses).toHaveLength(3);
+      for (const each of diagnoses) expect(each).toMatch(/^Unknown: .*set member\.cluster/);
     }
   });
 });
@@ -179,8 +179,8 @@ describe.skipIf(isMissing || !isThorough)(`Hazelcast ${oldest.version}, whose li
       }
       await started;
 
-      expect(actsIn([...steps, ...(await watcher.watch(LONG))])).toEqual([]);
-      expect(nodesAfter(steps)[2]).toMatchObject({ condition: 'Unknown' });
+      expect(actionsIn([...steps, ...(await watcher.watch(MANY_ROUNDS))])).toEqual([]);
+      expect(lastDiagnoses(steps)[2]).toMatchObject({ condition: 'Unknown' });
     } finally {
       await watcher.close();
       await cluster.stop();

@@ -3,14 +3,14 @@ import { describe, it } from 'vitest';
 import { expectPartialStall } from './cases/stuck.ts';
 import { RELEASES, type Release, withPartitionThreads } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
-import { setStage } from './stage.ts';
+import { useClusterFixture } from './stage.ts';
 
 /** The second octet of 127.x.0.0/16. */
 const NET = 125;
 
 describe.skipIf(isMissing || !isThorough)('a member with 64 partition threads', () => {
   const release = withPartitionThreads(RELEASES.at(-1) as Release, 64);
-  const stage = setStage(release, NET);
+  const stage = useClusterFixture(release, NET);
 
   it('is partially stalled while one of them is stuck', async () => {
     await stage.untilCanaries(stage.all(), 'ok');

@@ -18,31 +18,31 @@ const COMPILE_MS = 120_000;
 /** The same plugin version as in the lab's build. */
 const COPY = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy';
 
-export interface Prepared {
+export interface PreparedRelease {
   readonly java: string;
   readonly classPath: string;
 }
 
-const prepared = new Map<string, Promise<Prepared>>();
+const prepared = new Map<string, Promise<PreparedRelease>>();
 
 /** Downloads and compiles what is missing, and caches it. @throws Error with the failing tool's output. */
-export const prepareRelease = async (release: Release): Promise<Prepared> => {
+export const prepareRelease = async (release: Release): Promise<PreparedRelease> => {
   // Two clusters may start at the same time, so they share one promise.
   const preparing = prepared.get(release.version) ?? prepare(release);
   prepared.set(release.version, preparing);
   return await preparing;
 };
 
-const prepare = async ({ version, stick }: Release): Promise<Prepared> => {
+const prepare = async ({ version, stick }: Release): Promise<PreparedRelease> => {
   const jdk = findJdk();
   if (jdk === null) throw new Error('no JDK: see the missing tools');
-  const jar = await downloaded(version, jdk.home);
-  const own = await compiled(jar, { version, stick, javaHome: jdk.home });
+  const jar = await downloadRelease(version, jdk.home);
+  const own = await compileTestClasses(jar, { version, stick, javaHome: jdk.home });
   return { java: join(jdk.home, 'bin/java'), classPath: `${own}:${jar}` };
 };
 
 /** Compiles the test classes into a jar, which is cached under a hash of its inputs. @returns the jar's path */
-const compiled = async (
+const compileTestClasses = async (
   jar: string,
   { version, stick, javaHome }: Pick<Release, 'version' | 'stick'> & { readonly javaHome: string },
 ): Promise<string> => {
@@ -64,7 +64,7 @@ const compiled = async (
   return own;
 };
 
-const downloaded = async (version: string, javaHome: string): Promise<string> => {
+const downloadRelease = async (version: string, javaHome: string): Promise<string> => {
   const name = `hazelcast-${version}.jar`;
   const jar = join(FOLDER, name);
   if (existsSync(jar)) return jar;

@@ -7,10 +7,10 @@ import { RELEASES } from './releases.ts';
 const [, , version, members = '[]'] = process.argv;
 const release = RELEASES.find((each) => each.version === version);
 if (release === undefined) throw new Error(`no release ${version}`);
-const observer = createClusterProber(release);
+const prober = createClusterProber(release);
 const targets = JSON.parse(members) as readonly InstanceRef[];
 
 for await (const _ of createInterface({ input: process.stdin })) {
-  const seen = await observer.see(targets);
+  const seen = await prober.see(targets);
   console.log(targets.map((target) => canaryOf(seen, target)).join());
 }

@@ -9,7 +9,7 @@ import { readHostText } from '../../../src/doctor/audit/host-text.ts';
 import { scriptOf } from '../../support/host/documents.ts';
 import { type Cluster, startCluster } from './cluster.ts';
 import { CLUSTER, PORT } from './releases.ts';
-import { chosenWithClient, isMissing } from './selection.ts';
+import { isMissing, selectedClientReleases } from './selection.ts';
 
 const SETTINGS = `
   <partition-group enabled="true" group-type="ZONE_AWARE"/>
@@ -19,13 +19,13 @@ const SETTINGS = `
     <split-brain-protection-ref>all</split-brain-protection-ref></map>
   <split-brain-protection name="all" enabled="true"><minimum-cluster-size>3</minimum-cluster-size></split-brain-protection>
 </hazelcast>`;
-const OWN = `
+const CUSTOM_PROPERTIES = `
   <properties>
     <property name="hazelcast.max.no.heartbeat.seconds">300</property>
     <property name="hazelcast.shutdownhook.policy">GRACEFUL</property>
     <property name="our.secret">hunter2</property>`;
 
-const ask = async (cluster: string): Promise<string> => {
+const readMember = async (cluster: string): Promise<string> => {
   const env = {
     PATH: process.env['PATH'],
     SSM_Service: 'none.service',
@@ -36,11 +36,11 @@ const ask = async (cluster: string): Promise<string> => {
   return stdout;
 };
 
-describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelcast $version', (release) => {
+describe.skipIf(isMissing).each(selectedClientReleases(['5.7.0']))('a member of Hazelcast $version', (release) => {
   let cluster: Cluster;
   beforeAll(async () => {
     const config = (own: string, all: readonly string[]): string =>
-      release.config(own, all).replace('<properties>', OWN).replace('</hazelcast>', SETTINGS);
+      release.config(own, all).replace('<properties>', CUSTOM_PROPERTIES).replace('</hazelcast>', SETTINGS);
     cluster = await startCluster({ ...release, config }, 91, { size: 1, heapMb: 160 });
   });
   afterAll(async () => {
@@ -48,7 +48,7 @@ describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelc
   });
 
   it('reports its configuration, and no secret', async () => {
-    const output = await ask(CLUSTER);
+    const output = await readMember(CLUSTER);
     const { settings, maps, protections, failure } = readHostText('i-1', output);
 
     expect(failure).toBeNull();
@@ -74,7 +74,7 @@ describe.skipIf(isMissing).each(chosenWithClient(['5.7.0']))('a member of Hazelc
   });
 
   it('reports nothing to a client of another cluster', async () => {
-    const { settings, maps } = readHostText('i-1', await ask('other'));
+    const { settings, maps } = readHostText('i-1', await readMember('other'));
     expect([settings['configuration'], maps]).toEqual([undefined, []]);
     expect(settings['MaxHeapSize']).toBe('160m');
   });

@@ -20,7 +20,7 @@ const member = (port = 5703): string => `${JAVA} -cp /opt/test/classes Member ${
 const HAZELCAST = `${JAVA} -cp '/opt/test/lib/*' -Dhazelcast.phone.home.enabled=false com.hazelcast.core.server.HazelcastMemberStarter`;
 const IMAGE = '-v /usr:/usr:ro -v /opt/test:/opt/test localhost/member';
 const ENGINES = [...(hasPodman ? ['podman'] : []), ...(hasDocker ? ['docker'] : [])];
-const SOON = { timeout: 60_000, interval: 200 };
+const POLL = { timeout: 60_000, interval: 200 };
 /** Restart policies act within 0.2 s. */
 const REVIVAL_MS = 1_500;
 
@@ -32,7 +32,7 @@ const sh = async (script: string): Promise<string> => {
   return stdout.trim();
 };
 
-type Given = Readonly<Record<string, string>>;
+type DocumentParameters = Readonly<Record<string, string>>;
 
 /** No document starts a member, so this script appends a call of `owner start` to the part that all documents share. */
 const START = scriptOf('ask-host').replace(
@@ -40,7 +40,7 @@ const START = scriptOf('ask-host').replace(
   'recall_port; require_member; owner start',
 );
 
-const output = async (document: DocumentName | 'start', given: Given = {}) => {
+const runDocument = async (document: DocumentName | 'start', given: DocumentParameters = {}) => {
   const nowMs = Date.now();
   const parameters = {
     InstanceId: INSTANCE,
@@ -67,18 +67,20 @@ const output = async (document: DocumentName | 'start', given: Given = {}) => {
 };
 
 /** Runs a document, and returns its exit code and last line of output. */
-const send = async (document: DocumentName, given: Given = {}): Promise<string> => {
-  const { exitCode, stdout } = await output(document, given);
+const send = async (document: DocumentName, given: DocumentParameters = {}): Promise<string> => {
+  const { exitCode, stdout } = await runDocument(document, given);
   return `${exitCode} ${stdout.trim().split('\n').at(-1)}`;
 };
 
-const restart = async (given: Given = {}): Promise<boolean> => (await output('start', given)).exitCode === 0;
+const restart = async (given: DocumentParameters = {}): Promise<boolean> =>
+  (await runDocument('start', given)).exitCode === 0;
 
-const state = async (given: Given = {}): Promise<string | undefined> => (await send('ask-host', given)).split(' ')[1];
+const state = async (given: DocumentParameters = {}): Promise<string | undefined> =>
+  (await send('ask-host', given)).split(' ')[1];
 
 /** The check-host output that doctor reads, without the preconditions that are met. */
-const doctor = async (given: Given = {}): Promise<readonly string[]> =>
-  (await output('check-host', { Port: '5701', ...given })).stdout
+const doctor = async (given: DocumentParameters = {}): Promise<readonly string[]> =>
+  (await runDocument('check-host', { Port: '5701', ...given })).stdout
     .trim()
     .split('\n')
     .filter((line) => !/^now=|=ok$/.test(line));
@@ -88,11 +90,11 @@ const discover = async (port = ''): Promise<string> => await sh(discoveryScript(
 const jvms = async (): Promise<readonly string[]> =>
   (await sh('grep -lsx java /proc/[0-9]*/comm | cut -d/ -f3')).split('\n').filter((pid) => pid !== '');
 
-const tell = async (text: string, port = 5703): Promise<boolean> =>
+const sendToMember = async (text: string, port = 5703): Promise<boolean> =>
   (await host.run(`exec 3<>/dev/tcp/127.0.0.1/${port} && read -rn1 -t1 <&3 && printf %s '${text}' >&3`)).exitCode === 0;
 
 const untilServing = async (port = 5703): Promise<void> => {
-  await expect.poll(async () => await tell('', port), SOON).toBe(true);
+  await expect.poll(async () => await sendToMember('', port), POLL).toBe(true);
 };
 
 const expectDown = async (left: readonly string[] = []): Promise<void> => {
@@ -108,7 +110,7 @@ const startUnit = async (name: string, settings: string): Promise<void> => {
 };
 
 /** Kills, starts, gracefully stops and starts the member again, and checks the result of each step. */
-const expectFullControl = async (given: Given, others: readonly string[] = []): Promise<void> => {
+const expectFullControl = async (given: DocumentParameters, others: readonly string[] = []): Promise<void> => {
   const [jvm] = (await jvms()).filter((pid) => !others.includes(pid));
   expect(await send('ask-host', given)).toMatch(/^0 running .*heap=\d+/);
   await sh(`rm -f /opt/test/graceful; kill -STOP ${jvm}`);
@@ -168,8 +170,8 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     it('is reported as failed after a crash, and as inactive after an operator has stopped it', async () => {
       await startUnit('api', `ExecStart=${member()}`);
       await untilServing();
-      await tell('!');
-      await expect.poll(async () => await state(unit), SOON).toBe('failed');
+      await sendToMember('!');
+      await expect.poll(async () => await state(unit), POLL).toBe('failed');
       expect(await restart(unit)).toBe(true);
       await untilServing();
       await sh('systemctl stop api');
@@ -205,7 +207,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
         expect(await send('kill-member', later)).toMatch(/^0 already gone/);
         expect(await restart(later)).toBe(false);
         expect(await state(later)).toBe('unknown');
-        expect(await tell('', 5701)).toBe(true);
+        expect(await sendToMember('', 5701)).toBe(true);
       },
     );
 
@@ -224,8 +226,8 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
         /^24 failed: member not found: nothing listens on port 5701/,
       );
       expect(await state()).toBe('running');
-      await tell('-');
-      await expect.poll(async () => await tell(''), SOON).toBe(false);
+      await sendToMember('-');
+      await expect.poll(async () => await sendToMember(''), POLL).toBe(false);
       expect(await send('kill-member')).toMatch(/^0 killed/);
       await expectDown();
     });
@@ -255,7 +257,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       expect(await doctor()).toEqual([`owner=${engine}`, 'restart=yes']);
       expect(await discover()).toBe(`member=5703 ${engine}\nmember=9000 ${engine}`);
       await expectFullControl({}, others);
-      expect(await tell('', 9000)).toBe(true);
+      expect(await sendToMember('', 9000)).toBe(true);
     });
 
     it("is killed without its engine, even if the fleets file names the engine's unit", async () => {
@@ -293,8 +295,8 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
     it('is reported as failed after a crash, and as inactive after an operator has stopped it', async () => {
       await start('--network host');
       expect(await state()).toBe('running');
-      await tell('!');
-      await expect.poll(async () => await state(), SOON).toBe('failed');
+      await sendToMember('!');
+      await expect.poll(async () => await state(), POLL).toBe('failed');
       expect(await restart()).toBe(true);
       await untilServing();
       await sh(`${engine} stop api`);
@@ -320,10 +322,10 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await sh(`${engine} run -d --stop-timeout 45 -e HZ_CLUSTERNAME=shop -p 5703:5701 ${IMAGE} ${HAZELCAST}`);
       const found = async () =>
         parseHostReport((await host.run(discoveryScript([], { endpoints: [], path: '' }))).stdout);
-      await expect.poll(found, SOON).toMatchObject({ service: 'none', port: '5703', cluster: 'shop', line: '5.x' });
+      await expect.poll(found, POLL).toMatchObject({ service: 'none', port: '5703', cluster: 'shop', line: '5.x' });
       const read = async () =>
-        readHostText(INSTANCE, (await output('read-member', { Port: '5701', Cluster: 'shop' })).stdout);
-      await expect.poll(read, SOON).toMatchObject({
+        readHostText(INSTANCE, (await runDocument('read-member', { Port: '5701', Cluster: 'shop' })).stdout);
+      await expect.poll(read, POLL).toMatchObject({
         failure: null,
         settings: {
           owner: 'container',
@@ -332,7 +334,7 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
           configuration: 'member',
         },
       });
-      const evidence = parseEvidence((await output('kill-member', { CaptureMs: '1000' })).stdout);
+      const evidence = parseEvidence((await runDocument('kill-member', { CaptureMs: '1000' })).stdout);
       expect(evidence).toMatchObject({ deadlocks: 0, loadedClasses: expect.any(Number) });
       expect(evidence?.stacks).not.toEqual([]);
     });
@@ -344,16 +346,16 @@ describe.skipIf(!isThorough || isMissing || !canBoot)('the host scripts on real 
       await untilServing();
       expect(await state()).toBe('running');
       await sh(`kill -KILL ${(await jvms()).join(' ')}`);
-      await expect.poll(async () => await state(), SOON).toBe('failed');
+      await expect.poll(async () => await state(), POLL).toBe('failed');
     });
 
     it('does not prevent the kill when its daemon hangs', async () => {
       await sh(`docker run -d --network host ${IMAGE} ${member()}`);
       await untilServing();
       await sh('systemctl kill --kill-who=main -s STOP docker');
-      const said = await send('kill-member');
+      const killResult = await send('kill-member');
       await sh('systemctl kill --kill-who=main -s CONT docker');
-      expect(said).toMatch(/^0 killed .*a restart policy may revive it$/);
+      expect(killResult).toMatch(/^0 killed .*a restart policy may revive it$/);
       await expectDown();
     });
   });

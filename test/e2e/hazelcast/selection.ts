@@ -8,18 +8,18 @@ const missing = missingTools().filter(({ tool }) => /^(Linux|util-linux|JDK|Mave
 export const isMissing = missing.length > 0;
 if (isMissing) console.warn(`real members are skipped:\n${describeMissing(missing)}`);
 
-const named = process.env['VERSIONS']?.split(',');
+const requestedVersions = process.env['VERSIONS']?.split(',');
 
 /** Whether all setups are tested, which takes ten minutes or more. `npm run test:versions` turns this on. */
-export const isThorough = named !== undefined;
+export const isThorough = requestedVersions !== undefined;
 
 /**
  * The releases that `npm run test:versions` selects.
  * @param defaultVersions the versions to test otherwise, as in `test:full -- --fast`
  */
-export const chosen = (everyday: readonly string[]): readonly Release[] =>
-  RELEASES.filter(({ version }) => (named ?? everyday).includes(version));
+export const selectedReleases = (defaultVersions: readonly string[]): readonly Release[] =>
+  RELEASES.filter(({ version }) => (requestedVersions ?? defaultVersions).includes(version));
 
 /** Like `selectedReleases`, but only the release lines whose client protocol Quorate supports. */
-export const chosenWithClient = (everyday: readonly string[]): readonly Release[] =>
-  chosen(everyday).filter(({ line }) => line === '4.x' || line === '5.x');
+export const selectedClientReleases = (defaultVersions: readonly string[]): readonly Release[] =>
+  selectedReleases(defaultVersions).filter(({ line }) => line === '4.x' || line === '5.x');

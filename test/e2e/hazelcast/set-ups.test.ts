@@ -11,7 +11,7 @@ import { makeCertificate } from '../../support/members/certificate.ts';
 import { type Cluster, type Member, startCluster } from './cluster.ts';
 import { PORT, RELEASES, type Release, withoutRest, withPartitionThreads } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
-import { APPLICATION_PORT, actsIn, nodesAfter, startWatcher, type Watcher } from './watcher.ts';
+import { APPLICATION_PORT, actionsIn, lastDiagnoses, startWatcher, type Watcher } from './watcher.ts';
 
 const newest = withoutRest(RELEASES.at(-1) as Release);
 /** The second octet of 127.x.0.0/16. */
@@ -19,12 +19,12 @@ const NET = 110;
 const CLIENT_PORT = 5711;
 const TLS_PORT = 5721;
 
-const changed = (change: (text: string, own: string) => string): Release => ({
+const withConfigChange = (change: (text: string, own: string) => string): Release => ({
   ...newest,
   config: (own, all) => change(newest.config(own, all), own),
 });
 
-const lite = changed((text, own) =>
+const lite = withConfigChange((text, own) =>
   own.endsWith('.3') ? text.replace('<network>', '<lite-member enabled="true"/><network>') : text,
 );
 
@@ -32,7 +32,7 @@ const lite = changed((text, own) =>
 const twoThreads = withPartitionThreads(newest, 2);
 
 /** Members use one port and clients another. No port serves HTTP. */
-const advanced = changed((text) => {
+const advanced = withConfigChange((text) => {
   const join = /<join>.*<\/join>/s.exec(text)?.[0] ?? '';
   return text.replace(
     /<network>.*<\/network>/s,
@@ -47,15 +47,15 @@ const advanced = changed((text) => {
   );
 });
 
-const within = async (
+const withCluster = async (
   release: Release,
   { net, port = PORT }: { readonly net: number; readonly port?: number },
-  play: (watcher: Watcher, cluster: Cluster) => Promise<unknown>,
+  body: (watcher: Watcher, cluster: Cluster) => Promise<unknown>,
 ): Promise<void> => {
   const cluster = await startCluster(release, net);
   const watcher = await startWatcher(release, cluster.members, { port });
   try {
-    await play(watcher, cluster);
+    await body(watcher, cluster);
   } finally {
     await watcher.close();
     await cluster.stop();
@@ -67,14 +67,14 @@ const within = async (
  * hang
  */
 const expectRemediation = async (watcher: Watcher, { members }: Cluster): Promise<readonly StepResult[]> => {
-  const well = await watcher.watch(40);
-  expect(actsIn(well)).toEqual([]);
-  expect(well.at(-1)?.cluster.condition).toBe('Quorate');
+  const healthySteps = await watcher.watch(40);
+  expect(actionsIn(healthySteps)).toEqual([]);
+  expect(healthySteps.at(-1)?.cluster.condition).toBe('Quorate');
   const [, , third] = members as [Member, Member, Member];
   third.hang();
   const steps = await watcher.watch(12);
   third.resume();
-  expect(actsIn(steps)).toContain('kill');
+  expect(actionsIn(steps)).toContain('kill');
   return steps;
 };
 
@@ -83,24 +83,24 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
     ['with a lite member', lite, PORT, 0],
     ['whose clients have a port of their own', advanced, CLIENT_PORT, 1],
   ])('%s is quorate, and is remediated', async (_name, release, port, nth) => {
-    await within(release, { net: NET + nth, port }, expectRemediation);
+    await withCluster(release, { net: NET + nth, port }, expectRemediation);
   });
 
   it('that accepts only TLS is quorate, and is remediated', async ({ skip }) => {
     const certificate = makeCertificate();
     if (certificate === null) return skip('openssl makes no certificate here');
-    await within(newest, { net: NET + 2, port: TLS_PORT }, async (watcher, cluster) => {
-      const doors = await Promise.all(
+    await withCluster(newest, { net: NET + 2, port: TLS_PORT }, async (watcher, cluster) => {
+      const proxies = await Promise.all(
         cluster.members.map(async ({ address }) => await startTlsProxy(address, certificate)),
       );
       await expectRemediation(watcher, cluster).finally(() => {
-        for (const door of doors) door.close();
+        for (const proxy of proxies) proxy.close();
       });
     });
   });
 
   it('is left alone while a member shuts down gracefully', async () => {
-    await within(newest, { net: NET + 3 }, async (watcher, { members }) => {
+    await withCluster(newest, { net: NET + 3 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
       await watcher.watch(40);
@@ -110,12 +110,12 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
       while (!gone.signal.aborted) steps.push(...(await watcher.watch(1)));
       await left;
       expect(steps.length).toBeGreaterThan(0);
-      expect(actsIn([...steps, ...(await watcher.watch(4))])).not.toContain('kill');
+      expect(actionsIn([...steps, ...(await watcher.watch(4))])).not.toContain('kill');
     });
   });
 
   it('is quorate, and is remediated, when a member took the next port because its own was still in use', async () => {
-    await within(newest, { net: NET + 5 }, async (watcher, cluster) => {
+    await withCluster(newest, { net: NET + 5 }, async (watcher, cluster) => {
       const [, , third] = cluster.members as [Member, Member, Member];
       await third.kill();
       // An outgoing connection occupies the member's usual port, and accepts no connections.
@@ -134,14 +134,14 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
   });
 
   it('reports a member that is much slower than the others as slow, and does not kill it', async () => {
-    await within(twoThreads, { net: NET + 4 }, async (watcher, { members }) => {
+    await withCluster(twoThreads, { net: NET + 4 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
-      expect(actsIn(await watcher.watch(90))).toEqual([]);
+      expect(actionsIn(await watcher.watch(90))).toEqual([]);
       await third.tell('crawl', 'crawls');
       const steps = await watcher.watch(70);
-      expect(actsIn(steps)).toEqual([]);
-      expect(nodesAfter(steps).map(({ condition, slow }) => [condition, slow !== undefined])).toEqual([
+      expect(actionsIn(steps)).toEqual([]);
+      expect(lastDiagnoses(steps).map(({ condition, slow }) => [condition, slow !== undefined])).toEqual([
         ['Healthy', false],
         ['Healthy', false],
         ['Healthy', true],
@@ -150,19 +150,19 @@ describe.skipIf(isMissing || !isThorough)('a cluster', () => {
   });
 
   it('spares a stalled member while one partition thread runs, and kills it once both are stuck', async () => {
-    await within(twoThreads, { net: NET + 6 }, async (watcher, { members }) => {
+    await withCluster(twoThreads, { net: NET + 6 }, async (watcher, { members }) => {
       const [first, , third] = members as [Member, Member, Member];
       await first.tell('use', 'used');
-      expect(actsIn(await watcher.watch(40))).toEqual([]);
+      expect(actionsIn(await watcher.watch(40))).toEqual([]);
       await third.tell('stick one', 'one thread blocked');
       const partial = await watcher.watch(12);
-      expect(actsIn(partial)).toEqual([]);
-      expect(nodesAfter(partial)[2]?.suspicion?.evidence).toBe('stuck');
+      expect(actionsIn(partial)).toEqual([]);
+      expect(lastDiagnoses(partial)[2]?.suspicion?.evidence).toBe('stuck');
 
       await third.tell('stick', 'stuck');
       const full = await watcher.watch(8);
-      expect(actsIn(full)).toContain('kill');
-      expect(nodesAfter(full).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Stuck']);
+      expect(actionsIn(full)).toContain('kill');
+      expect(lastDiagnoses(full).map(({ condition }) => condition)).toEqual(['Healthy', 'Healthy', 'Stuck']);
     });
   });
 });

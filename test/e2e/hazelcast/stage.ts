@@ -7,7 +7,7 @@ import type { Release } from './releases.ts';
 /** A member that returns or leaves is detected at once, but the machine may be busy. */
 export const SOON_MS = 30_000;
 
-export interface Stage {
+export interface ClusterFixture {
   readonly release: Release;
   /** Whether the canary uses the Hazelcast client. 2.x uses REST, and 3.x has no canary. */
   readonly hasClient: boolean;
@@ -27,7 +27,7 @@ export interface Stage {
  * Registers the hooks that start and stop the cluster. Call it inside a `describe`.
  * @param net second octet of the members' addresses
  */
-export const setStage = (release: Release, net: number): Stage => {
+export const useClusterFixture = (release: Release, net: number): ClusterFixture => {
   let cluster: Cluster | null = null;
   let observer: ClusterProber | null = null;
   beforeAll(async () => {
@@ -70,4 +70,5 @@ const present = <T>(value: T | null | undefined): T => {
 };
 
 /** The expected canary result: `answer`, or `none/off` for a release without a canary. */
-export const canaryIs = ({ hasCanary }: Stage, answer: string): string => (hasCanary ? answer : 'none/off');
+export const expectedCanary = ({ hasCanary }: ClusterFixture, answer: string): string =>
+  hasCanary ? answer : 'none/off';

@@ -6,8 +6,8 @@ import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
 import { type ClusterProber, createClusterProber } from './observer.ts';
 import { RELEASES, type Release, withElements, withoutRest } from './releases.ts';
-import { chosen, chosenWithClient, isMissing } from './selection.ts';
-import { SOON_MS, setStage } from './stage.ts';
+import { isMissing, selectedClientReleases, selectedReleases } from './selection.ts';
+import { SOON_MS, useClusterFixture } from './stage.ts';
 import { startWatcher } from './watcher.ts';
 
 /** The second octet of 127.x.0.0/16. */
@@ -16,15 +16,15 @@ const ROUND_MS = 250;
 /** Twice the time for which reads must fail. */
 const STEADY_MS = 4_000;
 
-type Result = UnservedData | undefined;
+type UnservedResult = UnservedData | undefined;
 
 /** The distinct results of all rounds during `work`, and for STEADY_MS after it. */
 const resultsOf = async (
   observer: ClusterProber,
   group: readonly Member[],
   work: Promise<unknown> = Promise.resolve(),
-): Promise<readonly Result[]> => {
-  const results = new Map<string, Result>();
+): Promise<readonly UnservedResult[]> => {
+  const results = new Map<string, UnservedResult>();
   const over = new AbortController();
   const watched = work.then(async () => await sleep(STEADY_MS)).finally(() => over.abort());
   while (!over.signal.aborted) {
@@ -43,7 +43,7 @@ const untilCause = async (
 ): Promise<void> =>
   await eventually(SOON_MS, `the cause is ${cause}`, async () => (await observer.see(group)).unserved?.cause === cause);
 
-const judgementsOf = async (observer: ClusterProber, group: readonly Member[]): Promise<string[]> =>
+const verdictsOf = async (observer: ClusterProber, group: readonly Member[]): Promise<string[]> =>
   Object.values(probeResultsOf((await observer.see(group)).sights, {})).map(({ judgement }) => judgement.says);
 
 const withLiteFirst = (release: Release): Release => ({
@@ -54,17 +54,20 @@ const withLiteFirst = (release: Release): Release => ({
 
 const HALF = expect.closeTo(0.5, 1);
 
-describe.skipIf(isMissing).each(chosenWithClient([]))(
+describe.skipIf(isMissing).each(selectedClientReleases([]))(
   'a lite member of $version whose data members are outside the group',
   (plain) => {
     const release = withLiteFirst(withoutRest(plain));
-    const { observer, addresses, first, second, third } = setStage(release, NET.lite + RELEASES.indexOf(plain));
+    const { observer, addresses, first, second, third } = useClusterFixture(
+      release,
+      NET.lite + RELEASES.indexOf(plain),
+    );
     const startAgain = async (member: Member): Promise<void> =>
       await member.startAgain(release.config(member.address, addresses()));
 
     it('is healthy, and its data is served', async () => {
       expect(await resultsOf(observer(), [first()])).toEqual([undefined]);
-      expect(await judgementsOf(observer(), [first()])).toEqual(['works']);
+      expect(await verdictsOf(observer(), [first()])).toEqual(['works']);
     });
 
     it("reports a hung owner's share as unserved in every round, unless that owner is in the group", async () => {
@@ -74,7 +77,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       expect(await resultsOf(observer(), [first()])).toEqual([
         { cause: 'outsideOwner', share: HALF, names: [third().address] },
       ]);
-      expect(await judgementsOf(observer(), [first()])).toEqual(['works']);
+      expect(await verdictsOf(observer(), [first()])).toEqual(['works']);
       expect((await observer().see([first()], { isLast: true })).unserved).toBeUndefined();
       expect(await resultsOf(inGroup, [first(), third()])).toEqual([undefined]);
       inGroup.close();
@@ -98,7 +101,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       for (const each of [observer(), late]) {
         await untilCause(each, [first()], 'noOwner');
         expect(await resultsOf(each, [first()])).toEqual([{ cause: 'noOwner', share: 1, names: [] }]);
-        expect(await judgementsOf(each, [first()])).toEqual(['works']);
+        expect(await verdictsOf(each, [first()])).toEqual(['works']);
       }
       late.close();
       await Promise.all([startAgain(second()), startAgain(third())]);
@@ -125,11 +128,14 @@ const PROTECTION = `
   <map name="default"><split-brain-protection-ref>three</split-brain-protection-ref></map>
   ${protectedMap('sessions')}${protectedMap('unused')}${protectedMap('never-created')}`;
 
-describe.skipIf(isMissing).each(chosenWithClient([]))(
+describe.skipIf(isMissing).each(selectedClientReleases([]))(
   'split-brain protection of $version that needs three members',
   (plain) => {
     const release = withElements(withoutRest(plain), PROTECTION);
-    const { observer, all, addresses, first, third } = setStage(release, NET.protected + RELEASES.indexOf(plain));
+    const { observer, all, addresses, first, third } = useClusterFixture(
+      release,
+      NET.protected + RELEASES.indexOf(plain),
+    );
     const named = createClusterProber({ ...release, maps: ['sessions', 'never-created'] });
     afterAll(() => named.close());
     const storeCalls = (member: Member): readonly string[] => member.output().match(/store: .*/g) ?? [];
@@ -151,7 +157,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
       await third().kill();
       await untilCause(named, all(), 'refused');
       expect(await resultsOf(named, all())).toEqual([{ cause: 'refused', share: 1, names: ['sessions'] }]);
-      expect(await judgementsOf(named, all())).toEqual(['works', 'works', 'fails']);
+      expect(await verdictsOf(named, all())).toEqual(['works', 'works', 'fails']);
     });
 
     it('is detected on the default map configuration if the fleets file names no map', async () => {
@@ -182,7 +188,7 @@ describe.skipIf(isMissing).each(chosenWithClient([]))(
   },
 );
 
-describe.skipIf(isMissing).each(chosen([]).filter(({ line }) => line === '3.x'))(
+describe.skipIf(isMissing).each(selectedReleases([]).filter(({ line }) => line === '3.x'))(
   'members of $version that cannot be read',
   (plain) => {
     const release: Release = {

@@ -5,13 +5,13 @@
 import { describe } from 'vitest';
 import { describeRelease } from './contract.ts';
 import { RELEASES } from './releases.ts';
-import { chosen, isMissing } from './selection.ts';
+import { isMissing, selectedReleases } from './selection.ts';
 
 /** The second octet of 127.x.0.0/16. */
 const FIRST_NET = 80;
 
 describe.skipIf(isMissing)('the prober', () => {
-  for (const release of chosen(['2.6.10', '5.7.0'])) {
+  for (const release of selectedReleases(['2.6.10', '5.7.0'])) {
     describeRelease(release, FIRST_NET + RELEASES.indexOf(release));
   }
 });

@@ -23,13 +23,13 @@ import { CLUSTER, PORT, type Release } from './releases.ts';
 /** All actions are enabled. The startup grace is a minute, because these members boot in seconds. */
 const POLICY: Policy = { ...w.POLICY, failover: 'act', startupGraceMs: 60_000 };
 /** This many rounds cover the startup grace, two tolerances and the confirmation of a loss. */
-export const LONG = 100;
+export const MANY_ROUNDS = 100;
 export const APPLICATION_PORT = 8080;
-const LOOK_MS = 1_000;
+const ROUND_INTERVAL_MS = 1_000;
 
 export interface Watcher {
   /** Runs `count` rounds, a second apart. @returns the decision of each round */
-  watch(looks: number): Promise<readonly StepResult[]>;
+  watch(count: number): Promise<readonly StepResult[]>;
   /** The prober that the watcher uses. */
   readonly observer: ClusterProber;
   /**
@@ -59,29 +59,29 @@ export const startWatcher = async (
   let targets: readonly InstanceRef[] = members;
   let instances = targets.map((each) => instanceOf(each, w.T0 - 3_600_000));
 
-  const lookOnce = async (): Promise<StepResult> => {
+  const runRound = async (): Promise<StepResult> => {
     const begunMs = performance.now();
-    nowMs += LOOK_MS;
+    nowMs += ROUND_INTERVAL_MS;
     const { inventory } = w.observationAt(nowMs, { sights: {}, instances });
     const { turn, confirm, safety } = questionsFor(activeGroupState(state), inventory, nowMs);
     const known = knownOf(activeGroupState(state), nowMs);
     const { sighted, sights, crossings } = await observer.see(targets, { turn, confirm, safety }, known);
     const rounds = ['probe-a', 'probe-b'].map((name): Round => ({ observer: name, sighted, sights, crossings }));
     const observation = w.observationAt(nowMs, { sights: {}, instances, more: { rounds } });
-    const stepped = step(POLICY, state, observation);
-    state = stepped.state;
+    const decision = step(POLICY, state, observation);
+    state = decision.state;
     // Members need real time to propagate a change, so the clock runs in real time while a tolerance runs or backups
     // re-replicate.
-    const isSuspecting = stepped.nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
+    const isSuspecting = decision.nodes.some(({ suspicion }) => suspicion !== null && nowMs < suspicion.ripeAtMs);
     const isReplicating = Object.values(sights).some(({ safe }) => safe?.answer === 'ok' && !safe.value);
-    if (isSuspecting || isReplicating) await sleep(Math.max(0, begunMs + LOOK_MS - performance.now()));
-    return stepped;
+    if (isSuspecting || isReplicating) await sleep(Math.max(0, begunMs + ROUND_INTERVAL_MS - performance.now()));
+    return decision;
   };
   return {
     observer,
-    watch: async (looks) => {
+    watch: async (count) => {
       const steps: StepResult[] = [];
-      while (steps.length < looks) steps.push(await lookOnce());
+      while (steps.length < count) steps.push(await runRound());
       return steps;
     },
     replaceInstances: () => {
@@ -112,7 +112,7 @@ const serve = async (address: string): Promise<Server> => {
 };
 
 /** The actions of these rounds, in order. */
-export const actsIn = (steps: readonly StepResult[]): readonly string[] =>
+export const actionsIn = (steps: readonly StepResult[]): readonly string[] =>
   steps.flatMap(({ plan }) => w.actionKindsOf(plan));
 
-export const nodesAfter = (steps: readonly StepResult[]): readonly Diagnosis[] => steps.at(-1)?.nodes ?? [];
+export const lastDiagnoses = (steps: readonly StepResult[]): readonly Diagnosis[] => steps.at(-1)?.nodes ?? [];

@@ -12,10 +12,10 @@ let ticks = 0;
 const clock = { nowMs: () => ++ticks, sleep: async () => {} };
 const actuator = () => createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Action) => await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
+const perform = async (planned: Action) => await actuator().perform(planned, 'blue', AbortSignal.timeout(10_000));
 
 describe('every mutating call', () => {
-  const acts: Readonly<Record<string, Action>> = {
+  const ACTIONS_BY_CALL: Readonly<Record<string, Action>> = {
     SendCommand: KILL,
     TerminateInstanceInAutoScalingGroup: { kind: 'replace', shrink: false, target },
     EnterStandby: { kind: 'enterStandby', target },
@@ -30,7 +30,7 @@ describe('every mutating call', () => {
     return action === 'TerminateInstances' ? ec2Error : xmlError;
   };
 
-  describe.each(Object.entries(acts))('%s', (action, act) => {
+  describe.each(Object.entries(ACTIONS_BY_CALL))('%s', (action, planned) => {
     it.each<[string, WireAnswer, string]>([
       ['throttled', errorOf(action)('ThrottlingException', 'Rate exceeded'), 'deferred'],
       ['throttled with status 503', errorOf(action)('RequestLimitExceeded', 'slow down', 503), 'deferred'],
@@ -40,24 +40,24 @@ describe('every mutating call', () => {
       ['a lost reply', 'loseReply', 'unknown'],
     ])('%s', async (_, reply, outcome) => {
       answer({ [action]: reply });
-      const told = await perform(act);
-      expect(told).toMatchObject({ kind: act.kind, outcome, commandId: null });
-      expect(told.detail).not.toBe('');
-      expect(told.finishedAtMs).toBeGreaterThan(told.startedAtMs);
+      const result = await perform(planned);
+      expect(result).toMatchObject({ kind: planned.kind, outcome, commandId: null });
+      expect(result.detail).not.toBe('');
+      expect(result.finishedAtMs).toBeGreaterThan(result.startedAtMs);
       expect(inputsOf(action)).toHaveLength(1);
     });
 
     it('is unknown when no response arrives before the lease is about to end', async () => {
       answer({ [action]: 'silent' });
-      expect(await actuator().perform(act, 'blue', AbortSignal.timeout(1_000))).toMatchObject({
+      expect(await actuator().perform(planned, 'blue', AbortSignal.timeout(1_000))).toMatchObject({
         outcome: 'unknown',
       });
       expect(inputsOf(action)).toHaveLength(1);
     });
 
     it('is not sent when the lease is about to end', async () => {
-      const told = await actuator().perform(act, 'blue', AbortSignal.abort());
-      expect(told).toMatchObject({ outcome: 'deferred' });
+      const result = await actuator().perform(planned, 'blue', AbortSignal.abort());
+      expect(result).toMatchObject({ outcome: 'deferred' });
       expect(inputsOf(action)).toEqual([]);
     });
   });
@@ -66,10 +66,10 @@ describe('every mutating call', () => {
     vi.stubEnv('AWS_ENDPOINT_URL', 'http://127.0.0.1:9');
     const unplugged = createClients();
     const other = createActuator({ fleet: FLEET, settings: SETTINGS, clients: unplugged, clock });
-    const told = await other.perform(KILL, 'blue', AbortSignal.timeout(5_000));
+    const result = await other.perform(KILL, 'blue', AbortSignal.timeout(5_000));
     vi.stubEnv('AWS_ENDPOINT_URL', wire().endpoint);
     unplugged.destroy();
-    expect(told).toMatchObject({
+    expect(result).toMatchObject({
       outcome: 'deferred',
       detail: expect.stringContaining('ECONNREFUSED'),
     });

@@ -11,7 +11,7 @@ let ticks = 0;
 const clock = { nowMs: () => ++ticks, sleep: async () => {} };
 const actuator = () => createActuator({ fleet: FLEET, settings: SETTINGS, clients: clients(), clock });
 const { target } = KILL;
-const perform = async (act: Action) => await actuator().perform(act, 'blue', AbortSignal.timeout(10_000));
+const perform = async (action: Action) => await actuator().perform(action, 'blue', AbortSignal.timeout(10_000));
 
 describe('kill', () => {
   it('sends the document to that one instance, with every parameter that the host checks', async () => {
@@ -246,23 +246,23 @@ describe('terminate', () => {
 describe('commandResults', () => {
   const ask = async () =>
     await actuator().commandResults({ commandId: 'command-1', instanceIds: [A] }, AbortSignal.timeout(10_000));
-  const told = (invocation: object): WireAnswer =>
+  const invocationReply = (invocation: object): WireAnswer =>
     json({ CommandInvocations: [{ CommandId: 'command-1', InstanceId: A, ...invocation }] });
   const printed = (Output: string, code = {}) => ({ CommandPlugins: [{ Output, ...code }] });
 
   it.each<[string, WireAnswer, object]>([
     ['not known to SSM yet', json({ CommandInvocations: [] }), { status: 'pending' }],
-    ['Pending', told({ Status: 'Pending' }), { status: 'pending' }],
-    ['InProgress', told({ Status: 'InProgress' }), { status: 'pending' }],
-    ['Delayed', told({ Status: 'Delayed' }), { status: 'pending' }],
+    ['Pending', invocationReply({ Status: 'Pending' }), { status: 'pending' }],
+    ['InProgress', invocationReply({ Status: 'InProgress' }), { status: 'pending' }],
+    ['Delayed', invocationReply({ Status: 'Delayed' }), { status: 'pending' }],
     [
       'Success',
-      told({ Status: 'Success', ...printed('x\nkilled pid 12, fence 7\n\n') }),
+      invocationReply({ Status: 'Success', ...printed('x\nkilled pid 12, fence 7\n\n') }),
       { status: 'succeeded', detail: 'killed pid 12, fence 7' },
     ],
     [
       'Failed',
-      told({
+      invocationReply({
         Status: 'Failed',
         ...printed('refused: late by 12 s\n\n----------ERROR-------\nfailed to run commands: exit status 11', {
           ResponseCode: 11,
@@ -272,16 +272,16 @@ describe('commandResults', () => {
     ],
     [
       'Failed without output',
-      told({ Status: 'Failed', StatusDetails: 'Failed', ...printed('') }),
+      invocationReply({ Status: 'Failed', StatusDetails: 'Failed', ...printed('') }),
       { status: 'failed', detail: 'Failed' },
     ],
     [
       'never delivered',
-      told({ Status: 'TimedOut', StatusDetails: 'Delivery Timed Out' }),
+      invocationReply({ Status: 'TimedOut', StatusDetails: 'Delivery Timed Out' }),
       { status: 'failed', detail: 'Delivery Timed Out' },
     ],
-    ['Cancelled', told({ Status: 'Cancelled' }), { status: 'failed', detail: 'Cancelled' }],
-    ['a new word', told({ Status: 'Levitating' }), { status: 'unknown', detail: 'SSM says Levitating' }],
+    ['Cancelled', invocationReply({ Status: 'Cancelled' }), { status: 'failed', detail: 'Cancelled' }],
+    ['a new word', invocationReply({ Status: 'Levitating' }), { status: 'unknown', detail: 'SSM says Levitating' }],
     [
       'denied',
       jsonError('AccessDeniedException', 'no'),

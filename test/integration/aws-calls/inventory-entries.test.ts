@@ -132,13 +132,13 @@ it('an instance that has no address yet is reported as unread', async () => {
 });
 
 describe('a target group', () => {
-  const isGone = xmlError('TargetGroupNotFound', 'One or more target groups not found');
+  const notFoundError = xmlError('TargetGroupNotFound', 'One or more target groups not found');
 
   it('that was deleted but is still attached gives no evidence about any instance', async () => {
     answer({
       DescribeAutoScalingGroups: groupXml({ targetGroups: [GREEN, BLUE] }),
-      DescribeTargetHealth: [isGone, healthXml({ [A]: 'healthy', [B]: 'unhealthy' })],
-      DescribeTargetGroups: isGone,
+      DescribeTargetHealth: [notFoundError, healthXml({ [A]: 'healthy', [B]: 'unhealthy' })],
+      DescribeTargetGroups: notFoundError,
     });
     const { instances, balancerAddresses } = await read();
     expect(instances.map(({ target }) => target)).toEqual(['healthy', 'unhealthy', 'unknown']);

@@ -139,8 +139,8 @@ describe('a failed inventory read reports the cause and the fix', () => {
       { DescribeAutoScalingGroups: 'silent' },
       /^autoscaling:DescribeAutoScalingGroups gave no answer in time/,
     ],
-  ])('%s', async (_, answers, sentence) => {
-    expect(await errorOf(answers)).toMatch(sentence);
+  ])('%s', async (_, answers, messagePattern) => {
+    expect(await errorOf(answers)).toMatch(messagePattern);
   });
 
   it('a later page that fails, since a partial list is unusable', async () => {
@@ -166,25 +166,25 @@ describe("the load balancer's addresses", () => {
   const MINUTE_MS = 60_000;
 
   it('are cached for five minutes', async () => {
-    const kept = reader();
+    const cachingReader = reader();
     const signal = AbortSignal.timeout(10_000);
-    await kept.read('blue', signal);
+    await cachingReader.read('blue', signal);
     answer({ DescribeNetworkInterfaces: interfacesXml(['10.0.3.250']) });
     nowMs += 4 * MINUTE_MS;
-    expect(addressesOf(await kept.read('blue', signal))).toEqual(['10.0.1.250', '10.0.2.250']);
+    expect(addressesOf(await cachingReader.read('blue', signal))).toEqual(['10.0.1.250', '10.0.2.250']);
     nowMs += 2 * MINUTE_MS;
-    expect(addressesOf(await kept.read('blue', signal))).toEqual(['10.0.3.250']);
+    expect(addressesOf(await cachingReader.read('blue', signal))).toEqual(['10.0.3.250']);
   });
 
   it('stay cached for at most an hour when they cannot be refreshed', async () => {
-    const kept = reader();
+    const cachingReader = reader();
     const signal = AbortSignal.timeout(10_000);
-    await kept.read('blue', signal);
+    await cachingReader.read('blue', signal);
     answer({ DescribeTargetGroups: xmlError('AccessDenied', 'no', 403) });
     nowMs += 30 * MINUTE_MS;
-    expect(addressesOf(await kept.read('blue', signal))).toEqual(['10.0.1.250', '10.0.2.250']);
+    expect(addressesOf(await cachingReader.read('blue', signal))).toEqual(['10.0.1.250', '10.0.2.250']);
     nowMs += 31 * MINUTE_MS;
-    expect(addressesOf(await kept.read('blue', signal))).toMatch(
+    expect(addressesOf(await cachingReader.read('blue', signal))).toMatch(
       /^AWS denied elasticloadbalancing:DescribeTargetGroups/,
     );
   });

@@ -7,7 +7,7 @@ import { createActuator } from '../../../src/aws/actions/actuator.ts';
 import { createFailoverReader } from '../../../src/aws/actions/failover-reader.ts';
 import type { GroupAction } from '../../../src/core/model/actions.ts';
 import type { ReplicationReport } from '../../../src/core/model/observed/failover.ts';
-import { readCourierRequest } from '../../../src/sessions/replication/event.ts';
+import { readSessionsRequest } from '../../../src/sessions/replication/event.ts';
 import { type LambdaEndpoint, lambdaEndpoint, refuse } from '../../support/aws/lambda-endpoint.ts';
 import { useWire } from '../../support/aws/use-wire.ts';
 import { SETTINGS } from '../../support/aws/wire-fleet.ts';
@@ -28,17 +28,17 @@ afterEach(async () => {
   endpoint = null;
 });
 
-const perform = async (act: GroupAction, given = settings) => {
+const perform = async (action: GroupAction, given = settings) => {
   const known = clients();
   const once = { ...known.once, ...(endpoint === null ? {} : { lambda: endpoint.client }) };
   const parts = { fleet: BLUE_GREEN_FLEET, settings: given, clients: { ...known, once }, clock };
-  return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(2_000));
+  return await createActuator(parts).perform(action, 'blue', AbortSignal.timeout(2_000));
 };
 
 describe('carry', () => {
   const OLD = { instanceId: 'i-1', address: '10.0.0.1' };
   const NEW = { instanceId: 'i-9', address: '10.0.0.9' };
-  const act: GroupAction = {
+  const action: GroupAction = {
     kind: 'carry',
     side: 'green',
     job: 7,
@@ -49,7 +49,7 @@ describe('carry', () => {
 
   it('starts replication with its source and target members', async () => {
     endpoint = await lambdaEndpoint(({ response }) => response.writeHead(202).end());
-    expect(await perform(act)).toMatchObject({ kind: 'carry', outcome: 'done' });
+    expect(await perform(action)).toMatchObject({ kind: 'carry', outcome: 'done' });
     expect(endpoint.invocations).toMatchObject([
       {
         functionName: 'quorate-courier',
@@ -74,31 +74,31 @@ describe('carry', () => {
     ['EC2 throttles Lambda', 502, 'EC2ThrottledException'],
   ])('is deferred when %s', async (_, status, code) => {
     endpoint = await lambdaEndpoint(({ response }) => refuse(response, status, code));
-    expect(await perform(act)).toMatchObject({ outcome: 'deferred' });
+    expect(await perform(action)).toMatchObject({ outcome: 'deferred' });
   });
 
   it('fails when no replication function is deployed', async () => {
-    expect(await perform(act, SETTINGS)).toMatchObject({ outcome: 'failed' });
+    expect(await perform(action, SETTINGS)).toMatchObject({ outcome: 'failed' });
   });
 });
 
 describe('session snapshots', () => {
-  const NODE = { instanceId: 'i-9', address: '10.0.0.9' };
+  const MEMBER = { instanceId: 'i-9', address: '10.0.0.9' };
 
   it.each<[GroupAction, object]>([
     [
-      { kind: 'keep', side: 'blue', nodes: [NODE] },
-      { fleet: 'shop', keep: { side: 'blue', nodes: [NODE] } },
+      { kind: 'keep', side: 'blue', nodes: [MEMBER] },
+      { fleet: 'shop', keep: { side: 'blue', nodes: [MEMBER] } },
     ],
     [
-      { kind: 'restore', side: 'green', job: 7, to: [NODE] },
-      { fleet: 'shop', job: 7, restore: { side: 'green', nodes: [NODE] } },
+      { kind: 'restore', side: 'green', job: 7, to: [MEMBER] },
+      { fleet: 'shop', job: 7, restore: { side: 'green', nodes: [MEMBER] } },
     ],
-  ])('invoke the replication function: %j', async (act, request) => {
+  ])('invoke the replication function: %j', async (action, request) => {
     endpoint = await lambdaEndpoint(({ response }) => response.writeHead(202).end());
-    expect(await perform(act)).toMatchObject({ kind: act.kind, outcome: 'done' });
+    expect(await perform(action)).toMatchObject({ kind: action.kind, outcome: 'done' });
     expect(endpoint.invocations).toEqual([expect.objectContaining({ functionName: 'quorate-courier', request })]);
-    expect(readCourierRequest(request)).toEqual({ ok: true, value: request });
+    expect(readSessionsRequest(request)).toEqual({ ok: true, value: request });
   });
 
   it('are reported in their own row', async () => {
@@ -113,10 +113,10 @@ describe('session snapshots', () => {
 });
 
 describe('endCarry', () => {
-  const act: GroupAction = { kind: 'endCarry', side: 'green', job: 7 };
+  const action: GroupAction = { kind: 'endCarry', side: 'green', job: 7 };
 
   it('writes to the replication item, and never reverts to an earlier job', async () => {
-    expect(await perform(act)).toMatchObject({ outcome: 'done' });
+    expect(await perform(action)).toMatchObject({ outcome: 'done' });
     expect(inputsOf('UpdateItem')).toMatchObject([
       {
         TableName: 'quorate',
@@ -134,12 +134,12 @@ describe('endCarry', () => {
     ['a lost reply', 'loseReply', 'unknown'],
   ])('%s', async (_, reply, outcome) => {
     answer({ UpdateItem: reply });
-    expect(await perform(act)).toMatchObject({ outcome });
+    expect(await perform(action)).toMatchObject({ outcome });
   });
 });
 
 describe('the replication report', () => {
-  const WORD: ReplicationReport = {
+  const REPORT: ReplicationReport = {
     job: 7,
     beat: 12,
     phase: 'level',
@@ -156,11 +156,11 @@ describe('the replication report', () => {
     const reader = createFailoverReader({ fleet, settings, clients: clients(), clock });
     return await reader?.courier(AbortSignal.timeout(10_000));
   };
-  const said = (text: string): WireAnswer => json({ Item: { word: { S: text } } });
+  const itemWithReport = (text: string): WireAnswer => json({ Item: { word: { S: text } } });
 
   it('is read from the replication item', async () => {
-    answer({ GetItem: said(JSON.stringify(WORD)) });
-    expect(await read()).toEqual({ ok: true, value: WORD });
+    answer({ GetItem: itemWithReport(JSON.stringify(REPORT)) });
+    expect(await read()).toEqual({ ok: true, value: REPORT });
     expect(inputsOf('GetItem')).toMatchObject([
       { TableName: 'quorate', Key: { pk: { S: 'courier#shop' } }, ConsistentRead: true },
     ]);
@@ -175,8 +175,8 @@ describe('the replication report', () => {
   });
 
   it.each<[string, WireAnswer]>([
-    ['half a word', said('{"job":7')],
-    ['another word', said(JSON.stringify({ ...WORD, phase: 'dancing' }))],
+    ['half a word', itemWithReport('{"job":7')],
+    ['another word', itemWithReport(JSON.stringify({ ...REPORT, phase: 'dancing' }))],
     ['a denied call', jsonError('AccessDeniedException', 'no')],
     ['a lost reply', 'loseReply'],
   ])('is unknown with %s', async (_, reply) => {

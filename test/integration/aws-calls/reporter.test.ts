@@ -202,17 +202,17 @@ describe('the reporter', () => {
 
   it('warns once about a failing channel, queues unsent events, and logs the recovery', async () => {
     const reporter = makeReporter();
-    const tell = async (report: TickReport, atMs: number) => {
+    const reportAt = async (report: TickReport, atMs: number) => {
       nowMs = QUIET.atMs + atMs;
       await reporter.report({ ...report, atMs: nowMs }, AbortSignal.timeout(10_000));
     };
     answer({ PutEvents: jsonError('AccessDeniedException', 'no'), PutMetricData: 'loseReply' });
-    await tell(STARTING, 0);
-    await tell(BLOCKED, 11_000);
+    await reportAt(STARTING, 0);
+    await reportAt(BLOCKED, 11_000);
     expect(warnings()).toEqual(['events cannot be sent', 'metrics cannot be sent']);
     answer({ PutEvents: accepted(10), PutMetricData: json({}) });
-    await tell(ENDED, 22_000);
-    await tell(QUIET, 23_000);
+    await reportAt(ENDED, 22_000);
+    await reportAt(QUIET, 23_000);
     expect(lines.map((line) => line.message)).toEqual(
       expect.arrayContaining(['events are sent again', 'metrics are sent again']),
     );

@@ -6,7 +6,7 @@ import { useWire } from '../../support/aws/use-wire.ts';
 import { FLEET, SETTINGS } from '../../support/aws/wire-fleet.ts';
 import { json, jsonError, xml, xmlError } from '../../support/aws/wire-server.ts';
 
-const HELD = ['HealthCheck', 'ReplaceUnhealthy'];
+const SUSPENDED = ['HealthCheck', 'ReplaceUnhealthy'];
 const { clients, wire, inputsOf, answer } = useWire(() => ({
   CreateSchedule: json({ ScheduleArn: 'arn' }),
   UpdateSchedule: json({ ScheduleArn: 'arn' }),
@@ -15,16 +15,16 @@ const { clients, wire, inputsOf, answer } = useWire(() => ({
   ResumeProcesses: xml('ResumeProcesses', ''),
 }));
 
-const perform = async (act: GroupAction, settings = SETTINGS, name = FLEET.name) => {
+const perform = async (groupAction: GroupAction, settings = SETTINGS, name = FLEET.name) => {
   const clock = { nowMs: () => 1, sleep: async () => {} };
   const parts = { fleet: { ...FLEET, name }, settings, clients: clients(), clock };
-  return await createActuator(parts).perform(act, 'blue', AbortSignal.timeout(10_000));
+  return await createActuator(parts).perform(groupAction, 'blue', AbortSignal.timeout(10_000));
 };
 const actions = () => wire().calls.map(({ action }) => action);
 
 describe('temporarily suspended processes', () => {
   const untilMs = Date.parse('2026-11-23T10:10:00.400Z');
-  const suspend: GroupAction = { kind: 'suspend', side: 'blue', processes: HELD, untilMs };
+  const suspend: GroupAction = { kind: 'suspend', side: 'blue', processes: SUSPENDED, untilMs };
 
   it('first get a schedule, which resumes them without a function', async () => {
     expect(await perform(suspend)).toMatchObject({ kind: 'suspend', outcome: 'done' });
@@ -43,7 +43,7 @@ describe('temporarily suspended processes', () => {
     const { Input } = input!['Target'] as { readonly Input: string };
     expect(JSON.parse(Input)).toEqual({
       AutoScalingGroupName: 'shop-asg',
-      ScalingProcesses: HELD,
+      ScalingProcesses: SUSPENDED,
     });
   });
 
@@ -92,7 +92,7 @@ describe('temporarily suspended processes', () => {
     const resume: GroupAction = {
       kind: 'unsuspend',
       side: 'blue',
-      processes: HELD,
+      processes: SUSPENDED,
       isScheduled: true,
     };
     expect(await perform(resume)).toMatchObject({ outcome: 'done' });

@@ -26,7 +26,7 @@ const UNTUNED = GOOD_HOST.replace('seconds=60', 'seconds=300')
   .replace('MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n', '')
   .replace('GRACEFUL', 'TERMINATE');
 /** The changes that an operator makes on the hosts to follow each remedy. */
-const BY_HAND: Readonly<Record<string, (text: string) => string>> = {
+const MANUAL_REMEDIES: Readonly<Record<string, (text: string) => string>> = {
   'heart-beat time-out': (text) => text.replace('seconds=300', 'seconds=60'),
   'no limit of Metaspace': (text) => `MaxMetaspaceSize=256m\nExitOnOutOfMemoryError=yes\n${text}`,
   'lives on without memory': (text) => `ExitOnOutOfMemoryError=yes\n${text}`,
@@ -100,7 +100,7 @@ it.skipIf(skipWithoutMoto)(
     );
     for (const { name, commands } of first) {
       for (const command of commands) await executeAwsCommand(command, clientsOf(bench));
-      host = BY_HAND[name]?.(host) ?? host;
+      host = MANUAL_REMEDIES[name]?.(host) ?? host;
     }
 
     const { findings, unread } = await audit();

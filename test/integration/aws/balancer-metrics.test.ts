@@ -65,12 +65,12 @@ describe.skipIf(skipWithoutMoto)("the load balancer's metrics", () => {
   /** The requests are backdated, so that the test need not wait for CloudWatch. */
   const servedAgo = (...minutes: readonly number[]): readonly MinuteCounts[] =>
     minutes.flatMap((ago) => served.map((each) => ({ ...each, fromMs: minuteMs(ago) })));
-  const read = async (counts: readonly MinuteCounts[], side: GroupColor = 'blue') => {
+  const read = async (counts: readonly MinuteCounts[], color: GroupColor = 'blue') => {
     bench.balancer.counts = () => counts;
     const fleet = { ...FLEET, group: GROUP, standby: { group: STANDBY, cluster: STANDBY } };
     const clock = { nowMs: () => nowMs, sleep: async () => {} };
     const metrics = createBalancerMetrics({ fleet, clock, clients });
-    return await metrics.read(side, AbortSignal.timeout(30_000));
+    return await metrics.read(color, AbortSignal.timeout(30_000));
   };
 
   it('count requests, target and load balancer 5xx responses, and the response time', async () => {

@@ -16,10 +16,10 @@ const { fleet, settings, command } = JSON.parse(process.argv[2] ?? '') as {
 };
 
 /** Longer than the function's own deadline, to allow for a busy machine. */
-const DECIDE_MS = 60_000;
+const DECISION_DEADLINE_MS = 60_000;
 const clients = createClients();
 const { name, policy } = fleet;
 const fleets = [{ name, policy, sessions: null, deps: evictionDeps(fleet, settings, clients) }];
-const context = { id: randomUUID(), untilMs: Date.now() + DECIDE_MS };
+const context = { id: randomUUID(), untilMs: Date.now() + DECISION_DEADLINE_MS };
 console.log(JSON.stringify(await handleCommand(command, fleets, context)));
 clients.destroy();

@@ -17,17 +17,17 @@ const STEPS = ['DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScali
 const run = promisify(execFile);
 
 describe.skipIf(skipWithoutMoto)('concurrent commands over the AWS wire protocol', () => {
-  let ladder: EvictionBench;
+  let bench: EvictionBench;
   let watch: Watch;
 
   beforeAll(async () => {
-    ladder = await startEvictionBench();
+    bench = await startEvictionBench();
   });
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail') console.log(watch.sentences.join('\n'), watch.commands());
     await watch?.end();
   });
-  afterAll(async () => await ladder?.close());
+  afterAll(async () => await bench?.close());
 
   /** Runs the command in its own process, like one invocation of the function. */
   const invoke = async (command: object): Promise<CommandReply> => {
@@ -38,15 +38,15 @@ describe.skipIf(skipWithoutMoto)('concurrent commands over the AWS wire protocol
     });
     return JSON.parse(stdout.trim().split('\n').at(-1) ?? '') as CommandReply;
   };
-  const rowOf = async (): Promise<Row> => {
-    const { dynamodb: dynamo } = clientsOf(ladder);
+  const loadRow = async (): Promise<Row> => {
+    const { dynamodb: dynamo } = clientsOf(bench);
     const clients = { once: { dynamo }, retried: { dynamo } };
     return await createDynamoStore({ table: watch.argument.settings.table, clients }).load('api');
   };
   /** The second-oldest member, which is not the master. */
   const victim = (): string => {
-    const address = ladder.hosts.members()[1];
-    return ladder.instances.all().findLast((each) => each.address === address)?.id ?? '?';
+    const address = bench.hosts.members()[1];
+    return bench.instances.all().findLast((each) => each.address === address)?.id ?? '?';
   };
   const evict = (instanceId: string, requestId: string) => ({
     kind: 'evict',
@@ -56,21 +56,21 @@ describe.skipIf(skipWithoutMoto)('concurrent commands over the AWS wire protocol
     by: 'test@here',
     requestId,
   });
-  const replaced = async (id: string): Promise<void> => {
-    await until(async () => ladder.instances.find(id)?.state === 'terminated');
-    await ladder.whole();
+  const untilReplaced = async (id: string): Promise<void> => {
+    await until(async () => bench.instances.find(id)?.state === 'terminated');
+    await bench.whole();
   };
   it('with the same request ID become one command with one result, decided by the running controller', async () => {
-    watch = await ladder.watch();
+    watch = await bench.watch();
     await watch.untilSaid(/^Quorate: 3 of 3/);
     const id = victim();
-    const order = evict(id, 'r-1');
+    const eviction = evict(id, 'r-1');
 
-    const replies = await Promise.all([invoke(order), invoke(order)]);
-    const other = await invoke({ ...order, reason: 'another one' });
-    await replaced(id);
-    await until(async () => (await rowOf()).state?.orders[0]?.status === 'done');
-    const later = await invoke(order);
+    const replies = await Promise.all([invoke(eviction), invoke(eviction)]);
+    const other = await invoke({ ...eviction, reason: 'another one' });
+    await untilReplaced(id);
+    await until(async () => (await loadRow()).state?.orders[0]?.status === 'done');
+    const later = await invoke(eviction);
 
     expect(replies).toEqual([
       expect.objectContaining({ ok: true, requestId: 'r-1' }),
@@ -78,7 +78,7 @@ describe.skipIf(skipWithoutMoto)('concurrent commands over the AWS wire protocol
     ]);
     expect(other).toMatchObject({ ok: false, why: 'refused' });
     expect(later).toMatchObject({ ok: true, answer: 'done' });
-    expect((await rowOf()).orders).toHaveLength(1);
+    expect((await loadRow()).orders).toHaveLength(1);
     for (const step of STEPS) expect([step, watch.calls(step).length]).toEqual([step, 1]);
     expect(watch.newcomers()).toBe(1);
   });

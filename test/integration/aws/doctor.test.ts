@@ -18,7 +18,7 @@ import { type PackagedFleet, startPackagedFleet } from '../../support/region/pac
 import { skipWithoutMoto, until } from '../../support/region/region-fixture.ts';
 
 /** IAM permissions that these tests do not use, each with the reason. */
-const NOT_HERE = {
+const EXPECTED_UNUSED = {
   'doctor/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
   'doctor/SeeSetup autoscaling:DescribeLaunchConfigurations': 'the groups have launch templates',
   'doctor/SeeSetup ec2:DescribeManagedPrefixLists':
@@ -40,16 +40,16 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
    * Retries until every check is conclusive: on a busy machine an AWS call may time out and leave a check
    * `not-checked`.
    */
-  const examine = async (trigger = 'person'): Promise<DoctorReport> =>
+  const runDoctor = async (trigger = 'person'): Promise<DoctorReport> =>
     await until(async () => {
       const { report } = (await fleet.invoke('doctor', { fleet: 'api', trigger })) as {
         report?: DoctorReport;
       };
       const checks = report?.capabilities.flatMap((each) => each.checks) ?? [];
-      const isOpen = checks.some(
+      const isInconclusive = checks.some(
         ({ status, isNotApplicable, fix }) => status === 'not-checked' && !isNotApplicable && fix === undefined,
       );
-      return !isOpen && report;
+      return !isInconclusive && report;
     });
   const keysOf = (report: DoctorReport) => failuresIn(report).map(({ key }) => key);
   const actionsSince = (from: number) => fleet.changes(from).map(({ action }) => action);
@@ -87,11 +87,11 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
       await sns.send(new UnsubscribeCommand({ SubscriptionArn }));
     const [first = [], ...others] = IN_AWS;
     for (const mistakes of [[...first, ...IN_CHANNELS], ...others])
-      expect(await playRound(site, mistakes, examine)).toEqual([]);
+      expect(await playRound(site, mistakes, runDoctor)).toEqual([]);
 
     guards.clear();
     const from = fleet.bench.journal.find().length;
-    const report = await examine();
+    const report = await runDoctor();
     expect(report.capabilities.map(({ name, status }) => `${name} ${status}`)).toEqual([
       'detect ok',
       'evict ok',
@@ -153,7 +153,7 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
 
   it('reports a load balancer that does not respond to the probers', async () => {
     isAnswering = false;
-    const report = await examine('dry-run').finally(() => {
+    const report = await runDoctor('dry-run').finally(() => {
       isAnswering = true;
     });
 
@@ -165,16 +165,16 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
     const DefaultActions = [{ Type: 'forward' as const, TargetGroupArn: world.standby?.targetGroupArn }];
     await aws.elb.send(new ModifyListenerCommand({ ListenerArn: world.listenerArn, DefaultActions }));
 
-    expect(keysOf(await examine('dry-run'))).toEqual(['failover/routing']);
+    expect(keysOf(await runDoctor('dry-run'))).toEqual(['failover/routing']);
   });
 
   it('cannot send a command or a pause through the alias that doctor and the scheduler invoke', async () => {
     const from = fleet.bench.journal.find().length;
     const [instanceId] = fleet.members();
-    const order = { kind: 'evict', fleet: 'api', instanceId, reason: 'test', by: 'test' };
+    const eviction = { kind: 'evict', fleet: 'api', instanceId, reason: 'test', by: 'test' };
 
     for (const name of ['command', 'pause', 'alarm', 'doctor']) {
-      expect(await fleet.invoke(`${name}:checks`, order)).toMatchObject({
+      expect(await fleet.invoke(`${name}:checks`, eviction)).toMatchObject({
         message: expect.stringContaining('answers only checks'),
       });
     }
@@ -184,9 +184,9 @@ describe.skipIf(skipWithoutMoto)('doctor', { timeout: 180_000 }, () => {
   it('has used every permission of its role', () => {
     const { rights } = fleet.bench;
     const own = (names: readonly string[]) => names.filter((name) => /^(doctor|stack)\//.test(name));
-    const played = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
+    const usage = { rights: { granted: own(rights.granted()), used: own(rights.used()) } };
 
-    const surplus = unusedPermissions([played], NOT_HERE);
+    const surplus = unusedPermissions([usage], EXPECTED_UNUSED);
 
     expect(surplus).toEqual([]);
   });

@@ -8,16 +8,16 @@ import { stateWith } from '../../support/region/states.ts';
 
 const [path = '', rounds = '0'] = process.argv.slice(2);
 const store = createFileStore(path);
-let won = 0;
+let successfulSaves = 0;
 for (let round = 0; round < Number(rounds); round += 1) {
   try {
     const { version } = await store.load('f');
     const write = { expectedVersion: version, state: stateWith(round), lease: null };
-    if ((await store.save('f', write)) !== 'conflict') won += 1;
+    if ((await store.save('f', write)) !== 'conflict') successfulSaves += 1;
   } catch (error) {
     // On a busy disk the other processes can hold the lock beyond the timeout. Nothing was written in that case.
     if (!(error instanceof StoreUnavailable)) throw error;
   }
 }
 store.close();
-process.stdout.write(`${won}\n`);
+process.stdout.write(`${successfulSaves}\n`);

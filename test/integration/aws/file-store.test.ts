@@ -52,9 +52,9 @@ describe('the file store shared by several processes', () => {
     const racer = join(import.meta.dirname, 'file-store-racer.ts');
     const racers = Array.from({ length: 4 }, async () => await run(process.execPath, [racer, path, '50']));
     const results = await Promise.all(racers);
-    const won = results.reduce((sum, { stdout }) => sum + Number(stdout), 0);
-    expect(won).toBeGreaterThan(0);
-    expect(await createFileStore(path).load('f')).toMatchObject({ version: won });
+    const successfulSaves = results.reduce((sum, { stdout }) => sum + Number(stdout), 0);
+    expect(successfulSaves).toBeGreaterThan(0);
+    expect(await createFileStore(path).load('f')).toMatchObject({ version: successfulSaves });
     expect(results.map(({ stderr }) => stderr)).toEqual(['', '', '', '']);
   });
 

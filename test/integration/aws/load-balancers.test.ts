@@ -31,8 +31,8 @@ import { FLEET } from '../../support/aws/wire-fleet.ts';
 import { type Bench, skipWithoutMoto, startBench, until } from '../../support/region/region-fixture.ts';
 
 const ADDRESS = '127.0.0.1';
-const PATIENCE_MS = 30_000;
-const within = (): AbortSignal => AbortSignal.timeout(PATIENCE_MS);
+const DEADLINE_MS = 30_000;
+const deadlineSignal = (): AbortSignal => AbortSignal.timeout(DEADLINE_MS);
 
 describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
   let bench: Bench;
@@ -50,13 +50,13 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     world = await createWorld(bench.clients, { standby: {}, size: 0 });
     for (const [name, value] of Object.entries(awsEnvironment(bench.endpoint))) vi.stubEnv(name, value);
     clients = createClients();
-    for (const side of ['blue', 'green'] as const) {
+    for (const color of ['blue', 'green'] as const) {
       const server = createServer(({ url, headers }, response) => {
-        if (headers['user-agent'] === 'Quorate') reached.push(side);
+        if (headers['user-agent'] === 'Quorate') reached.push(color);
         response.writeHead(url === MANAGEMENT_CHECK.path ? 404 : 200).end();
       });
       servers.push(server);
-      ports[side] = await listen(server);
+      ports[color] = await listen(server);
     }
   });
   afterEach(async () => {
@@ -88,8 +88,8 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     balancer = started;
     const { spec } = bench.balancer;
     const targetGroups = spec.targetGroups.map((group) => {
-      const side = group.arn.includes(STANDBY) ? 'green' : 'blue';
-      return { ...group, targets: [{ instanceId: side, address: ADDRESS, port: ports[side] }] };
+      const color = group.arn.includes(STANDBY) ? 'green' : 'blue';
+      return { ...group, targets: [{ instanceId: color, address: ADDRESS, port: ports[color] }] };
     });
     started.configure({ ...spec, targetGroups });
     await until(async () => started.health().some(({ state }) => state === 'healthy'));
@@ -111,12 +111,12 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
   /** Runs the verification that precedes the traffic switch in a failover. */
   const verify = async (settings: Settings = {}, more: Partial<Fleet> = {}) => {
     const router = routerOf(fleetWith(settings, more));
-    const { outcome } = await router.preview('green', within());
+    const { outcome } = await router.preview('green', deadlineSignal());
     await serve();
     const fleet = fleetWith(settings, more);
-    const request = { fleet: 'api', balancerAddresses: [ADDRESS], deadlineMs: PATIENCE_MS };
-    const reply = await withToken(localProber('a', fleet), { fleet, clients }).preview(request, within());
-    const check = judgeRequests(await router.read(within()), [reply]);
+    const request = { fleet: 'api', balancerAddresses: [ADDRESS], deadlineMs: DEADLINE_MS };
+    const reply = await withToken(localProber('a', fleet), { fleet, clients }).preview(request, deadlineSignal());
+    const check = judgeRequests(await router.read(deadlineSignal()), [reply]);
     return { rule: outcome, ...check, reached };
   };
 
@@ -176,7 +176,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     expect(await statusWith({ 'x-quorate-preview': 'api' })).toBe(302);
     expect(await statusWith({ cookie: LOGIN_COOKIE })).toBe(200);
 
-    await routerOf(fleetWith({})).switchTo('green', within());
+    await routerOf(fleetWith({})).switchTo('green', deadlineSignal());
     expect(bench.rules().filter((rule) => rule.port === undefined)).toMatchObject([
       {
         loginUrl: 'https://id.example/authorize',
@@ -206,7 +206,7 @@ describe.skipIf(skipWithoutMoto)('verifying the green group', () => {
     const settings = { arn: PLAN.firstRule };
     expect(await verify(settings)).toMatchObject(direct('failed', /no priority is free/));
 
-    await routerOf(fleetWith(settings)).switchTo('green', within());
+    await routerOf(fleetWith(settings)).switchTo('green', deadlineSignal());
     expect((await rules()).map(({ Priority }) => Priority)).toEqual(['1', 'default']);
     expect(bench.usersGo()).toEqual([world.standby?.targetGroupArn]);
   });

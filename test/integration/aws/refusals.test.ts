@@ -16,7 +16,7 @@ import { throughBus, throughTopic } from '../../unit/controller/alarms/alarms.ts
 /** The member is deregistered from the target groups of both load balancers, killed, and replaced. */
 const STEPS = ['DeregisterTargets', 'DeregisterTargets', 'SendCommand', 'TerminateInstanceInAutoScalingGroup'];
 const KILL = `${PREFIX}-kill-member`;
-const QUESTIONS = [
+const QUERIES = [
   { kind: 'status' },
   { kind: 'orders' },
   { kind: 'plan' },
@@ -26,7 +26,7 @@ const QUESTIONS = [
   { kind: 'failover', order: 'move' },
 ];
 /** IAM permissions that these tests do not use, each with the reason. */
-const NOT_HERE = {
+const EXPECTED_UNUSED = {
   'query/See ec2:DescribeSpotInstanceRequests': 'no instance here is a spot instance',
   'invoke/Undelivered sqs:SendMessage': 'the scheduler of the lab loses no tick',
   'people/Forward sns:Publish': "the lab delivers events to a topic without checking the rule's role",
@@ -44,16 +44,16 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     fleet = await startPackagedFleet();
     await fleet.whole();
   }, TIMEOUT_MS);
-  afterEach(async () => await watchAgain(), TIMEOUT_MS);
+  afterEach(async () => await resumeController(), TIMEOUT_MS);
   afterAll(async () => await fleet?.stop());
 
-  const watchAgain = async (): Promise<void> => {
+  const resumeController = async (): Promise<void> => {
     const { schedules } = fleet.bench;
     schedules.setPaused(false);
     for (const name of schedules.names().filter((each) => !isDaily(each))) schedules.fire(name);
     await fleet.whole();
   };
-  const untilUnwatched = async (): Promise<void> => {
+  const stopController = async (): Promise<void> => {
     const { schedules, lambda } = fleet.bench;
     schedules.setPaused(true);
     await lambda.kill(`${PREFIX}-schedule`);
@@ -61,14 +61,14 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     await endLease(fleet.aws.dynamodb, `${PREFIX}-state`);
     await until(async () => (await fleet.status()).lease === null);
   };
-  const now = (): number => fleet.bench.journal.find().length;
+  const journalLength = (): number => fleet.bench.journal.find().length;
   const evict = async (instanceId: string, ...more: readonly string[]) =>
     await fleet.quorate('evict', instanceId, '--reason', 'for the test', '--yes', ...more);
-  const refused = (words: string) => ({
+  const refused = (reasonPattern: string) => ({
     status: 1,
-    stderr: expect.stringMatching(new RegExp(`^refused: .*${words}`, 'm')),
+    stderr: expect.stringMatching(new RegExp(`^refused: .*${reasonPattern}`, 'm')),
   });
-  const terminated = async (instanceId: string): Promise<void> => {
+  const untilTerminated = async (instanceId: string): Promise<void> => {
     await until(async () => fleet.bench.instances.find(instanceId)?.state === 'terminated');
   };
   const stepsOf = (changes: readonly JournalEntry[]) =>
@@ -76,11 +76,11 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
 
   it('a command for an instance of another group is refused before it is stored', async () => {
     const { orders } = await fleet.status();
-    const after = now();
+    const after = journalLength();
 
-    const said = await evict(fleet.outsider);
+    const result = await evict(fleet.outsider);
 
-    expect(said).toMatchObject(refused(`${fleet.outsider} is not in the group of fleet api`));
+    expect(result).toMatchObject(refused(`${fleet.outsider} is not in the group of fleet api`));
     expect((await fleet.status()).orders).toEqual(orders);
     expect(fleet.changes(after)).toEqual([]);
   });
@@ -94,16 +94,16 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       await until(async () =>
         fleet.bench.ssm.all().some(({ instanceId, document }) => instanceId === victim && document === KILL),
       );
-      const after = now();
+      const after = journalLength();
 
-      const said = await evict(other);
+      const result = await evict(other);
       const changes = fleet.changes(after);
       release();
 
       expect(first).toMatchObject({ status: 0 });
-      expect(said).toMatchObject(refused(`one action at a time \\(I1\\): ${victim} is being removed`));
+      expect(result).toMatchObject(refused(`one action at a time \\(I1\\): ${victim} is being removed`));
       expect(changes).toEqual([]);
-      await terminated(victim);
+      await untilTerminated(victim);
     },
     TIMEOUT_MS,
   );
@@ -112,14 +112,14 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     'a command to evict the last healthy member is refused, and changes nothing',
     async () => {
       const [last = '', ...hung] = fleet.members();
-      const after = now();
+      const after = journalLength();
       for (const id of hung) fleet.hosts.signal(id, 'SIGSTOP');
       await until(async () => (await fleet.status()).cluster?.condition === 'QuorumLost');
 
-      const said = await evict(last);
+      const result = await evict(last);
 
       for (const id of hung) fleet.hosts.signal(id, 'SIGCONT');
-      expect(said).toMatchObject(
+      expect(result).toMatchObject(
         refused('quorum protection \\(I3\\): eviction would break quorum: 0 of 3 healthy, 2 required'),
       );
       expect(fleet.changes(after)).toEqual([]);
@@ -131,7 +131,7 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     'an alarm that is delivered twice on each delivery path causes one eviction',
     async () => {
       const [, victim = ''] = fleet.members();
-      await untilUnwatched();
+      await stopController();
       const alarms = fleet.bench.lambda.find(`${PREFIX}-alarm`);
       const earlier = alarms.invocations.length;
       const name = `${PREFIX}-api-twice`;
@@ -139,14 +139,14 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       const { source, resources, detail, 'detail-type': type } = throughBus(parts);
       const entry = { Source: source, DetailType: type, Resources: resources };
       const put = new PutEventsCommand({ Entries: [{ ...entry, Detail: JSON.stringify(detail) }] });
-      const after = now();
+      const after = journalLength();
       fleet.hosts.signal(victim, 'SIGSTOP');
 
       await Promise.all([fleet.aws.events.send(put), fleet.aws.events.send(put)]);
       await until(async () => (await fleet.status()).lease !== null && alarms.busy() === 1);
       const late = [await fleet.invoke('alarm', throughTopic(parts)), await fleet.invoke('alarm', throughTopic(parts))];
-      await terminated(victim);
-      await watchAgain();
+      await untilTerminated(victim);
+      await resumeController();
       await until(async () => alarms.busy() === 0);
 
       const repeated = {
@@ -168,9 +168,9 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     'a duplicate command is executed once, by the command function itself when no controller is running',
     async () => {
       const [, victim = ''] = fleet.members();
-      await untilUnwatched();
+      await stopController();
       const release = fleet.bench.ssm.hold(victim, KILL);
-      const after = now();
+      const after = journalLength();
 
       const given = [1, 2].map(async () => await evict(victim, '--request-id', 'r-1', '--no-wait'));
       await until(async () => fleet.bench.ssm.all().some((each) => each.instanceId === victim));
@@ -181,15 +181,15 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
       });
       release();
       const answers: unknown[] = [];
-      for (const question of QUESTIONS) answers.push(await fleet.ask(question));
-      const said = await Promise.all(given);
-      await watchAgain();
+      for (const query of QUERIES) answers.push(await fleet.ask(query));
+      const result = await Promise.all(given);
+      await resumeController();
 
-      expect(said.map(({ status }) => status)).toEqual([0, 0]);
+      expect(result.map(({ status }) => status)).toEqual([0, 0]);
       const changes = fleet.changes(after);
       expect(stepsOf(changes).toSorted()).toEqual(STEPS);
       expect(changes.slice(0, 3).map(({ who }) => who)).toEqual(STEPS.slice(0, 3).map(() => `${PREFIX}-command`));
-      expect(answers).toEqual(QUESTIONS.map(({ kind }) => expect.objectContaining({ ok: true, kind })));
+      expect(answers).toEqual(QUERIES.map(({ kind }) => expect.objectContaining({ ok: true, kind })));
     },
     TIMEOUT_MS,
   );
@@ -200,11 +200,11 @@ describe.skipIf(skipWithoutMoto)('on the packaged functions', () => {
     // eviction.
     // A query needs the following permission only while an instance is terminating, which here depends on timing.
     const byTiming = 'query/See elasticloadbalancing:DescribeTargetGroupAttributes';
-    const judged = (names: readonly string[]) =>
+    const inScope = (names: readonly string[]) =>
       names.filter((name) => !/^(watch|lead|doctor|stack)\//.test(name) && name !== byTiming);
-    const granted = judged(rights.granted());
+    const granted = inScope(rights.granted());
 
     expect(journal.find().filter(({ code }) => isDenial(code))).toEqual([]);
-    expect(unusedPermissions([{ rights: { granted, used: judged(rights.used()) } }], NOT_HERE)).toEqual([]);
+    expect(unusedPermissions([{ rights: { granted, used: inScope(rights.used()) } }], EXPECTED_UNUSED)).toEqual([]);
   });
 });

@@ -61,16 +61,16 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-const node = (address: string) => ({ instanceId: 'i-1', address });
+const memberAt = (address: string) => ({ instanceId: 'i-1', address });
 const request = (more: object = {}) => ({
   fleet: 'shop',
   job: 3,
-  from: { side: 'blue', nodes: [node('127.0.0.1')] },
-  to: { side: 'green', nodes: [node('127.0.0.2')] },
+  from: { side: 'blue', nodes: [memberAt('127.0.0.1')] },
+  to: { side: 'green', nodes: [memberAt('127.0.0.2')] },
   ...more,
 });
 
-const wordOf = async (fleet: string): Promise<unknown> => {
+const reportOf = async (fleet: string): Promise<unknown> => {
   const key = { pk: { S: `courier#${fleet}` } };
   const { Item } = await direct.send(new GetItemCommand({ TableName: TABLE, Key: key }));
   return JSON.parse(Item?.['word']?.S ?? 'null');
@@ -81,14 +81,14 @@ describe('the deployed replication function', () => {
     const why = 'no member of dev to read from: tried 127.0.0.1; no member of green to write to';
     for (const beat of [2, 4]) {
       await handler(request(), CONTEXT);
-      expect(await wordOf('shop')).toMatchObject({ job: 3, beat, phase: 'failed', moved: 0 });
-      expect(await wordOf('shop')).toMatchObject({ detail: expect.stringContaining(why) });
+      expect(await reportOf('shop')).toMatchObject({ job: 3, beat, phase: 'failed', moved: 0 });
+      expect(await reportOf('shop')).toMatchObject({ detail: expect.stringContaining(why) });
     }
   });
 
   it("refuses addresses outside the fleet's networks, and a fleet without sessions", async () => {
-    const strange = { side: 'green', nodes: [node('10.1.2.3')] };
-    expect(await handler(request({ job: 4, to: strange }), CONTEXT)).toMatchObject({
+    const outsideNetworks = { side: 'green', nodes: [memberAt('10.1.2.3')] };
+    expect(await handler(request({ job: 4, to: outsideNetworks }), CONTEXT)).toMatchObject({
       phase: 'failed',
       detail: 'no node of green is in the networks of fleet "shop"',
     });
@@ -99,8 +99,8 @@ describe('the deployed replication function', () => {
   });
 
   it('checks its row and the members without writing anything', async () => {
-    const before = await wordOf('shop');
-    const check = { side: 'blue', nodes: [node('127.0.0.1')] };
+    const before = await reportOf('shop');
+    const check = { side: 'blue', nodes: [memberAt('127.0.0.1')] };
     const failed = { ok: false, error: 'no member of dev answers: tried 127.0.0.1 on port 1' };
     expect(await handler({ fleet: 'shop', check }, CONTEXT)).toEqual({
       row: { ok: true },
@@ -108,7 +108,7 @@ describe('the deployed replication function', () => {
       member: failed,
       maps: failed,
     });
-    expect(await wordOf('shop')).toEqual(before);
+    expect(await reportOf('shop')).toEqual(before);
   });
 
   it('refuses an invalid request and an unknown fleet', async () => {
@@ -118,6 +118,6 @@ describe('the deployed replication function', () => {
     expect(await handler(request({ fleet: 'nobody' }), CONTEXT)).toEqual({
       stoodBack: 'its fleets (test.yml) have no nobody',
     });
-    expect(await wordOf('nobody')).toBeNull();
+    expect(await reportOf('nobody')).toBeNull();
   });
 });

@@ -6,7 +6,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { type AwsClients, createClients } from '../../../src/aws/sdk/clients.ts';
 import { createReplicationJournal } from '../../../src/aws/store/replication-journal.ts';
 import { createReplicationRow } from '../../../src/aws/store/replication-row.ts';
-import type { CourierRow, Standing } from '../../../src/sessions/replication/ports.ts';
+import type { ReplicationRecord, ReplicationRow } from '../../../src/sessions/replication/ports.ts';
 import { awsEnvironment, listen } from '../../support/aws/listen.ts';
 import { createFaultyProxy, type FaultyProxy } from '../../support/region/faulty-proxy.ts';
 
@@ -53,7 +53,7 @@ afterAll(async () => {
 
 interface Bench {
   readonly fleet: string;
-  readonly row: CourierRow;
+  readonly row: ReplicationRow;
 }
 
 const benchOf = (): Bench => {
@@ -63,7 +63,7 @@ const benchOf = (): Bench => {
 };
 
 /** Writes `endJob` as the controller does. */
-const instruct = async (fleet: string, job: number): Promise<void> => {
+const writeEndJob = async (fleet: string, job: number): Promise<void> => {
   await direct.send(
     new UpdateItemCommand({
       TableName: TABLE,
@@ -74,7 +74,7 @@ const instruct = async (fleet: string, job: number): Promise<void> => {
   );
 };
 
-const standingOf = (holder: string, beat: number, job = 3): Standing => ({
+const standingOf = (holder: string, beat: number, job = 3): ReplicationRecord => ({
   job,
   holder,
   word: {
@@ -122,7 +122,7 @@ describe('the replication row', () => {
 
   it("returns the controller's instruction, even if written before the job started", async () => {
     const { fleet, row } = benchOf();
-    await instruct(fleet, 3);
+    await writeEndJob(fleet, 3);
     expect(await row.claim(standingOf('one', 1), null)).toEqual(ok(true));
     expect(await row.report(standingOf('one', 2))).toEqual(ok({ endJob: 3 }));
   });

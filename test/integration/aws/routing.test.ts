@@ -85,22 +85,22 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
     const reading = await reader!.routing(AbortSignal.timeout(10_000));
     return reading.ok ? reading.value : reading.error;
   };
-  const lead = async (fleet: Fleet, side: GroupColor): Promise<string> => {
+  const switchTo = async (fleet: Fleet, side: GroupColor): Promise<string> => {
     const actuator = createActuator({ fleet, settings: SETTINGS, clients, clock });
     const act = { kind: 'switch', side } as const;
     return (await actuator.perform(act, 'blue', AbortSignal.timeout(10_000))).outcome;
   };
-  const led = (side: GroupColor): Routing => ({ side, preview: null });
+  const routingTo = (side: GroupColor): Routing => ({ side, preview: null });
   /**
    * Retries the switch until it is observed, as the controller does: on a busy machine a reply may miss its deadline.
    */
-  const leads = async (fleet: Fleet, side: GroupColor): Promise<void> => {
+  const untilRoutedTo = async (fleet: Fleet, side: GroupColor): Promise<void> => {
     await until(async () => {
-      await lead(fleet, side);
+      await switchTo(fleet, side);
       const seen = await read(fleet);
       return typeof seen !== 'string' && seen.side === side;
     });
-    expect(await read(fleet)).toEqual(led(side));
+    expect(await read(fleet)).toEqual(routingTo(side));
   };
 
   it('an Application Load Balancer also switches the other rules that forward to the old group', async () => {
@@ -110,11 +110,11 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
     const routing = { kind: 'application', arn, port: 80, isSecure: false } as const;
     const standby = { group: STANDBY, cluster: 'green' };
     const fleet = { ...fleetOf('api', routing), name: 'api', group: GROUP, standby };
-    const ledTo = () => bench.rules().map(({ forward }) => forward[0]?.targetGroupArn);
-    await leads(fleet, 'green');
-    expect(ledTo()).toEqual([green, green, greenAdmin]);
-    await leads(fleet, 'blue');
-    expect(ledTo()).toEqual([blue, blue, blueAdmin]);
+    const forwardTargets = () => bench.rules().map(({ forward }) => forward[0]?.targetGroupArn);
+    await untilRoutedTo(fleet, 'green');
+    expect(forwardTargets()).toEqual([green, green, greenAdmin]);
+    await untilRoutedTo(fleet, 'blue');
+    expect(forwardTargets()).toEqual([blue, blue, blueAdmin]);
   });
 
   describe('a listener of a Network Load Balancer', () => {
@@ -149,17 +149,17 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
     });
 
     it('routes to one group, then to the other, and back', async () => {
-      expect(await read(fleet)).toEqual(led('blue'));
-      await leads(fleet, 'green');
-      expect(await lead(fleet, 'green')).toBe('done');
-      await leads(fleet, 'blue');
+      expect(await read(fleet)).toEqual(routingTo('blue'));
+      await untilRoutedTo(fleet, 'green');
+      expect(await switchTo(fleet, 'green')).toBe('done');
+      await untilRoutedTo(fleet, 'blue');
     });
 
     it('shows the result of a change whose reply was lost', async () => {
       bench.faults.add({ action: 'ModifyListener', kind: 'lost-reply', count: 1 });
-      expect(await lead(fleet, 'green')).toBe('unknown');
-      expect(await read(fleet)).toEqual(led('green'));
-      await leads(fleet, 'blue');
+      expect(await switchTo(fleet, 'green')).toBe('unknown');
+      expect(await read(fleet)).toEqual(routingTo('green'));
+      await untilRoutedTo(fleet, 'blue');
     });
   });
 
@@ -193,9 +193,9 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
     });
 
     it('routes to the instances of one group, then to those of the other, including new ones', async () => {
-      await leads(fleet, 'blue');
+      await untilRoutedTo(fleet, 'blue');
       await until(async () => (await registered()) === 1);
-      await leads(fleet, 'green');
+      await untilRoutedTo(fleet, 'green');
       await until(async () => (await registered()) === 2);
       await scale('classic-green', 3);
       await until(async () => (await registered()) === 3);
@@ -203,24 +203,24 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
 
     it('resumes a partial switch when the second of its two calls failed or its reply was lost', async () => {
       bench.faults.add({ action: 'AttachLoadBalancers', kind: 'error', count: 1 });
-      expect(await lead(fleet, 'blue')).toBe('unknown');
+      expect(await switchTo(fleet, 'blue')).toBe('unknown');
       expect(await read(fleet)).toEqual({ side: null, preview: null, isHalf: true });
       bench.faults.add({ action: 'AttachLoadBalancers', kind: 'lost-reply', count: 1 });
-      expect(await lead(fleet, 'blue')).toBe('unknown');
-      expect(await read(fleet)).toEqual(led('blue'));
+      expect(await switchTo(fleet, 'blue')).toBe('unknown');
+      expect(await read(fleet)).toEqual(routingTo('blue'));
     });
 
     it('does not start the second step before the first is confirmed', async () => {
       bench.faults.add({ action: 'DetachLoadBalancers', kind: 'lost-reply', count: 1 });
-      expect(await lead(fleet, 'green')).toBe('unknown');
+      expect(await switchTo(fleet, 'green')).toBe('unknown');
       expect(await read(fleet)).toMatchObject({ isHalf: true });
-      await leads(fleet, 'green');
+      await untilRoutedTo(fleet, 'green');
     });
   });
 
   describe('weighted records of Route 53', () => {
     let zone: string;
-    let names: Route53Client;
+    let route53: Route53Client;
     const fleet = (): Fleet => fleetOf('api', { kind: 'record', zone, name: NAME, type: 'CNAME' });
     const record = (SetIdentifier: string, Weight: number | undefined): ResourceRecordSet => ({
       Name: NAME,
@@ -231,7 +231,7 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
       ResourceRecords: [{ Value: `${SetIdentifier}.example.com` }],
     });
     const change = async (Action: 'UPSERT' | 'DELETE', ...records: readonly ResourceRecordSet[]) =>
-      await names.send(
+      await route53.send(
         new ChangeResourceRecordSetsCommand({
           HostedZoneId: zone,
           ChangeBatch: {
@@ -241,14 +241,14 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
       );
     const records = async () => {
       const list = new ListResourceRecordSetsCommand({ HostedZoneId: zone });
-      const { ResourceRecordSets = [] } = await names.send(list);
+      const { ResourceRecordSets = [] } = await route53.send(list);
       return ResourceRecordSets.filter(({ Type }) => Type === 'CNAME');
     };
 
     beforeAll(async () => {
       // This client lacks the adapters' deadlines, because moto's first call to a service is slow.
-      names = new Route53Client({});
-      const { HostedZone } = await names.send(
+      route53 = new Route53Client({});
+      const { HostedZone } = await route53.send(
         new CreateHostedZoneCommand({ Name: 'example.com', CallerReference: 'test' }),
       );
       zone = HostedZone!.Id!.replace('/hostedzone/', '');
@@ -260,12 +260,12 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
     });
 
     it('route to one group, then to the other, and only their weights change', async () => {
-      expect(await read(fleet())).toEqual(led('blue'));
+      expect(await read(fleet())).toEqual(routingTo('blue'));
       const before = await records();
-      await leads(fleet(), 'green');
+      await untilRoutedTo(fleet(), 'green');
       const withoutWeight = (each: ResourceRecordSet) => ({ ...each, Weight: null });
       expect((await records()).map(withoutWeight)).toEqual(before.map(withoutWeight));
-      await leads(fleet(), 'blue');
+      await untilRoutedTo(fleet(), 'blue');
     });
 
     it('route to neither group when both or neither have a weight', async () => {
@@ -279,15 +279,15 @@ describe.skipIf(skipWithoutMoto)('routing traffic to one of two groups', () => {
     it('must be exactly two, otherwise the active group is unknown', async () => {
       await change('UPSERT', record('red', 1));
       expect(await read(fleet())).toContain('is not the name of two records');
-      expect(await lead(fleet(), 'green')).toBe('failed');
+      expect(await switchTo(fleet(), 'green')).toBe('failed');
       await change('DELETE', record('red', 1));
-      expect(await read(fleet())).toEqual(led('blue'));
+      expect(await read(fleet())).toEqual(routingTo('blue'));
     });
 
     it('must have no health checks, with which Route 53 would fail back on its own', async () => {
       await change('UPSERT', { ...record('blue', 1), HealthCheckId: 'a-check' });
       expect(await read(fleet())).toContain('has a record with a health check');
-      expect(await lead(fleet(), 'green')).toBe('failed');
+      expect(await switchTo(fleet(), 'green')).toBe('failed');
     });
   });
 });

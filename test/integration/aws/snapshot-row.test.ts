@@ -9,7 +9,7 @@ import { createSnapshotRow, readSnapshotReport } from '../../../src/aws/store/sn
 import { awsEnvironment, listen } from '../../support/aws/listen.ts';
 
 const TABLE = 'quorate-vault';
-const WORD = { takenAtMs: 5, entries: 3, bytes: 900, tookMs: 40, error: null };
+const REPORT = { takenAtMs: 5, entries: 3, bytes: 900, tookMs: 40, error: null };
 
 let database: Server;
 let clients: AwsClients;
@@ -50,10 +50,10 @@ describe('the snapshot row', () => {
     expect(await row.claim('first', 100, 200)).toEqual(held);
     expect(await row.claim('second', 150, 250)).toEqual({ ok: true, value: 'taken' });
     expect(await row.claim('second', 201, 300)).toEqual(held);
-    expect(await row.finish('first', WORD)).toMatchObject({ ok: true });
+    expect(await row.finish('first', REPORT)).toMatchObject({ ok: true });
     expect(await row.claim('third', 250, 350)).toEqual({ ok: true, value: 'taken' });
-    await row.finish('second', WORD);
-    expect(await row.claim('third', 250, 350)).toEqual({ ok: true, value: { before: WORD } });
+    await row.finish('second', REPORT);
+    expect(await row.claim('third', 250, 350)).toEqual({ ok: true, value: { before: REPORT } });
   });
 
   it('returns the latest report, even while the next snapshot is being taken', async () => {
@@ -61,9 +61,9 @@ describe('the snapshot row', () => {
     expect(await read()).toEqual({ ok: true, value: null });
     await row.claim('first', 100, 200);
     expect(await read()).toEqual({ ok: true, value: null });
-    await row.finish('first', WORD);
+    await row.finish('first', REPORT);
     await row.claim('second', 300, 400);
-    expect(await read()).toEqual({ ok: true, value: WORD });
+    expect(await read()).toEqual({ ok: true, value: REPORT });
   });
 
   it('returns an error when the table does not exist', async () => {

@@ -13,7 +13,7 @@ import { type Bench, skipWithoutMoto, startBench } from '../../support/region/re
 interface Statement {
   readonly Sid: string;
 }
-interface Sides {
+interface StandbyModule {
   readonly sideResources: (of: object) => {
     readonly CourierRole: {
       readonly Properties: {
@@ -25,11 +25,11 @@ interface Sides {
 
 const BUCKET = 'shop-vault';
 const keyOf = (id: string): string => `arn:aws:kms:eu-central-1:123456789012:key/${id}`;
-const PLACE = { bucket: BUCKET, key: keyOf('own') };
-const FLEET = { name: 'api', routing: null, policy: { mode: 'act' }, sessions: { vault: PLACE } };
+const LOCATION = { bucket: BUCKET, key: keyOf('own') };
+const FLEET = { name: 'api', routing: null, policy: { mode: 'act' }, sessions: { vault: LOCATION } };
 
 const statements = (): readonly Statement[] => {
-  const { sideResources } = createRequire(import.meta.url)('../../../infra/stack/standby.cjs') as Sides;
+  const { sideResources } = createRequire(import.meta.url)('../../../infra/stack/standby.cjs') as StandbyModule;
   const { CourierRole } = sideResources({ fleets: [FLEET], stack: 'quorate-test' });
   const [policy] = CourierRole.Properties.Policies;
   return policy.PolicyDocument.Statement.filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));
@@ -37,10 +37,10 @@ const statements = (): readonly Statement[] => {
 
 describe.skipIf(skipWithoutMoto)('the snapshot bucket on S3', () => {
   let bench: Bench;
-  let courier: S3Client;
+  let replicationClient: S3Client;
   let admin: S3Client;
   const dropping = createServer((request) => request.destroy());
-  let deadEnd = '';
+  let droppingEndpoint = '';
 
   const clientOf = (accessKeyId: string, endpoint = bench.endpoint): S3Client =>
     new S3Client({
@@ -49,32 +49,33 @@ describe.skipIf(skipWithoutMoto)('the snapshot bucket on S3', () => {
       credentials: { accessKeyId, secretAccessKey: 'x' },
       maxAttempts: 1,
     });
-  const vaultOf = (client: S3Client, fleet = 'api', place = PLACE) => createSnapshotBucket(client, fleet, place);
+  const bucketOf = (client: S3Client, fleet = 'api', location = LOCATION) =>
+    createSnapshotBucket(client, fleet, location);
 
   beforeAll(async () => {
     bench = await startBench();
-    deadEnd = `http://127.0.0.1:${await listen(dropping)}`;
+    droppingEndpoint = `http://127.0.0.1:${await listen(dropping)}`;
     const Resources = { Role: roleOf('courier', statements()), Courier: functionOf('courier') };
     await bench.deployTemplate({ Resources }, { codeDirectory: writeEcho(), usesNamespaces: false });
-    courier = clientOf(bench.lambda.find('courier').accessKeyId);
+    replicationClient = clientOf(bench.lambda.find('courier').accessKeyId);
     admin = clientOf('admin');
     await admin.send(new CreateBucketCommand({ Bucket: BUCKET }));
   });
   afterAll(async () => {
-    for (const client of [courier, admin]) client?.destroy();
+    for (const client of [replicationClient, admin]) client?.destroy();
     dropping.close();
     await bench?.stop();
   });
 
   it('returns a stored object, and lists it until it is removed', async () => {
-    const vault = vaultOf(courier);
+    const snapshots = bucketOf(replicationClient);
     const bytes = Buffer.alloc(3 * 1024 * 1024, 'session');
     const beganMs = Date.now();
-    expect(await vault.put('g/part-0', bytes)).toEqual({ ok: true, value: null });
-    expect(await vault.put('g/manifest.json', Buffer.from('{}'))).toMatchObject({ ok: true });
-    const got = await vault.get('g/part-0');
+    expect(await snapshots.put('g/part-0', bytes)).toEqual({ ok: true, value: null });
+    expect(await snapshots.put('g/manifest.json', Buffer.from('{}'))).toMatchObject({ ok: true });
+    const got = await snapshots.get('g/part-0');
     expect(got.ok && got.value.equals(bytes)).toBe(true);
-    const listed = await vault.list();
+    const listed = await snapshots.list();
     expect(listed).toMatchObject({
       ok: true,
       value: [
@@ -84,53 +85,53 @@ describe.skipIf(skipWithoutMoto)('the snapshot bucket on S3', () => {
     });
     const modifiedAtMs = listed.ok ? listed.value[0]?.modifiedAtMs : 0;
     expect(Math.abs((modifiedAtMs ?? 0) - beganMs)).toBeLessThan(60_000);
-    expect(await vault.remove(['g/manifest.json', 'g/part-0'])).toEqual({ ok: true, value: null });
-    expect(await vault.list()).toEqual({ ok: true, value: [] });
-    expect(await vault.remove([])).toEqual({ ok: true, value: null });
+    expect(await snapshots.remove(['g/manifest.json', 'g/part-0'])).toEqual({ ok: true, value: null });
+    expect(await snapshots.list()).toEqual({ ok: true, value: [] });
+    expect(await snapshots.remove([])).toEqual({ ok: true, value: null });
   });
 
   it.each([
-    ['a bucket that it may list', () => vaultOf(courier), { status: 'ok' }],
+    ['a bucket that it may list', () => bucketOf(replicationClient), { status: 'ok' }],
     [
       'a bucket that does not exist',
-      () => vaultOf(admin, 'api', { ...PLACE, bucket: 'shop-vualt' }),
+      () => bucketOf(admin, 'api', { ...LOCATION, bucket: 'shop-vualt' }),
       { status: 'failed', fix: expect.stringContaining('set sessions.vault.bucket') },
     ],
     [
       'a bucket that it may not list',
-      () => vaultOf(courier, 'web'),
+      () => bucketOf(replicationClient, 'web'),
       { status: 'failed', fix: expect.stringContaining('set sessions.vault.bucket') },
     ],
     [
       'no route to S3',
-      () => vaultOf(clientOf('admin', deadEnd)),
+      () => bucketOf(clientOf('admin', droppingEndpoint)),
       {
         status: 'failed',
         fix: expect.stringContaining('endpoint for com.amazonaws.eu-central-1.s3'),
       },
     ],
-  ])('lets doctor diagnose %s', async (_, vault, expected) => {
+  ])('lets doctor diagnose %s', async (_, snapshots, expected) => {
     const unasked = { ok: false, error: 'not asked' };
     const value = {
       row: { ok: true },
-      bucket: await vault().list(),
+      bucket: await snapshots().list(),
       member: unasked,
       maps: unasked,
     };
-    const examination = {
+    const context = {
       deps: { checkReplication: async () => ({ ok: true, value }) },
       own: { region: 'eu-central-1' },
       members: [],
       network: async () => null,
     } as unknown as CheckContext;
 
-    const checks = await checkSessions(examination);
+    const checks = await checkSessions(context);
 
     expect(checks.find(({ id }) => id === 'bucket')).toMatchObject(expected);
   });
 
   it('reports a missing object', async () => {
-    expect(await vaultOf(courier).get('g/none')).toMatchObject({
+    expect(await bucketOf(replicationClient).get('g/none')).toMatchObject({
       ok: false,
       error: expect.stringContaining('NoSuchKey'),
     });
@@ -138,25 +139,25 @@ describe.skipIf(skipWithoutMoto)('the snapshot bucket on S3', () => {
 
   it("denies access to the rest of the bucket, and with any KMS key but the fleet's", async () => {
     const denied = (action: string) => ({ ok: false, error: expect.stringContaining(action) });
-    const other = vaultOf(courier, 'web');
-    await vaultOf(admin, 'web').put('g/part-0', Buffer.from('x'));
+    const other = bucketOf(replicationClient, 'web');
+    await bucketOf(admin, 'web').put('g/part-0', Buffer.from('x'));
     expect(await other.put('g/part-1', Buffer.from('x'))).toMatchObject(denied('s3:PutObject'));
     expect(await other.get('g/part-0')).toMatchObject(denied('s3:GetObject'));
     expect(await other.list()).toMatchObject(denied('s3:ListBucket'));
     expect(await other.remove(['g/part-0'])).toMatchObject(denied('s3:DeleteObject'));
-    const foreign = vaultOf(courier, 'api', { ...PLACE, key: keyOf('foreign') });
+    const foreign = bucketOf(replicationClient, 'api', { ...LOCATION, key: keyOf('foreign') });
     expect(await foreign.put('g/part-0', Buffer.from('x'))).toMatchObject(denied('s3:PutObject'));
-    await vaultOf(admin, 'api', { ...PLACE, key: keyOf('foreign') }).put('h/a', Buffer.from('x'));
-    expect(await vaultOf(courier).get('h/a')).toMatchObject(denied('s3:GetObject'));
+    await bucketOf(admin, 'api', { ...LOCATION, key: keyOf('foreign') }).put('h/a', Buffer.from('x'));
+    expect(await bucketOf(replicationClient).get('h/a')).toMatchObject(denied('s3:GetObject'));
   });
 
   it('rejects an object that is not encrypted with its key, even if it is readable', async () => {
     const error = 'it is not encrypted with the key of the fleets file';
-    const vault = vaultOf(admin);
-    await vaultOf(admin, 'api', { ...PLACE, key: keyOf('foreign') }).put('i/a', Buffer.from('x'));
-    expect(await vault.get('i/a')).toEqual({ ok: false, error });
+    const snapshots = bucketOf(admin);
+    await bucketOf(admin, 'api', { ...LOCATION, key: keyOf('foreign') }).put('i/a', Buffer.from('x'));
+    expect(await snapshots.get('i/a')).toEqual({ ok: false, error });
     const plain = { Bucket: BUCKET, Key: 'quorate/api/i/b', Body: 'x' };
     await admin.send(new PutObjectCommand(plain));
-    expect(await vault.get('i/b')).toEqual({ ok: false, error });
+    expect(await snapshots.get('i/b')).toEqual({ ok: false, error });
   });
 });

@@ -9,7 +9,7 @@ const FLEETS = `
 fleets:
   api: { group: api-servers, networks: [10.77.0.0/16], member: { service: api.service } }
 `;
-const NOBODY = 'i-0feedbeef00000001';
+const UNKNOWN_INSTANCE = 'i-0feedbeef00000001';
 
 describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
   let packaged: Packaged;
@@ -21,7 +21,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
 
   const invoke = async (name: string, event: unknown): Promise<unknown> => await packaged.invoke(name, event);
   const alarm = (more: Partial<AlarmParts> = {}) => direct({ atMs: Date.now(), dimensions: { Fleet: 'api' }, ...more });
-  const watched = async (): Promise<void> => {
+  const untilLeaseHeld = async (): Promise<void> => {
     await until(async () => {
       const status = await packaged.ask({ kind: 'status' });
       return (status as { report: { lease: unknown } }).report.lease;
@@ -29,7 +29,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
   };
 
   it('handle an alarm: the running controller continues, and foreign alarms are refused with a reason', async () => {
-    await watched();
+    await untilLeaseHeld();
 
     const woken = await invoke('alarm', alarm());
     const over = await invoke('alarm', alarm({ state: 'OK' }));
@@ -78,7 +78,7 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
   });
 
   it('answer queries, and refuse anything else', async () => {
-    await watched();
+    await untilLeaseHeld();
 
     const plan = await packaged.ask({ kind: 'plan' });
     const explain = await packaged.ask({ kind: 'explain' });
@@ -91,17 +91,17 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
   });
 
   it('refuse commands for unknown instances before anything is stored', async () => {
-    const order = {
+    const eviction = {
       kind: 'evict',
       fleet: 'api',
-      instanceId: NOBODY,
+      instanceId: UNKNOWN_INSTANCE,
       reason: 'x',
       by: 'me',
       requestId: 'r-1',
     };
 
-    const unknown = await invoke('command', order);
-    const shell = await invoke('command', { ...order, instanceId: 'i-1;reboot' });
+    const unknown = await invoke('command', eviction);
+    const shell = await invoke('command', { ...eviction, instanceId: 'i-1;reboot' });
     const orders = await packaged.ask({ kind: 'orders' });
 
     expect(unknown).toMatchObject({ ok: false, why: 'refused' });
@@ -110,10 +110,10 @@ describe.skipIf(skipWithoutMoto)('the packaged functions', () => {
   });
 
   it('are invoked by name from the CLI', async () => {
-    await watched();
+    await untilLeaseHeld();
 
     const explain = await packaged.quorate('explain');
-    const evict = await packaged.quorate('evict', NOBODY, '--reason', 'x', '--yes');
+    const evict = await packaged.quorate('evict', UNKNOWN_INSTANCE, '--reason', 'x', '--yes');
     const elsewhere = await packaged.quorate('plan', '--stage', 'other');
 
     expect(explain.stdout).toMatch(/^api {2}\w+: /);

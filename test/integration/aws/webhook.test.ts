@@ -42,7 +42,7 @@ describe.skipIf(skipWithoutMoto)('the webhook of a fleet', () => {
     }));
     await aws.events.send(new PutEventsCommand({ Entries }));
   };
-  const heard = () => bench.posted.map(({ body }) => JSON.parse(body) as { 'detail-type': string; detail: object });
+  const received = () => bench.posted.map(({ body }) => JSON.parse(body) as { 'detail-type': string; detail: object });
 
   it('receives only the failover events, before and after the switch, including which users are logged out', async () => {
     const switching = { ...FAILOVER, phase: 'switch' } as const;
@@ -52,13 +52,13 @@ describe.skipIf(skipWithoutMoto)('the webhook of a fleet', () => {
     await report({ failoverBefore: switching, failover: draining });
     await report({ failoverBefore: draining, failover: null });
 
-    expect(heard().map((event) => event['detail-type'])).toEqual([
+    expect(received().map((event) => event['detail-type'])).toEqual([
       'FailoverStarted',
       'UsersMoving',
       'UsersMoved',
       'FailoverEnded',
     ]);
-    expect(heard()[1]?.detail).toMatchObject({
+    expect(received()[1]?.detail).toMatchObject({
       fleet: 'shop',
       from: 'blue',
       to: 'green',

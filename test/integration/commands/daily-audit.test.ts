@@ -20,14 +20,14 @@ describe('the daily audit', () => {
 
   /** @returns the notifications that were sent */
   const audit = async (): Promise<readonly Advice[]> => {
-    const told: Advice[] = [];
+    const notifications: Advice[] = [];
     const { fleet } = GOOD_FACTS;
     const sources = { fleet, clients: clients(), store, stage: 'prod', nowMs: T0 };
     await auditDaily(sources, async (advice) => {
-      told.push(advice);
+      notifications.push(advice);
       await Promise.resolve();
     });
-    return told;
+    return notifications;
   };
   const slowHeartbeat = outputOf(GOOD_HOST.replace('seconds=60', 'seconds=300'));
 

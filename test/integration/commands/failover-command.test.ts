@@ -4,13 +4,13 @@ import type { Failover } from '../../../src/core/model/stored/failover.ts';
 import { FLEETS, NOW_MS, quorate, quorateAsked, watched } from '../../support/cli/cli.ts';
 import { type Answer, startFunctions, TARGET } from '../../support/cli/functions.ts';
 
-const ORDER = ['--reason', 'new version', '--request-id', 'r-1'] as const;
+const COMMAND_FLAGS = ['--reason', 'new version', '--request-id', 'r-1'] as const;
 
 const accepts: Answer = {
   returns: { ok: true, answer: 'accepted', requestId: 'r-1', message: 'move begun' },
 };
 
-const STORY = {
+const PROGRESS = {
   fence: 4,
   orderId: 'r-1',
   path: 'move',
@@ -21,7 +21,7 @@ const STORY = {
   startedAtMs: NOW_MS,
 };
 
-const ordersWith = (status: string, failover: object | null, detail = 'done'): Answer => ({
+const commandsReply = (status: string, failover: object | null, detail = 'done'): Answer => ({
   returns: {
     ok: true,
     kind: 'orders',
@@ -39,7 +39,7 @@ const ordersWith = (status: string, failover: object | null, detail = 'done'): A
 const startWith = async (...answers: readonly Answer[]) => {
   const left = [...answers];
   return await startFunctions(({ functionName }) =>
-    functionName.endsWith('-command') ? accepts : (left.shift() ?? ordersWith('done', null)),
+    functionName.endsWith('-command') ? accepts : (left.shift() ?? commandsReply('done', null)),
   );
 };
 
@@ -62,7 +62,7 @@ const REPORT = {
 };
 
 describe('quorate failover --dry-run', () => {
-  const told = (report: object): Answer => ({
+  const dryRunReply = (report: object): Answer => ({
     returns: { ok: true, kind: 'failover', report: { ...REPORT, ...report } },
   });
 
@@ -76,14 +76,14 @@ describe('quorate failover --dry-run', () => {
       capabilities: [{ name: 'failover', status, checks }],
     };
     return await startFunctions(({ functionName }) =>
-      functionName.endsWith('-doctor') ? { returns: { ok: true, report } } : told({}),
+      functionName.endsWith('-doctor') ? { returns: { ok: true, report } } : dryRunReply({}),
     );
   };
 
   it('only queries, and prints the path, its steps and the expected loss', async () => {
-    const asked = await startChecked('ok');
+    const invocations = await startChecked('ok');
     const { exit, out } = await quorate('failover', '--dry-run');
-    expect(asked).toEqual([
+    expect(invocations).toEqual([
       {
         functionName: 'quorate-prod-query',
         event: { kind: 'failover', fleet: 'api', order: 'failover' },
@@ -116,9 +116,9 @@ describe('quorate failover --dry-run', () => {
 
   it('does not wait for doctor in an emergency', async () => {
     const cluster = { ...REPORT.cluster, condition: 'QuorumLost' };
-    const asked = await startFunctions(() => told({ cluster }));
+    const invocations = await startFunctions(() => dryRunReply({ cluster }));
     await quorate('failover', '--dry-run');
-    expect(asked).toHaveLength(1);
+    expect(invocations).toHaveLength(1);
   });
 
   it('shows the size of each map, and whether it is copied', async () => {
@@ -126,7 +126,7 @@ describe('quorate failover --dry-run', () => {
       { name: 'sessions', size: 0, isNamed: true },
       { name: '_web_My Shop', size: 30, isNamed: false },
     ];
-    await startFunctions(() => told({ maps }));
+    await startFunctions(() => dryRunReply({ maps }));
     const { out } = await quorate('failover', '--dry-run');
     expect(out).toContain(
       'maps       "sessions" (0 entries): copied\n           "_web_My Shop" (30 entries): not copied',
@@ -135,32 +135,32 @@ describe('quorate failover --dry-run', () => {
 
   it('previews a switchover with --planned, and fails if the command would be refused', async () => {
     const refused = { status: 'refused', detail: 'I5: the fleet is in shadow mode' };
-    const asked = await startFunctions(() => told({ verdict: 'unhealthy', answer: refused }));
+    const invocations = await startFunctions(() => dryRunReply({ verdict: 'unhealthy', answer: refused }));
     const { exit, out } = await quorate('failover', '--dry-run', '--planned', '--json');
-    expect(asked[0]?.event).toMatchObject({ order: 'move' });
+    expect(invocations[0]?.event).toMatchObject({ order: 'move' });
     expect([exit, JSON.parse(out)]).toMatchObject([1, { answer: refused }]);
   });
 });
 
 describe('quorate failover', () => {
   it('forwards --allow-empty-maps', async () => {
-    const asked = await startWith();
-    await quorate('failover', '--planned', '--allow-empty-maps', ...ORDER, '--yes');
-    expect(asked[0]?.event).toMatchObject({ kind: 'move', allowEmptyMaps: true });
+    const invocations = await startWith();
+    await quorate('failover', '--planned', '--allow-empty-maps', ...COMMAND_FLAGS, '--yes');
+    expect(invocations[0]?.event).toMatchObject({ kind: 'move', allowEmptyMaps: true });
   });
 
   it('sends the command, and follows the failover until it ends', async () => {
-    const asked = await startWith(
-      ordersWith('accepted', STORY),
-      ordersWith('accepted', { ...STORY, words: 'draining the old group' }),
-      ordersWith('done', null),
+    const invocations = await startWith(
+      commandsReply('accepted', PROGRESS),
+      commandsReply('accepted', { ...PROGRESS, words: 'draining the old group' }),
+      commandsReply('done', null),
     );
-    const { exit, out, error } = await quorate('failover', '--planned', ...ORDER, '--yes');
-    expect(asked[0]).toMatchObject({
+    const { exit, out, error } = await quorate('failover', '--planned', ...COMMAND_FLAGS, '--yes');
+    expect(invocations[0]).toMatchObject({
       functionName: 'quorate-prod-command',
       event: { kind: 'move', fleet: 'api', reason: 'new version', requestId: 'r-1' },
     });
-    expect(asked[0]?.event).not.toHaveProperty('instanceId');
+    expect(invocations[0]?.event).not.toHaveProperty('instanceId');
     expect([exit, out]).toEqual([0, 'done: done']);
     expect(error.split('\n')).toEqual([
       `asking fleet api (${TARGET}) to switch over to the standby group, request id r-1`,
@@ -173,40 +173,40 @@ describe('quorate failover', () => {
 
   it('reports a rolled-back failover as refused, with the reason', async () => {
     await startWith(
-      ordersWith('accepted', { ...STORY, undoneFor: 'it does not form' }),
-      ordersWith('refused', null, 'undone: it does not form'),
+      commandsReply('accepted', { ...PROGRESS, undoneFor: 'it does not form' }),
+      commandsReply('refused', null, 'undone: it does not form'),
     );
-    const { exit, error } = await quorate('failover', ...ORDER, '--yes');
+    const { exit, error } = await quorate('failover', ...COMMAND_FLAGS, '--yes');
     expect(exit).toBe(1);
     expect(error).toContain('because it does not form');
     expect(error).toContain('refused: undone: it does not form');
   });
 
   it("asks the operator to type the fleet's name, and requires a reason", async () => {
-    const asked = await startWith();
-    expect((await quorateAsked('web', 'failover', ...ORDER)).exit).toBe(1);
-    expect((await quorate('failover', ...ORDER)).exit).toBe(2);
+    const invocations = await startWith();
+    expect((await quorateAsked('web', 'failover', ...COMMAND_FLAGS)).exit).toBe(1);
+    expect((await quorate('failover', ...COMMAND_FLAGS)).exit).toBe(2);
     expect((await quorate('failover', '--yes')).exit).toBe(2);
-    expect(asked.map(({ event }) => event)).toEqual([{ kind: 'failover', fleet: 'api', order: 'failover' }]);
-    expect((await quorateAsked('api', 'failover', ...ORDER)).exit).toBe(0);
+    expect(invocations.map(({ event }) => event)).toEqual([{ kind: 'failover', fleet: 'api', order: 'failover' }]);
+    expect((await quorateAsked('api', 'failover', ...COMMAND_FLAGS)).exit).toBe(0);
   });
 });
 
 describe('quorate retire', () => {
   it('warns what will be lost, and sends the command', async () => {
-    const asked = await startWith();
-    const { exit, error } = await quorateAsked('api', 'retire', ...ORDER, '--no-wait');
+    const invocations = await startWith();
+    const { exit, error } = await quorateAsked('api', 'retire', ...COMMAND_FLAGS, '--no-wait');
     expect(error).toContain('Sessions that only its members hold are lost');
-    expect(asked).toMatchObject([{ event: { kind: 'retire', fleet: 'api' } }]);
+    expect(invocations).toMatchObject([{ event: { kind: 'retire', fleet: 'api' } }]);
     expect(exit).toBe(0);
   });
 });
 
 describe('quorate abort', () => {
   it('sends the abort command through the same function', async () => {
-    const asked = await startWith();
-    const { exit } = await quorate('abort', ...ORDER, '--yes', '--no-wait');
-    expect(asked).toMatchObject([{ event: { kind: 'abort', fleet: 'api' } }]);
+    const invocations = await startWith();
+    const { exit } = await quorate('abort', ...COMMAND_FLAGS, '--yes', '--no-wait');
+    expect(invocations).toMatchObject([{ event: { kind: 'abort', fleet: 'api' } }]);
     expect(exit).toBe(0);
     expect((await quorate('abort', '--yes')).exit).toBe(2);
   });

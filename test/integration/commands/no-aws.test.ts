@@ -5,7 +5,7 @@ import { newFile, quorate } from '../../support/cli/cli.ts';
 import { COMMANDS } from '../../support/cli/commands.ts';
 
 /** The environment variables from which the SDK reads a region or credentials. */
-const PLACES = [
+const AWS_VARIABLES = [
   'AWS_REGION',
   'AWS_DEFAULT_REGION',
   'AWS_PROFILE',
@@ -18,7 +18,7 @@ const PLACES = [
 ];
 
 beforeEach(() => {
-  for (const name of PLACES) vi.stubEnv(name, undefined);
+  for (const name of AWS_VARIABLES) vi.stubEnv(name, undefined);
   vi.stubEnv('AWS_CONFIG_FILE', newFile(''));
   vi.stubEnv('AWS_SHARED_CREDENTIALS_FILE', newFile(''));
   vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true');
@@ -31,15 +31,15 @@ afterEach(() => {
 const ALL: typeof COMMANDS = [...COMMANDS, ['nothing was deployed: ', 'deploy'], ['not removed: ', 'remove']];
 
 /** Finds the error line among the progress lines and suggested fixes. */
-const answerIn = (error: string, lead: string): string | undefined =>
-  error.split('\n').find((line) => line.startsWith(lead));
+const errorLineIn = (error: string, prefix: string): string | undefined =>
+  error.split('\n').find((line) => line.startsWith(prefix));
 
 describe('without a region', () => {
-  it.each(ALL)('%s is the error from %s %s, with the variable to set', async (lead, ...args) => {
+  it.each(ALL)('%s is the error from %s %s, with the variable to set', async (prefix, ...args) => {
     const { exit, out, error } = await quorate(...args);
 
     expect([exit, out]).toEqual([3, '']);
-    expect(answerIn(error, lead)).toMatch(/; set AWS_REGION /);
+    expect(errorLineIn(error, prefix)).toMatch(/; set AWS_REGION /);
     expect(error).not.toContain('next tick');
   });
 });
@@ -49,11 +49,11 @@ describe('without credentials', () => {
     vi.stubEnv('AWS_REGION', 'eu-central-1');
   });
 
-  it.each(ALL)('%s is the error from %s %s, with the variable to set', async (lead, ...args) => {
+  it.each(ALL)('%s is the error from %s %s, with the variable to set', async (prefix, ...args) => {
     const { exit, out, error } = await quorate(...args);
 
     expect([exit, out]).toEqual([3, '']);
-    expect(answerIn(error, lead)).toMatch(/; set AWS_PROFILE, or /);
+    expect(errorLineIn(error, prefix)).toMatch(/; set AWS_PROFILE, or /);
   });
 
   it.each(ALL)('%s%s %s reports the same in JSON', async (_, ...args) => {
@@ -66,11 +66,11 @@ describe('without credentials', () => {
 });
 
 describe('with a profile that does not exist', () => {
-  it.each(ALL)("%s is the error from %s %s, with the profile's name", async (lead, ...args) => {
+  it.each(ALL)("%s is the error from %s %s, with the profile's name", async (prefix, ...args) => {
     const { exit, out, error } = await quorate(...args, '--profile', 'nihgt');
 
     expect([exit, out]).toEqual([3, '']);
-    expect(answerIn(error, lead)).toMatch(/: there is no AWS profile nihgt; /);
+    expect(errorLineIn(error, prefix)).toMatch(/: there is no AWS profile nihgt; /);
   });
 
   it.each([

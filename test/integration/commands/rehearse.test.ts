@@ -30,7 +30,7 @@ const VICTIM = IDS.toSorted().at(-1) ?? '';
 
 const SUMMARY = { atMs: NOW_MS - 2_000, mode: 'act', failover: 'act', because: '', holds: [] };
 
-const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> = {}) => {
+const monitoredStore = async (changes: Partial<State> = {}, groupState: Partial<GroupState> = {}) => {
   const store = `file:${newFile()}`;
   const like = createFileStore(store.slice('file:'.length));
   await save(store, 'like', {});
@@ -40,7 +40,7 @@ const watched = async (changes: Partial<State> = {}, side: Partial<GroupState> =
   const nodes = Object.fromEntries(IDS.map((id) => [id, node]));
   const seats = IDS.map((instanceId, seat) => ({ seat, instanceId }));
   const summary = { ...SUMMARY, suspects: [] };
-  await save(store, 'shop', { summary, ...changes }, { nodes, seats, ...side });
+  await save(store, 'shop', { summary, ...changes }, { nodes, seats, ...groupState });
   return store;
 };
 
@@ -70,7 +70,7 @@ describe('a rehearsal', () => {
   it('reads the group that the fleet follows, and is refused during a deployment', async () => {
     const fleets = newFile(readFileSync(FLEETS, 'utf8').replace('shop-asg', 'tag:quorate:fleet'));
     const rehearse = async (doubt: string | null) => {
-      const store = await watched({ following: { group: 'shop-asg', doubt } });
+      const store = await monitoredStore({ following: { group: 'shop-asg', doubt } });
       return await quorate(...ARGS, store, '--fleets', fleets, '--yes');
     };
     answer({ DescribeAutoScalingGroups: groupXml() });
@@ -81,7 +81,7 @@ describe('a rehearsal', () => {
   });
 
   it('freezes one member, and reports the user impact in seconds', async () => {
-    const store = await watched();
+    const store = await monitoredStore();
 
     const [{ exit, out }] = await Promise.all([
       quorate(...ARGS, store, '--yes', '--for', '2m'),
@@ -113,7 +113,7 @@ describe('a rehearsal', () => {
   });
 
   it('reports when the member was restarted', async () => {
-    const store = await watched();
+    const store = await monitoredStore();
 
     const [{ out }] = await Promise.all([
       quorate(...ARGS, store, '--yes'),
@@ -135,7 +135,7 @@ describe('a rehearsal', () => {
   });
 
   it('fails when the member resumed on its own', async () => {
-    const store = await watched();
+    const store = await monitoredStore();
 
     const [{ exit, error }] = await Promise.all([quorate(...ARGS, store, '--yes'), endsAs(store, 'recovered')]);
 
@@ -148,7 +148,7 @@ describe('no rehearsal starts', () => {
   it('in a fleet without the tag', async () => {
     answer({ DescribeAutoScalingGroups: groupXml() });
 
-    const { exit, error } = await quorate(...ARGS, await watched(), '--yes');
+    const { exit, error } = await quorate(...ARGS, await monitoredStore(), '--yes');
 
     expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
     expect(error).toMatch(/^nothing was begun: .* does not carry the tag quorate:rehearsal/);
@@ -160,22 +160,22 @@ describe('no rehearsal starts', () => {
     ['while nothing watches', {}, { lastTickMs: NOW_MS - 900_000 }, 'is not monitored'],
     ['in a cluster that is not whole', {}, { cluster: 'Degraded' }, 'is Degraded'],
     ['with two members', {}, { seats: [{ seat: 0, instanceId: VICTIM }] }, 'three members'],
-  ] as const)('%s', async (_, changes, side, words) => {
-    const { exit, error } = await quorate(...ARGS, await watched(changes, side), '--yes');
+  ] as const)('%s', async (_, changes, groupState, expectedText) => {
+    const { exit, error } = await quorate(...ARGS, await monitoredStore(changes, groupState), '--yes');
 
     expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
     expect(error).toMatch(/^nothing was begun: /);
-    expect(error).toContain(words);
+    expect(error).toContain(expectedText);
   });
 
   it("if the operator does not type the fleet's name", async () => {
-    const { exit } = await quorateAsked('yes', ...ARGS, await watched());
+    const { exit } = await quorateAsked('yes', ...ARGS, await monitoredStore());
 
     expect([exit, inputsOf('SendCommand')]).toEqual([1, []]);
   });
 
   it('for a longer duration than a host accepts', async () => {
-    const { exit, error } = await quorate(...ARGS, await watched(), '--for', '11m');
+    const { exit, error } = await quorate(...ARGS, await monitoredStore(), '--for', '11m');
 
     expect([exit, error]).toEqual([2, 'nothing was begun: --for is 1s to 10m, not 11m']);
   });

@@ -13,20 +13,20 @@ const callOf = (action: string) => ({
 });
 
 describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () => {
-  let ladder: EvictionBench;
+  let bench: EvictionBench;
   let watch: Watch;
 
   beforeAll(async () => {
-    ladder = await startEvictionBench();
+    bench = await startEvictionBench();
   });
   afterEach(async ({ task }) => {
     if (task.result?.state === 'fail') console.log(watch.sentences.join('\n'), watch.commands());
     await watch?.end();
   });
-  afterAll(async () => await ladder?.close());
+  afterAll(async () => await bench?.close());
 
   const begin = async (...change: Parameters<EvictionBench['watch']>): Promise<void> => {
-    watch = await ladder.watch(...change);
+    watch = await bench.watch(...change);
     await watch.untilSaid(/^Quorate: 3 of 3/);
   };
   /**
@@ -34,15 +34,15 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
    * @returns its instance ID
    */
   const hang = (): string => {
-    const address = ladder.hosts.members()[1];
-    const id = ladder.instances.all().findLast((each) => each.address === address)?.id ?? '?';
-    ladder.hosts.signal(id, 'SIGSTOP');
+    const address = bench.hosts.members()[1];
+    const id = bench.instances.all().findLast((each) => each.address === address)?.id ?? '?';
+    bench.hosts.signal(id, 'SIGSTOP');
     return id;
   };
   /** Waits until the instance is terminated and its replacement is healthy and serving traffic. */
-  const replaced = async (id: string): Promise<void> => {
-    await until(async () => ladder.instances.find(id)?.state === 'terminated');
-    await ladder.whole();
+  const untilReplaced = async (id: string): Promise<void> => {
+    await until(async () => bench.instances.find(id)?.state === 'terminated');
+    await bench.whole();
   };
   const succeeded = (action: string): number => watch.calls(action).filter(({ status }) => status === 200).length;
   const kills = (): readonly string[] => watch.commands().map(({ stdout }) => stdout.trim().split('\n').at(-1) ?? '');
@@ -53,7 +53,7 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
 
   it('takes each step once when nothing else goes wrong', async () => {
     await begin();
-    await replaced(hang());
+    await untilReplaced(hang());
     for (const step of STEPS) expect([step, watch.calls(step).length]).toEqual([step, 1]);
     expect(kills()).toEqual([expect.stringMatching(/^killed pid .* fence 1$/)]);
     expect(watch.newcomers()).toBe(1);
@@ -73,8 +73,8 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
       'PutEvents',
       'PutMetricData',
     ];
-    for (const action of all) ladder.faults.add({ kind: 'lost-reply', ...callOf(action), count: 1 });
-    await replaced(hang());
+    for (const action of all) bench.faults.add({ kind: 'lost-reply', ...callOf(action), count: 1 });
+    await untilReplaced(hang());
     for (const step of STEPS) {
       expect([step, watch.calls(step).filter(hitBy('lost-reply')).length]).toEqual([step, 1]);
     }
@@ -85,7 +85,7 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
   it('retries, and completes each step once, when every call is throttled at first', async () => {
     // A kill is retried only until its original deadline, and on a busy machine a throttled tick takes 2 s.
     await begin({ policy: { ...POLICY, killDeadlineMs: 10_000 } });
-    for (const action of STEPS) ladder.faults.add({ kind: 'throttle', ...callOf(action), count: 2 });
+    for (const action of STEPS) bench.faults.add({ kind: 'throttle', ...callOf(action), count: 2 });
     for (const action of [
       'DescribeAutoScalingGroups',
       'DescribeInstances',
@@ -94,9 +94,9 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
       'UpdateItem',
       'GetItem',
     ]) {
-      ladder.faults.add({ kind: 'throttle', action, count: 1 });
+      bench.faults.add({ kind: 'throttle', action, count: 1 });
     }
-    await replaced(hang());
+    await untilReplaced(hang());
     for (const step of STEPS) expect([step, succeeded(step)]).toEqual([step, 1]);
     expect(watch.sentences.join('\n')).toMatch(/kill deferred \(ssm:SendCommand was throttled/);
     expect(watch.newcomers()).toBe(1);
@@ -104,9 +104,9 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
 
   it('proceeds to the replacement when the host has no SSM agent, and logs why', async () => {
     await begin();
-    for (const { id } of ladder.instances.all()) ladder.hosts.withoutAgent.add(id);
-    await replaced(hang());
-    ladder.hosts.withoutAgent.clear();
+    for (const { id } of bench.instances.all()) bench.hosts.withoutAgent.add(id);
+    await untilReplaced(hang());
+    bench.hosts.withoutAgent.clear();
     expect(watch.commands()).toEqual([]);
     expect(watch.sentences.join('\n')).toMatch(/kill failed \(.*InvalidInstanceId/);
     expect(watch.newcomers()).toBe(1);
@@ -116,13 +116,13 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
     // The member responds again, and these members never confirm that backups are in sync.
     await begin({ policy: { ...POLICY, killDeadlineMs: 400 } });
     const id = hang();
-    const release = ladder.ssm.hold(id);
+    const release = bench.ssm.hold(id);
     await until(async () => watch.commands().length > 0);
-    ladder.hosts.signal(id, 'SIGCONT');
+    bench.hosts.signal(id, 'SIGCONT');
     await until(async () => watch.sentences.some((each) => each.includes('register done (registered')));
     release();
-    await until(async () => kills().every((said) => said !== ''));
-    await ladder.whole();
+    await until(async () => kills().every((logLine) => logLine !== ''));
+    await bench.whole();
     expect(kills()).toEqual([expect.stringMatching(/^refused: late by \d+ s$/)]);
     expect(watch.sentences.join('\n')).toContain('blocked by last copy (I13)');
     expect(watch.calls('TerminateInstanceInAutoScalingGroup')).toEqual([]);
@@ -133,7 +133,7 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
     await begin();
     const id = hang();
     const more = setInterval(() => watch.start(), 1_500);
-    await replaced(id).finally(() => clearInterval(more));
+    await untilReplaced(id).finally(() => clearInterval(more));
     expect(watch.controllers.length).toBeGreaterThan(1);
     for (const step of STEPS) expect([step, watch.calls(step).length]).toEqual([step, 1]);
     expect(watch.newcomers()).toBe(1);
@@ -143,12 +143,12 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
     await begin();
     const dying = watch.controllers[0];
     const onHit = (): void => void dying?.kill('SIGKILL');
-    ladder.faults.add({ kind: 'error', action: 'DeregisterTargets', count: 1, onHit });
+    bench.faults.add({ kind: 'error', action: 'DeregisterTargets', count: 1, onHit });
     const id = hang();
     await until(async () => dying?.signalCode === 'SIGKILL');
-    await endLease(clientsOf(ladder).dynamodb, watch.argument.settings.table);
+    await endLease(clientsOf(bench).dynamodb, watch.argument.settings.table);
     watch.start();
-    await replaced(id);
+    await untilReplaced(id);
     expect(watch.sentences.join('\n')).toContain('evict, resumed');
     for (const step of STEPS) expect([step, succeeded(step)]).toEqual([step, 1]);
     // The fencing token varies: on a busy machine an eviction may have been abandoned before its first action.
@@ -161,7 +161,7 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
     const id = hang();
     await watch.untilSaid(/does not answer for .* of its tolerance left/);
     await sleep(500);
-    ladder.hosts.signal(id, 'SIGCONT');
+    bench.hosts.signal(id, 'SIGCONT');
     const before = watch.sentences.length;
     await until(async () => watch.sentences.length > before + 5);
     expect(watch.sentences.at(-1)).toMatch(/^Quorate: 3 of 3 .* watching\.$/);
@@ -172,16 +172,16 @@ describe.skipIf(skipWithoutMoto)('an eviction over the AWS wire protocol', () =>
     await begin({ name: 'other' });
     await watch.untilSaid(/^Quorate: 3 of 3 .* watching, but the group does not carry the tag/);
     const id = hang();
-    const said = await watch.untilSaid(/blocked by/);
-    ladder.hosts.signal(id, 'SIGCONT');
-    expect(said).toMatch(/\(I11\): the group does not carry the tag/);
+    const logLine = await watch.untilSaid(/blocked by/);
+    bench.hosts.signal(id, 'SIGCONT');
+    expect(logLine).toMatch(/\(I11\): the group does not carry the tag/);
     for (const step of STEPS) expect([step, watch.calls(step)]).toEqual([step, []]);
   });
 
   it('takes no action for a group that does not exist, and reports its name and the fix', async () => {
-    watch = await ladder.watch({ group: 'api-serverz' });
-    const said = await watch.untilSaid(/api-serverz/);
-    expect(said).toMatch(
+    watch = await bench.watch({ group: 'api-serverz' });
+    const logLine = await watch.untilSaid(/api-serverz/);
+    expect(logLine).toMatch(
       /there is no Auto Scaling group "api-serverz" in this account and region: correct `group` of fleet "api"/,
     );
     for (const step of STEPS) expect([step, watch.calls(step)]).toEqual([step, []]);

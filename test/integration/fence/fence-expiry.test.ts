@@ -3,7 +3,15 @@ import { mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
-import { ADDRESS, createFenceBench, type FenceBench, INSTANCE, inMs, missingForBench, SOON } from './fixture.ts';
+import {
+  ADDRESS,
+  createFenceBench,
+  type FenceBench,
+  INSTANCE,
+  inMs,
+  missingForBench,
+  POLL_OPTIONS,
+} from './fixture.ts';
 
 describe.skipIf(missingForBench() !== '')('a fence expires', () => {
   let bench: FenceBench;
@@ -18,10 +26,10 @@ describe.skipIf(missingForBench() !== '')('a fence expires', () => {
     const { words } = await bench.member('core', ADDRESS.peer);
     await bench.order({ Until: inMs(3_000) });
     expect(await bench.traces()).not.toBe('');
-    await expect.poll(() => bench.traces(), SOON).toBe('');
-    await expect.poll(() => words.at(-1), SOON).toBe('connected');
+    await expect.poll(() => bench.traces(), POLL_OPTIONS).toBe('');
+    await expect.poll(() => words.at(-1), POLL_OPTIONS).toBe('connected');
     const records = (): readonly string[] => readdirSync(join(bench.root, 'run/quorate/fences'));
-    await expect.poll(records, SOON).not.toContain(INSTANCE.peer);
+    await expect.poll(records, POLL_OPTIONS).not.toContain(INSTANCE.peer);
   });
 
   it('even when the agent and all its child processes are killed mid-run', async () => {
@@ -33,10 +41,10 @@ describe.skipIf(missingForBench() !== '')('a fence expires', () => {
       // The script hangs while verifying the fence, not in its earlier systemd query.
       { tools: { timeout: '[ "$2" = systemctl ] || sleep 60; exit 1' }, signal: ending.signal },
     );
-    await expect.poll(() => bench.traces(), SOON).not.toBe('');
+    await expect.poll(() => bench.traces(), POLL_OPTIONS).not.toBe('');
     ending.abort();
     await expect(ran).rejects.toThrow('given up');
-    await expect.poll(() => bench.traces(), SOON).toBe('');
+    await expect.poll(() => bench.traces(), POLL_OPTIONS).toBe('');
   });
 
   it('after ten minutes, even if longer was requested', async () => {
@@ -53,7 +61,7 @@ describe.skipIf(missingForBench() !== '')('a fence expires', () => {
     await bench.order({ Until: inMs(1_000) });
     await sleep(4_000);
     expect(await bench.traces()).not.toBe('');
-    await expect.poll(() => bench.traces(), SOON).toBe('');
+    await expect.poll(() => bench.traces(), POLL_OPTIONS).toBe('');
   });
 
   it('through a systemd timer where systemd is available', async () => {
@@ -77,6 +85,6 @@ describe.skipIf(missingForBench() !== '')('a fence expires', () => {
     mkdirSync(join(bench.root, 'run/systemd/system'), { recursive: true });
     await bench.order({ Until: inMs(3_000) }, { tools: { 'systemd-run': 'exit 1' } });
     expect(await bench.traces()).not.toBe('');
-    await expect.poll(() => bench.traces(), SOON).toBe('');
+    await expect.poll(() => bench.traces(), POLL_OPTIONS).toBe('');
   });
 });

@@ -11,8 +11,8 @@ import {
   inMs,
   LIFT,
   missingForBench,
+  POLL_OPTIONS,
   PORT,
-  SOON,
 } from './fixture.ts';
 
 const missing = missingForBench();
@@ -24,8 +24,8 @@ it.runIf(process.env['CI'] === 'true')('has every tool that the fence tests need
 
 /** Stubs for tools that are missing, or that report success and do nothing. */
 const ABSENT = 'exit 127';
-const USELESS = 'exit 0';
-const USELESS_NFT = 'case $1 in -f) exit 0 ;; *) exit 1 ;; esac';
+const NO_OP = 'exit 0';
+const NO_OP_NFT = 'case $1 in -f) exit 0 ;; *) exit 1 ;; esac';
 const WITHOUT_ROUTES = `case "$*" in *'route add prohibit'*) exit 2 ;; esac
 export PATH=/usr/sbin:/usr/bin:/sbin:/bin
 exec ip "$@"`;
@@ -38,7 +38,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
   afterAll(() => bench.close());
 
   /** Tries to connect and returns the exit code: `0` connected, `124` timed out, otherwise refused. */
-  const connecting = async (from: HostName, to: string): Promise<number> => {
+  const tryConnect = async (from: HostName, to: string): Promise<number> => {
     const connect = `timeout 1 bash -c 'exec 3<>/dev/tcp/${to}/${PORT}' 2>/dev/null`;
     return (await bench.on(from, connect)).exitCode;
   };
@@ -48,14 +48,14 @@ describe.skipIf(missing !== '')('the fence document', () => {
     { way: 'nft', tools: { ip: WITHOUT_ROUTES } },
     { way: 'iptables', tools: { ip: WITHOUT_ROUTES, nft: ABSENT } },
     { way: 'nft', tools: { ss: ABSENT } },
-    { way: 'nft', tools: { ss: USELESS } },
+    { way: 'nft', tools: { ss: NO_OP } },
     { way: 'iptables', tools: { ss: ABSENT, nft: ABSENT } },
   ])('by $way, with $tools', ({ way, tools }) => {
     it('resets the connections to a hung peer, refuses new ones, and sends the peer no response', async () => {
       const peer = await bench.member('peer');
       const { words } = await bench.member('core', ADDRESS.peer);
       await bench.on('peer', `kill -STOP ${peer.pid}`);
-      expect(await connecting('peer', ADDRESS.core)).toBe(0);
+      expect(await tryConnect('peer', ADDRESS.core)).toBe(0);
 
       const ran = await bench.order({}, { tools });
 
@@ -67,7 +67,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
         ),
       });
       await expect
-        .poll(() => words.slice(0, 4), SOON)
+        .poll(() => words.slice(0, 4), POLL_OPTIONS)
         .toEqual([
           'listening',
           'connected',
@@ -75,8 +75,8 @@ describe.skipIf(missing !== '')('the fence document', () => {
           expect.stringMatching(/^refused:(EACCES|ECONNREFUSED)$/),
         ]);
       expect(words.slice(2)).not.toContain('connected');
-      expect(await connecting('peer', ADDRESS.core)).toBe(124);
-      expect(await connecting('third', ADDRESS.core)).toBe(0);
+      expect(await tryConnect('peer', ADDRESS.core)).toBe(124);
+      expect(await tryConnect('third', ADDRESS.core)).toBe(0);
     });
   });
 
@@ -96,14 +96,14 @@ describe.skipIf(missing !== '')('the fence document', () => {
       stderr: '',
     });
     expect(await bench.traces()).toBe('');
-    await expect.poll(() => words.at(-1), SOON).toBe('connected');
+    await expect.poll(() => words.at(-1), POLL_OPTIONS).toBe('connected');
   });
 
   it.each([
     { what: 'nothing that it needs', tools: { ss: ABSENT, nft: ABSENT, iptables: ABSENT } },
     {
       what: 'tools that say "done" and do nothing',
-      tools: { ip: WITHOUT_ROUTES, nft: USELESS_NFT, iptables: ABSENT },
+      tools: { ip: WITHOUT_ROUTES, nft: NO_OP_NFT, iptables: ABSENT },
     },
   ])('rolls back when the fence cannot be verified: the host has $what', async ({ tools }) => {
     await bench.member('peer');
@@ -113,7 +113,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
       lastLine: expect.stringMatching(/^failed: /),
     });
     expect(await bench.traces()).toBe('');
-    await expect.poll(() => words.at(-1), SOON).toBe('connected');
+    await expect.poll(() => words.at(-1), POLL_OPTIONS).toBe('connected');
   });
 
   describe('when members reach the peer at another of its addresses', () => {
@@ -137,11 +137,11 @@ describe.skipIf(missing !== '')('the fence document', () => {
         stderr: '',
         lastLine: expect.stringMatching(new RegExp(`^fenced ${ADDRESS.peer} .* by ${way}$`)),
       });
-      await expect.poll(() => words[2], SOON).toMatch(/^lost:/);
-      expect(await connecting('core', ADDRESS.peer)).not.toBe(0);
+      await expect.poll(() => words[2], POLL_OPTIONS).toMatch(/^lost:/);
+      expect(await tryConnect('core', ADDRESS.peer)).not.toBe(0);
       expect(await bench.order(LIFT)).toMatchObject({ exitCode: 0, stderr: '' });
       expect(await bench.traces()).toBe('');
-      await expect.poll(() => words.at(-1), SOON).toBe('connected');
+      await expect.poll(() => words.at(-1), POLL_OPTIONS).toBe('connected');
     });
 
     it('unblocks an address that is no longer listed', async () => {
@@ -154,7 +154,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
 
     it('unblocks all addresses when the fence expires', async () => {
       expect(await bench.order({ ...both, Until: inMs(8_000) })).toMatchObject({ exitCode: 0 });
-      await expect.poll(() => bench.traces(), SOON).toBe('');
+      await expect.poll(() => bench.traces(), POLL_OPTIONS).toBe('');
     });
 
     it('blocks no address when one of them must never be blocked', async () => {
@@ -231,7 +231,7 @@ describe.skipIf(missing !== '')('the fence document', () => {
         exitCode: 0,
         stderr: '',
       });
-      await expect.poll(() => words[2], SOON).toMatch(/^lost:/);
+      await expect.poll(() => words[2], POLL_OPTIONS).toMatch(/^lost:/);
       expect(await bench.traces()).toContain('prohibit');
       await bench.order(LIFT, { agentIn: 'agent' });
       expect(await bench.traces()).toBe('');
@@ -241,9 +241,9 @@ describe.skipIf(missing !== '')('the fence document', () => {
       await bench.member('peer');
       const { words } = await bench.member('core', ADDRESS.peer);
       await bench.order({ Until: inMs(4_000) }, { agentIn: 'agent' });
-      await expect.poll(() => words[2], SOON).toMatch(/^lost:/);
+      await expect.poll(() => words[2], POLL_OPTIONS).toMatch(/^lost:/);
       expect(await bench.traces()).toContain('prohibit');
-      await expect.poll(() => bench.traces(), SOON).toBe('');
+      await expect.poll(() => bench.traces(), POLL_OPTIONS).toBe('');
     });
 
     it("also refuses to fence the member's own address and gateway", async () => {

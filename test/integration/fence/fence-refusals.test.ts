@@ -84,7 +84,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
   it('more than a minority, counting fences that have not expired', async () => {
     const five = { Seats: '5' };
     const codes: number[] = [];
-    for (const order of [
+    for (const parameters of [
       five,
       { ...five, ...THIRD },
       { ...five, PeerId: INSTANCE.fourth, PeerAddress: ADDRESS.fourth },
@@ -94,7 +94,7 @@ describe.skipIf(missingForBench() !== '')('the fence document refuses', () => {
       { ...LIFT },
       { ...five, PeerId: INSTANCE.fourth, PeerAddress: ADDRESS.fourth },
     ]) {
-      codes.push((await bench.order(order)).exitCode);
+      codes.push((await bench.order(parameters)).exitCode);
     }
     expect(codes).toEqual([0, 0, 17, 0, 17, 0, 0]);
   });

@@ -35,18 +35,18 @@ export const PORT = 5701;
 export const LIFT = { Action: 'lift', Until: '0' } as const;
 export const THIRD = { PeerId: INSTANCE.third, PeerAddress: ADDRESS.third } as const;
 /** Generous, because a busy machine may need this long for work that normally takes milliseconds. */
-export const SOON = { timeout: 20_000 } as const;
+export const POLL_OPTIONS = { timeout: 20_000 } as const;
 
 export const inMs = (ms: number): string => `${Date.now() + ms}`;
 
 const FLAGS = ['-Urnmpf', '--mount-proc', '--kill-child'];
-const TRIAL = `PATH=$PATH:/usr/sbin:/sbin; mount -t tmpfs none /run && mkdir /run/netns && ip netns add trial &&
+const PREREQUISITE_CHECK = `PATH=$PATH:/usr/sbin:/sbin; mount -t tmpfs none /run && mkdir /run/netns && ip netns add trial &&
   ip link add br0 type bridge && iptables -N trial && nft add table ip trial && command -v ss nsenter setsid flock`;
 
 /** Returns why the bench cannot run on this machine, or an empty string if it can. */
 export const missingForBench = (): string => {
   if (process.platform !== 'linux') return `this is ${process.platform}, not Linux`;
-  const { status, stderr } = spawnSync('unshare', [...FLAGS, 'bash', '-c', TRIAL], {
+  const { status, stderr } = spawnSync('unshare', [...FLAGS, 'bash', '-c', PREREQUISITE_CHECK], {
     encoding: 'utf8',
   });
   return status === 0 ? '' : `namespaces, iproute2, iptables or nftables: ${stderr.trim()}`;
@@ -81,11 +81,11 @@ until pgrep -xf '${firstProcess(name)}'; do read -rt 0.02 <> <(:) || :; done`,
 echo up
 wait`;
 
-export interface Ran extends ScriptResult {
+export interface CommandResult extends ScriptResult {
   readonly lastLine: string;
 }
 
-export type Parameters = Readonly<Record<string, string>>;
+export type DocumentParameters = Readonly<Record<string, string>>;
 
 export interface Member {
   /** The PID in the host's PID namespace. */
@@ -98,12 +98,12 @@ export interface FenceBench {
   /** The folder that holds the files of `core`. */
   readonly root: string;
   /** Runs a command on a host. */
-  readonly on: (host: HostName, script: string) => Promise<Ran>;
+  readonly on: (host: HostName, script: string) => Promise<CommandResult>;
   /**
    * Delivers the fence document to `core`. `overrides` are document parameters; `tools` are stubs that precede the real
    * tools on the PATH.
    */
-  readonly order: (overrides?: Parameters, more?: OrderOptions) => Promise<Ran>;
+  readonly order: (overrides?: DocumentParameters, more?: DeliveryOptions) => Promise<CommandResult>;
   /** Starts a member; its connection, if any, is up when this resolves. */
   readonly member: (host: HostName, connectTo?: string) => Promise<Member>;
   /** Returns the fence routes, tables and rules that remain in the kernel of `core`. */
@@ -113,7 +113,7 @@ export interface FenceBench {
   readonly close: () => void;
 }
 
-export interface OrderOptions {
+export interface DeliveryOptions {
   readonly tools?: Readonly<Record<string, string>>;
   /** The agent's network namespace; the host's own when absent. */
   readonly agentIn?: 'agent';
@@ -164,15 +164,15 @@ export const createFenceBench = async (): Promise<FenceBench> => {
   const root = join(folder, 'core');
   const script = join(folder, 'script.sh');
   writeFileSync(script, scriptOf('fence-peer'));
-  const forget = (): void => {
+  const resetRoot = (): void => {
     rmSync(root, { recursive: true, force: true });
     mkdirSync(join(root, 'bin'), { recursive: true });
     writeFileSync(join(root, 'bin/systemctl'), SYSTEMCTL, { mode: 0o755 });
   };
-  forget();
+  resetRoot();
   const world = await startWorld();
   const members: StartedMember[] = [];
-  const on = async (host: HostName, command: string): Promise<Ran> =>
+  const on = async (host: HostName, command: string): Promise<CommandResult> =>
     await execute([...world.wayTo(host), 'bash', '--norc', '-c', command], { PATH });
   return {
     root,
@@ -211,7 +211,7 @@ export const createFenceBench = async (): Promise<FenceBench> => {
         way.kill('SIGKILL');
       }
       await on('core', 'ip route flush type prohibit; iptables -F OUTPUT; nft flush ruleset');
-      forget();
+      resetRoot();
     },
     close: () => {
       world.close();
@@ -220,7 +220,11 @@ export const createFenceBench = async (): Promise<FenceBench> => {
   };
 };
 
-const execute = async (command: readonly string[], environment: Parameters, signal?: AbortSignal): Promise<Ran> => {
+const execute = async (
+  command: readonly string[],
+  environment: DocumentParameters,
+  signal?: AbortSignal,
+): Promise<CommandResult> => {
   const deadline = AbortSignal.timeout(COMMAND_DEADLINE_MS);
   const ends = signal === undefined ? deadline : AbortSignal.any([deadline, signal]);
   const ran = await run('nsenter', command, { environment, signal: ends });
@@ -253,7 +257,7 @@ const startMember = async (world: World, host: HostName, connectTo: string | und
   return { host, pid, way, words };
 };
 
-const defaults = (): Parameters => ({
+const defaults = (): DocumentParameters => ({
   Action: 'fence',
   Hosts: `${INSTANCE.core},${INSTANCE.third}`,
   PeerId: INSTANCE.peer,

@@ -5,14 +5,14 @@
 import { createServer, connect as open } from 'node:net';
 
 const HEARTBEAT_MS = 200;
-const AGAIN_MS = 50;
+const RECONNECT_DELAY_MS = 50;
 
 const [port = '0', address] = process.argv.slice(2);
-const say = (word: string): void => void process.stdout.write(`${word}\n`);
+const printLine = (line: string): void => void process.stdout.write(`${line}\n`);
 
-say(`pid ${process.pid}`);
+printLine(`pid ${process.pid}`);
 const server = createServer((socket) => socket.on('error', () => {}).resume());
-server.listen(Number(port), '::', () => say('listening'));
+server.listen(Number(port), '::', () => printLine('listening'));
 
 const connect = (to: string): void => {
   const socket = open(Number(port), to);
@@ -20,14 +20,14 @@ const connect = (to: string): void => {
   const heartbeat = setInterval(() => socket.write('.'), HEARTBEAT_MS);
   socket.once('connect', () => {
     isUp = true;
-    say('connected');
+    printLine('connected');
   });
   socket.on('error', (error: NodeJS.ErrnoException) => {
-    say(isUp ? `lost:${error.code}` : `refused:${error.code}`);
+    printLine(isUp ? `lost:${error.code}` : `refused:${error.code}`);
   });
   socket.once('close', () => {
     clearInterval(heartbeat);
-    setTimeout(() => connect(to), AGAIN_MS);
+    setTimeout(() => connect(to), RECONNECT_DELAY_MS);
   });
 };
 if (address !== undefined) connect(address);

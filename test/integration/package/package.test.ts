@@ -104,9 +104,9 @@ describe('the template', () => {
     const { Variables } = template.propertiesOf('ScheduleLambdaFunction')['Environment'] as {
       Variables: Record<string, unknown>;
     };
-    const named = Object.fromEntries(Object.keys(Variables).map((name) => [name, 'x']));
+    const environment = Object.fromEntries(Object.keys(Variables).map((name) => [name, 'x']));
 
-    expect(() => readSettings(named)).not.toThrow();
+    expect(() => readSettings(environment)).not.toThrow();
     expect(Object.keys(Variables).toSorted()).toEqual([
       'ACCOUNT',
       'COURIER',
@@ -170,13 +170,13 @@ describe('the template', () => {
   });
 
   it('invokes every other function once a day, so that Lambda keeps it ready for an emergency', () => {
-    const [, ...seldom] = template.statement('SchedulerRole', 'Tick').Resource as object[];
+    const [, ...rarelyInvoked] = template.statement('SchedulerRole', 'Tick').Resource as object[];
     const daily = template
       .ofType('AWS::Scheduler::Schedule')
       .filter(({ Properties }) => Properties['ScheduleExpression'] === 'rate(1 day)');
 
     const called = daily.map(({ Properties }) => (Properties['Target'] as { Arn: object }).Arn);
-    expect(called).toEqual(seldom);
+    expect(called).toEqual(rarelyInvoked);
     expect(called).toEqual([
       { 'Fn::GetAtt': ['QueryLambdaFunction', 'Arn'] },
       ...['Alarm', 'Command', 'Pause', 'Doctor', 'Courier'].map((name) => ({

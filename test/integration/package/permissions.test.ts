@@ -14,14 +14,14 @@ beforeAll(() => {
 
 const actionsOf = (statements: readonly Statement[]): readonly string[] => statements.flatMap(({ Action }) => Action);
 
-const WATCHERS = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
+const CONTROLLER_ROLES = ['ScheduleRole', 'AlarmRole', 'CommandRole'];
 
-const LOG = ['logs:CreateLogStream', 'logs:PutLogEvents'];
+const LOG_ACTIONS = ['logs:CreateLogStream', 'logs:PutLogEvents'];
 /**
  * The permissions that Lambda requires to attach a function to a VPC (AWS: "Required IAM permissions", Lambda developer
  * guide).
  */
-const ATTACH = [
+const VPC_ACTIONS = [
   'ec2:AssignPrivateIpAddresses',
   'ec2:CreateNetworkInterface',
   'ec2:DeleteNetworkInterface',
@@ -29,12 +29,12 @@ const ATTACH = [
   'ec2:DescribeSubnets',
   'ec2:UnassignPrivateIpAddresses',
 ];
-const ITEMS = ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'];
-const OTHERS = new Map([
-  ['ProbeARole', [...LOG, ...ATTACH]],
-  ['ProbeBRole', [...LOG, ...ATTACH]],
-  ['CourierRole', [...LOG, ...ATTACH, ...ITEMS]],
-  ['PauseRole', [...LOG, 'dynamodb:GetItem', 'dynamodb:UpdateItem']],
+const ITEM_ACTIONS = ['dynamodb:GetItem', 'dynamodb:PutItem', 'dynamodb:UpdateItem'];
+const OTHER_ROLES = new Map([
+  ['ProbeARole', [...LOG_ACTIONS, ...VPC_ACTIONS]],
+  ['ProbeBRole', [...LOG_ACTIONS, ...VPC_ACTIONS]],
+  ['CourierRole', [...LOG_ACTIONS, ...VPC_ACTIONS, ...ITEM_ACTIONS]],
+  ['PauseRole', [...LOG_ACTIONS, 'dynamodb:GetItem', 'dynamodb:UpdateItem']],
   ['PeopleRole', ['states:StartExecution', 'sns:Publish']],
   ['MailRole', ['sns:Publish']],
   ['SchedulerRole', ['lambda:InvokeFunction', 'sqs:SendMessage']],
@@ -58,26 +58,28 @@ describe('IAM permissions', () => {
     );
 
     // Lambda itself writes the log and sends failed events to the dead-letter queue.
-    const own = [...LOG, 'sqs:SendMessage'];
+    const usedByLambda = [...LOG_ACTIONS, 'sqs:SendMessage'];
     // Creating a tagged rule requires AddTags. Creating a schedule with a role requires PassRole.
     const implied = ['elasticloadbalancing:AddTags', 'iam:PassRole'];
-    expect(new Set(actionsOf(template.statementsOf('ScheduleRole')))).toEqual(new Set([...called, ...own, ...implied]));
+    expect(new Set(actionsOf(template.statementsOf('ScheduleRole')))).toEqual(
+      new Set([...called, ...usedByLambda, ...implied]),
+    );
   });
 
   it('are the same for the schedule, alarm and command functions, which run the same loop', () => {
-    const [watcher, ...others] = WATCHERS.map((role) => template.statementsOf(role));
+    const [scheduleStatements, ...others] = CONTROLLER_ROLES.map((role) => template.statementsOf(role));
 
-    expect(others).toEqual([watcher, watcher]);
+    expect(others).toEqual([scheduleStatements, scheduleStatements]);
   });
 
   // IAM authorises each resource of a call separately, so any document of a role can be sent to any of that role's hosts.
   it('allow no role to change a fleet in shadow mode', () => {
     const roles = Object.keys(template.resources).filter((id) => template.resources[id]?.Type === 'AWS::IAM::Role');
-    const ofFleets = /:(instance|targetgroup)\/|:autoScalingGroup:/;
+    const fleetResource = /:(instance|targetgroup)\/|:autoScalingGroup:/;
     const reachesShadow = ({ Effect, Resource, Condition = {} }: Statement): boolean => {
       const [resource, condition] = [JSON.stringify(Resource), JSON.stringify(Condition)];
       const isTagged = /resourceTag\/quorate:fleet":\["api-1","shop"\]/i.test(condition);
-      return Effect === 'Allow' && (Resource === '*' || ofFleets.test(resource)) && !isTagged;
+      return Effect === 'Allow' && (Resource === '*' || fleetResource.test(resource)) && !isTagged;
     };
     const reached = roles.flatMap((role) => {
       const statements = template.statementsOf(role);
@@ -85,7 +87,7 @@ describe('IAM permissions', () => {
       const documents = JSON.stringify(sending).match(/(?<=:document\/)[^"]+/g) ?? [];
       return actionsOf(statements.filter(reachesShadow))
         .filter((name) => !/:(Describe|List|Get|PutMetricData)/.test(name))
-        .filter((name) => !ATTACH.includes(name))
+        .filter((name) => !VPC_ACTIONS.includes(name))
         .flatMap((name) => (name === 'ssm:SendCommand' ? documents : [name]))
         .map((name) => `${role} ${name.replaceAll(/[${}]/g, '')}`);
     });
@@ -94,15 +96,17 @@ describe('IAM permissions', () => {
   });
 
   it('of the query function are exactly the read permissions of the controller', () => {
-    const reading = /:(Describe|List|Get)\w+$/;
+    const readAction = /:(Describe|List|Get)\w+$/;
     // Only the recorder reads the evidence of a kill, and only a new verification rule needs the probers' subnets.
     // Queries take the load balancer's counts from the state.
-    const ofActions = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets', 'ReadMetrics']);
-    const watched = actionsOf(template.statementsOf('ScheduleRole').filter(({ Sid }) => !ofActions.has(Sid)));
-    const asked = template.statementsOf('QueryRole').filter(({ Sid }) => Sid !== 'Log');
+    const controllerOnlySids = new Set(['KillEvidence', 'SeeProbers', 'SeeSubnets', 'ReadMetrics']);
+    const controllerActions = actionsOf(
+      template.statementsOf('ScheduleRole').filter(({ Sid }) => !controllerOnlySids.has(Sid)),
+    );
+    const queryStatements = template.statementsOf('QueryRole').filter(({ Sid }) => Sid !== 'Log');
 
-    expect(new Set(actionsOf(asked))).toEqual(
-      new Set([...watched.filter((name) => reading.test(name)), 'lambda:InvokeFunction']),
+    expect(new Set(actionsOf(queryStatements))).toEqual(
+      new Set([...controllerActions.filter((name) => readAction.test(name)), 'lambda:InvokeFunction']),
     );
   });
 
@@ -111,29 +115,29 @@ describe('IAM permissions', () => {
     const others = actionsOf(statements).filter((name) => !/:(Describe|List|Get|Simulate)/.test(name));
 
     expect(new Set(others)).toEqual(
-      new Set([...LOG, 'dynamodb:UpdateItem', 'events:PutEvents', 'lambda:InvokeFunction', 'ssm:SendCommand']),
+      new Set([...LOG_ACTIONS, 'dynamodb:UpdateItem', 'events:PutEvents', 'lambda:InvokeFunction', 'ssm:SendCommand']),
     );
   });
 
   it('of the other functions are minimal', () => {
-    const allowed = [...OTHERS].map(([role]) => [
+    const allowed = [...OTHER_ROLES].map(([role]) => [
       role,
       actionsOf(template.statementsOf(role).filter(({ Effect }) => Effect === 'Allow')).toSorted(),
     ]);
 
-    expect(allowed).toEqual([...OTHERS].map(([role, actions]) => [role, actions.toSorted()]));
+    expect(allowed).toEqual([...OTHER_ROLES].map(([role, actions]) => [role, actions.toSorted()]));
   });
 
   it('are granted to no other role', () => {
     const roles = Object.entries(template.resources).filter(([, { Type }]) => Type.startsWith('AWS::IAM::'));
 
     expect(roles.map(([id]) => id).toSorted()).toEqual(
-      [...WATCHERS, 'QueryRole', 'DoctorRole', ...OTHERS.keys()].toSorted(),
+      [...CONTROLLER_ROLES, 'QueryRole', 'DoctorRole', ...OTHER_ROLES.keys()].toSorted(),
     );
   });
 
   it('use a wildcard resource only where AWS has no resource-level permissions', () => {
-    const roles = ['ScheduleRole', 'QueryRole', ...OTHERS.keys()];
+    const roles = ['ScheduleRole', 'QueryRole', ...OTHER_ROLES.keys()];
     const unbounded = roles.flatMap((role) =>
       template
         .statementsOf(role)

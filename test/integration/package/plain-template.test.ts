@@ -5,21 +5,21 @@ import { beforeAll, describe, expect, it } from 'vitest';
 import { packaged } from '../../support/package/packaged.ts';
 import { type Resource, Template } from '../../support/package/template.ts';
 
-interface Plain {
+interface PlainTemplate {
   readonly Parameters: Readonly<Record<string, { readonly Default?: string }>>;
   readonly Resources: Readonly<Record<string, Resource>>;
 }
 
 let folder = '';
 let text = '';
-let plain: Plain;
+let plain: PlainTemplate;
 let original: Template;
 
 beforeAll(() => {
   const { out } = packaged('three');
   folder = join(out, 'cloudformation');
   text = readFileSync(join(folder, 'template.json'), 'utf8');
-  plain = JSON.parse(text) as Plain;
+  plain = JSON.parse(text) as PlainTemplate;
   original = new Template(out);
 });
 

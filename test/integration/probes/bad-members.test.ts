@@ -33,18 +33,18 @@ describe('a member that sends invalid responses', () => {
   afterEach(async () => await nodes.stop());
 
   /** Starts three members on loopback addresses. `turn` replaces the connection handler of the third. */
-  const start = async (): Promise<{ third: MockMember; turn: (manners: ConnectionHandler) => void }> => {
-    let manners = healthy;
+  const start = async (): Promise<{ third: MockMember; turn: (handler: ConnectionHandler) => void }> => {
+    let handler = healthy;
     const first = await nodes.start(healthy, { address: addressOf(1) });
     await nodes.start(healthy, { address: addressOf(2), port: first.port });
-    const third = await nodes.start((socket, head) => manners(socket, head), {
+    const third = await nodes.start((socket, head) => handler(socket, head), {
       address: addressOf(3),
       port: first.port,
     });
     return {
       third,
       turn: (next) => {
-        manners = next;
+        handler = next;
       },
     };
   };
@@ -78,14 +78,14 @@ describe('a member that sends invalid responses', () => {
   };
 
   /** Runs one tick per second of simulated time, and stops at the first action. */
-  const watch = async (port: number, [fromS, untilS]: readonly [number, number], before?: StepResult) => {
+  const runTicks = async (port: number, [fromS, untilS]: readonly [number, number], before?: StepResult) => {
     const steps: (StepResult & { atS: number })[] = [];
     let state = before?.state ?? INITIAL_STATE;
     for (let atS = fromS; atS <= untilS; atS += 1) {
-      const stepped = step(POLICY, state, await observeAt(T0 + atS * 1_000, port));
-      steps.push({ ...stepped, atS });
-      state = stepped.state;
-      if (stepped.plan.kind === 'act') break;
+      const decision = step(POLICY, state, await observeAt(T0 + atS * 1_000, port));
+      steps.push({ ...decision, atS });
+      state = decision.state;
+      if (decision.plan.kind === 'act') break;
     }
     return steps;
   };
@@ -93,15 +93,15 @@ describe('a member that sends invalid responses', () => {
    * Runs until the cluster is healthy: about ten simulated seconds, or more if the machine is too busy to answer every
    * probe in time.
    */
-  const whenHealthy = async (port: number): Promise<StepResult & { atS: number }> => {
-    let last = (await watch(port, [0, 12])).at(-1)!;
+  const runUntilHealthy = async (port: number): Promise<StepResult & { atS: number }> => {
+    let last = (await runTicks(port, [0, 12])).at(-1)!;
     while (last.cluster.condition !== 'Quorate' && last.atS < 60) {
-      last = (await watch(port, [last.atS + 1, last.atS + 1], last)).at(-1)!;
+      last = (await runTicks(port, [last.atS + 1, last.atS + 1], last)).at(-1)!;
     }
     expect(last.cluster.condition).toBe('Quorate');
     return last;
   };
-  const third = ({ nodes: judged }: StepResult) => judged.find(({ instanceId }) => instanceId === 'i-3');
+  const third = ({ nodes: diagnoses }: StepResult) => diagnoses.find(({ instanceId }) => instanceId === 'i-3');
 
   const HEAD = 'HTTP/1.1 200 OK\r\n';
   it.each<[string, ConnectionHandler, { afterS: number; because: RegExp }]>([
@@ -118,11 +118,11 @@ describe('a member that sends invalid responses', () => {
       drips(`${HEAD}X-Slow: ${'z'.repeat(1_000)}`),
       { afterS: 10, because: /does not answer/ },
     ],
-  ])('%s: becomes a Zombie after its tolerance, and is evicted', async (_name, manners, expected) => {
+  ])('%s: becomes a Zombie after its tolerance, and is evicted', async (_name, handler, expected) => {
     const { third: node, turn } = await start();
-    const before = await whenHealthy(node.port);
-    turn(manners);
-    const steps = await watch(node.port, [before.atS + 1, before.atS + 60], before);
+    const before = await runUntilHealthy(node.port);
+    turn(handler);
+    const steps = await runTicks(node.port, [before.atS + 1, before.atS + 60], before);
     const last = steps.at(-1)!;
     expect(third(last)).toMatchObject({
       condition: 'Zombie',
@@ -141,30 +141,30 @@ describe('a member that sends invalid responses', () => {
   it('is Unknown and not evicted if it never responded correctly, because that may not be a fault', async () => {
     const { third: node, turn } = await start();
     turn(respondsWith('SSH-2.0-OpenSSH_9.6\r\n\r\n'));
-    const steps = await watch(node.port, [0, 30]);
+    const steps = await runTicks(node.port, [0, 30]);
     expect(third(steps.at(-1)!)).toMatchObject({ condition: 'Unknown' });
     expect(steps.every(({ plan }) => plan.kind !== 'act')).toBe(true);
   });
 
   /** A member that responds correctly except for its member list. */
-  const lists = (...members: readonly object[]): ConnectionHandler => {
+  const respondsWithMembers = (...members: readonly object[]): ConnectionHandler => {
     const body = JSON.stringify({ members });
     return (socket, head) => {
       if (!head.startsWith('GET /hazelcast/rest/cluster ')) healthy(socket, head);
       else socket.write(`${HEAD}Content-Length: ${body.length}\r\n\r\n${body}`);
     };
   };
-  const OWN = '7586d489-250e-47a9-b77a-2796a16f53a2';
+  const OWN_UUID = '7586d489-250e-47a9-b77a-2796a16f53a2';
   const member = (address: string, uuid: string) => ({ address: `[${address}]:5701`, uuid });
   const FIRST = member(addressOf(1), '2c4e64a8-7a2d-453f-ad8d-22f082a29796');
   const SECOND = member(addressOf(2), 'e7365d2a-7b57-4b58-b1ab-dd6c2f62ccac');
-  const STRANGER = member(addressOf(9), '00000000-250e-47a9-b77a-2796a16f53a2');
-  const crowd = Array.from({ length: 10_000 }, (_, n) => member(`10.0.${n >> 8}.${n & 255}`, OWN));
+  const OUTSIDER = member(addressOf(9), '00000000-250e-47a9-b77a-2796a16f53a2');
+  const manyMembers = Array.from({ length: 10_000 }, (_, n) => member(`10.0.${n >> 8}.${n & 255}`, OWN_UUID));
   const huge = 'A'.repeat(10_000);
   it.each<[string, ConnectionHandler, { condition: string; because: RegExp; acts: boolean }]>([
     [
       'lists others than the core',
-      lists(member(addressOf(3), OWN), STRANGER),
+      respondsWithMembers(member(addressOf(3), OWN_UUID), OUTSIDER),
       {
         condition: 'Island',
         because: /^runs in a cluster of 2, separately from the cluster$/,
@@ -173,7 +173,7 @@ describe('a member that sends invalid responses', () => {
     ],
     [
       'claims the address of another one',
-      lists(FIRST, member(addressOf(2), OWN)),
+      respondsWithMembers(FIRST, member(addressOf(2), OWN_UUID)),
       {
         condition: 'Unknown',
         because: /it and the cluster do not list each other$/,
@@ -182,7 +182,7 @@ describe('a member that sends invalid responses', () => {
     ],
     [
       'gives itself a huge address',
-      lists(FIRST, SECOND, member('9'.repeat(100_000), OWN)),
+      respondsWithMembers(FIRST, SECOND, member('9'.repeat(100_000), OWN_UUID)),
       {
         condition: 'Unknown',
         because: /^responds, but is not on its own list of members/,
@@ -191,7 +191,7 @@ describe('a member that sends invalid responses', () => {
     ],
     [
       'gives itself a huge name',
-      lists(FIRST, SECOND, member(addressOf(3), OWN.repeat(1_000))),
+      respondsWithMembers(FIRST, SECOND, member(addressOf(3), OWN_UUID.repeat(1_000))),
       {
         condition: 'Unknown',
         because: /^responds, but is not on its own list of members/,
@@ -200,7 +200,7 @@ describe('a member that sends invalid responses', () => {
     ],
     [
       'lists 10,000 members',
-      lists(...crowd),
+      respondsWithMembers(...manyMembers),
       { condition: 'Unknown', because: /^responds, but .* answers without end/, acts: false },
     ],
     [
@@ -223,18 +223,18 @@ describe('a member that sends invalid responses', () => {
         acts: true,
       },
     ],
-  ])('and %s is diagnosed without affecting the other members', async (_name, manners, expected) => {
+  ])('and %s is diagnosed without affecting the other members', async (_name, handler, expected) => {
     const { third: node, turn } = await start();
-    const before = await whenHealthy(node.port);
-    turn(manners);
-    const steps = await watch(node.port, [before.atS + 1, before.atS + 28], before);
+    const before = await runUntilHealthy(node.port);
+    turn(handler);
+    const steps = await runTicks(node.port, [before.atS + 1, before.atS + 28], before);
     const { condition, because, acts } = expected;
     expect(third(steps.at(-1)!)).toMatchObject({
       condition,
       because: expect.stringMatching(because),
     });
-    for (const { nodes: judged } of steps) {
-      const others = judged.filter(({ instanceId }) => instanceId !== 'i-3');
+    for (const { nodes: diagnoses } of steps) {
+      const others = diagnoses.filter(({ instanceId }) => instanceId !== 'i-3');
       expect(others.map((each) => each.condition)).toEqual(['Healthy', 'Healthy']);
     }
     const targets = steps.flatMap(({ plan }) =>

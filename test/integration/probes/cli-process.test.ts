@@ -37,11 +37,11 @@ describe('the quorate command', () => {
     const env = { ...process.env, npm_config_ignore_scripts: 'true' };
     const check = (file: string) => spawnSync('npx', ['quorate', 'check', file], { encoding: 'utf8', env });
 
-    const sound = check('fleets.example.yml');
-    const wrong = check('package.json');
+    const valid = check('fleets.example.yml');
+    const invalid = check('package.json');
 
-    expect([sound.status, sound.stdout]).toEqual([0, expect.stringContaining('is fine: 1 fleet')]);
-    expect([wrong.status, wrong.stderr]).toEqual([1, expect.stringContaining('unknown field')]);
+    expect([valid.status, valid.stdout]).toEqual([0, expect.stringContaining('is fine: 1 fleet')]);
+    expect([invalid.status, invalid.stderr]).toEqual([1, expect.stringContaining('unknown field')]);
   });
 
   it('runs watch, takes no action while AWS is unreachable, and releases the lease on SIGTERM', async () => {

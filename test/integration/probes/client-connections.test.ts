@@ -4,11 +4,11 @@ import { createPool, type HostPort } from '../../../src/prober/client/pool.ts';
 import type { ProbeFailure } from '../../../src/prober/failure.ts';
 
 const ADDRESS = '10.0.0.1:5701';
-const UNWELCOME: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
-const HUNG_UP: ProbeFailure = { answer: 'wrong', cause: 'closed', detail: '' };
+const LOGIN_REJECTED: ConnectFailure = { answer: 'unwelcome', why: 'credentials' };
+const CLOSED_BY_PEER: ProbeFailure = { answer: 'wrong', cause: 'closed', detail: '' };
 
 /** Creates a pool of fake connections that the test can break, and records the state of each. */
-const stage = () => {
+const setUpPool = () => {
   const opened: { readonly address: string; isOpen: boolean; isClosed: boolean }[] = [];
   const state = { refusal: null as ConnectFailure | null, nowMs: 0 };
   const open = async (address: HostPort): Promise<MemberConnection | ConnectFailure> => {
@@ -25,7 +25,7 @@ const stage = () => {
       silentMs: () => 0,
       members: async () => await Promise.resolve([]),
       measured: async () => await Promise.resolve(null),
-      failure: () => (record.isOpen ? null : HUNG_UP),
+      failure: () => (record.isOpen ? null : CLOSED_BY_PEER),
       partitionsOf: async () => await Promise.resolve([0]),
       read: async () => await Promise.resolve({ outcome: 'replied', tookMs: 1 }),
       close: () => {
@@ -45,7 +45,7 @@ const stage = () => {
 
 describe('the pooled connection', () => {
   it('is opened once, even for two concurrent callers', async () => {
-    const { lines, opened } = stage();
+    const { lines, opened } = setUpPool();
     const [first, second] = await Promise.all([lines.kept(ADDRESS), lines.kept(ADDRESS)]);
     expect(isOpenConnection(first)).toBe(true);
     expect(second).toBe(first);
@@ -54,14 +54,14 @@ describe('the pooled connection', () => {
   });
 
   it('is reopened after it breaks', async () => {
-    const { lines, opened } = stage();
+    const { lines, opened } = setUpPool();
     const first = await lines.kept(ADDRESS);
     opened[0]!.isOpen = false;
     expect(await lines.kept(ADDRESS)).not.toBe(first);
   });
 
   it('is closed two minutes after its last use', async () => {
-    const { lines, opened, state } = stage();
+    const { lines, opened, state } = setUpPool();
     await lines.kept(ADDRESS);
     state.nowMs = 110_000;
     await lines.kept(ADDRESS);
@@ -74,26 +74,26 @@ describe('the pooled connection', () => {
   });
 
   it('is evicted, least recently used first, when the pool exceeds 400', async () => {
-    const { lines, opened } = stage();
+    const { lines, opened } = setUpPool();
     for (let n = 0; n <= 400; n += 1) await lines.kept(`10.1.${n >> 8}.${n & 255}:5701`);
     await lines.kept('10.1.0.2:5701');
     expect(opened.filter(({ isClosed }) => isClosed).map(({ address }) => address)).toEqual(['10.1.0.0:5701']);
   });
 
   it.each([
-    ['lets no client in', UNWELCOME, [0, 1, 3, 7, 15, 31, 61, 91]],
-    ['hangs up: it may be starting', HUNG_UP, [0, 1, 3, 5, 7, 9]],
-  ])('to a member that %s is retried with increasing backoff', async (_, refusal, begin) => {
-    const { lines, state, attempts } = stage();
+    ['lets no client in', LOGIN_REJECTED, [0, 1, 3, 7, 15, 31, 61, 91]],
+    ['hangs up: it may be starting', CLOSED_BY_PEER, [0, 1, 3, 5, 7, 9]],
+  ])('to a member that %s is retried with increasing backoff', async (_, refusal, expectedSeconds) => {
+    const { lines, state, attempts } = setUpPool();
     state.refusal = refusal;
-    const tries: number[] = [];
+    const attemptSeconds: number[] = [];
     for (let second = 0; second <= 120; second += 1) {
       state.nowMs = second * 1_000;
       const before = attempts.count;
       expect(await lines.kept(ADDRESS)).toBe(refusal);
-      if (attempts.count > before) tries.push(second);
+      if (attempts.count > before) attemptSeconds.push(second);
     }
-    expect(tries.slice(0, begin.length)).toEqual(begin);
+    expect(attemptSeconds.slice(0, expectedSeconds.length)).toEqual(expectedSeconds);
     state.refusal = null;
     state.nowMs = 123_000;
     expect(isOpenConnection(await lines.kept(ADDRESS))).toBe(true);
@@ -102,7 +102,7 @@ describe('the pooled connection', () => {
 
 describe('a fresh connection', () => {
   it('is new each time, and closes the previous fresh connection', async () => {
-    const { lines, opened } = stage();
+    const { lines, opened } = setUpPool();
     const kept = await lines.kept(ADDRESS);
     const first = await lines.fresh(ADDRESS);
     const second = await lines.fresh(ADDRESS);
@@ -111,15 +111,15 @@ describe('a fresh connection', () => {
   });
 
   it('that fails to open leaves the previous one open', async () => {
-    const { lines, opened, state } = stage();
+    const { lines, opened, state } = setUpPool();
     await lines.fresh(ADDRESS);
-    state.refusal = HUNG_UP;
-    expect(await lines.fresh(ADDRESS)).toBe(HUNG_UP);
+    state.refusal = CLOSED_BY_PEER;
+    expect(await lines.fresh(ADDRESS)).toBe(CLOSED_BY_PEER);
     expect(opened[0]?.isClosed).toBe(false);
   });
 
   it('replaces the pooled connection when it is promoted', async () => {
-    const { lines, opened } = stage();
+    const { lines, opened } = setUpPool();
     await lines.kept(ADDRESS);
     const fresh = await lines.fresh(ADDRESS);
     lines.promote(ADDRESS, fresh as MemberConnection);
@@ -128,7 +128,7 @@ describe('a fresh connection', () => {
   });
 
   it('is not promoted once a newer one exists', async () => {
-    const { lines } = stage();
+    const { lines } = setUpPool();
     const kept = await lines.kept(ADDRESS);
     const first = await lines.fresh(ADDRESS);
     await lines.fresh(ADDRESS);

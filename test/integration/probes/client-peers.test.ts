@@ -16,9 +16,9 @@ import { fleetAt, healthy, recorded } from '../../support/members/members.ts';
 
 type Peer = (socket: Socket) => void;
 
-const endings: (() => Promise<unknown>)[] = [];
+const cleanups: (() => Promise<unknown>)[] = [];
 afterEach(async () => {
-  await Promise.all(endings.splice(0).map(async (end) => await end()));
+  await Promise.all(cleanups.splice(0).map(async (end) => await end()));
 });
 
 /**
@@ -38,7 +38,7 @@ const start = async (peer: Peer): Promise<number> => {
   });
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
-  endings.push(async () => {
+  cleanups.push(async () => {
     for (const socket of sockets) socket.destroy();
     await new Promise((resolve) => server.close(resolve));
   });
@@ -48,17 +48,17 @@ const start = async (peer: Peer): Promise<number> => {
 };
 
 /** Probes as a client twice and expects equal results, because the first failure is cached for a while. */
-const hear = async (port: number) => {
-  const lines = createConnectionPool({ cluster: 'dev', map: 'm' });
-  endings.push(async () => await Promise.resolve(lines.close()));
-  const ask = async () => await probeAsClient(lines, { address: '127.0.0.1', port }, PATIENT_MS);
-  const [first, second] = [await ask(), await ask()];
+const probeTwice = async (port: number) => {
+  const pool = createConnectionPool({ cluster: 'dev', map: 'm' });
+  cleanups.push(async () => await Promise.resolve(pool.close()));
+  const probeOnce = async () => await probeAsClient(pool, { address: '127.0.0.1', port }, LONG_DEADLINE_MS);
+  const [first, second] = [await probeOnce(), await probeOnce()];
   expect({ ...second.client.health, tookMs: 0 }).toEqual({ ...first.client.health, tookMs: 0 });
   return first.client;
 };
 
 /** Longer than the connection timeout. */
-const PATIENT_MS = 10_000;
+const LONG_DEADLINE_MS = 10_000;
 
 const floods: Peer = (socket) => {
   const chunk = Buffer.alloc(1024 * 1024, 0x50);
@@ -77,9 +77,13 @@ describe('a process that runs one probe round', () => {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: 15_000,
     });
-    const [out, said, [exit]] = await Promise.all([text(child.stdout), text(child.stderr), once(child, 'close')]);
+    const [out, errorOutput, [exit]] = await Promise.all([
+      text(child.stdout),
+      text(child.stderr),
+      once(child, 'close'),
+    ]);
 
-    expect([exit, said]).toEqual([0, '']);
+    expect([exit, errorOutput]).toEqual([0, '']);
     expect(JSON.parse(out)).toMatchObject({
       sights: { 'i-1': { canary: { answer: 'none', why: 'notConnected' } } },
     });
@@ -111,8 +115,8 @@ describe('a peer that is not a member', () => {
       (socket) => socket.write(Buffer.from('060000000000'.repeat(800_000), 'hex')),
       { answer: 'wrong', cause: 'tooLarge' },
     ],
-  ])('and %s is classified', async (_, peer, told) => {
-    expect((await hear(await start(peer))).health).toMatchObject(told);
+  ])('and %s is classified', async (_, peer, expected) => {
+    expect((await probeTwice(await start(peer))).health).toMatchObject(expected);
   });
 
   it('fails only the canary of a probe round', async () => {

@@ -16,15 +16,15 @@ import { createMember, type MemberBehavior } from '../../support/members/client-
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 import { fleetAt } from '../../support/members/members.ts';
 
-const endings: (() => void)[] = [];
+const cleanups: (() => void)[] = [];
 afterEach(() => {
-  for (const end of endings.splice(0)) end();
+  for (const end of cleanups.splice(0)) end();
 });
 
 const uuidOf = (n: number): string => `2c4e64a8-7a2d-453f-ad8d-${n.toString(16).padStart(12, '0')}`;
 const SELF = { host: '127.0.0.1', uuid: uuidOf(1) };
 const OTHERS = [2, 3].map((n) => ({ host: `10.0.0.${n}`, uuid: uuidOf(n) }));
-const WELL: MemberBehavior = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
+const HEALTHY: MemberBehavior = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
 
 /**
  * Starts a member whose REST API is disabled.
@@ -32,17 +32,17 @@ const WELL: MemberBehavior = { uuid: SELF.uuid, members: [SELF, ...OTHERS] };
  * @returns the member's fleet, and the REST requests that it received
  */
 const start = async (
-  told: MemberBehavior,
+  behavior: MemberBehavior,
   certificate?: SecureContextOptions,
 ): Promise<{ fleet: Fleet; asked: string[] }> => {
   const sockets = new Set<Socket>();
   const asked: string[] = [];
-  const speakAsMember = createMember(told);
+  const serveClientProtocol = createMember(behavior);
   const serve = (socket: Socket): void => {
     sockets.add(socket);
     socket.on('error', () => undefined);
     socket.once('data', (chunk: Buffer) => {
-      if (chunk.toString('latin1', 0, 3) === 'CP2') return speakAsMember(socket, chunk);
+      if (chunk.toString('latin1', 0, 3) === 'CP2') return serveClientProtocol(socket, chunk);
       asked.push(chunk.toString('latin1').split(' HTTP/')[0] ?? '');
       socket.destroy();
     });
@@ -51,7 +51,7 @@ const start = async (
   const port = await listen(server);
   const plain = fleetAt(port, { application: null });
   const fleet = { ...plain, member: { ...plain.member, canary: 'm' } };
-  endings.push(() => {
+  cleanups.push(() => {
     connectionsOf(fleet).close();
     for (const socket of sockets) socket.destroy();
     server.close();
@@ -60,7 +60,7 @@ const start = async (
 };
 
 /** Probes the member and parses the reply as the controller does. */
-const see = async (
+const probeMember = async (
   fleet: Fleet,
   questions: Partial<ExtraProbes> = {},
   known?: ProbeRequest['known'],
@@ -76,15 +76,15 @@ const see = async (
   };
   const reply = readReply(JSON.parse(JSON.stringify(await probeRound(fleet, request, new AbortController().signal))));
   if (!reply.ok) throw new Error(reply.error);
-  const sight = 'sights' in reply.value ? reply.value.sights['i-1'] : undefined;
-  if (sight === undefined) throw new Error(JSON.stringify(reply.value));
-  return sight;
+  const responses = 'sights' in reply.value ? reply.value.sights['i-1'] : undefined;
+  if (responses === undefined) throw new Error(JSON.stringify(reply.value));
+  return responses;
 };
 
 describe('a member whose REST API is disabled', () => {
   it('reports its state and member list to a client, and receives a canary read', async () => {
-    const { fleet } = await start(WELL);
-    expect(await see(fleet)).toMatchObject({
+    const { fleet } = await start(HEALTHY);
+    expect(await probeMember(fleet)).toMatchObject({
       tcp: { answer: 'ok' },
       health: { answer: 'wrong', cause: 'closed' },
       client: {
@@ -104,8 +104,8 @@ describe('a member whose REST API is disabled', () => {
   it('and that accepts only TLS reports the same', async ({ skip }) => {
     const certificate = makeCertificate();
     if (certificate === null) return skip('openssl makes no certificate here');
-    const { fleet, asked } = await start(WELL, certificate);
-    expect(await see(fleet)).toMatchObject({
+    const { fleet, asked } = await start(HEALTHY, certificate);
+    expect(await probeMember(fleet)).toMatchObject({
       health: { answer: 'wrong', cause: 'closed' },
       client: { health: { answer: 'ok' }, view: { answer: 'ok' } },
       canary: { answer: 'ok' },
@@ -114,28 +114,28 @@ describe('a member whose REST API is disabled', () => {
   });
 
   it('receives only two REST probes, plus one in a final check', async () => {
-    const { fleet, asked } = await start(WELL);
+    const { fleet, asked } = await start(HEALTHY);
     for (let turn = 0; turn < 5; turn += 1) {
-      expect(await see(fleet)).toMatchObject({
+      expect(await probeMember(fleet)).toMatchObject({
         health: { cause: 'closed' },
         client: { health: { answer: 'ok' } },
       });
     }
     expect(asked).toEqual(['HEAD /hazelcast/health', 'HEAD /hazelcast/health']);
-    await see(fleet, { isLast: true });
+    await probeMember(fleet, { isLast: true });
     expect(asked).toHaveLength(3);
   });
 
   it('and that moved to the next port is probed there, including the canary', async () => {
-    const { fleet, asked } = await start(WELL);
+    const { fleet, asked } = await start(HEALTHY);
     const port = fleet.member.port - 1;
     const moved = { ...fleet, member: { ...fleet.member, port } };
-    endings.push(() => connectionsOf(moved).close());
+    cleanups.push(() => connectionsOf(moved).close());
     let known: ProbeRequest['known'];
     for (let turn = 0; turn < 5; turn += 1) {
-      const sight = await see(moved, { turn }, known);
-      expect(sight).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });
-      const { answered } = probeResultsOf({ 'i-1': sight }, known ?? {})['i-1']!;
+      const responses = await probeMember(moved, { turn }, known);
+      expect(responses).toMatchObject({ port: port + 1, canary: { answer: 'ok' } });
+      const { answered } = probeResultsOf({ 'i-1': responses }, known ?? {})['i-1']!;
       known = { 'i-1': { answered: { ...answered, port: port + 1 }, processMs: null } };
     }
     expect(asked).toHaveLength(2);
@@ -145,15 +145,15 @@ describe('a member whose REST API is disabled', () => {
     [0, true],
     [3, false],
   ])('reports %i pending migrations, and the maximum age of that result', async (migrations, value) => {
-    const { fleet } = await start({ ...WELL, migrations });
-    const { safe } = await see(fleet, { safety: true });
+    const { fleet } = await start({ ...HEALTHY, migrations });
+    const { safe } = await probeMember(fleet, { safety: true });
     expect(safe).toMatchObject({ answer: 'ok', value });
     expect(safe?.tookMs).toBeGreaterThanOrEqual(5_000);
   });
 
   it('reports the cluster state that an operator has set', async () => {
-    const { fleet } = await start({ ...WELL, state: 2 });
-    expect(await see(fleet)).toMatchObject({
+    const { fleet } = await start({ ...HEALTHY, state: 2 });
+    expect(await probeMember(fleet)).toMatchObject({
       client: { health: { value: { clusterState: 'FROZEN' } } },
     });
   });
@@ -162,8 +162,8 @@ describe('a member whose REST API is disabled', () => {
     [1, /set member\.cluster in the fleets file/],
     [3, /keep clients out/],
   ])('and that rejects clients (status %i) is reported with a remedy', async (status, remedy) => {
-    const { fleet } = await start({ ...WELL, status });
-    expect(await see(fleet)).toMatchObject({
+    const { fleet } = await start({ ...HEALTHY, status });
+    expect(await probeMember(fleet)).toMatchObject({
       client: {
         isUnwelcome: true,
         health: { answer: 'wrong', detail: expect.stringMatching(remedy) },
@@ -178,14 +178,14 @@ describe('a member whose REST API is disabled', () => {
       uuid: uuidOf(n + 10),
     }));
     const { fleet } = await start({ uuid: SELF.uuid, members: [SELF, ...many] });
-    expect(await see(fleet)).toMatchObject({
+    expect(await probeMember(fleet)).toMatchObject({
       client: { view: { answer: 'wrong', cause: 'tooLarge' } },
     });
   });
 
   it('and that does not list itself reports no names', async () => {
     const { fleet } = await start({ uuid: SELF.uuid, members: OTHERS });
-    const { client } = await see(fleet);
+    const { client } = await probeMember(fleet);
     expect(client).toMatchObject({ view: { value: { members: [{}, {}] } } });
     expect(client).not.toHaveProperty('names');
   });
@@ -193,7 +193,7 @@ describe('a member whose REST API is disabled', () => {
   it('and that lists host names reports its own host name', async () => {
     const members = [1, 2, 3].map((n) => ({ host: `node${n}.internal`, uuid: uuidOf(n) }));
     const { fleet } = await start({ uuid: SELF.uuid, members });
-    expect((await see(fleet)).client?.names).toEqual({
+    expect((await probeMember(fleet)).client?.names).toEqual({
       self: uuidOf(1),
       members: [uuidOf(1), uuidOf(2), uuidOf(3)],
       host: 'node1.internal',

@@ -6,7 +6,7 @@ import { type Invocation, type LambdaEndpoint, lambdaEndpoint, refuse } from '..
 import type { Round } from '../../support/members/evaluated.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 
-const SIGHT: ProbeResponses = {
+const RESPONSES: ProbeResponses = {
   tcp: { answer: 'ok', value: null, tookMs: 1 },
   health: {
     answer: 'ok',
@@ -33,18 +33,18 @@ const requestOf = (count: number, more: Partial<ProbeRequest> = {}): ProbeReques
   ...more,
 });
 
-const saw = (sights: Record<string, ProbeResponses>): Round => ({
+const roundWith = (sights: Record<string, ProbeResponses>): Round => ({
   observer: 'probe-a',
   sighted: true,
   sights,
   crossings: [],
 });
 
-const sightsOf = (request: ProbeRequest): Record<string, ProbeResponses> =>
-  Object.fromEntries(request.nodes.map(({ instanceId }) => [instanceId, SIGHT]));
+const responsesOf = (request: ProbeRequest): Record<string, ProbeResponses> =>
+  Object.fromEntries(request.nodes.map(({ instanceId }) => [instanceId, RESPONSES]));
 
-const seesAll = ({ request, returns }: Invocation): void =>
-  returns({ sighted: true, sights: sightsOf(request), crossings: [], refused: [] });
+const respondForAll = ({ request, returns }: Invocation): void =>
+  returns({ sighted: true, sights: responsesOf(request), crossings: [], refused: [] });
 
 let endpoint: LambdaEndpoint | null = null;
 afterEach(async () => {
@@ -52,7 +52,7 @@ afterEach(async () => {
   endpoint = null;
 });
 
-const looks = async (
+const runRound = async (
   onInvoke: (invocation: Invocation) => unknown,
   request = requestOf(2),
   signal = new AbortController().signal,
@@ -64,8 +64,8 @@ const looks = async (
 describe('a prober invoked through Lambda', () => {
   it('sends its function exactly the request fields, and returns the round under its own name', async () => {
     const target = { instanceId: 'i-0', address: '10.0.0.1', condition: 'Zombie' };
-    const round = await looks(seesAll, requestOf(0, { nodes: [target] }));
-    expect(round).toEqual(saw({ 'i-0': SIGHT }));
+    const round = await runRound(respondForAll, requestOf(0, { nodes: [target] }));
+    expect(round).toEqual(roundWith({ 'i-0': RESPONSES }));
     expect(endpoint?.invocations).toMatchObject([{ functionName: 'probe-a' }]);
     expect(endpoint?.invocations[0]?.request).toEqual({
       fleet: 'shop',
@@ -78,20 +78,20 @@ describe('a prober invoked through Lambda', () => {
   });
 
   it('drops instances that were not requested, and does not add missing ones', async () => {
-    const round = await looks(({ returns }) =>
+    const round = await runRound(({ returns }) =>
       returns({
         sighted: true,
-        sights: { 'i-1': SIGHT, 'i-666': SIGHT },
+        sights: { 'i-1': RESPONSES, 'i-666': RESPONSES },
         crossings: [],
         refused: ['i-0'],
       }),
     );
-    expect(round).toEqual(saw({ 'i-1': SIGHT }));
+    expect(round).toEqual(roundWith({ 'i-1': RESPONSES }));
   });
 
   it('runs its self-test even when there are no members', async () => {
-    const round = await looks(seesAll, requestOf(0));
-    expect(round).toEqual(saw({}));
+    const round = await runRound(respondForAll, requestOf(0));
+    expect(round).toEqual(roundWith({}));
   });
 
   it.each<[string, (invocation: Invocation) => unknown, RegExp]>([
@@ -139,7 +139,7 @@ describe('a prober invoked through Lambda', () => {
           sighted: true,
           crossings: [],
           refused: [],
-          sights: { 'i-0': { ...SIGHT, tcp: { answer: 'wrong', cause: 'magic', detail: '' } } },
+          sights: { 'i-0': { ...RESPONSES, tcp: { answer: 'wrong', cause: 'magic', detail: '' } } },
         }),
       /^its answer makes no sense/,
     ],
@@ -149,7 +149,7 @@ describe('a prober invoked through Lambda', () => {
       /^its fleets have no shop$/,
     ],
   ])('that %s returns a failed round', async (_, onInvoke, expected) => {
-    expect(await looks(onInvoke)).toEqual({
+    expect(await runRound(onInvoke)).toEqual({
       observer: 'probe-a',
       failed: expect.stringMatching(expected),
     });
@@ -157,7 +157,7 @@ describe('a prober invoked through Lambda', () => {
 
   it('is not awaited after the tick ends', async () => {
     const tick = new AbortController();
-    const round = await looks(() => tick.abort(), requestOf(1), tick.signal);
+    const round = await runRound(() => tick.abort(), requestOf(1), tick.signal);
     expect(round).toEqual({
       observer: 'probe-a',
       failed: expect.stringMatching(/no answer in time/),
@@ -166,10 +166,10 @@ describe('a prober invoked through Lambda', () => {
 
   it('that hangs times out on its own deadline, on the first call and on later ones', async () => {
     endpoint = await lambdaEndpoint(() => undefined);
-    const observer = lambdaProber('probe-a', endpoint.client);
+    const prober = lambdaProber('probe-a', endpoint.client);
     const request = requestOf(1, { probeDeadlineMs: 100 });
     for (const _ of ['cold', 'warm']) {
-      const round = await observer.look(request, new AbortController().signal);
+      const round = await prober.look(request, new AbortController().signal);
       expect(round).toMatchObject({ failed: expect.stringMatching(/no answer in time/) });
     }
   });
@@ -177,26 +177,26 @@ describe('a prober invoked through Lambda', () => {
 
 describe('a fleet of 120 members', () => {
   it('is probed in equal slices of at most 50', async () => {
-    const round = await looks(seesAll, requestOf(120));
+    const round = await runRound(respondForAll, requestOf(120));
     const sizes = endpoint?.invocations.map(({ request }) => request.nodes.length) ?? [];
     expect(sizes.toSorted((a, b) => a - b)).toEqual([40, 40, 40]);
-    expect(round).toEqual(saw(sightsOf(requestOf(120))));
+    expect(round).toEqual(roundWith(responsesOf(requestOf(120))));
   });
 
   it('keeps the results of other slices when one errors or fails its self-test', async () => {
-    const round = await looks((invocation) => {
+    const round = await runRound((invocation) => {
       const { request, response, returns } = invocation;
-      if (request.nodes[0]?.instanceId === 'i-0') seesAll(invocation);
+      if (request.nodes[0]?.instanceId === 'i-0') respondForAll(invocation);
       else if (request.nodes[0]?.instanceId === 'i-40') response.destroy();
-      else returns({ sighted: false, sights: sightsOf(request), crossings: [], refused: [] });
+      else returns({ sighted: false, sights: responsesOf(request), crossings: [], refused: [] });
     }, requestOf(120));
     const missed = expect.stringContaining('lambda:InvokeFunction');
-    expect(round).toEqual({ ...saw(sightsOf(requestOf(40))), missed });
+    expect(round).toEqual({ ...roundWith(responsesOf(requestOf(40))), missed });
   });
 
   it('fails the self-test when every slice fails it', async () => {
-    const round = await looks(
-      ({ returns, request }) => returns({ sighted: false, sights: sightsOf(request), crossings: [], refused: [] }),
+    const round = await runRound(
+      ({ returns, request }) => returns({ sighted: false, sights: responsesOf(request), crossings: [], refused: [] }),
       requestOf(120),
     );
     expect(round).toMatchObject({ observer: 'probe-a', sighted: false });

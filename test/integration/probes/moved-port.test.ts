@@ -30,12 +30,12 @@ const listing =
     socket.end(`HTTP/1.1 200 OK\r\nContent-Length: ${body.length}\r\n\r\n${body}`);
   };
 
-interface More extends Pick<ProbeRequest, 'known'> {
+interface ProbeOptions extends Pick<ProbeRequest, 'known'> {
   readonly deadlineMs?: number;
   readonly application?: number;
 }
 
-const see = async (port: number, more: More = {}): Promise<ResponsesByMember> => {
+const probeMembers = async (port: number, more: ProbeOptions = {}): Promise<ResponsesByMember> => {
   const { known, deadlineMs = 5_000, application = port } = more;
   const request = {
     fleet: 'shop',
@@ -62,9 +62,9 @@ describe('a member that does not respond on its configured port', () => {
     ['on the usual one', 5701, 5701, null],
   ])('and is listed %s', async (_name, own, other, moved) => {
     const { port } = await nodes.start(listing(own, other), { address: FIRST });
-    const sight = (await see(port))['i-2'];
-    expect(sight?.health).toMatchObject({ cause: 'refused' });
-    expect(sight?.shut).toEqual(moved === null ? undefined : { port: port + moved, by: 'peers' });
+    const responses = (await probeMembers(port))['i-2'];
+    expect(responses?.health).toMatchObject({ cause: 'refused' });
+    expect(responses?.shut).toEqual(moved === null ? undefined : { port: port + moved, by: 'peers' });
   });
 });
 
@@ -81,16 +81,16 @@ describe.each([
 
   it('is identified by the address under which its previous process listed itself', async () => {
     const { port } = await nodes.start(listing(5701, 5702, hosts), { address: FIRST });
-    const sights = await see(port, { known: { 'i-1': known(first), 'i-2': known(second) } });
+    const sights = await probeMembers(port, { known: { 'i-1': known(first), 'i-2': known(second) } });
     const shut = { port: port + 1, by: 'peers', uuid: uuidOf(2) };
     expect(sights['i-2']?.shut).toEqual(shut);
-    const { 'i-1': told, 'i-2': moved } = probeResultsOf(sights, {});
-    expect([told?.listedAs, moved?.self]).toEqual([first, uuidOf(2)]);
+    const { 'i-1': firstResult, 'i-2': moved } = probeResultsOf(sights, {});
+    expect([firstResult?.listedAs, moved?.self]).toEqual([first, uuidOf(2)]);
   });
 
   it('is not identified by an address that two members claim', async () => {
     const { port } = await nodes.start(listing(5701, 5702, hosts), { address: FIRST });
-    const sights = await see(port, { known: { 'i-1': known(second), 'i-2': known(second) } });
+    const sights = await probeMembers(port, { known: { 'i-1': known(second), 'i-2': known(second) } });
     expect(sights['i-2']).not.toHaveProperty('shut');
   });
 });
@@ -98,7 +98,7 @@ describe.each([
 it('reports a possible member that refuses probes when the application on its host responds', async () => {
   const { port } = await nodes.closed();
   const application = await nodes.start(healthy, { address: SECOND });
-  const sights = await see(port, { application: application.port });
+  const sights = await probeMembers(port, { application: application.port });
   expect(sights['i-2']?.shut).toEqual({ port, by: 'application' });
   expect(sights['i-1']).not.toHaveProperty('shut');
 });
@@ -106,17 +106,17 @@ it('reports a possible member that refuses probes when the application on its ho
 describe.each<[string, ConnectionHandler]>([
   ['closes connections', (socket) => void socket.destroy()],
   ['says nothing', () => undefined],
-])('when the process on the configured port %s', (_name, manners) => {
+])('when the process on the configured port %s', (_name, handler) => {
   it.each([
     ['is followed to the port on which its peers list it', 1, 1, true],
     ['is not mistaken for a neighbour', 0, 1, false],
     ['is not followed to a port where none of the fleet can be', 20, 20, false],
   ])('a member %s', async (_what, listed, listening, isFollowed) => {
     const { port } = await nodes.start(listing(5701, 5701 + listed), { address: FIRST });
-    await nodes.start(manners, { address: SECOND, port });
+    await nodes.start(handler, { address: SECOND, port });
     const other = await nodes.start(healthy, { address: SECOND, port: port + listening });
-    await see(port, { deadlineMs: 1_000 });
-    const sights = await see(port, { deadlineMs: 1_000 });
+    await probeMembers(port, { deadlineMs: 1_000 });
+    const sights = await probeMembers(port, { deadlineMs: 1_000 });
     expect(sights['i-2']?.port).toBe(isFollowed ? other.port : undefined);
   });
 });
@@ -134,10 +134,10 @@ describe('a member that was found on the next port', () => {
       (socket, head) => void (isHanging || setTimeout(() => healthy(socket, head), 150)),
       { address: SECOND, port: port + 1 },
     );
-    const found = await see(port);
+    const found = await probeMembers(port);
     expect(found['i-2']).toMatchObject({ health: { answer: 'ok' }, port: second.port });
     isHanging = true;
-    const sights = await see(port, { known: knownFrom(found), deadlineMs: 300 });
+    const sights = await probeMembers(port, { known: knownFrom(found), deadlineMs: 300 });
     expect(sights['i-2']).toMatchObject({ health: { answer: 'silent' }, port: second.port });
     expect(sights['i-2']).not.toHaveProperty('shut');
   });
@@ -148,7 +148,7 @@ describe('a member that was found on the next port', () => {
     const known = {
       'i-2': { answered: { health: true, view: true, port: port + 1 }, processMs: 9 },
     };
-    const sights = await see(port, { known });
+    const sights = await probeMembers(port, { known });
     expect(sights['i-2']).toMatchObject({ health: { answer: 'ok' } });
     expect(probeResultsOf(sights, known)['i-2']?.answered.port).toBe(0);
   });
@@ -157,7 +157,7 @@ describe('a member that was found on the next port', () => {
     const { port } = await nodes.start(listing(5701, 5701), { address: FIRST });
     const elsewhere = await nodes.start(healthy, { address: SECOND, port: port + 20 });
     const answered = { health: true, view: true, port: elsewhere.port };
-    await see(port, { known: { 'i-2': { answered, processMs: 9 } } });
+    await probeMembers(port, { known: { 'i-2': { answered, processMs: 9 } } });
     expect(elsewhere.requests.filter((each) => each.includes('hazelcast'))).toEqual([]);
   });
 });

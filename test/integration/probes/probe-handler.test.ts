@@ -17,15 +17,15 @@ type Handler = (event: unknown) => Promise<unknown>;
 const nodes = new MockMembers();
 const perTest = new MockMembers();
 let folder = '';
-let node: MockMember;
+let mockMember: MockMember;
 let handler: Handler;
 let built: Bundle;
 
 beforeAll(async () => {
-  node = await nodes.start(healthy);
+  mockMember = await nodes.start(healthy);
   folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));
   built = (await bundle(['probe'], folder))[0]!;
-  await putFleets({ source: 'test.yml', path: '', sha256: '', fleets: [fleetAt(node.port)] }, folder);
+  await putFleets({ source: 'test.yml', path: '', sha256: '', fleets: [fleetAt(mockMember.port)] }, folder);
   const outfile = join(folder, 'probe/index.js');
   ({ handler } = (await import(pathToFileURL(outfile).href)) as { handler: Handler });
 });
@@ -79,14 +79,14 @@ describe('the deployed prober', () => {
   it('reports to the controller through Lambda, even about a misbehaving member', async () => {
     const hostile = await perTest.start(floods('', '\x1b[2J\xff'.repeat(1_000)), {
       address: '127.0.0.2',
-      port: node.port,
+      port: mockMember.port,
     });
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const round = await lambdaProber('probe-a', lambda.client).look(
       {
         ...request(),
         nodes: [
-          { instanceId: 'i-1', address: node.address },
+          { instanceId: 'i-1', address: mockMember.address },
           { instanceId: 'i-2', address: hostile.address },
         ],
       },
@@ -107,9 +107,9 @@ describe('the deployed prober', () => {
     const lambda = await lambdaEndpoint(async ({ request: event, returns }) => returns(await handler(event)));
     const observer = lambdaProber('probe-a', lambda.client);
     const known = { 'i-1': { answered: { health: true, view: true }, processMs: null } };
-    const look = async () => await observer.look(request({ known }), new AbortController().signal);
-    expect(await look()).toMatchObject({ sights: { 'i-1': { health: { answer: 'ok' } } } });
-    expect(await look()).toMatchObject({
+    const runRound = async () => await observer.look(request({ known }), new AbortController().signal);
+    expect(await runRound()).toMatchObject({ sights: { 'i-1': { health: { answer: 'ok' } } } });
+    expect(await runRound()).toMatchObject({
       findings: { 'i-1': { judgement: { says: 'works' }, members: [{}, {}, {}] } },
     });
     await lambda.stop();

@@ -18,30 +18,30 @@ import {
   respondsWith,
 } from '../../support/members/members.ts';
 
-const nodes = new MockMembers();
+const mockMembers = new MockMembers();
 afterEach(async () => {
-  await nodes.stop();
+  await mockMembers.stop();
 });
 
 /** Long enough that only a silent member reaches this deadline, however busy the machine is. */
-const PATIENT_MS = 10_000;
+const LONG_DEADLINE_MS = 10_000;
 /** The deadline for members that are meant to be silent. */
-const SHORT_MS = 300;
+const SHORT_DEADLINE_MS = 300;
 
-const sight = async (node: MockMember, deadlineMs = PATIENT_MS): Promise<ProbeResponses> =>
-  await probeInstance(fleetAt(node.port), node.address, {
+const probeMember = async (mockMember: MockMember, deadlineMs = LONG_DEADLINE_MS): Promise<ProbeResponses> =>
+  await probeInstance(fleetAt(mockMember.port), mockMember.address, {
     deadlineMs,
     signal: new AbortController().signal,
   });
 
-const brief = (probe: Probe<unknown>): string => (probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`);
+const summaryOf = (probe: Probe<unknown>): string => (probe.answer === 'ok' ? 'ok' : `${probe.answer}/${probe.cause}`);
 
 /** Summarises the probes that have a result for every member. */
-const briefly = (seen: ProbeResponses) => ({
-  tcp: brief(seen.tcp),
-  health: brief(seen.health),
-  view: brief(seen.view),
-  application: brief(seen.application),
+const summariesOf = (responses: ProbeResponses) => ({
+  tcp: summaryOf(responses.tcp),
+  health: summaryOf(responses.health),
+  view: summaryOf(responses.view),
+  application: summaryOf(responses.application),
 });
 
 const all = (text: string, tcp = 'ok') => ({
@@ -56,14 +56,14 @@ const MEGABYTE = 'x'.repeat(1024 * 1024);
 
 describe('the probes of a healthy 5.7 member', () => {
   it('parse its recorded responses, although it leaves connections open', async () => {
-    const node = await nodes.start(healthy);
-    const seen = await sight(node);
-    expect(seen.tcp).toMatchObject({ answer: 'ok', value: null });
-    expect(seen.health).toMatchObject({
+    const mockMember = await mockMembers.start(healthy);
+    const responses = await probeMember(mockMember);
+    expect(responses.tcp).toMatchObject({ answer: 'ok', value: null });
+    expect(responses.health).toMatchObject({
       answer: 'ok',
       value: { nodeState: 'ACTIVE', clusterState: 'ACTIVE', clusterSize: 3 },
     });
-    expect(seen.view).toMatchObject({
+    expect(responses.view).toMatchObject({
       answer: 'ok',
       value: {
         members: [
@@ -73,32 +73,36 @@ describe('the probes of a healthy 5.7 member', () => {
         ],
       },
     });
-    expect(seen.application).toMatchObject({ answer: 'ok', value: null });
+    expect(responses.application).toMatchObject({ answer: 'ok', value: null });
   });
 
   it('send one request per connection, and none that hangs while another member is unhealthy', async () => {
-    const node = await nodes.start(healthy);
-    await sight(node);
-    expect([...node.requests].sort()).toEqual(['GET /check', 'GET /hazelcast/rest/cluster', 'HEAD /hazelcast/health']);
+    const mockMember = await mockMembers.start(healthy);
+    await probeMember(mockMember);
+    expect([...mockMember.requests].sort()).toEqual([
+      'GET /check',
+      'GET /hazelcast/rest/cluster',
+      'HEAD /hazelcast/health',
+    ]);
   });
 
   it('accept any 2xx from the application, and skip that probe if the fleet has no application', async () => {
-    const node = await nodes.start((socket, head) =>
+    const mockMember = await mockMembers.start((socket, head) =>
       head.startsWith('GET /check') ? socket.end('HTTP/1.1 204 No\r\n\r\n') : healthy(socket, head),
     );
-    expect((await sight(node)).application.answer).toBe('ok');
-    const before = node.requests.length;
-    const seen = await probeInstance(fleetAt(node.port, { application: null }), node.address, {
-      deadlineMs: PATIENT_MS,
+    expect((await probeMember(mockMember)).application.answer).toBe('ok');
+    const before = mockMember.requests.length;
+    const responses = await probeInstance(fleetAt(mockMember.port, { application: null }), mockMember.address, {
+      deadlineMs: LONG_DEADLINE_MS,
       signal: new AbortController().signal,
     });
-    expect(seen.application).toEqual({ answer: 'ok', value: null, tookMs: 0 });
-    expect(node.requests.length - before).toBe(2);
+    expect(responses.application).toEqual({ answer: 'ok', value: null, tookMs: 0 });
+    expect(mockMember.requests.length - before).toBe(2);
   });
 });
 
 describe('an unhealthy member', () => {
-  const hostile: Record<string, { manners: ConnectionHandler; expected: Partial<ReturnType<typeof all>> }> = {
+  const misbehaviors: Record<string, { manners: ConnectionHandler; expected: Partial<ReturnType<typeof all>> }> = {
     'closes without an answer, as with REST off': {
       manners: (socket) => socket.end(),
       expected: all('wrong/closed'),
@@ -182,35 +186,35 @@ describe('an unhealthy member', () => {
     },
   };
 
-  it.each(Object.entries(hostile))('that %s is reported with a cause', async (_, { manners, expected }) => {
-    const node = await nodes.start(manners);
-    const seen = await sight(node);
-    expect(briefly(seen)).toMatchObject({ tcp: 'ok', ...expected });
-    const probes: Probe<unknown>[] = [seen.tcp, seen.health, seen.view, seen.application];
+  it.each(Object.entries(misbehaviors))('that %s is reported with a cause', async (_, { manners, expected }) => {
+    const mockMember = await mockMembers.start(manners);
+    const responses = await probeMember(mockMember);
+    expect(summariesOf(responses)).toMatchObject({ tcp: 'ok', ...expected });
+    const probes: Probe<unknown>[] = [responses.tcp, responses.health, responses.view, responses.application];
     const details = probes.flatMap((probe) => (probe.answer === 'wrong' ? [probe.detail] : []));
     for (const detail of details) expect(detail).toMatch(/^[\x20-\x7e]{1,120}$/);
     expect(probes.every(({ tookMs }) => Number.isInteger(tookMs))).toBe(true);
     // Only what the kernels at both ends buffer is sent, never the whole gigabyte.
-    expect(node.bytesSent()).toBeLessThan(64 * 1024 * 1024);
+    expect(mockMember.bytesSent()).toBeLessThan(64 * 1024 * 1024);
   });
 
   it('that redirects is not retried, and the redirect is not followed', async () => {
-    const elsewhere = await nodes.start(healthy);
-    const node = await nodes.start(
+    const elsewhere = await mockMembers.start(healthy);
+    const mockMember = await mockMembers.start(
       respondsWith(`HTTP/1.1 302 Found\r\nLocation: http://127.0.0.1:${elsewhere.port}/\r\nContent-Length: 0\r\n\r\n`),
     );
-    expect(briefly(await sight(node))).toEqual(all('wrong/status'));
+    expect(summariesOf(await probeMember(mockMember))).toEqual(all('wrong/status'));
     expect(elsewhere.requests).toEqual([]);
-    expect(node.requests.length).toBe(3);
+    expect(mockMember.requests.length).toBe(3);
   });
 
   it('that ends its body by closing the connection is read completely', async () => {
     const [, body = ''] = recorded('rest-cluster-1').toString().split('\r\n\r\n');
-    const node = await nodes.start((socket, head) => {
+    const mockMember = await mockMembers.start((socket, head) => {
       if (head.startsWith('HEAD')) socket.write(recorded('head-health-1'));
       else socket.end(`HTTP/1.0 200 OK\r\n\r\n${body}`);
     });
-    expect(briefly(await sight(node))).toEqual(all('ok'));
+    expect(summariesOf(await probeMember(mockMember))).toEqual(all('ok'));
   });
 
   it('whose application accepts only HTTPS is probed with it if the fleets file sets https', async (context) => {
@@ -218,60 +222,62 @@ describe('an unhealthy member', () => {
     if (certificate === null) return context.skip('openssl makes no certificate here');
     const server = createServer(certificate, (_request, response) => response.end('well'));
     const port = await listen(server);
-    const ask = async (more: object): Promise<string> => {
+    const probeApplication = async (more: object): Promise<string> => {
       const fleet = fleetAt(port, { application: { port, path: '/check', ...more } });
-      const bounds = { deadlineMs: PATIENT_MS, signal: new AbortController().signal };
-      return brief((await probeInstance(fleet, '127.0.0.1', bounds)).application);
+      const bounds = { deadlineMs: LONG_DEADLINE_MS, signal: new AbortController().signal };
+      return summaryOf((await probeInstance(fleet, '127.0.0.1', bounds)).application);
     };
-    expect(await ask({ https: true })).toBe('ok');
-    expect(await ask({})).toMatch(/^wrong/);
+    expect(await probeApplication({ https: true })).toBe('ok');
+    expect(await probeApplication({})).toMatch(/^wrong/);
     server.closeAllConnections();
     server.close();
   });
 
   it('with no listening process is reported as refused', async () => {
-    const node = await nodes.closed();
-    expect(briefly(await sight(node))).toEqual(all('wrong/refused', 'wrong/refused'));
+    const mockMember = await mockMembers.closed();
+    expect(summariesOf(await probeMember(mockMember))).toEqual(all('wrong/refused', 'wrong/refused'));
   });
 
   it('that accepts but never responds is silent after the handshake, and is not retried', async () => {
-    const node = await nodes.start(() => undefined);
-    expect(briefly(await sight(node, 3_000))).toEqual(all('silent/answerTimeout'));
-    expect([...node.requests].sort()).toEqual(['GET /check', 'HEAD /hazelcast/health']);
-    expect(node.connections()).toBe(2);
+    const mockMember = await mockMembers.start(() => undefined);
+    expect(summariesOf(await probeMember(mockMember, 3_000))).toEqual(all('silent/answerTimeout'));
+    expect([...mockMember.requests].sort()).toEqual(['GET /check', 'HEAD /hazelcast/health']);
+    expect(mockMember.connections()).toBe(2);
   });
 
   it('that sends byte by byte is reported as silent, like one that hangs', async () => {
-    const dripping = await nodes.start(drips(`${HEAD}X: ${'y'.repeat(4000)}`));
-    expect(briefly(await sight(dripping, SHORT_MS))).toEqual(all('silent/answerTimeout'));
+    const dripping = await mockMembers.start(drips(`${HEAD}X: ${'y'.repeat(4000)}`));
+    expect(summariesOf(await probeMember(dripping, SHORT_DEADLINE_MS))).toEqual(all('silent/answerTimeout'));
   });
 
   it('that sends its member list too slowly still passes the health probe', async () => {
-    const node = await nodes.start((socket, head) =>
+    const mockMember = await mockMembers.start((socket, head) =>
       head.startsWith('GET /hazelcast')
         ? drips(`${HEAD}Content-Length: 4000\r\n\r\n${' '.repeat(4000)}`)(socket, head)
         : healthy(socket, head),
     );
-    expect(briefly(await sight(node, 2_000))).toMatchObject({
+    expect(summariesOf(await probeMember(mockMember, 2_000))).toMatchObject({
       health: 'ok',
       view: 'silent/answerTimeout',
     });
   });
 
   it('whose kernel drops connection attempts is silent before the handshake', async () => {
-    const node = await nodes.swallowing();
-    expect(briefly(await sight(node, SHORT_MS))).toEqual(all('silent/connectTimeout', 'silent/connectTimeout'));
+    const mockMember = await mockMembers.swallowing();
+    expect(summariesOf(await probeMember(mockMember, SHORT_DEADLINE_MS))).toEqual(
+      all('silent/connectTimeout', 'silent/connectTimeout'),
+    );
   });
 
   it('is abandoned immediately when the round is aborted', async () => {
-    const node = await nodes.start(() => undefined);
+    const mockMember = await mockMembers.start(() => undefined);
     const round = new AbortController();
-    const seen = probeInstance(fleetAt(node.port), node.address, {
+    const responses = probeInstance(fleetAt(mockMember.port), mockMember.address, {
       deadlineMs: 2 ** 30,
       signal: round.signal,
     });
     round.abort();
-    expect((await seen).health.answer).toBe('silent');
+    expect((await responses).health.answer).toBe('silent');
   });
 });
 
@@ -295,6 +301,6 @@ describe('the cause of a failure', () => {
     ['EHOSTUNREACH', true, 'silent/answerTimeout'],
     ['', true, 'silent/answerTimeout'],
   ])('%s, handshake done: %s, is %s', (code, connected, expected) => {
-    expect(brief({ ...failureOf(error(code), connected), tookMs: 0 })).toBe(expected);
+    expect(summaryOf({ ...failureOf(error(code), connected), tookMs: 0 })).toBe(expected);
   });
 });

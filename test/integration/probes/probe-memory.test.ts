@@ -6,9 +6,9 @@ import { probeMemory } from '../../../src/prober/memory/memory.ts';
 import { readPrometheus } from '../../../src/prober/memory/prometheus.ts';
 import { type ConnectionHandler, drips, MockMembers, respondsWith } from '../../support/members/members.ts';
 
-const nodes = new MockMembers();
+const mockMembers = new MockMembers();
 afterEach(async () => {
-  await nodes.stop();
+  await mockMembers.stop();
 });
 
 const pools = (metaspace: Memory['metaspace'], heapAfterGc: Memory['heapAfterGc'] = null) => ({
@@ -197,18 +197,18 @@ describe('an Actuator gauge', () => {
 });
 
 describe('the memory probe', () => {
-  const PATIENT_MS = 10_000;
+  const LONG_DEADLINE_MS = 10_000;
   const http = (body: string, status = '200 OK'): string =>
     `HTTP/1.1 ${status}\r\nContent-Length: ${body.length}\r\n\r\n${body}`;
-  const ask = async (
-    manners: ConnectionHandler,
+  const probeWith = async (
+    handler: ConnectionHandler,
     format: 'prometheus' | 'actuator' | 'jolokia',
-    deadlineMs = PATIENT_MS,
+    deadlineMs = LONG_DEADLINE_MS,
   ): Promise<{ memory: Probe<Memory>; requests: readonly string[] }> => {
-    const node = await nodes.start(manners);
-    const source = { port: node.port, path: '/m', format };
+    const mockMember = await mockMembers.start(handler);
+    const source = { port: mockMember.port, path: '/m', format };
     const bounds = { deadlineMs, signal: new AbortController().signal };
-    return { memory: await probeMemory(source, node.address, bounds), requests: node.requests };
+    return { memory: await probeMemory(source, mockMember.address, bounds), requests: mockMember.requests };
   };
   const gauges =
     (values: Readonly<Record<string, number>>): ConnectionHandler =>
@@ -219,9 +219,9 @@ describe('the memory probe', () => {
     };
 
   it('sends one GET for Prometheus text, and one for Jolokia', async () => {
-    const text = await ask(respondsWith(http('jvm_memory_used_bytes{id="Metaspace"} 5')), 'prometheus');
+    const text = await probeWith(respondsWith(http('jvm_memory_used_bytes{id="Metaspace"} 5')), 'prometheus');
     expect(text).toMatchObject({ memory: pools(pool(5)), requests: ['GET /m'] });
-    const jolokia = await ask(respondsWith(http('{"status":403}')), 'jolokia');
+    const jolokia = await probeWith(respondsWith(http('{"status":403}')), 'jolokia');
     expect(jolokia).toMatchObject({
       memory: { answer: 'wrong', cause: 'status' },
       requests: ['GET /m/read/java.lang:type=MemoryPool,name=*/Usage,CollectionUsage'],
@@ -235,7 +235,7 @@ describe('the memory probe', () => {
       'jvm.gc.live': 30,
       'jvm.gc.max': 90,
     };
-    expect(await ask(gauges(values), 'actuator')).toMatchObject({
+    expect(await probeWith(gauges(values), 'actuator')).toMatchObject({
       memory: pools(pool(50, 100), pool(30, 90)),
       requests: [
         'GET /m/jvm.memory.used?tag=area:nonheap&tag=id:Metaspace',
@@ -247,7 +247,7 @@ describe('the memory probe', () => {
         'GET /m/jvm.gc.max.data.size',
       ],
     });
-    const g1 = await ask(gauges({ ...values, 'jvm.memory.used?tag=area:heap': 40 }), 'actuator');
+    const g1 = await probeWith(gauges({ ...values, 'jvm.memory.used?tag=area:heap': 40 }), 'actuator');
     expect(g1).toMatchObject({
       memory: withG1(pools(pool(50, 100), { ...uncollected(30), maxBytes: 90 }), pool(40, 90)),
     });
@@ -255,9 +255,9 @@ describe('the memory probe', () => {
 
   it('detects class unloading through Actuator and Jolokia', async () => {
     const classes = { 'jvm.classes.unloaded': 4_000, 'jvm.classes.loaded': 15_000 };
-    const actuator = await ask(gauges({ 'jvm.memory.used': 50, ...classes }), 'actuator');
+    const actuator = await probeWith(gauges({ 'jvm.memory.used': 50, ...classes }), 'actuator');
     expect(actuator.memory).toMatchObject(pools(uncollected(50)));
-    const jolokia = await ask((socket, head) => {
+    const jolokia = await probeWith((socket, head) => {
       const value = head.includes('ClassLoading')
         ? { LoadedClassCount: 15_000, UnloadedClassCount: 4_000 }
         : { 'java.lang:name=Metaspace,type=MemoryPool': { Usage: { used: 50, max: -1 } } };
@@ -267,19 +267,19 @@ describe('the memory probe', () => {
   });
 
   it('accepts a member that reports no limit and no collections', async () => {
-    const { memory } = await ask(gauges({ 'jvm.memory.used': 50 }), 'actuator');
+    const { memory } = await probeWith(gauges({ 'jvm.memory.used': 50 }), 'actuator');
     expect(memory).toMatchObject(pools(pool(50)));
   });
 
   it('reports a wrong status if the Metaspace gauge is missing', async () => {
-    const { memory } = await ask(gauges({}), 'actuator');
+    const { memory } = await probeWith(gauges({}), 'actuator');
     expect(memory).toMatchObject({ answer: 'wrong', cause: 'status', detail: 'HTTP 404' });
   });
 
   it('stops at the size limit for an oversized response, and at the deadline for a slow one', async () => {
-    const big = await ask(respondsWith(http('x'.repeat(2 * 1024 * 1024))), 'prometheus');
+    const big = await probeWith(respondsWith(http('x'.repeat(2 * 1024 * 1024))), 'prometheus');
     expect(big.memory).toMatchObject({ answer: 'wrong', cause: 'tooLarge' });
-    const slow = await ask(drips(http('x'.repeat(4_000))), 'actuator', 300);
+    const slow = await probeWith(drips(http('x'.repeat(4_000))), 'actuator', 300);
     expect(slow.memory).toMatchObject({ answer: 'silent', cause: 'answerTimeout' });
   });
 });

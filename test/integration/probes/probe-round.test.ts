@@ -16,9 +16,9 @@ afterEach(async () => {
  * The deadline for members that are meant to be silent. It is long enough that a busy machine does not stall for half
  * of it.
  */
-const SHORT_MS = 1_000;
+const SHORT_DEADLINE_MS = 1_000;
 
-type Seen = Extract<ProbeReply, { sighted: boolean }>;
+type CompletedReply = Extract<ProbeReply, { sighted: boolean }>;
 
 const requestOf = (addresses: readonly string[], more: Partial<ProbeRequest> = {}): ProbeRequest => ({
   fleet: 'shop',
@@ -33,7 +33,7 @@ const requestOf = (addresses: readonly string[], more: Partial<ProbeRequest> = {
 const round = async (fleet: Fleet, request: ProbeRequest): Promise<ProbeReply> =>
   await probeRound(fleet, request, new AbortController().signal);
 
-const seen = async (fleet: Fleet, request: ProbeRequest): Promise<Seen> => {
+const completedRound = async (fleet: Fleet, request: ProbeRequest): Promise<CompletedReply> => {
   const reply = await round(fleet, request);
   if ('failed' in reply) throw new Error(reply.failed);
   return reply;
@@ -53,7 +53,7 @@ describe('a probe round', () => {
     }
     // A generous deadline, because a busy machine has to respond for 180 members.
     const request = requestOf(all.map(address), { probeDeadlineMs: 5_000 });
-    const { sights, sighted } = await seen(fleetAt(first.port), request);
+    const { sights, sighted } = await completedRound(fleetAt(first.port), request);
     expect(sighted).toBe(true);
     const verdicts = all.map((n) => sights[`i-${n}`]?.health.answer);
     expect(verdicts).toEqual(all.map((n) => (isHanging(n) ? 'silent' : 'ok')));
@@ -63,7 +63,7 @@ describe('a probe round', () => {
     const inside = await nodes.start(healthy, { address: '127.20.0.1' });
     const outside = await nodes.start(healthy, { address: '127.21.0.1', port: inside.port });
     const fleet = fleetAt(inside.port, { networks: ['127.20.0.0/16'] });
-    const reply = await seen(
+    const reply = await completedRound(
       fleet,
       requestOf([inside.address, outside.address, '', 'localhost', '::1', '127.20.0.1/8']),
     );
@@ -89,8 +89,8 @@ describe('a probe round', () => {
   });
 
   it('blames no member when the prober itself stalled', async () => {
-    const node = await nodes.start(() => undefined);
-    const reply = round(fleetAt(node.port), requestOf([node.address], { probeDeadlineMs: 200 }));
+    const mockMember = await nodes.start(() => undefined);
+    const reply = round(fleetAt(mockMember.port), requestOf([mockMember.address], { probeDeadlineMs: 200 }));
     await new Promise((resolve) => setTimeout(resolve, 50));
     const untilMs = performance.now() + 600;
     while (performance.now() < untilMs);
@@ -100,8 +100,8 @@ describe('a probe round', () => {
 
 describe('the self-test', () => {
   it('passes when any member responds, even by refusing the connection', async () => {
-    const node = await nodes.closed();
-    const reply = await seen(fleetAt(node.port), requestOf([node.address]));
+    const mockMember = await nodes.closed();
+    const reply = await completedRound(fleetAt(mockMember.port), requestOf([mockMember.address]));
     expect(reply).toMatchObject({
       sighted: true,
       sights: { 'i-0': { tcp: { cause: 'refused' } } },
@@ -109,21 +109,21 @@ describe('the self-test', () => {
   });
 
   it('does not pass on silence alone, nor on an application that the fleet does not have', async () => {
-    const node = await nodes.swallowing();
-    const request = requestOf([node.address], { probeDeadlineMs: SHORT_MS });
-    expect(await seen(fleetAt(node.port), request)).toMatchObject({ sighted: false });
-    expect(await seen(fleetAt(node.port, { application: null }), request)).toMatchObject({
+    const mockMember = await nodes.swallowing();
+    const request = requestOf([mockMember.address], { probeDeadlineMs: SHORT_DEADLINE_MS });
+    expect(await completedRound(fleetAt(mockMember.port), request)).toMatchObject({ sighted: false });
+    expect(await completedRound(fleetAt(mockMember.port, { application: null }), request)).toMatchObject({
       sighted: false,
       sights: { 'i-0': { tcp: { answer: 'silent', cause: 'connectTimeout' } } },
     });
   });
 
   it('passes when the load balancer responds although no member does', async () => {
-    const node = await nodes.swallowing();
-    const reply = await seen(
-      fleetAt(node.port),
+    const mockMember = await nodes.swallowing();
+    const reply = await completedRound(
+      fleetAt(mockMember.port),
       // Nothing listens on ports 80 and 443 at this address. The kernel's refusal proves that the network path works.
-      requestOf([node.address], { probeDeadlineMs: SHORT_MS, balancerAddresses: ['127.30.0.1'] }),
+      requestOf([mockMember.address], { probeDeadlineMs: SHORT_DEADLINE_MS, balancerAddresses: ['127.30.0.1'] }),
     );
     expect(reply).toMatchObject({
       sighted: true,
@@ -133,17 +133,17 @@ describe('the self-test', () => {
 
   it('skips load balancers outside the networks, and fails when there is nothing to probe', async () => {
     const fleet = fleetAt(5701, { networks: ['127.20.0.0/16'] });
-    const reply = await seen(fleet, requestOf([], { balancerAddresses: ['127.30.0.1'] }));
+    const reply = await completedRound(fleet, requestOf([], { balancerAddresses: ['127.30.0.1'] }));
     expect(reply).toEqual({ sighted: false, sights: {}, crossings: [], refused: [] });
   });
 });
 
 describe('an in-process prober', () => {
   it('returns the round under its own name', async () => {
-    const node = await nodes.start(healthy);
-    const observer = localProber('here', fleetAt(node.port));
+    const mockMember = await nodes.start(healthy);
+    const observer = localProber('here', fleetAt(mockMember.port));
     const { signal } = new AbortController();
-    expect(await observer.look(requestOf([node.address]), signal)).toMatchObject({
+    expect(await observer.look(requestOf([mockMember.address]), signal)).toMatchObject({
       observer: 'here',
       sighted: true,
       sights: { 'i-0': { health: { answer: 'ok' } } },
@@ -151,10 +151,10 @@ describe('an in-process prober', () => {
   });
 
   it('reports that it was aborted, and stops probing', async () => {
-    const node = await nodes.start(() => undefined);
-    const observer = localProber('here', fleetAt(node.port));
+    const mockMember = await nodes.start(() => undefined);
+    const observer = localProber('here', fleetAt(mockMember.port));
     const tick = new AbortController();
-    const reply = observer.look(requestOf([node.address]), tick.signal);
+    const reply = observer.look(requestOf([mockMember.address]), tick.signal);
     tick.abort();
     expect(await reply).toEqual({ observer: 'here', failed: 'the round was broken off' });
   });

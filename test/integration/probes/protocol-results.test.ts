@@ -29,26 +29,26 @@ const lists = (...members: number[]) =>
     value: { members: members.map((n) => ({ address: w.addressOf(n), uuid: uuid(n) })) },
     tookMs: 3,
   }) as const;
-const well = { ...w.works(), view: lists(1, 2, 3) };
-const HEARD: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
-const KNOWN = { 'i-1': HEARD, 'i-2': HEARD, 'i-3': HEARD, 'i-4': HEARD };
+const healthyResponses = { ...w.works(), view: lists(1, 2, 3) };
+const HISTORY: MemberProbeHistory = { answered: { health: true, view: true }, processMs: 90_000 };
+const KNOWN = { 'i-1': HISTORY, 'i-2': HISTORY, 'i-3': HISTORY, 'i-4': HISTORY };
 
 /** One example of each case that is evaluated differently. */
-const SIGHTS: ResponsesByMember = {
-  'i-1': { ...well, canary: { answer: 'ok', partition: 3, tookMs: 2 } },
-  'i-2': { ...well, canary: { answer: 'silent', partition: 7, forMs: 900 } },
+const RESPONSES: ResponsesByMember = {
+  'i-1': { ...healthyResponses, canary: { answer: 'ok', partition: 3, tookMs: 2 } },
+  'i-2': { ...healthyResponses, canary: { answer: 'silent', partition: 7, forMs: 900 } },
   'i-3': w.zombie,
   'i-4': w.hung,
-  'i-5': { ...w.zombie, application: well.application },
+  'i-5': { ...w.zombie, application: healthyResponses.application },
   'i-6': {
-    ...well,
+    ...healthyResponses,
     names: { self: uuid(6), members: [uuid(6), uuid(1)], neighbours: [uuid(1)] },
     port: 5702,
   },
   'i-7': w.killed,
   'i-8': w.vanished,
 };
-const REST = { sighted: true, crossings: [], refused: [] };
+const COMMON_FIELDS = { sighted: true, crossings: [], refused: [] };
 
 const requestOf = (ids: readonly string[], address = '10.0.0.1'): ProbeRequest => ({
   fleet: 'shop',
@@ -61,13 +61,13 @@ const requestOf = (ids: readonly string[], address = '10.0.0.1'): ProbeRequest =
 });
 
 describe('probe results', () => {
-  const findings = probeResultsOf(SIGHTS, KNOWN);
-  const sent = packedReply({ ...REST, findings });
+  const findings = probeResultsOf(RESPONSES, KNOWN);
+  const sent = packedReply({ ...COMMON_FIELDS, findings });
 
   it('survive serialisation, and equal member lists are sent once', () => {
     expect(readEvaluatedReply(JSON.parse(JSON.stringify(sent)))).toEqual({
       ok: true,
-      value: { ...REST, findings },
+      value: { ...COMMON_FIELDS, findings },
     });
     expect(sent.lists).toHaveLength(2);
   });
@@ -88,13 +88,13 @@ const startProber = async (isOld: () => boolean) => {
     asked.push(request);
     const read = isOld() ? (first?.readRequest ?? readRequest)(request) : readRequest(request);
     if (!read.ok) returns({ failed: `${REFUSED}: ${read.error}` });
-    else if (isOld()) returns({ ...REST, sights: SIGHTS });
-    else if ('known' in request) returns(packedReply({ ...REST, findings: probeResultsOf(SIGHTS, KNOWN) }));
-    else returns({ ...REST, sights: SIGHTS, judges: true });
+    else if (isOld()) returns({ ...COMMON_FIELDS, sights: RESPONSES });
+    else if ('known' in request) returns(packedReply({ ...COMMON_FIELDS, findings: probeResultsOf(RESPONSES, KNOWN) }));
+    else returns({ ...COMMON_FIELDS, sights: RESPONSES, judges: true });
   });
   const observer = lambdaProber('probe-a', endpoint.client);
   const look = async () => {
-    const round = await observer.look(requestOf(Object.keys(SIGHTS)), new AbortController().signal);
+    const round = await observer.look(requestOf(Object.keys(RESPONSES)), new AbortController().signal);
     return { isRaw: 'sights' in round, round: toEvaluatedRound(round, KNOWN) };
   };
   return { asked, look };
@@ -104,7 +104,7 @@ const EXPECTED = {
   observer: 'probe-a',
   sighted: true,
   crossings: [],
-  findings: probeResultsOf(SIGHTS, KNOWN),
+  findings: probeResultsOf(RESPONSES, KNOWN),
 };
 
 describe('a controller', () => {
@@ -135,7 +135,7 @@ describe('a controller', () => {
 
 describe('unserved data', () => {
   const unserved = { share: 0.25, cause: 'outsideOwner', names: ['10.0.9.9'] } as const;
-  const raw = { ...REST, sights: SIGHTS, judges: true };
+  const raw = { ...COMMON_FIELDS, sights: RESPONSES, judges: true };
   const roundOf = async (count: number, replyTo: (request: ProbeRequest) => unknown) => {
     endpoint = await lambdaEndpoint(({ request, returns }) => returns(replyTo(request)));
     const ids = Array.from({ length: count }, (_, n) => `i-${n}`);
@@ -145,17 +145,17 @@ describe('unserved data', () => {
 
   it.each([
     ['raw', { ...raw, unserved }],
-    ['judged', packedReply({ ...REST, unserved, findings: probeResultsOf(SIGHTS, KNOWN) })],
+    ['judged', packedReply({ ...COMMON_FIELDS, unserved, findings: probeResultsOf(RESPONSES, KNOWN) })],
   ])('of a %s round reaches the core unchanged', async (_kind, reply) => {
     expect(await roundOf(9, () => reply)).toEqual({ ...EXPECTED, unserved });
   });
 
   it.runIf(hasFirstVersion)('is ignored by a controller of the first version', async () => {
     const first = await wireOfFirstVersion(inject('scratch'));
-    const sights = { 'i-1': well };
-    const without = first.readReply({ ...REST, sights });
+    const sights = { 'i-1': healthyResponses };
+    const without = first.readReply({ ...COMMON_FIELDS, sights });
     expect(without).toMatchObject({ ok: true });
-    expect(first.readReply({ ...REST, sights, unserved })).toEqual(without);
+    expect(first.readReply({ ...COMMON_FIELDS, sights, unserved })).toEqual(without);
   });
 
   it.each([0, 1.5])('is rejected with a share of %s', (share) => {

@@ -15,25 +15,25 @@ import {
   recorded,
 } from '../../support/members/members.ts';
 
-const nodes = new MockMembers();
+const mockMembers = new MockMembers();
 afterEach(async () => {
-  await nodes.stop();
+  await mockMembers.stop();
 });
 
-const PATIENT_MS = 10_000;
-const SHORT_MS = 300;
+const LONG_DEADLINE_MS = 10_000;
+const SHORT_DEADLINE_MS = 300;
 const NO_CANARY = { answer: 'none', why: 'off' } as const;
 
-const see = async (
-  node: MockMember,
+const probeMember = async (
+  mockMember: MockMember,
   version: HazelcastLine,
-  { deadlineMs = PATIENT_MS, ...more }: { readonly deadlineMs?: number } & Partial<Fleet> = {},
+  { deadlineMs = LONG_DEADLINE_MS, ...more }: { readonly deadlineMs?: number } & Partial<Fleet> = {},
   extras: Partial<MemberProbeOptions> = {},
 ): Promise<ProbeResponses> => {
-  const plain = fleetAt(node.port, { application: null, ...more });
+  const plain = fleetAt(mockMember.port, { application: null, ...more });
   const fleet = { ...plain, member: { ...plain.member, version } };
   const bounds = { deadlineMs, signal: new AbortController().signal };
-  return await probeInstance(fleet, node.address, bounds, {
+  return await probeInstance(fleet, mockMember.address, bounds, {
     canary: async () => await Promise.resolve(NO_CANARY),
     client: null,
     safety: false,
@@ -64,11 +64,11 @@ const answers =
 
 describe('a member of 2.x', () => {
   it('receives one request: its member list also serves as its health check', async () => {
-    const node = await nodes.start(answers(OLD_LIST));
-    const seen = await see(node, '2.x');
+    const mockMember = await mockMembers.start(answers(OLD_LIST));
+    const responses = await probeMember(mockMember, '2.x');
 
-    expect(node.requests).toEqual(['GET /hazelcast/rest/cluster']);
-    expect(seen).toMatchObject({
+    expect(mockMember.requests).toEqual(['GET /hazelcast/rest/cluster']);
+    expect(responses).toMatchObject({
       tcp: { answer: 'ok' },
       health: {
         answer: 'ok',
@@ -79,71 +79,71 @@ describe('a member of 2.x', () => {
   });
 
   it('is parsed from a recorded response, although it leaves connections open', async () => {
-    const node = await nodes.start((socket) => socket.write(recorded('rest-cluster-2', '2.6')));
-    expect(await see(node, '2.x')).toMatchObject({
+    const mockMember = await mockMembers.start((socket) => socket.write(recorded('rest-cluster-2', '2.6')));
+    expect(await probeMember(mockMember, '2.x')).toMatchObject({
       health: { answer: 'ok', value: { clusterSize: 3 } },
       view: { answer: 'ok', value: { members: { length: 3 } } },
     });
   });
 
   it('that does not list itself is unhealthy', async () => {
-    const node = await nodes.start(answers(OLD_LIST.replace(' this', '')));
-    const seen = await see(node, '2.x');
+    const mockMember = await mockMembers.start(answers(OLD_LIST.replace(' this', '')));
+    const responses = await probeMember(mockMember, '2.x');
 
-    expect(seen.health).toMatchObject({ answer: 'wrong', cause: 'garbage' });
-    expect(seen.view).toMatchObject(OLD_VIEW);
+    expect(responses.health).toMatchObject({ answer: 'wrong', cause: 'garbage' });
+    expect(responses.view).toMatchObject(OLD_VIEW);
   });
 
   it('that hangs is silent after the handshake, in one connection', async () => {
-    const node = await nodes.start(() => undefined);
-    const seen = await see(node, '2.x', { deadlineMs: SHORT_MS });
+    const mockMember = await mockMembers.start(() => undefined);
+    const responses = await probeMember(mockMember, '2.x', { deadlineMs: SHORT_DEADLINE_MS });
 
-    expect(seen).toMatchObject({
+    expect(responses).toMatchObject({
       tcp: { answer: 'ok' },
       health: { answer: 'silent', cause: 'answerTimeout' },
       view: { answer: 'silent', cause: 'answerTimeout' },
     });
-    expect(node.connections()).toBe(1);
+    expect(mockMember.connections()).toBe(1);
   });
 
   it('that lists host names is healthy, but its member list is rejected', async () => {
     const named = OLD_LIST.replaceAll(/10\.0\.0\.(\d)/g, 'node$1.internal');
-    const seen = await see(await nodes.start(answers(named)), '2.x');
-    expect(seen.health.answer).toBe('ok');
-    expect(seen.view).toMatchObject({ answer: 'wrong', detail: HOST_NAMES });
+    const responses = await probeMember(await mockMembers.start(answers(named)), '2.x');
+    expect(responses.health.answer).toBe('ok');
+    expect(responses.view).toMatchObject({ answer: 'wrong', detail: HOST_NAMES });
   });
 
   it('that responds in JSON is rejected', async () => {
-    const node = await nodes.start(healthy);
-    expect((await see(node, '2.x')).health).toMatchObject({ answer: 'wrong', cause: 'garbage' });
+    const mockMember = await mockMembers.start(healthy);
+    expect((await probeMember(mockMember, '2.x')).health).toMatchObject({ answer: 'wrong', cause: 'garbage' });
   });
 });
 
 describe('a member of 3.x', () => {
   it('has the health format of later versions and the member list format of earlier ones', async () => {
-    const node = await nodes.start(answers(OLD_LIST));
-    const seen = await see(node, '3.x');
+    const mockMember = await mockMembers.start(answers(OLD_LIST));
+    const responses = await probeMember(mockMember, '3.x');
 
-    expect([...node.requests].sort()).toEqual(['GET /hazelcast/rest/cluster', 'HEAD /hazelcast/health']);
-    expect(seen).toMatchObject({ health: { answer: 'ok' }, view: OLD_VIEW });
+    expect([...mockMember.requests].sort()).toEqual(['GET /hazelcast/rest/cluster', 'HEAD /hazelcast/health']);
+    expect(responses).toMatchObject({ health: { answer: 'ok' }, view: OLD_VIEW });
   });
 
   it('is parsed from recorded responses', async () => {
-    const node = await nodes.start((socket, head) =>
+    const mockMember = await mockMembers.start((socket, head) =>
       socket.write(recorded(head.startsWith('HEAD') ? 'head-health-1' : 'rest-cluster-1', '3.12')),
     );
-    const seen = await see(node, '3.x');
-    expect(seen.health).toMatchObject({
+    const responses = await probeMember(mockMember, '3.x');
+    expect(responses.health).toMatchObject({
       answer: 'ok',
       value: { nodeState: 'ACTIVE', clusterState: 'ACTIVE', clusterSize: 3 },
     });
-    const uuids = seen.view.answer === 'ok' ? seen.view.value.members.map((m) => m.uuid) : [];
+    const uuids = responses.view.answer === 'ok' ? responses.view.value.members.map((m) => m.uuid) : [];
     expect(uuids.filter((uuid) => uuid.length === 36)).toHaveLength(3);
   });
 });
 
 describe('cluster-safe', () => {
-  const says =
+  const respondsToSafetyProbe =
     (answer: string): ConnectionHandler =>
     (socket, head) =>
       head.startsWith('GET /hazelcast/health/cluster-safe ') ? socket.end(answer) : healthy(socket, head);
@@ -154,8 +154,8 @@ describe('cluster-safe', () => {
     ['5.x', http('', '404 Not Found'), { answer: 'wrong', cause: 'status' }],
     ['5.x', '', { answer: 'wrong', cause: 'closed' }],
   ])('of %s that answers %j', async (version, answer, expected) => {
-    const node = await nodes.start(says(answer));
-    expect((await see(node, version, {}, { safety: true })).safe).toMatchObject(expected as object);
+    const mockMember = await mockMembers.start(respondsToSafetyProbe(answer));
+    expect((await probeMember(mockMember, version, {}, { safety: true })).safe).toMatchObject(expected as object);
   });
 
   it('is read from 3.12 as from later versions, and is unavailable in earlier ones', async () => {
@@ -164,7 +164,7 @@ describe('cluster-safe', () => {
       (socket, head) =>
         head.includes('cluster-safe') ? socket.end(answer) : answers(OLD_LIST)(socket, head);
     const safe = async (answer: string): Promise<unknown> =>
-      (await see(await nodes.start(list(answer)), '3.x', {}, { safety: true })).safe;
+      (await probeMember(await mockMembers.start(list(answer)), '3.x', {}, { safety: true })).safe;
 
     expect(await safe(http(''))).toMatchObject({ answer: 'ok', value: true });
     expect(await safe(http('', '503 Service Unavailable'))).toMatchObject({ value: false });
@@ -173,22 +173,22 @@ describe('cluster-safe', () => {
   });
 
   it('is probed only on request, and never on 2.x or on an unhealthy member', async () => {
-    const node = await nodes.start(healthy);
-    expect((await see(node, '5.x')).safe).toBeNull();
-    const old = await nodes.start(answers(OLD_LIST));
-    expect((await see(old, '2.x', {}, { safety: true })).safe).toBeNull();
-    const sick = await nodes.start((socket) => socket.end());
-    expect((await see(sick, '5.x', {}, { safety: true })).safe).toBeNull();
-    const asked = [node, old, sick].flatMap(({ requests }) => requests);
+    const mockMember = await mockMembers.start(healthy);
+    expect((await probeMember(mockMember, '5.x')).safe).toBeNull();
+    const old = await mockMembers.start(answers(OLD_LIST));
+    expect((await probeMember(old, '2.x', {}, { safety: true })).safe).toBeNull();
+    const unhealthyMember = await mockMembers.start((socket) => socket.end());
+    expect((await probeMember(unhealthyMember, '5.x', {}, { safety: true })).safe).toBeNull();
+    const asked = [mockMember, old, unhealthyMember].flatMap(({ requests }) => requests);
     expect(asked.filter((line) => line.includes('safe'))).toEqual([]);
   });
 
   it('that hangs times out without affecting the other probes', async () => {
-    const node = await nodes.start((socket, head) => {
+    const mockMember = await mockMembers.start((socket, head) => {
       if (!head.includes('cluster-safe')) healthy(socket, head);
     });
-    const seen = await see(node, '5.x', { deadlineMs: 2_000 }, { safety: true });
-    expect(seen).toMatchObject({
+    const responses = await probeMember(mockMember, '5.x', { deadlineMs: 2_000 }, { safety: true });
+    expect(responses).toMatchObject({
       health: { answer: 'ok' },
       view: { answer: 'ok' },
       safe: { answer: 'silent' },
@@ -196,28 +196,28 @@ describe('cluster-safe', () => {
   });
 
   it('that hangs is not sent again, and its late answer is reported with its age', async () => {
-    const held: (() => void)[] = [];
-    const node = await nodes.start((socket, head) => {
-      if (head.includes('cluster-safe')) held.push(() => socket.end(http('')));
+    const pendingResponses: (() => void)[] = [];
+    const mockMember = await mockMembers.start((socket, head) => {
+      if (head.includes('cluster-safe')) pendingResponses.push(() => socket.end(http('')));
       else healthy(socket, head);
     });
-    const safe = async () => (await see(node, '5.x', { deadlineMs: 1_000 }, { safety: true })).safe;
+    const safe = async () => (await probeMember(mockMember, '5.x', { deadlineMs: 1_000 }, { safety: true })).safe;
     await safe();
     const waiting = await safe();
     expect(waiting?.answer).toBe('silent');
-    expect(held).toHaveLength(1);
+    expect(pendingResponses).toHaveLength(1);
 
-    held[0]?.();
+    pendingResponses[0]?.();
     const late = await safe();
     expect(late).toMatchObject({ answer: 'ok', value: true });
     expect(late?.tookMs).toBeGreaterThanOrEqual(waiting?.tookMs ?? Infinity);
     await safe();
-    expect(held).toHaveLength(2);
+    expect(pendingResponses).toHaveLength(2);
   });
 });
 
 describe('a member whose queues are clogged by canary reads', () => {
-  const everyThird = (): Parameters<typeof nodes.start>[0] => {
+  const everyThird = (): Parameters<typeof mockMembers.start>[0] => {
     let calls = 0;
     return (socket) => {
       calls += 1;
@@ -226,22 +226,22 @@ describe('a member whose queues are clogged by canary reads', () => {
   };
 
   it('is healthy when one of several requests is answered', async () => {
-    const node = await nodes.start(everyThird());
-    expect((await see(node, '2.x', {}, { isClogged: true })).health.answer).toBe('ok');
+    const mockMember = await mockMembers.start(everyThird());
+    expect((await probeMember(mockMember, '2.x', {}, { isClogged: true })).health.answer).toBe('ok');
   });
 
   it('is silent when no request is answered', async () => {
-    const node = await nodes.start(() => undefined);
+    const mockMember = await mockMembers.start(() => undefined);
     // Long enough for all requests to arrive on a busy machine.
-    const sight = await see(node, '2.x', { deadlineMs: 3_000 }, { isClogged: true });
-    expect(sight.health.answer).toBe('silent');
-    expect(node.requests).toHaveLength(5);
+    const probed = await probeMember(mockMember, '2.x', { deadlineMs: 3_000 }, { isClogged: true });
+    expect(probed.health.answer).toBe('silent');
+    expect(mockMember.requests).toHaveLength(5);
   });
 
   it('receives only one request when no canary read is pending', async () => {
-    const node = await nodes.start(everyThird());
-    const sight = await see(node, '2.x', { deadlineMs: SHORT_MS });
-    expect(sight.health.answer).toBe('silent');
+    const mockMember = await mockMembers.start(everyThird());
+    const probed = await probeMember(mockMember, '2.x', { deadlineMs: SHORT_DEADLINE_MS });
+    expect(probed.health.answer).toBe('silent');
   });
 });
 
@@ -252,14 +252,14 @@ describe('the canary probe', () => {
       asked.push(bounds);
       return await Promise.resolve({ answer: 'ok', partition: 3, tookMs: 1 });
     };
-    const well = await nodes.start(healthy);
-    const hanging = await nodes.start(() => undefined);
+    const healthyMember = await mockMembers.start(healthy);
+    const hanging = await mockMembers.start(() => undefined);
 
-    expect((await see(well, '5.x', {}, { canary })).canary).toMatchObject({ partition: 3 });
-    await see(hanging, '5.x', { deadlineMs: SHORT_MS }, { canary });
+    expect((await probeMember(healthyMember, '5.x', {}, { canary })).canary).toMatchObject({ partition: 3 });
+    await probeMember(hanging, '5.x', { deadlineMs: SHORT_DEADLINE_MS }, { canary });
     expect(asked).toMatchObject([{ isAnswering: true }, { isAnswering: false, deadlineMs: expect.closeTo(1, -1) }]);
     expect(asked[0]?.deadlineMs).toBeGreaterThan(0);
-    expect(asked[0]?.deadlineMs).toBeLessThan(PATIENT_MS);
+    expect(asked[0]?.deadlineMs).toBeLessThan(LONG_DEADLINE_MS);
   });
 });
 
@@ -269,17 +269,17 @@ describe('the memory probe', () => {
   });
 
   it('runs alongside the other probes when a source is configured', async () => {
-    const member = await nodes.start(healthy);
-    const metrics = await nodes.start((socket) => socket.end(http('jvm_memory_used_bytes{id="Metaspace"} 5')));
-    const seen = await see(member, '5.x', source(metrics.port));
-    expect(seen.memory).toMatchObject({ answer: 'ok', value: { metaspace: { usedBytes: 5 } } });
-    expect((await see(member, '5.x')).memory).toBeNull();
+    const member = await mockMembers.start(healthy);
+    const metrics = await mockMembers.start((socket) => socket.end(http('jvm_memory_used_bytes{id="Metaspace"} 5')));
+    const responses = await probeMember(member, '5.x', source(metrics.port));
+    expect(responses.memory).toMatchObject({ answer: 'ok', value: { metaspace: { usedBytes: 5 } } });
+    expect((await probeMember(member, '5.x')).memory).toBeNull();
   });
 
   it('does not affect the other probes when it fails', async () => {
-    const member = await nodes.start(healthy);
-    const closed = await nodes.closed();
-    expect(await see(member, '5.x', source(closed.port))).toMatchObject({
+    const member = await mockMembers.start(healthy);
+    const closed = await mockMembers.closed();
+    expect(await probeMember(member, '5.x', source(closed.port))).toMatchObject({
       health: { answer: 'ok' },
       memory: { answer: 'wrong', cause: 'refused' },
     });

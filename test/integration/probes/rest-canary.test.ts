@@ -5,12 +5,12 @@ import type { Canary } from '../../../src/prober/evaluate/responses.ts';
 import { createRestCanary, type RestCanary, type RestCanaryProbe } from '../../../src/prober/rest-canary.ts';
 import { type MockMember, MockMembers } from '../../support/members/members.ts';
 
-const nodes = new MockMembers();
+const mockMembers = new MockMembers();
 const COUNT = 3;
 /** Longer than a busy machine needs to respond, but short enough to wait out requests that hang. */
 const DEADLINE_MS = 150;
 /** While nothing hangs, a long deadline costs no time and keeps a loaded machine from failing the test. */
-const PATIENT_MS = 4_000;
+const LONG_DEADLINE_MS = 4_000;
 
 let servers: MockMember[];
 let ownerOf: (key: number) => number;
@@ -19,7 +19,7 @@ let stuck: Set<number>;
 /** Members that close the connection. */
 let closing: Set<number>;
 /** Responses that have not been sent yet. */
-let held: (() => void)[];
+let pendingResponses: (() => void)[];
 let canary: RestCanaryProbe;
 let isClogged: RestCanary['isClogged'];
 
@@ -27,18 +27,18 @@ beforeEach(async () => {
   ownerOf = (key) => key % COUNT;
   stuck = new Set();
   closing = new Set();
-  held = [];
+  pendingResponses = [];
   servers = [];
   for (let own = 0; own < COUNT; own += 1) {
     const first = servers[0];
-    const place = { address: `127.40.0.${own + 1}`, ...(first && { port: first.port }) };
-    const server = await nodes.start((socket, head) => {
+    const bindTo = { address: `127.40.0.${own + 1}`, ...(first && { port: first.port }) };
+    const server = await mockMembers.start((socket, head) => {
       const key = Number(/quorate-canary-(\d+) /.exec(head)?.[1]);
       const answer = (): void => void socket.end('HTTP/1.1 204 No Content\r\n\r\n');
       if (closing.has(own)) socket.end();
-      else if (stuck.has(own) || stuck.has(ownerOf(key))) held.push(answer);
+      else if (stuck.has(own) || stuck.has(ownerOf(key))) pendingResponses.push(answer);
       else answer();
-    }, place);
+    }, bindTo);
     servers.push(server);
   }
   const created = createRestCanary('m', () => performance.now());
@@ -46,7 +46,7 @@ beforeEach(async () => {
   isClogged = created.isClogged;
 });
 afterEach(async () => {
-  await nodes.stop();
+  await mockMembers.stop();
 });
 
 const target = (n: number): InstanceRef => ({ instanceId: `i-${n}`, address: `127.40.0.${n + 1}` });
@@ -62,7 +62,7 @@ const round = async (
           target(n),
           { turn, isLast },
           {
-            deadlineMs: stuck.size + held.length === 0 ? PATIENT_MS : DEADLINE_MS,
+            deadlineMs: stuck.size + pendingResponses.length === 0 ? LONG_DEADLINE_MS : DEADLINE_MS,
             port: servers[n]?.port ?? 0,
             isAnswering: !silent.includes(n) && !dead.includes(n),
             isSilent: silent.includes(n),
@@ -70,14 +70,14 @@ const round = async (
         ),
     ),
   );
-const brief = (canaries: readonly Canary[]): readonly string[] =>
+const summariesOf = (canaries: readonly Canary[]): readonly string[] =>
   canaries.map((each) => (each.answer === 'none' ? each.why : each.answer));
 const rounds = async (from: number, count: number): Promise<readonly (readonly string[])[]> => {
-  const told: (readonly string[])[] = [];
-  for (let turn = from; turn < from + count; turn += 1) told.push(brief(await round(turn)));
-  return told;
+  const results: (readonly string[])[] = [];
+  for (let turn = from; turn < from + count; turn += 1) results.push(summariesOf(await round(turn)));
+  return results;
 };
-const asked = (n: number): readonly string[] => servers[n]?.requests ?? [];
+const requestsTo = (n: number): readonly string[] => servers[n]?.requests ?? [];
 
 describe('the canary of 2.x', () => {
   it('is answered by healthy members, each of which is asked for a different key', async () => {
@@ -89,45 +89,45 @@ describe('the canary of 2.x', () => {
         fastestMs: expect.any(Number) as number,
       })),
     );
-    expect(asked(1)).toEqual(['GET /hazelcast/rest/maps/m/quorate-canary-8']);
+    expect(requestsTo(1)).toEqual(['GET /hazelcast/rest/maps/m/quorate-canary-8']);
   });
 
   it('identifies only the member through which all reads hang', async () => {
     stuck.add(2);
-    const told = await rounds(0, 10);
+    const results = await rounds(0, 10);
 
-    expect(told.at(-1)?.[2]).toBe('silent');
-    expect(told.filter((each) => each[2] === 'ok')).toEqual([]);
-    expect(told.filter((each) => each.slice(0, 2).includes('silent'))).toEqual([]);
-    expect(told.at(-1)?.slice(0, 2)).toEqual(['ok', 'ok']);
+    expect(results.at(-1)?.[2]).toBe('silent');
+    expect(results.filter((each) => each[2] === 'ok')).toEqual([]);
+    expect(results.filter((each) => each.slice(0, 2).includes('silent'))).toEqual([]);
+    expect(results.at(-1)?.slice(0, 2)).toEqual(['ok', 'ok']);
   });
 
   it('identifies the stuck member even if it owns every key read through another member', async () => {
     ownerOf = (key) => (key < 4 ? 2 : key % 2);
     stuck.add(2);
-    const told = await rounds(0, 10);
+    const results = await rounds(0, 10);
 
-    expect(told.at(-1)).toEqual(['ok', 'ok', 'silent']);
-    expect(told.filter((each) => each.slice(0, 2).includes('silent'))).toEqual([]);
+    expect(results.at(-1)).toEqual(['ok', 'ok', 'silent']);
+    expect(results.filter((each) => each.slice(0, 2).includes('silent'))).toEqual([]);
   });
 
   it('leaves few reads pending, because 16 would do more harm than their results are worth', async () => {
     stuck.add(2);
     await rounds(0, 16);
 
-    expect(asked(2).length).toBeLessThanOrEqual(5);
+    expect(requestsTo(2).length).toBeLessThanOrEqual(5);
     // Three reads in each of the other two members.
-    expect(held.length - asked(2).length).toBeLessThanOrEqual(6);
+    expect(pendingResponses.length - requestsTo(2).length).toBeLessThanOrEqual(6);
   });
 
   it('stops reading through the stuck member, except in a final check', async () => {
     stuck.add(2);
     await rounds(0, 9);
-    const before = asked(2).length;
+    const before = requestsTo(2).length;
     await rounds(9, 3);
-    expect(asked(2)).toHaveLength(before);
-    expect(brief(await round(12, { isLast: true }))[2]).toBe('silent');
-    expect(asked(2).length - before).toBeLessThanOrEqual(1);
+    expect(requestsTo(2)).toHaveLength(before);
+    expect(summariesOf(await round(12, { isLast: true }))[2]).toBe('silent');
+    expect(requestsTo(2).length - before).toBeLessThanOrEqual(1);
   });
 
   it('reports the age of the oldest pending read', async () => {
@@ -140,12 +140,12 @@ describe('the canary of 2.x', () => {
 
   it('blames no member when the owner of the keys hangs completely', async () => {
     stuck.add(2);
-    const told: (readonly string[])[] = [];
-    for (let turn = 0; turn < 12; turn += 1) told.push(brief(await round(turn, { silent: [2] })));
+    const results: (readonly string[])[] = [];
+    for (let turn = 0; turn < 12; turn += 1) results.push(summariesOf(await round(turn, { silent: [2] })));
 
-    expect(told.flat()).not.toContain('silent');
-    expect(told.at(-1)).toEqual(['resting', 'resting', 'resting']);
-    expect(asked(2)).toEqual([]);
+    expect(results.flat()).not.toContain('silent');
+    expect(results.at(-1)).toEqual(['resting', 'resting', 'resting']);
+    expect(requestsTo(2)).toEqual([]);
   });
 
   it('sends no canary while a member does not answer at all: hanging reads delay other calls to healthy members', async () => {
@@ -153,19 +153,19 @@ describe('the canary of 2.x', () => {
     stuck.add(2);
     // A member that falls silent in this round is noticed too late for the others' canaries.
     await round(1, { silent: [2] });
-    const before = [asked(0).length, asked(1).length];
+    const before = [requestsTo(0).length, requestsTo(1).length];
     for (let turn = 2; turn < 8; turn += 1) {
-      expect(brief(await round(turn, { silent: [2] })).slice(0, 2)).not.toContain('silent');
+      expect(summariesOf(await round(turn, { silent: [2] })).slice(0, 2)).not.toContain('silent');
     }
-    expect([asked(0).length, asked(1).length]).toEqual(before);
+    expect([requestsTo(0).length, requestsTo(1).length]).toEqual(before);
     stuck.clear();
-    for (const answer of held) answer();
-    expect(brief(await round(8))).toContain('ok');
+    for (const answer of pendingResponses) answer();
+    expect(summariesOf(await round(8))).toContain('ok');
   });
 
   it('continues while a member is dead: no member waits for one that refuses connections', async () => {
     await round(0, { dead: [2] });
-    expect(brief(await round(1, { dead: [2] })).slice(0, 2)).toEqual(['ok', 'ok']);
+    expect(summariesOf(await round(1, { dead: [2] })).slice(0, 2)).toEqual(['ok', 'ok']);
   });
 
   it('reports where its reads hang, because other requests may queue behind them', async () => {
@@ -180,16 +180,16 @@ describe('the canary of 2.x', () => {
   it('blames no member when none responds', async () => {
     for (const n of [0, 1, 2]) stuck.add(n);
     expect((await rounds(0, 6)).flat().every((answer) => answer === 'resting')).toBe(true);
-    expect(held).toHaveLength(9);
+    expect(pendingResponses).toHaveLength(9);
   });
 
   it('accepts a late response from a member that recovers', async () => {
     stuck.add(2);
     await rounds(0, 8);
     stuck.clear();
-    for (const answer of held) answer();
+    for (const answer of pendingResponses) answer();
     await new Promise((resolve) => setTimeout(resolve, 100));
-    expect(brief(await round(8))).toEqual(['ok', 'ok', 'ok']);
+    expect(summariesOf(await round(8))).toEqual(['ok', 'ok', 'ok']);
   });
 
   it("does not report a slow owner's reply as the fastest of a healthy member", async () => {
@@ -197,7 +197,7 @@ describe('the canary of 2.x', () => {
     stuck.add(2);
     await round(2);
     stuck.clear();
-    for (const answer of held) answer();
+    for (const answer of pendingResponses) answer();
     await new Promise((resolve) => setTimeout(resolve, 100));
     const [late] = await round(3);
     if (late?.answer !== 'ok') throw new Error('the late reply was lost');
@@ -207,12 +207,12 @@ describe('the canary of 2.x', () => {
 
   it('gives no verdict on a member that closes the connection', async () => {
     closing.add(1);
-    expect(brief(await round(0))).toEqual(['ok', 'notConnected', 'ok']);
+    expect(summariesOf(await round(0))).toEqual(['ok', 'notConnected', 'ok']);
   });
 
   it('gives no verdict on a member that no longer exists', async () => {
     const gone = { instanceId: 'i-9', address: '127.40.0.9' };
-    const bounds = { deadlineMs: PATIENT_MS, port: 5701, isAnswering: true, isSilent: false };
+    const bounds = { deadlineMs: LONG_DEADLINE_MS, port: 5701, isAnswering: true, isSilent: false };
     expect(await canary(gone, { turn: 0, isLast: false }, bounds)).toEqual({
       answer: 'none',
       why: 'notConnected',

@@ -22,17 +22,17 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
   let page: Page;
   let eviction: Buffer;
   /** Requests and errors since the page was opened. */
-  let noise: string[];
+  let requestsAndErrors: string[];
 
   beforeAll(async () => {
     const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking'];
     browser = await chromium.launch({ executablePath: executablePath ?? '', args });
     page = await browser.newPage();
     page.on('request', (request) => {
-      if (!request.isNavigationRequest()) noise.push(request.url());
+      if (!request.isNavigationRequest()) requestsAndErrors.push(request.url());
     });
-    page.on('pageerror', ({ message }) => void noise.push(message));
-    page.on('console', (message) => void noise.push(message.text()));
+    page.on('pageerror', ({ message }) => void requestsAndErrors.push(message));
+    page.on('console', (message) => void requestsAndErrors.push(message.text()));
     eviction = (await record(EVICTION)).bytes;
   });
 
@@ -41,7 +41,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
   const open = async (name: string, bytes: Uint8Array): Promise<void> => {
     const file = join(folder, `${name}.html`);
     writeFileSync(file, await renderHtmlReport(await reportOf(readRecording([bytes]))));
-    noise = [];
+    requestsAndErrors = [];
     await view(DESKTOP);
     await page.goto(pathToFileURL(file).href);
   };
@@ -49,7 +49,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     await page.setViewportSize(viewport ?? DESKTOP.viewport);
     await page.emulateMedia({ media: 'screen', colorScheme });
   };
-  const photograph = async (name: string): Promise<void> => {
+  const saveScreenshot = async (name: string): Promise<void> => {
     if (SCREENSHOTS === undefined) return;
     await page.screenshot({ path: join(SCREENSHOTS, `${name}.png`), fullPage: true });
   };
@@ -66,15 +66,15 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     'of %s shows the summary on the first screen, fits a phone, and makes no requests',
     async (name, script, lanes, decision) => {
       await open(name, (await record(script)).bytes);
-      await photograph(name);
+      await saveScreenshot(name);
       const answers = await page.locator('.answers').boundingBox();
       expect(answers!.y + answers!.height).toBeLessThanOrEqual(DESKTOP.viewport.height);
       expect(await page.locator('.row.member').count()).toBeGreaterThanOrEqual(lanes);
       expect(await inspector()).toContain(decision);
       await view({ ...PHONE, colorScheme: 'dark' });
-      await photograph(`${name}-phone-dark`);
+      await saveScreenshot(`${name}-phone-dark`);
       expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(PHONE.viewport.width);
-      expect(noise).toEqual([]);
+      expect(requestsAndErrors).toEqual([]);
     },
   );
 
@@ -108,7 +108,7 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     await page.locator('.gap').scrollIntoViewIfNeeded();
     const { x, y, width, height } = (await page.locator('.gap').boundingBox())!;
     await page.mouse.click(x + width / 2, y + height / 2);
-    await photograph('gap');
+    await saveScreenshot('gap');
     expect(await inspector()).toContain('Gap: this period was not recorded');
   });
 
@@ -133,6 +133,6 @@ describe.skipIf(executablePath === undefined)('the report page (needs Chromium)'
     expect(await page.locator('script').count()).toBe(2);
     expect(await inspector()).toContain('</script><img');
     expect(await page.locator('#events').innerText()).toContain('</script><img');
-    expect(noise).toEqual([]);
+    expect(requestsAndErrors).toEqual([]);
   });
 });

@@ -76,13 +76,13 @@ describe('quorate pause', () => {
     ['may not be invoked', { status: 403, code: 'AccessDeniedException' }],
     ['breaks', { fails: 'out of memory' }],
   ])('writes the rows itself when the function %s', async (_, answer) => {
-    const asked = await startFunctions(() => answer);
+    const invocations = await startFunctions(() => answer);
     vi.stubEnv('AWS_ENDPOINT_URL_DYNAMODB', endpoint);
 
     const { exit, out, error } = await quorate('pause', '--all');
 
     expect(exit).toBe(0);
-    expect(asked.map(({ functionName }) => functionName)).toEqual(['quorate-prod-pause']);
+    expect(invocations.map(({ functionName }) => functionName)).toEqual(['quorate-prod-pause']);
     expect(out.filter((line) => line.startsWith('fleet '))).toEqual(
       ['api', 'web'].map((fleet) => expect.stringContaining(`fleet ${fleet} is paused`)),
     );
@@ -94,10 +94,10 @@ describe('quorate pause', () => {
 describe('pauses', () => {
   it('that three operators request at once all take effect', async () => {
     const parts = { store, clock: { nowMs: () => NOW_MS } };
-    const people = ['ana@desk', 'bob@desk', 'eve@desk'];
+    const operators = ['ana@desk', 'bob@desk', 'eve@desk'];
 
     const replies = await Promise.all(
-      people.map(
+      operators.map(
         async (by, n) =>
           await handlePauseRequest(
             { kind: 'pause', fleet: 'api', by, reason: 'why', requestId: `${n}`, untilMs: null },
@@ -109,7 +109,7 @@ describe('pauses', () => {
 
     expect(replies.map(({ ok }) => ok)).toEqual([true, true, true]);
     const pauses = pausesInForce((await store.load('api')).pause, NOW_MS);
-    expect(pauses.map(({ by }) => by).toSorted()).toEqual(people);
+    expect(pauses.map(({ by }) => by).toSorted()).toEqual(operators);
     // Distinct timestamps allow each pause to be lifted separately.
     expect(new Set(pauses.map(({ atMs }) => atMs)).size).toBe(3);
   });

@@ -8,7 +8,7 @@ import { Template } from '../../support/package/template.ts';
 
 const PAGE = 'docs/cost.md';
 
-interface Reckoned {
+interface CostEstimate {
   readonly fleets: readonly { readonly kind: string; readonly usd: number }[];
   /** The total, including the resources that exist once per deployment. */
   readonly usd: number;
@@ -20,30 +20,33 @@ describe('the documentation', () => {
   it.each([
     ['watchful', 'example', 14.75, 15],
     ['frugal', 'frugal', 1.2, 1.3],
-  ] as const)('shows the cost of a %s fleet, which is within its target', async (kind, fleets, goalUsd, inAllUsd) => {
-    const { out, fleetsFile } = packaged(fleets);
-    const template = join(out, 'cloudformation-template-update-stack.json');
-    const options = ['--cost', '--template', template] as const;
-    const told = await quorate('check', fleetsFile, ...options);
-    const json = await quorate('check', fleetsFile, ...options, '--json');
+  ] as const)(
+    'shows the cost of a %s fleet, which is within its target',
+    async (kind, fleets, goalUsd, totalGoalUsd) => {
+      const { out, fleetsFile } = packaged(fleets);
+      const template = join(out, 'cloudformation-template-update-stack.json');
+      const options = ['--cost', '--template', template] as const;
+      const textReport = await quorate('check', fleetsFile, ...options);
+      const json = await quorate('check', fleetsFile, ...options, '--json');
 
-    const { fleets: reckoned, usd } = JSON.parse(json.out) as Reckoned;
-    const [fleet] = reckoned;
-    expect(fleet?.kind).toBe(kind);
-    expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
-    // The total also includes the fixed cost of the deployment.
-    expect(usd).toBeLessThanOrEqual(inAllUsd);
-    const between = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
-    const block = `\`\`\`\n${told.out}\n\`\`\`\n`;
-    if (process.env['WRITE'] === '1') {
-      writeFileSync(
-        PAGE,
-        page().replace(between, (_, head, foot) => `${head}${block}${foot}`),
-      );
-    }
-    // The page lists the items of one fleet, and gives only the total of the other.
-    expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
-  });
+      const { fleets: estimates, usd } = JSON.parse(json.out) as CostEstimate;
+      const [fleet] = estimates;
+      expect(fleet?.kind).toBe(kind);
+      expect(fleet?.usd).toBeLessThanOrEqual(goalUsd);
+      // The total also includes the fixed cost of the deployment.
+      expect(usd).toBeLessThanOrEqual(totalGoalUsd);
+      const costSection = new RegExp(`(<!-- cost: ${kind} -->\n)[^<]*(<!-- /cost -->)`);
+      const block = `\`\`\`\n${textReport.out}\n\`\`\`\n`;
+      if (process.env['WRITE'] === '1') {
+        writeFileSync(
+          PAGE,
+          page().replace(costSection, (_, head, foot) => `${head}${block}${foot}`),
+        );
+      }
+      // The page lists the items of one fleet, and gives only the total of the other.
+      expect(page()).toContain(kind === 'frugal' ? `about $${usd.toFixed(1)}0 a month` : block);
+    },
+  );
 
   it('has a row for every statement of the roles', () => {
     const sids = [

@@ -135,8 +135,8 @@ describe('the zips', () => {
     const built = runOffline(folder, build, '--fleets', 'many.yml', '--out', 'service/dist');
 
     expect(built).toMatchObject({ exit: 0 });
-    const told = readFileSync(join(folder, 'service/dist/fleets.json'), 'utf8');
-    expect(JSON.parse(told)).toMatchObject({ source: 'many.yml', path: '../many.yml' });
+    const fleetsJson = readFileSync(join(folder, 'service/dist/fleets.json'), 'utf8');
+    expect(JSON.parse(fleetsJson)).toMatchObject({ source: 'many.yml', path: '../many.yml' });
   });
 
   it('contain the fleets of the file that they were packaged with', () => {

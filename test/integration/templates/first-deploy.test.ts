@@ -37,8 +37,8 @@ it.each([
   ['one', 192, 30],
   ['trial', 320, 365],
 ] as const)('takes memory and log retention from the fleets file %s', (name, memoryMb, days) => {
-  const watcher = new Template(packaged(name).out).propertiesOf('ScheduleLambdaFunction');
+  const controller = new Template(packaged(name).out).propertiesOf('ScheduleLambdaFunction');
 
-  expect(watcher['MemorySize']).toBe(memoryMb);
+  expect(controller['MemorySize']).toBe(memoryMb);
   expect(new Set(valuesOf(name, 'AWS::Logs::LogGroup', 'RetentionInDays'))).toEqual(new Set([days]));
 });

@@ -194,10 +194,10 @@ describe('the dashboard', () => {
 
   it('plots metrics that the reporter publishes, and fills missing data with zero', () => {
     const source = readFileSync('src/aws/telemetry/report-metrics.ts', 'utf8');
-    const drawn = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
-    const names = drawn.flatMap(([namespace, name]) => (namespace === 'Quorate' ? [String(name)] : []));
+    const plotted = body().widgets.flatMap(({ properties }) => properties.metrics ?? []);
+    const names = plotted.flatMap(([namespace, name]) => (namespace === 'Quorate' ? [String(name)] : []));
     expect(new Set(names).size).toBe(11);
     expect(names.filter((name) => !new RegExp(`\\b${name}\\b[:,]`).test(source))).toEqual([]);
-    expect(drawn.filter(([one]) => JSON.stringify(one).includes('FILL('))).toHaveLength(6);
+    expect(plotted.filter(([one]) => JSON.stringify(one).includes('FILL('))).toHaveLength(6);
   });
 });

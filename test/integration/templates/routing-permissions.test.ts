@@ -46,11 +46,11 @@ describe('IAM permissions for routing traffic', () => {
     const called = globSync('src/aws/routing/{network,classic,record}-routing.ts').flatMap((file) =>
       [...readFileSync(file, 'utf8').matchAll(/'([a-z0-9]+:[A-Z][A-Za-z]+)'/g)].map(([, name]) => name),
     );
-    const given = template
+    const granted = template
       .statementsOf('ScheduleRole')
       .filter(({ Sid }) => /^(See(Routing|Records)|Switch|Await)/.test(Sid))
       .flatMap(({ Action }) => Action);
-    expect(new Set(given)).toEqual(new Set(called));
+    expect(new Set(granted)).toEqual(new Set(called));
   });
 
   it('are limited to the listener, the load balancer on groups in act mode, and the two records', () => {

@@ -30,8 +30,8 @@ const fleetOf = (name: string, vault: object | null) => ({
   policy: { mode: 'act' },
   sessions: { vault },
 });
-const WITHOUT = fleetOf('web', null);
-const WITH = fleetOf('api', { bucket: 'b-1', key: KEY });
+const WITHOUT_SNAPSHOTS = fleetOf('web', null);
+const WITH_SNAPSHOTS = fleetOf('api', { bucket: 'b-1', key: KEY });
 
 const statementsOf = (...fleets: readonly object[]): readonly Statement[] => {
   const { CourierRole } = infra.sideResources({ fleets, stack: 'quorate-prod' });
@@ -42,15 +42,15 @@ const reservedFor = (...fleets: readonly object[]): number =>
 
 describe('a fleet without a snapshot bucket', () => {
   it('has no bucket permissions and reserves no concurrency for snapshots', () => {
-    const sids = statementsOf(WITHOUT).map(({ Sid }) => Sid);
+    const sids = statementsOf(WITHOUT_SNAPSHOTS).map(({ Sid }) => Sid);
     expect(sids).toEqual(['Log', 'Tell', 'Attach', 'NotFromCode']);
-    expect(reservedFor(WITHOUT)).toBe(2);
+    expect(reservedFor(WITHOUT_SNAPSHOTS)).toBe(2);
   });
 });
 
 describe('a snapshot bucket', () => {
   it("is accessible only under its fleet's prefix, and its key only through S3", () => {
-    const own = statementsOf(WITHOUT, WITH).filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));
+    const own = statementsOf(WITHOUT_SNAPSHOTS, WITH_SNAPSHOTS).filter(({ Sid }) => /^(Keep|List|Seal)/.test(Sid));
     const inBucket = (rest: string) => ({ 'Fn::Sub': `arn:\${AWS::Partition}:s3:::b-1${rest}` });
     expect(own).toEqual([
       {
@@ -76,6 +76,6 @@ describe('a snapshot bucket', () => {
         },
       },
     ]);
-    expect(reservedFor(WITHOUT, WITH)).toBe(5);
+    expect(reservedFor(WITHOUT_SNAPSHOTS, WITH_SNAPSHOTS)).toBe(5);
   });
 });

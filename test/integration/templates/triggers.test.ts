@@ -94,9 +94,9 @@ describe('the query function', () => {
 
     expect(statements.every(({ Effect }) => Effect === 'Allow')).toBe(true);
     // The function writes its own log and invokes the probers, which have no IAM permissions.
-    const writing = ['logs:CreateLogStream', 'logs:PutLogEvents', 'lambda:InvokeFunction'];
-    const reading = /^(autoscaling|ec2|elasticloadbalancing|ssm):(Describe|List)|^dynamodb:GetItem$/;
-    expect(actions.filter((action) => !reading.test(action) && !writing.includes(action))).toEqual([]);
+    const writeActions = ['logs:CreateLogStream', 'logs:PutLogEvents', 'lambda:InvokeFunction'];
+    const readAction = /^(autoscaling|ec2|elasticloadbalancing|ssm):(Describe|List)|^dynamodb:GetItem$/;
+    expect(actions.filter((action) => !readAction.test(action) && !writeActions.includes(action))).toEqual([]);
     expect(template.statement('QueryRole', 'Ask').Resource).toEqual(template.statement('ScheduleRole', 'Ask').Resource);
   });
 
@@ -105,8 +105,8 @@ describe('the query function', () => {
       const { Variables } = template.propertiesOf(`${name}LambdaFunction`)['Environment'] as {
         Variables: Record<string, unknown>;
       };
-      const named = Object.fromEntries(Object.keys(Variables).map((key) => [key, 'x']));
-      expect(() => readSettings(named)).not.toThrow();
+      const environment = Object.fromEntries(Object.keys(Variables).map((key) => [key, 'x']));
+      expect(() => readSettings(environment)).not.toThrow();
     }
   });
 });

@@ -24,10 +24,10 @@ describe('docs/ARCHITECTURE.md', () => {
 
   it('names only paths that exist', () => {
     const paths = quotedIn(text).filter((quoted) => /^[\w.-]+\/[\w./-]*$|^[\w-]+\.ts$/.test(quoted));
-    const isThere = (path: string): boolean =>
+    const existsInTree = (path: string): boolean =>
       TREE.some((name) => `/${name}/`.includes(`/${path.replace(/\/$/, '')}/`) || `/${name}`.endsWith(`/${path}.ts`));
     expect(paths.length).toBeGreaterThan(30);
-    expect(paths.filter((path) => !isThere(path))).toEqual([]);
+    expect(paths.filter((path) => !existsInTree(path))).toEqual([]);
   });
 
   it('uses only identifiers that exist in the code', () => {
@@ -36,7 +36,7 @@ describe('docs/ARCHITECTURE.md', () => {
       .map((name) => readFileSync(name, 'utf8'))
       .join('\n');
     const words = new Set([...`${code}\n${TREE.join('\n')}`.matchAll(/\w+/g)].map(([word]) => word));
-    const lost = quotedIn(text).filter((quoted) => quoted.match(/\w+/g)?.some((word) => !words.has(word)));
-    expect(lost).toEqual([]);
+    const unknownNames = quotedIn(text).filter((quoted) => quoted.match(/\w+/g)?.some((word) => !words.has(word)));
+    expect(unknownNames).toEqual([]);
   });
 });

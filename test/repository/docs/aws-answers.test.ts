@@ -43,6 +43,6 @@ it.each([
   ['a row comes back from another table', 'runbook', /DynamoDB restores to a new table/],
   ['the courier gets to its table', 'failover', /port 443 of the prefix list `com\.amazonaws\.REGION\.dynamodb`/],
   ['the courier gets to its vault', 'failover', /`com\.amazonaws\.REGION\.s3`/],
-])('the documentation explains how %s', (_, page, words) => {
-  expect(readFileSync(`docs/${page}.md`, 'utf8')).toMatch(words);
+])('the documentation explains how %s', (_, page, pattern) => {
+  expect(readFileSync(`docs/${page}.md`, 'utf8')).toMatch(pattern);
 });

@@ -40,7 +40,7 @@ const lookup = {
   group: () => null,
 };
 
-const may = async (
+const isAllowed = async (
   who: readonly Statement[],
   service: string,
   action: string,
@@ -54,7 +54,7 @@ const may = async (
 };
 
 const invoke = async (who: readonly Statement[], name: string): Promise<boolean> =>
-  await may(who, 'lambda', 'Invoke', { FunctionName: `quorate-prod-${name}` });
+  await isAllowed(who, 'lambda', 'Invoke', { FunctionName: `quorate-prod-${name}` });
 
 /** The requests that the store sends for `write`. */
 const sentBy = async (
@@ -73,7 +73,7 @@ const sentBy = async (
 };
 
 const ana = { by: 'ana@desk', reason: 'why', atMs: 1 };
-const order = { ...ana, id: '1', kind: 'evict', instanceId: 'i-1' } as const;
+const evictCommand = { ...ana, id: '1', kind: 'evict', instanceId: 'i-1' } as const;
 
 describe('the policies', () => {
   it('have the documented effect on AWS', async () => {
@@ -95,10 +95,10 @@ describe('the policies', () => {
 
   it('let the pause role write a pause, but no command, state or lease', async () => {
     const update = async (who: readonly Statement[], parameters: Parameters) =>
-      await may(who, 'dynamodb', 'UpdateItem', parameters);
+      await isAllowed(who, 'dynamodb', 'UpdateItem', parameters);
     const pause = await sentBy(async (store) => await store.setPause('api', { ...ana, untilMs: null }, undefined, 7));
     const others = [
-      await sentBy(async (store) => await store.addOrder('api', order)),
+      await sentBy(async (store) => await store.addOrder('api', evictCommand)),
       await sentBy(async (store) => await store.register('api', { id: 'x', sinceMs: 1 })),
       // The same request without placeholders for the attribute names.
       {
@@ -112,13 +112,13 @@ describe('the policies', () => {
     expect([await update(PAUSE, pause), await update(WATCH, pause)]).toEqual([true, false]);
     for (const other of others) expect(await update(PAUSE, other)).toBe(false);
     const put = { TableName: 'quorate-prod-state', Item: { pk: { S: 'fleet#api' } } };
-    expect(await may(ORDER, 'dynamodb', 'PutItem', put)).toBe(false);
+    expect(await isAllowed(ORDER, 'dynamodb', 'PutItem', put)).toBe(false);
   });
 
   it('let the keep role write two tags, on fleet instances only', async () => {
     const tag = async (action: string, ResourceId: string, ...keys: readonly string[]) => {
       const Tag = keys.map((Key) => ({ Key, Value: 'x' }));
-      return await may(KEEP, 'ec2', action, { ResourceId: [ResourceId], Tag });
+      return await isAllowed(KEEP, 'ec2', action, { ResourceId: [ResourceId], Tag });
     };
     const own = ['quorate:keep-until', 'quorate:keep-reason'];
 
@@ -133,7 +133,7 @@ describe('the policies', () => {
   it('let the rehearsal role freeze staging members, and do nothing else to them', async () => {
     const send = async (document: string, instance: string) => {
       const DocumentName = `quorate-prod-${document}`;
-      return await may(REHEARSE, 'ssm', 'SendCommand', { DocumentName, InstanceIds: [instance] });
+      return await isAllowed(REHEARSE, 'ssm', 'SendCommand', { DocumentName, InstanceIds: [instance] });
     };
 
     expect(await send('hang-member', 'i-3')).toBe(true);

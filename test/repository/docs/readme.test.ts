@@ -7,7 +7,7 @@ import { NOW_MS, quorate, watched } from '../../support/cli/cli.ts';
 
 const VICTIM = 'i-0a1b2c3d4e5f60002';
 
-const node = (condition: MemberState['condition'], address: string): MemberState => ({
+const memberState = (condition: MemberState['condition'], address: string): MemberState => ({
   address,
   firstSeenMs: 0,
   hasWorked: true,
@@ -32,7 +32,7 @@ const node = (condition: MemberState['condition'], address: string): MemberState
 const DEGRADED: Partial<GroupState> = {
   cluster: 'Degraded',
   clusterSinceMs: NOW_MS - 4_000,
-  nodes: { [VICTIM]: node('Zombie', '10.77.2.4') },
+  nodes: { [VICTIM]: memberState('Zombie', '10.77.2.4') },
 };
 const WHILE_REPLACED: Partial<State> = {
   summary: {

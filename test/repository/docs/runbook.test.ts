@@ -45,7 +45,7 @@ describe('the manual', () => {
     const indexed = [...sectionOf(RUNBOOK, 'Find your alert').matchAll(/`([^`]+)`/g)];
     const missing = subjects
       .map(([, subject = '']) => subject)
-      .filter((subject) => !indexed.some(([, words = '']) => subject.includes(words)));
+      .filter((subject) => !indexed.some(([, phrase = '']) => subject.includes(phrase)));
 
     expect(subjects.length).toBeGreaterThan(5);
     expect(missing).toEqual([]);

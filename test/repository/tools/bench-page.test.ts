@@ -124,8 +124,8 @@ describe('scenarios without a goal', () => {
 
   it('count actions where none is allowed', () => {
     const act = { tMs: 30_000, kind: 'kill', target: 'i-1', outcome: 'done' };
-    const meddled = report([remediated(0, { scenario: 'severed-link', acts: [act] })]);
-    expect(row(pageOf(meddled), 'severed-link')).toMatchObject({
+    const withForbiddenAction = report([remediated(0, { scenario: 'severed-link', acts: [act] })]);
+    expect(row(pageOf(withForbiddenAction), 'severed-link')).toMatchObject({
       'goal met': '**no**',
     });
   });

@@ -154,7 +154,7 @@ describe('the options', () => {
     ['--section', 'unheard-of', /--section unheard-of: there are goal, eager/],
     ['--controller', 'unheard-of', /--controller unheard-of: there are .*aws-only/],
     ['--runs', '0', /--runs 0: 1 or more/],
-  ])('reject %s %s and list the allowed values', (option, value, words) => {
-    expect(() => readOptions([option, value])).toThrow(words);
+  ])('reject %s %s and list the allowed values', (option, value, message) => {
+    expect(() => readOptions([option, value])).toThrow(message);
   });
 });

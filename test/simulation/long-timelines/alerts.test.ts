@@ -33,16 +33,16 @@ import {
   type Script,
 } from '../../support/messages.ts';
 
-const becomes =
+const changeSceneTo =
   (scene: Scene) =>
   (fleet: FakeFleet): void => {
     fleet.scene = scene;
   };
 
-type Sight = Scene['sights'][number];
+type MemberResponses = Scene['sights'][number];
 
-const three = (sight: Sight, more: Partial<Instance> = {}): Scene => ({
-  sights: { 1: sight, 2: sight, 3: sight },
+const threeMembers = (responses: MemberResponses, more: Partial<Instance> = {}): Scene => ({
+  sights: { 1: responses, 2: responses, 3: responses },
   instances: [1, 2, 3].map((n) => instance(n, more)),
 });
 
@@ -85,7 +85,7 @@ describe('a cluster that loses quorum', () => {
       scene: booting(0.3, 4, 5, 6),
       policy: { mode, failover },
       minutes: 4,
-      later: { 3: becomes({ sights: members(4, 5, 6) }) },
+      later: { 3: changeSceneTo({ sights: members(4, 5, 6) }) },
     });
     const [notice, page, closing, ...more] = messagesIn(reports);
 
@@ -103,111 +103,111 @@ describe('a cluster that loses quorum', () => {
 
   it('reports a partial session loss when two of three members were relaunched', async () => {
     const { sights, instances } = booting(0.3, 4, 5);
-    const told = await messagesFor({
+    const messages = await messagesFor({
       scene: { sights: { 1: works(1), ...sights }, instances: [instance(1), ...instances] },
       minutes: 4,
-      later: { 3: becomes({ sights: members(1, 4, 5) }) },
+      later: { 3: changeSceneTo({ sights: members(1, 4, 5) }) },
     });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['person', 'over']);
-    expect(told[1]?.text).toContain(
+    expect(messages.map(({ moment }) => moment)).toEqual(['person', 'over']);
+    expect(messages[1]?.text).toContain(
       'Data: some sessions were probably lost: about 33 % with one backup, because 2 of 3 members left',
     );
   });
 
   it('pages when all processes are replaced between two ticks', async () => {
-    const told = await messagesFor({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
+    const messages = await messagesFor({ scene: { sights: members(4, 5, 6) }, minutes: 2 });
 
-    expect(told[0]?.subject).toBe('api needs you: all sessions were lost');
+    expect(messages[0]?.subject).toBe('api needs you: all sessions were lost');
   });
 
   it('only notifies of replaced processes after a minute without a tick, in which a deployment may have handed over', async () => {
     const policy = { tickEveryMs: 60_000, suspectTickEveryMs: 60_000, blindGapMs: 90_000 };
-    const later = { 2.5: becomes({ sights: members(4, 5, 6) }) };
-    const told = await messagesFor({ scene: HEALTHY_THREE, policy, later, minutes: 9 });
+    const later = { 2.5: changeSceneTo({ sights: members(4, 5, 6) }) };
+    const messages = await messagesFor({ scene: HEALTHY_THREE, policy, later, minutes: 9 });
 
-    expect(told.map(({ moment, subject }) => [moment, subject])).toEqual([
+    expect(messages.map(({ moment, subject }) => [moment, subject])).toEqual([
       ['begun', expect.stringContaining('session loss is unknown')],
       ['over', expect.stringContaining('session loss is unknown')],
     ]);
   });
 
   it('reports no loss when the same processes return', async () => {
-    const told = await messagesFor({ scene: LOST, minutes: 3, later: { 2: heals } });
+    const messages = await messagesFor({ scene: LOST, minutes: 3, later: { 2: heals } });
 
-    expect(told.at(-1)?.text).toContain('Data: no session loss expected');
+    expect(messages.at(-1)?.text).toContain('Data: no session loss expected');
   });
 
   it('pages in time while Quorate is suspending health checks', async () => {
-    const told = await messagesFor({
+    const messages = await messagesFor({
       scene: { ...LOST, inventory: { isCheckedByBalancer: true } },
       minutes: 2,
     });
 
-    expect(told[1]).toMatchObject({ moment: 'person' });
-    expect(told[1]?.afterMs).toBeLessThan(30_000);
-    expect(told[1]?.text).toContain('Auto Scaling: HealthCheck and ReplaceUnhealthy stay suspended');
+    expect(messages[1]).toMatchObject({ moment: 'person' });
+    expect(messages[1]?.afterMs).toBeLessThan(30_000);
+    expect(messages[1]?.text).toContain('Auto Scaling: HealthCheck and ReplaceUnhealthy stay suspended');
   });
 
   it('pages for a split brain', async () => {
-    const told = await messagesFor({
+    const messages = await messagesFor({
       scene: { sights: { 1: works(1), 2: works(2), 3: works(3) } },
       minutes: 2,
     });
 
-    expect(told.map(({ subject }) => subject)).toEqual([
+    expect(messages.map(({ subject }) => subject)).toEqual([
       'api: requests are failing',
       'api needs you: split-brain: no partition has quorum',
     ]);
-    expect(told[1]?.text).toContain('Do not restart members');
+    expect(messages[1]?.text).toContain('Do not restart members');
   });
 });
 
 describe('impact without a loss of quorum', () => {
   it('pages when a deployment has moved the traffic to a copy of the group', async () => {
     const reports = await reportsOf({
-      scene: three(works(1, 2, 3), { target: 'unused' }),
+      scene: threeMembers(works(1, 2, 3), { target: 'unused' }),
       minutes: 2,
     });
-    const told = messagesIn(reports);
+    const messages = messagesIn(reports);
 
-    expect(told.map(({ subject }) => subject)).toEqual(['api needs you: no listener forwards to the active group']);
-    expect(told[0]?.afterMs).toBeLessThan(30_000);
+    expect(messages.map(({ subject }) => subject)).toEqual(['api needs you: no listener forwards to the active group']);
+    expect(messages[0]?.afterMs).toBeLessThan(30_000);
     expect(statusAt(firstMessageIn(reports))).toMatchObject({ you: {}, verdict: 'unhealthy' });
     expect(reports.at(-1)?.incident?.impacts).toEqual(['unrouted']);
   });
 
   it('names a listed member outside the group when requests fail', async () => {
-    const scene = three({ ...works(1, 2, 3, 4), application: NO_ANSWER });
-    const told = await messagesFor({ scene, minutes: 2 });
+    const scene = threeMembers({ ...works(1, 2, 3, 4), application: NO_ANSWER });
+    const messages = await messagesFor({ scene, minutes: 2 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[1]?.afterMs).toBeLessThan(30_000);
-    expect(told[1]?.text).toContain('outside the group, which Quorate does not probe: 10.0.0.4');
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[1]?.afterMs).toBeLessThan(30_000);
+    expect(messages[1]?.text).toContain('outside the group, which Quorate does not probe: 10.0.0.4');
   });
 
   it('notifies when requests fail on two members, and pages if they still get traffic', async () => {
     const failing = { ...works(1, 2, 3), application: NO_ANSWER };
-    const told = await messagesFor({
+    const messages = await messagesFor({
       scene: { sights: { 1: works(1, 2, 3), 2: failing, 3: failing } },
       minutes: 2,
     });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[0]?.afterMs).toBeLessThan(30_000);
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[0]?.afterMs).toBeLessThan(30_000);
   });
 
   it('pages for requests that fail intermittently', async () => {
-    const scene = three({ ...works(1, 2, 3), application: NO_ANSWER });
+    const scene = threeMembers({ ...works(1, 2, 3), application: NO_ANSWER });
     const later = Object.fromEntries(
       [30, 42, 54].flatMap((s) => [
         [s / 60, heals],
-        [(s + 4) / 60, becomes(scene)],
+        [(s + 4) / 60, changeSceneTo(scene)],
       ]),
     );
-    const told = await messagesFor({ scene, later, minutes: 1 });
+    const messages = await messagesFor({ scene, later, minutes: 1 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
   });
 
   it('pages when an eviction has not helped in time', async () => {
@@ -215,11 +215,11 @@ describe('impact without a loss of quorum', () => {
       fleet.outcomes = { kill: 'failed', fence: 'failed', replace: 'failed', terminate: 'failed' };
       return () => undefined;
     };
-    const told = await messagesFor({ scene: HUNG, onAct, minutes: 2 });
+    const messages = await messagesFor({ scene: HUNG, onAct, minutes: 2 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[1]?.afterMs).toBeLessThan(45_000);
-    expect(told[1]?.text).toContain('failed steps: kill');
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[1]?.afterMs).toBeLessThan(45_000);
+    expect(messages[1]?.text).toContain('failed steps: kill');
   });
 
   it('pages for a terminated member that stays listed despite the fence', async () => {
@@ -227,10 +227,10 @@ describe('impact without a loss of quorum', () => {
       sights: { 1: works(1, 2, 3), 2: works(1, 2, 3) },
       inventory: { desired: 3, departed: ['i-3'] },
     };
-    const told = await messagesFor({ scene, minutes: 2 });
+    const messages = await messagesFor({ scene, minutes: 2 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[1]?.subject).toContain('i-3');
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[1]?.subject).toContain('i-3');
   });
 
   it('does not close an eviction while backups stay out of sync, and pages', async () => {
@@ -239,11 +239,11 @@ describe('impact without a loss of quorum', () => {
       appliesActions(fleet)(act);
       if (act.kind === 'replace') fleet.scene = { sights: { 1: unsafe, 2: unsafe, 4: unsafe } };
     };
-    const told = await messagesFor({ scene: HUNG, onAct, minutes: 6 });
+    const messages = await messagesFor({ scene: HUNG, onAct, minutes: 6 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[1]?.subject).toContain('backups are not in sync');
-    expect(told[1]?.afterMs).toBeLessThan(300_000);
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[1]?.subject).toContain('backups are not in sync');
+    expect(messages[1]?.afterMs).toBeLessThan(300_000);
   });
 
   it('notifies when no prober can probe the cluster', async () => {
@@ -278,18 +278,18 @@ describe('failed launches', () => {
     const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'replace') fleet.scene = { ...HEALTHY_THREE, inventory: { desired: 4 } };
     };
-    const told = await messagesFor({ scene, policy, onAct, minutes: 4 });
+    const messages = await messagesFor({ scene, policy, onAct, minutes: 4 });
 
-    expect(told.map(({ subject }) => subject)).toEqual(['api: new instances fail to start']);
+    expect(messages.map(({ subject }) => subject)).toEqual(['api: new instances fail to start']);
   });
 
   it.each([
     ['never come up', booting(2, 4, 5, 6)],
     ['are never launched', { sights: {}, inventory: { desired: 3 } }],
   ])('page after a start from size 0, when instances %s', async (_, scene) => {
-    const told = await messagesFor({ scene: EMPTY, policy, minutes: 5, later: { 2: becomes(scene) } });
+    const messages = await messagesFor({ scene: EMPTY, policy, minutes: 5, later: { 2: changeSceneTo(scene) } });
 
-    expect(told.map(({ subject }) => subject)).toEqual(['api needs you: new instances fail to start']);
+    expect(messages.map(({ subject }) => subject)).toEqual(['api needs you: new instances fail to start']);
   });
 });
 
@@ -303,7 +303,9 @@ describe('no message is sent', () => {
       inventory: { desired: 2 },
     };
 
-    expect(await messagesFor({ scene, minutes: 3, later: { 1: becomes({ sights: members(1, 2) }) } })).toEqual([]);
+    expect(await messagesFor({ scene, minutes: 3, later: { 1: changeSceneTo({ sights: members(1, 2) }) } })).toEqual(
+      [],
+    );
   });
 
   it('for a group that is scaled to 0 overnight, and no alarm fires', async () => {
@@ -313,9 +315,9 @@ describe('no message is sent', () => {
       inventory: { desired: 0 },
     };
     const later = {
-      1: becomes(EMPTY),
-      7: becomes(booting(7, 4, 5, 6)),
-      9: becomes({ sights: members(4, 5, 6) }),
+      1: changeSceneTo(EMPTY),
+      7: changeSceneTo(booting(7, 4, 5, 6)),
+      9: changeSceneTo({ sights: members(4, 5, 6) }),
     };
     const reports = await reportsOf({ scene, minutes: 10, later });
     const night = reports.filter(({ atMs }) => atMs < T0 + 7 * 60_000 && atMs > T0 + 60_000);
@@ -326,11 +328,11 @@ describe('no message is sent', () => {
 });
 
 it('status reports fine while an evicted member is still draining', async () => {
-  const going = instance(3, { lifecycle: 'Terminating', target: 'draining' });
+  const draining = instance(3, { lifecycle: 'Terminating', target: 'draining' });
   const onAct: typeof appliesActions = (fleet) => (act) => {
     if (act.kind === 'kill') fleet.scene = withVictim(killed, [1, 2]);
     if (act.kind === 'replace') {
-      const instances = [...[1, 2, 4].map((n) => instance(n)), going];
+      const instances = [...[1, 2, 4].map((n) => instance(n)), draining];
       fleet.scene = { sights: { ...REPLACED.sights, 3: killed }, instances };
     }
   };
@@ -353,10 +355,10 @@ describe('a pause', () => {
   };
 
   it('without an end time gets a reminder, which does not page', async () => {
-    const told = await pausedUntil(null);
+    const messages = await pausedUntil(null);
 
-    expect(told).toMatchObject([{ moment: 'advice', subject: 'api: Quorate is still paused' }]);
-    expect(told[0]?.text).toContain('You: npx --no-install quorate resume --fleet api');
+    expect(messages).toMatchObject([{ moment: 'advice', subject: 'api: Quorate is still paused' }]);
+    expect(messages[0]?.text).toContain('You: npx --no-install quorate resume --fleet api');
   });
 
   it('with an end time gets no reminder', async () => {

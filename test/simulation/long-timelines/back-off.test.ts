@@ -17,7 +17,7 @@ import { VirtualClock } from '../../support/fakes/virtual-clock.ts';
 const GRACE_S = 30;
 const POLICY = { ...w.POLICY, startupGraceMs: GRACE_S * 1_000 };
 
-interface Story {
+interface Timeline {
   /** Updates the fleet once a second. `s` is the time since the start, in seconds. */
   readonly at: (s: number, fleet: FakeFleet) => void;
   readonly untilS: number;
@@ -26,7 +26,7 @@ interface Story {
 
 const secondOf = (atMs: number): number => Math.floor((atMs - w.T0) / 1_000);
 
-const play = async ({ at, untilS, deps }: Story): Promise<FakeFleet> =>
+const play = async ({ at, untilS, deps }: Timeline): Promise<FakeFleet> =>
   await inSimulatedTime(async () => {
     const clock = new VirtualClock(w.T0);
     const fleet = new FakeFleet(clock, w.HEALTHY_THREE);
@@ -53,8 +53,8 @@ const gapsOf = (seconds: readonly number[]): readonly number[] => seconds.slice(
 
 const blocksOf = ({ reports }: FakeFleet) => reports.flatMap(({ plan }) => ('holds' in plan ? (plan.holds ?? []) : []));
 
-const messagesAbout = ({ reports }: FakeFleet, rail: string) =>
-  reports.flatMap(({ message }) => (message?.holds.some((each) => each.rail === rail) ? [message] : []));
+const messagesAbout = ({ reports }: FakeFleet, rule: string) =>
+  reports.flatMap(({ message }) => (message?.holds.some((each) => each.rail === rule) ? [message] : []));
 
 const wasTried = (fleet: FakeFleet, kind: Action['kind'], n: number): boolean => attempts(fleet, kind, n).length > 0;
 
@@ -179,9 +179,9 @@ describe('a final check that stays inconclusive', () => {
         })),
       }),
     });
-    const unclear = fleet.reports.filter(({ outcome }) => outcome?.kind === 'prevented');
-    expect(unclear.length).toBeGreaterThanOrEqual(10);
-    expect(unclear.length).toBeLessThan(18);
+    const inconclusive = fleet.reports.filter(({ outcome }) => outcome?.kind === 'prevented');
+    expect(inconclusive.length).toBeGreaterThanOrEqual(10);
+    expect(inconclusive.length).toBeLessThan(18);
     expect(attempts(fleet, 'kill', 3)).toEqual([]);
     expect(attempts(fleet, 'kill', 5)[0]).toBeLessThanOrEqual(117);
     expect(messagesAbout(fleet, 'I16').map(({ moment }) => moment)).toContain('person');
@@ -190,13 +190,13 @@ describe('a final check that stays inconclusive', () => {
 
 describe('new instances of a bad release', () => {
   /** No new instance starts. Each replacement launches the next one, which fails too. */
-  const release =
+  const badRelease =
     ({ hangsS = Infinity, joinsS = Infinity }) =>
     (s: number, fleet: FakeFleet): void => {
       const newcomer = 10 + fleet.kinds().filter((kind) => kind === 'replace').length;
       const members = s >= joinsS ? [...FIVE, 6] : FIVE;
-      const sightOf = (n: number) => (n === 5 && s >= hangsS ? w.hung : w.works(...members));
-      const sights = Object.fromEntries(members.map((n) => [n, sightOf(n)]));
+      const responsesOf = (n: number) => (n === 5 && s >= hangsS ? w.hung : w.works(...members));
+      const sights = Object.fromEntries(members.map((n) => [n, responsesOf(n)]));
       fleet.command = { status: 'succeeded', detail: 'killed' };
       fleet.scene = {
         sights: s < 20 ? sights : { ...sights, [newcomer]: w.killed },
@@ -208,13 +208,13 @@ describe('new instances of a bad release', () => {
 
   it('do not use up the rate limit for a member that hangs later', async () => {
     const hangsS = 250;
-    const fleet = await play({ at: release({ hangsS }), untilS: hangsS + 20 });
+    const fleet = await play({ at: badRelease({ hangsS }), untilS: hangsS + 20 });
     expect(killsOf(fleet).length).toBeGreaterThanOrEqual(3);
     expect(attempts(fleet, 'kill', 5)[0]).toBeLessThanOrEqual(hangsS + 14);
   });
 
   it('are replaced at doubling intervals, with a block that gives the reason', async () => {
-    const fleet = await play({ at: release({}), untilS: 520 });
+    const fleet = await play({ at: badRelease({}), untilS: 520 });
     expect(gapsOf(killsOf(fleet)).map((s) => Math.round(s / 10) * 10)).toEqual([60, 120, 240]);
     expect(blocksOf(fleet).at(-1)).toMatchObject({
       rail: 'I9',
@@ -223,7 +223,7 @@ describe('new instances of a bad release', () => {
   });
 
   it('are replaced without delay again once a member has joined', async () => {
-    const fleet = await play({ at: release({ joinsS: 250 }), untilS: 290 });
+    const fleet = await play({ at: badRelease({ joinsS: 250 }), untilS: 290 });
     expect(killsOf(fleet)).toHaveLength(4);
   });
 });

@@ -73,13 +73,13 @@ describe('the summary', () => {
   });
 
   it('names the account and the region only where the recording has them', async () => {
-    const unplaced = await reportFrom(eviction.bytes);
-    const { fromMs, toMs } = unplaced;
+    const withoutScope = await reportFrom(eviction.bytes);
+    const { fromMs, toMs } = withoutScope;
     const scope = { type: 'scope', fromMs, toMs, account: '123456789012', region: 'eu-west-1' };
-    const placed = await reportFrom(packed([...linesIn(eviction.bytes), scope]));
+    const withScope = await reportFrom(packed([...linesIn(eviction.bytes), scope]));
 
-    expect(renderMarkdown(unplaced)).toContain('| Fleet | Start |');
-    expect(renderMarkdown(placed)).toContain('| api | 123456789012 | eu-west-1 |');
+    expect(renderMarkdown(withoutScope)).toContain('| Fleet | Start |');
+    expect(renderMarkdown(withScope)).toContain('| api | 123456789012 | eu-west-1 |');
   });
 
   it('of a failover has lanes for both groups', async () => {

@@ -15,7 +15,7 @@ const HOURS = 5;
 const LOST_SHARE = 0.25;
 
 /** The Mulberry32 generator: pseudo-random numbers from 0 to 1, reproducible from the seed. */
-const numbersOf = (seed: number) => {
+const seededRandom = (seed: number) => {
   let a = seed;
   return (): number => {
     a = (a + 0x6d2b79f5) | 0;
@@ -27,24 +27,24 @@ const numbersOf = (seed: number) => {
 
 /** @returns whether the member is evicted within an hour of one probe round a second */
 const isEvicted = (seed: number): boolean => {
-  const random = numbersOf(seed);
-  const look = (): readonly Round[] =>
+  const random = seededRandom(seed);
+  const probeRounds = (): readonly Round[] =>
     ['probe-a', 'probe-b'].map((name) => {
-      const sight = random() < LOST_SHARE ? w.hung : w.works(1, 2, 3);
-      return w.round(name, withVictim(sight).sights);
+      const responses = random() < LOST_SHARE ? w.hung : w.works(1, 2, 3);
+      return w.round(name, withVictim(responses).sights);
     });
   let state = w.quorate();
   for (let s = 1; s <= HOUR_S; s += 1) {
     const nowMs = T0 + s * 1_000;
-    const scene = { ...w.HEALTHY_THREE, more: { rounds: look() } };
-    const stepped = step(POLICY, state, w.observationAt(nowMs, scene));
-    state = stepped.state;
-    if (stepped.plan.kind !== 'act' || inFlightOf(state) === null) continue;
-    const says = lastLook(activeGroupState(state), inFlightOf(state)!, look());
-    if (says === 'fails') return true;
-    const more = { reason: says, untouched: true };
+    const scene = { ...w.HEALTHY_THREE, more: { rounds: probeRounds() } };
+    const decision = step(POLICY, state, w.observationAt(nowMs, scene));
+    state = decision.state;
+    if (decision.plan.kind !== 'act' || inFlightOf(state) === null) continue;
+    const verdict = lastLook(activeGroupState(state), inFlightOf(state)!, probeRounds());
+    if (verdict === 'fails') return true;
+    const more = { reason: verdict, untouched: true };
     const outcome: PlanOutcome =
-      says === 'works' ? { kind: 'stoodDown', ...more } : { kind: 'prevented', rail: 'I2', ...more };
+      verdict === 'works' ? { kind: 'stoodDown', ...more } : { kind: 'prevented', rail: 'I2', ...more };
     state = recordOutcome(POLICY, state, outcome, nowMs);
   }
   return false;

@@ -22,10 +22,10 @@ const filled = (share: number, maxBytes: number | null = LIMIT): ProbeResponses 
 /** Metaspace usage grows from 30 % to 80 %, at which a JVM has no room for another class. */
 const leaking = (ms: number, fullAfterMs: number): ProbeResponses => filled(0.3 + (0.5 * ms) / fullAfterMs);
 
-type Sights = (ms: number) => w.Scene['sights'];
+type ResponsesOverTime = (ms: number) => w.Scene['sights'];
 
 /** Runs until the first action, or until `untilMs`. */
-const watch = (sights: Sights, untilMs: number, policy: Policy = POLICY) => {
+const watch = (sights: ResponsesOverTime, untilMs: number, policy: Policy = POLICY) => {
   let state = w.quorate();
   const told: { ms: number; because: string; instanceId: string }[] = [];
   const messages: string[] = [];
@@ -35,8 +35,8 @@ const watch = (sights: Sights, untilMs: number, policy: Policy = POLICY) => {
       policy,
     })[0]!;
     const observation = w.observationAt(T0 + ms, { sights: sights(ms) });
-    const { state: heard, message } = tellPeople({ policy, stepped, observation }, stepped.state);
-    state = heard;
+    const { state: notifiedState, message } = tellPeople({ policy, stepped, observation }, stepped.state);
+    state = notifiedState;
     if (message !== null) messages.push(`${message.moment} ${message.topic}`);
     for (const { instanceId, to, because } of stepped.changes) {
       if (to === 'Impaired' && instanceId !== null) told.push({ ms, because, instanceId });
@@ -70,8 +70,8 @@ describe('a member whose Metaspace fills', () => {
       },
     ]);
     expect(messages).toEqual(['begun memory', 'begun replacement']);
-    const [toldMs = 0] = told.map(({ ms }) => ms);
-    expect(fullMs - toldMs).toBeGreaterThan(60 * MINUTE_MS);
+    const [reportedMs = 0] = told.map(({ ms }) => ms);
+    expect(fullMs - reportedMs).toBeGreaterThan(60 * MINUTE_MS);
     expect(fullMs - (atMs ?? 0)).toBeLessThan(40 * MINUTE_MS);
     expect(fullMs - (atMs ?? fullMs)).toBeGreaterThan(20 * MINUTE_MS);
   });
@@ -97,16 +97,16 @@ describe('a member whose Metaspace fills', () => {
       usedBytes: Math.round((0.3 + (0.6 * ms) / (60 * MINUTE_MS)) * LIMIT),
       maxBytes: LIMIT,
     });
-    const keeping = (ms: number): ProbeResponses => ({
+    const withHeap = (ms: number): ProbeResponses => ({
       ...w.works(1, 2, 3),
       memory: { answer: 'ok', value: { metaspace: null, heapAfterGc: heapAfterGc(ms) }, tookMs: 2 },
     });
-    const { told } = watch((ms) => ({ 1: keeping(ms), 2: keeping(0.9 * ms), 3: keeping(0.8 * ms) }), 60 * MINUTE_MS);
+    const { told } = watch((ms) => ({ 1: withHeap(ms), 2: withHeap(0.9 * ms), 3: withHeap(0.8 * ms) }), 60 * MINUTE_MS);
     expect(told.at(-1)?.because).toMatch(/look at the last release, and at what the cluster holds$/);
   });
 
   it('is left alone when part of the usage is unloaded classes', () => {
-    const dropping = (ms: number): ProbeResponses => {
+    const withUnloadedClasses = (ms: number): ProbeResponses => {
       const metaspace = {
         usedBytes: (0.3 + (0.5 * ms) / (8 * MINUTE_MS)) * LIMIT,
         maxBytes: LIMIT,
@@ -114,7 +114,10 @@ describe('a member whose Metaspace fills', () => {
       const value = { metaspace: { ...metaspace, hasGarbage: true as const }, heapAfterGc: null };
       return { ...w.works(1, 2, 3), memory: { answer: 'ok', value, tookMs: 2 } };
     };
-    const { plan, told } = watch((ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: dropping(ms) }), 8 * MINUTE_MS);
+    const { plan, told } = watch(
+      (ms) => ({ 1: filled(0.4), 2: filled(0.4), 3: withUnloadedClasses(ms) }),
+      8 * MINUTE_MS,
+    );
     expect([plan, told]).toEqual([null, []]);
   });
 
@@ -142,7 +145,7 @@ describe('a member whose Metaspace fills', () => {
 describe('a heap that fills', () => {
   const HOUR_MS = 60 * MINUTE_MS;
   const pool = (share: number) => ({ usedBytes: Math.round(share * LIMIT), maxBytes: LIMIT });
-  const keeping = (heap: number, classes = 0.4): ProbeResponses => ({
+  const withHeap = (heap: number, classes = 0.4): ProbeResponses => ({
     ...w.works(1, 2, 3),
     memory: {
       answer: 'ok',
@@ -150,25 +153,25 @@ describe('a heap that fills', () => {
       tookMs: 2,
     },
   });
-  const all = (sight: ProbeResponses) => ({ 1: sight, 2: sight, 3: sight });
+  const all = (responses: ProbeResponses) => ({ 1: responses, 2: responses, 3: responses });
   const leak = (ms: number): number => 0.3 + (0.6 * ms) / HOUR_MS;
 
   it('while users log in, and levels off, causes no replacement or notification', () => {
     const morning = (ms: number): number => 0.475 - 0.225 * Math.cos((Math.PI * ms) / HOUR_MS);
-    const { plan, messages } = watch((ms) => all(keeping(morning(ms))), HOUR_MS);
+    const { plan, messages } = watch((ms) => all(withHeap(morning(ms))), HOUR_MS);
     expect([plan, messages]).toEqual([null, []]);
   });
 
   it('on all members is reported at 75 %, and one member is replaced when nearly full', () => {
-    const { atMs, told, messages } = watch((ms) => all(keeping(leak(ms))), HOUR_MS);
+    const { atMs, told, messages } = watch((ms) => all(withHeap(leak(ms))), HOUR_MS);
     expect(messages[0]).toBe('person release');
     expect(leak(told[0]?.ms ?? 0)).toBeCloseTo(0.75);
     expect(leak(atMs ?? 0)).toBeCloseTo(0.85);
   });
 
-  it.each<[string, Sights]>([
-    ['on one member', (ms) => ({ ...all(keeping(0.3)), 3: keeping(leak(ms)) })],
-    ['beside Metaspace', (ms) => all(keeping(leak(ms), 0.3 + (0.42 * ms) / HOUR_MS))],
+  it.each<[string, ResponsesOverTime]>([
+    ['on one member', (ms) => ({ ...all(withHeap(0.3)), 3: withHeap(leak(ms)) })],
+    ['beside Metaspace', (ms) => all(withHeap(leak(ms), 0.3 + (0.42 * ms) / HOUR_MS))],
   ])('%s leads to an earlier replacement', (_, sights) => {
     expect(leak(watch(sights, HOUR_MS).atMs ?? HOUR_MS)).toBeLessThan(0.8);
   });

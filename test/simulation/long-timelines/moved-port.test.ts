@@ -24,18 +24,18 @@ const listing =
 describe.each([
   ['addresses', listing(w.addressOf), {}],
   ['others', listing((n) => `54.0.0.${n}`), { uuid: uuidOf(4) }],
-])('a member that its peers list on a port that probers cannot reach, by %s', (_name, tells, told) => {
-  const whole = { sights: { 1: tells(1, 3), 2: tells(2, 3), 3: tells(3, 3) } };
-  const { state } = w.play([{ fromMs: T0 - 20_000, scene: whole }], T0).at(-1)!;
+])('a member that its peers list on a port that probers cannot reach, by %s', (_name, responsesOf, portDetails) => {
+  const healthy = { sights: { 1: responsesOf(1, 3), 2: responsesOf(2, 3), 3: responsesOf(3, 3) } };
+  const { state } = w.play([{ fromMs: T0 - 20_000, scene: healthy }], T0).at(-1)!;
 
   it.each([
     ['refuses', { ...w.killed, application: SERVES }],
     ['is filtered', { ...w.vanished, application: SERVES }],
     ['is held by a program that hangs', { ...w.hung, application: SERVES }],
     ['refuses, and its application fails', w.killed],
-  ])('is left alone, and operators are notified which port to open, when its usual port %s', (_how, sight) => {
-    const moved = { ...sight, shut: { port: 5702, by: 'peers', ...told } } as const;
-    const scene = { sights: { 1: tells(1, 4), 2: tells(2, 4), 3: moved } };
+  ])('is left alone, and operators are notified which port to open, when its usual port %s', (_how, responses) => {
+    const moved = { ...responses, shut: { port: 5702, by: 'peers', ...portDetails } } as const;
+    const scene = { sights: { 1: responsesOf(1, 4), 2: responsesOf(2, 4), 3: moved } };
     const steps = w.play([{ fromMs: T0 + 1_000, scene }], T0 + 400_000, { state });
     expect(steps.flatMap(({ plan }) => w.actionKindsOf(plan))).toEqual([]);
     expect(steps.at(-1)?.nodes[2]).toMatchObject({

@@ -20,17 +20,17 @@ import {
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
 import { type appliesActions, HUNG, heals, messagesFor, messagesIn, reportsOf } from '../../support/messages.ts';
 
-type Sight = Scene['sights'][number];
+type MemberResponses = Scene['sights'][number];
 
-const becomes =
+const changeSceneTo =
   (scene: Scene) =>
   (fleet: FakeFleet): void => {
     fleet.scene = scene;
   };
 const atS = (entries: readonly (readonly [number, Scene])[]) =>
-  Object.fromEntries(entries.map(([s, scene]) => [s / 60, becomes(scene)]));
-const cluster = (sight: (...all: number[]) => Sight, ...all: number[]): Scene => ({
-  sights: Object.fromEntries(all.map((n) => [n, sight(...all)])),
+  Object.fromEntries(entries.map(([s, scene]) => [s / 60, changeSceneTo(scene)]));
+const cluster = (responsesOf: (...all: number[]) => MemberResponses, ...all: number[]): Scene => ({
+  sights: Object.fromEntries(all.map((n) => [n, responsesOf(...all)])),
 });
 const withUnserved = (scene: Scene, unserved: UnservedData): Scene => ({
   ...scene,
@@ -46,11 +46,11 @@ describe('the outage clock', () => {
       [26, HEALTHY_THREE],
       ...waves.flatMap((s) => [[s, HUNG] as const, [s + 6, HEALTHY_THREE] as const]),
     ]);
-    const told = await messagesFor({ scene: HUNG, later, minutes: 5 });
+    const messages = await messagesFor({ scene: HUNG, later, minutes: 5 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person', 'over']);
-    expect(told[0]?.afterMs).toBeLessThan(40_000);
-    expect(told[1]?.text).toMatch(/^Users: about 55 % of requests fail or hang, on and off/);
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person', 'over']);
+    expect(messages[0]?.afterMs).toBeLessThan(40_000);
+    expect(messages[1]?.text).toMatch(/^Users: about 55 % of requests fail or hang, on and off/);
   });
 
   it('keeps running after an eviction when split-brain protection makes the remaining members refuse reads', async () => {
@@ -59,33 +59,33 @@ describe('the outage clock', () => {
     const onAct: typeof appliesActions = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = withUnserved(two, refused);
     };
-    const told = await messagesFor({ scene: HUNG, onAct, minutes: 2 });
+    const messages = await messagesFor({ scene: HUNG, onAct, minutes: 2 });
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[1]?.afterMs).toBeLessThan(40_000);
-    expect(told[1]?.text).toContain('Why: the cluster refuses reads of sessions');
-    expect(told[1]?.text).not.toContain('nothing to do');
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[1]?.afterMs).toBeLessThan(40_000);
+    expect(messages[1]?.text).toContain('Why: the cluster refuses reads of sessions');
+    expect(messages[1]?.text).not.toContain('nothing to do');
   });
 
   it('runs for a hung member of a cluster that was never readable', async () => {
     const garbage = { answer: 'wrong', cause: 'status', detail: '404', tookMs: 1 } as const;
-    const unread: Sight = { ...works(), health: garbage, view: garbage };
+    const unread: MemberResponses = { ...works(), health: garbage, view: garbage };
     const all = { 1: unread, 2: unread, 3: unread };
     const reports = await reportsOf({
       scene: { sights: { ...all, 3: hung } },
-      later: { 0: becomes({ sights: all }) },
+      later: { 0: changeSceneTo({ sights: all }) },
       minutes: 2,
     });
-    const told = messagesIn(reports);
+    const messages = messagesIn(reports);
 
     expect(reports.flatMap(({ cluster: { core } }) => core)).toEqual([]);
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[0]?.afterMs).toBeLessThan(17_000);
-    expect(told[1]?.text).toMatch(/^Users: about 55 % of requests fail or hang/);
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[0]?.afterMs).toBeLessThan(17_000);
+    expect(messages[1]?.text).toMatch(/^Users: about 55 % of requests fail or hang/);
   });
 
   it('pages once for members that stall one after the other, and never claims that users are served', async () => {
-    const stalled: Sight = {
+    const stalled: MemberResponses = {
       ...works(1, 2, 3),
       health: OK_HEALTH,
       canary: { answer: 'silent', partition: 7, forMs: 6_000 },
@@ -98,10 +98,10 @@ describe('the outage clock', () => {
       [22, upTo(2)],
       [24, upTo(3)],
     ]);
-    const told = await messagesFor({ scene: upTo(1), later, minutes: 3 });
+    const messages = await messagesFor({ scene: upTo(1), later, minutes: 3 });
 
-    expect(told.filter(({ moment }) => moment === 'person')).toHaveLength(1);
-    expect(told.map(({ text }) => text).join()).not.toContain('are served');
+    expect(messages.filter(({ moment }) => moment === 'person')).toHaveLength(1);
+    expect(messages.map(({ text }) => text).join()).not.toContain('are served');
   });
 
   it('pages again for a new outage in the same incident', async () => {
@@ -111,9 +111,9 @@ describe('the outage clock', () => {
       [60, short],
       [150, { ...short, sights: { 1: failing.sights[1]!, 2: failing.sights[2]! } }],
     ]);
-    const told = await messagesFor({ scene: failing, later, minutes: 4 });
+    const messages = await messagesFor({ scene: failing, later, minutes: 4 });
 
-    expect(told.filter(({ moment }) => moment === 'person')).toHaveLength(2);
+    expect(messages.filter(({ moment }) => moment === 'person')).toHaveLength(2);
   });
 });
 
@@ -144,24 +144,24 @@ it('a terminated member that stays listed for seconds is fenced without a messag
 
 describe('members that leave', () => {
   const FIVE = [1, 2, 3, 4, 5];
-  const without = (sight: typeof works, ...gone: number[]): Scene => {
+  const without = (responsesOf: typeof works, ...gone: number[]): Scene => {
     const left = FIVE.filter((n) => !gone.includes(n));
     return {
-      ...cluster(sight, ...left),
+      ...cluster(responsesOf, ...left),
       instances: FIVE.map((n) => instance(n, gone.includes(n) ? { lifecycle: 'Terminating', target: 'draining' } : {})),
       inventory: { desired: left.length },
     };
   };
-  const outOfSync = (...all: number[]): Sight => ({
+  const outOfSync = (...all: number[]): MemberResponses => ({
     ...works(...all),
     safe: { answer: 'ok', value: false, tookMs: 1 },
   });
-  const scaleIn = (sight: typeof works, apartS: number) =>
+  const scaleIn = (responsesOf: typeof works, apartS: number) =>
     reportsOf({
       scene: cluster(inSync, ...FIVE),
       later: atS([
-        [60, apartS === 0 ? without(sight, 4, 5) : without(sight, 5)],
-        [60.1 + apartS, without(sight, 4, 5)],
+        [60, apartS === 0 ? without(responsesOf, 4, 5) : without(responsesOf, 5)],
+        [60.1 + apartS, without(responsesOf, 4, 5)],
       ]),
       minutes: 3,
     });
@@ -169,8 +169,8 @@ describe('members that leave', () => {
   it.each([
     ['together', inSync, 0],
     ['while backups are known to be out of sync', outOfSync, 30],
-  ])('%s page with the estimated share', async (_, sight, apartS) => {
-    const [page] = messagesIn(await scaleIn(sight, apartS));
+  ])('%s page with the estimated share', async (_, responsesOf, apartS) => {
+    const [page] = messagesIn(await scaleIn(responsesOf, apartS));
 
     expect(page?.subject).toBe('api needs you: some sessions were probably lost');
     expect(page?.text).toContain('about 10 % with one backup, because 2 of 5 members left');
@@ -192,9 +192,9 @@ describe('members that leave', () => {
 });
 
 it('"no loss" is reported only when it is known', async () => {
-  const told = await messagesFor({ scene: HUNG, later: { 1: heals }, policy: { mode: 'shadow' } });
+  const messages = await messagesFor({ scene: HUNG, later: { 1: heals }, policy: { mode: 'shadow' } });
 
-  expect(told.at(-1)?.text).toContain('Data: no session loss expected');
+  expect(messages.at(-1)?.text).toContain('Data: no session loss expected');
   expect(describeData({})).toContain('not recorded');
   expect(describeData({ data: 'unchecked' })).toContain('not checked');
 });

@@ -12,13 +12,13 @@ import { hung, inSync, instance, killed, NO_ANSWER, POLICY, type Scene, T0, work
 import type { FakeFleet } from '../../support/fakes/fleet.ts';
 import { appliesActions, HUNG, LOST, messagesFor, messagesIn, reportsOf, type Script } from '../../support/messages.ts';
 
-type Sight = Scene['sights'][number];
+type MemberResponses = Scene['sights'][number];
 
-const answering = (tookMs: number, ...lists: number[]): Sight => ({
+const answering = (tookMs: number, ...lists: number[]): MemberResponses => ({
   ...inSync(...lists),
   canary: { answer: 'ok', partition: 7, tookMs },
 });
-const stalled = (...lists: number[]): Sight => ({
+const stalled = (...lists: number[]): MemberResponses => ({
   ...works(...lists),
   canary: { answer: 'silent', partition: 7, forMs: 6_000 },
   application: NO_ANSWER,
@@ -27,7 +27,7 @@ const ALL = [1, 2, 3];
 const fast = answering(2, ...ALL);
 const slow = answering(340, ...ALL);
 
-const ALL_WAIT: Scene = {
+const ALL_STALLED: Scene = {
   sights: { 1: stalled(...ALL), 2: stalled(...ALL), 3: stalled(...ALL) },
   instances: ALL.map((n) => instance(n, { target: 'unhealthy' })),
   inventory: { isCheckedByBalancer: true },
@@ -76,14 +76,14 @@ describe('a page', () => {
   it.each(['act', 'tell'] as const)(
     'for a stalled cluster points at a shared dependency (failover: %s)',
     async (failover) => {
-      const told = await messagesFor({ scene: ALL_WAIT, policy: { failover }, minutes: 2 });
+      const messages = await messagesFor({ scene: ALL_STALLED, policy: { failover }, minutes: 2 });
 
-      expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-      expect(told[1]?.afterMs).toBeLessThan(30_000);
-      expect(told[1]?.text).toContain('all members respond and all are waiting');
-      expect(told[1]?.text).toContain('First step: check what the members share');
-      expect(told[1]?.text).toContain('HealthCheck and ReplaceUnhealthy stay suspended');
-      expect(told[1]?.text).not.toMatch(/rebuild|quorate failover|no member responds/);
+      expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+      expect(messages[1]?.afterMs).toBeLessThan(30_000);
+      expect(messages[1]?.text).toContain('all members respond and all are waiting');
+      expect(messages[1]?.text).toContain('First step: check what the members share');
+      expect(messages[1]?.text).toContain('HealthCheck and ReplaceUnhealthy stay suspended');
+      expect(messages[1]?.text).not.toMatch(/rebuild|quorate failover|no member responds/);
     },
   );
 
@@ -103,10 +103,10 @@ describe('a page', () => {
     const onAct: Script['onAct'] = (fleet) => (act) => {
       if (act.kind === 'kill') fleet.scene = { sights: { 1: answering(2, 1, 2), 2: blocked, 3: killed } };
     };
-    const told = await messagesFor({ scene: POISON.scene, onAct, minutes: 2 });
-    const pages = told.filter(({ moment }) => moment === 'person');
+    const messages = await messagesFor({ scene: POISON.scene, onAct, minutes: 2 });
+    const pages = messages.filter(({ moment }) => moment === 'person');
 
-    expect(told.at(-1)?.text).toMatch(/partition 7.*follows the data/);
+    expect(messages.at(-1)?.text).toMatch(/partition 7.*follows the data/);
     expect(pages).toHaveLength(1);
   });
 
@@ -114,26 +114,26 @@ describe('a page', () => {
     ['a stalled member', LAST_COPY],
     ['an island', ISLAND],
   ])('is sent once when the last-copy rule spares %s', async (_, script) => {
-    const told = await messagesFor(script);
+    const messages = await messagesFor(script);
 
-    expect(told.map(({ moment }) => moment)).toEqual(['begun', 'person']);
-    expect(told[1]?.text).toContain('i-4 responds and may hold the only copy');
-    expect(told[1]?.text).toMatch(/You: npx --no-install quorate evict --fleet api i-4 .*may lose data/);
+    expect(messages.map(({ moment }) => moment)).toEqual(['begun', 'person']);
+    expect(messages[1]?.text).toContain('i-4 responds and may hold the only copy');
+    expect(messages[1]?.text).toMatch(/You: npx --no-install quorate evict --fleet api i-4 .*may lose data/);
   });
 });
 
 describe('slowness sends no page', () => {
   it('on one member, and the notification explains how to replace it', async () => {
-    const told = await messagesFor({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
+    const messages = await messagesFor({ scene: { sights: { 1: fast, 2: fast, 3: slow } }, minutes: 3 });
 
-    expect(told).toMatchObject([{ moment: 'begun', subject: 'api: slow responses from i-3' }]);
-    expect(told[0]?.text).toContain('You: npx --no-install quorate replace --fleet api i-3 --reason "..."');
+    expect(messages).toMatchObject([{ moment: 'begun', subject: 'api: slow responses from i-3' }]);
+    expect(messages[0]?.text).toContain('You: npx --no-install quorate replace --fleet api i-3 --reason "..."');
   });
 
   it('on all members', async () => {
-    const told = await messagesFor({ scene: { sights: { 1: slow, 2: slow, 3: slow } }, minutes: 3 });
+    const messages = await messagesFor({ scene: { sights: { 1: slow, 2: slow, 3: slow } }, minutes: 3 });
 
-    expect(told).toMatchObject([{ moment: 'begun', subject: 'api: all members are slow' }]);
+    expect(messages).toMatchObject([{ moment: 'begun', subject: 'api: all members are slow' }]);
   });
 });
 
@@ -163,7 +163,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
       'failover',
     ],
     ['a split brain', { scene: { sights: { 1: works(1), 2: works(2), 3: works(3) } } }, 'explain'],
-    ['a stalled cluster', { scene: ALL_WAIT }, 'explain'],
+    ['a stalled cluster', { scene: ALL_STALLED }, 'explain'],
     ['the rate limit', secondHang, 'evict'],
     ['the last copy', LAST_COPY, 'evict'],
     ['a spared island', ISLAND, 'evict'],
@@ -192,7 +192,7 @@ describe('a page has ten short lines and one command, which is read-only or acce
     if (READ_ONLY.test(command) || kind === 'resume') return;
     // Runs the same scene again, with an operator who runs the recommended command two seconds after the page.
     const afterMs = page!.afterMs + 22_000;
-    const order = {
+    const operatorCommand = {
       id: 'paged',
       kind: kind as OperatorCommand['kind'],
       instanceId: kind === 'failover' ? null : instanceId!,
@@ -201,11 +201,11 @@ describe('a page has ten short lines and one command, which is read-only or acce
       atMs: T0 + afterMs,
     };
     let store: FakeFleet['store'] | undefined;
-    const runs = (fleet: FakeFleet): void => {
+    const submitCommand = (fleet: FakeFleet): void => {
       store = fleet.store;
-      store.put('api', { orders: [order] });
+      store.put('api', { orders: [operatorCommand] });
     };
-    await reportsOf({ ...script, later: { ...script.later, [afterMs / 60_000]: runs } });
+    await reportsOf({ ...script, later: { ...script.later, [afterMs / 60_000]: submitCommand } });
 
     expect(store?.row('api').state?.orders).toMatchObject([
       { id: 'paged', status: expect.stringMatching(/accepted|done/) },

@@ -14,7 +14,7 @@ const ticksIn = (bytes: Uint8Array): RecordedTick[] => linesIn(bytes).filter((l)
 const evidenceIn = (bytes: Uint8Array) => linesIn(bytes).filter((l) => l.type === 'evidence');
 
 /** A clock that advances by the requested time on each sleep, without waiting that long. */
-const impatient = (): Clock => {
+const fastForwardClock = (): Clock => {
   let nowMs = T0;
   return {
     nowMs: () => nowMs,
@@ -59,7 +59,7 @@ describe('the recorder', () => {
     ['never answers', async () => await new Promise<void>(() => undefined)],
   ])('changes neither the actions nor their timing when storage %s', async (_, put) => {
     const without = await record(EVICTION, null);
-    const { world } = await record(EVICTION, { writer: { put }, clock: impatient() });
+    const { world } = await record(EVICTION, { writer: { put }, clock: fastForwardClock() });
     expect(world.acts.length).toBeGreaterThan(0);
     expect(world.acts).toEqual(without.world.acts);
   });
@@ -78,10 +78,10 @@ describe('the recorder', () => {
   });
 
   it('stores the evidence of a kill once the host has responded', async () => {
-    let asked = 0;
+    let reads = 0;
     const readOutput = async () => {
-      asked += 1;
-      return await Promise.resolve(asked < 3 ? { waiting: 'pending' } : { output: METASPACE_OUTPUT });
+      reads += 1;
+      return await Promise.resolve(reads < 3 ? { waiting: 'pending' } : { output: METASPACE_OUTPUT });
     };
     const { bytes } = await record(EVICTION, { readOutput });
     expect(evidenceIn(bytes)).toMatchObject([{ instanceId: 'i-3', evidence: { fullCollections: 41 } }]);

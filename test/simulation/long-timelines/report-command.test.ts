@@ -19,7 +19,7 @@ let file: string;
 let startedAt: string;
 
 /** Creates a watcher's state file, with `segments` as the recordings next to it. @returns the value for `--store` */
-const watchedWith = async (segments: Recorded['segments']): Promise<string> => {
+const createStoreWith = async (segments: Recorded['segments']): Promise<string> => {
   const path = newFile();
   const states = createFileStore(path);
   await states.save('api', { expectedVersion: 0, state: recorded.state, lease: null });
@@ -31,7 +31,7 @@ const watchedWith = async (segments: Recorded['segments']): Promise<string> => {
 
 beforeAll(async () => {
   recorded = await record(EVICTION);
-  store = await watchedWith(recorded.segments);
+  store = await createStoreWith(recorded.segments);
   file = newFile();
   writeFileSync(file, recorded.bytes);
   startedAt = isoSecond(recorded.state.incident!.sinceMs);
@@ -51,7 +51,7 @@ const quorate = async (...args: readonly string[]) => {
   return { exit, out: out.join('\n'), errors };
 };
 
-const reported = async (...args: readonly string[]): Promise<IncidentReport> =>
+const jsonReport = async (...args: readonly string[]): Promise<IncidentReport> =>
   JSON.parse((await quorate('report', '--json', ...args)).out) as IncidentReport;
 
 describe('quorate report', () => {
@@ -62,9 +62,9 @@ describe('quorate report', () => {
     const value = [{ fromMs: T0, requests: 6_000, errors: 412, responseMs: 2_300 }];
     const late = { ...tick, atMs, observation: { counts: { ok: true, value } } };
     const name = segmentName('api', { fromMs: atMs, toMs: atMs }, 'late');
-    const own = await watchedWith(new Map([...recorded.segments, [name, packed([header!, late])]]));
+    const own = await createStoreWith(new Map([...recorded.segments, [name, packed([header!, late])]]));
     const period = ['--from', isoSecond(T0), '--to', isoSecond(T0 + 120_000)];
-    const { counts, summary, moments } = await reported('--store', own, ...period);
+    const { counts, summary, moments } = await jsonReport('--store', own, ...period);
 
     expect(counts).toEqual(value);
     expect(summary.impact.join(' ')).toMatch(/412 of 6,000 requests in 1 minute; unknown for 1 more.*2,300 ms/);
@@ -77,7 +77,7 @@ describe('quorate report', () => {
   });
 
   it("reports the number of failed requests as unknown without the load balancer's counts", async () => {
-    const { counts, summary } = await reported();
+    const { counts, summary } = await jsonReport();
     expect(counts).toEqual([]);
     expect(summary.impact.join(' ')).toContain('failed requests is unknown');
   });
@@ -93,7 +93,7 @@ describe('quorate report', () => {
 
   it('finds an incident by its time, a period by --from, and a recording by its file', async () => {
     for (const args of [[startedAt], ['--from', isoSecond(T0)], [file]]) {
-      expect((await reported(...args)).summary.causes).toMatchObject([{ kind: 'metaspace' }]);
+      expect((await jsonReport(...args)).summary.causes).toMatchObject([{ kind: 'metaspace' }]);
     }
   });
 
@@ -106,7 +106,7 @@ describe('quorate report', () => {
     await states.history?.note('api', { ...incident!, sinceMs, endedMs: sinceMs + 60_000 });
     states.close();
     for (const subject of ['latest', isoSecond(sinceMs + 30_000)]) {
-      const { summary } = await reported(subject, '--store', `file:${path}`);
+      const { summary } = await jsonReport(subject, '--store', `file:${path}`);
       expect(summary).toMatchObject({ startedAtMs: sinceMs, durationMs: 60_000 });
     }
   });
@@ -119,11 +119,11 @@ describe('quorate report', () => {
   it('exports a recording that gives the same report', async () => {
     const exported = newFile();
     await quorate('report', '--format', 'recording', '--out', exported);
-    expect(await reported(exported)).toEqual(await reported());
+    expect(await jsonReport(exported)).toEqual(await jsonReport());
   });
 
   it('reports from the history alone when nothing was recorded, with a caveat', async () => {
-    const { summary } = await reported('--store', await watchedWith(new Map()));
+    const { summary } = await jsonReport('--store', await createStoreWith(new Map()));
     expect(summary.causes).toMatchObject([{ kind: 'unknown' }]);
     expect(summary.caveats.join()).toContain('No tick was recorded');
   });

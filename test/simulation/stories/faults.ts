@@ -3,26 +3,26 @@ import { T0 } from '../../support/core/world.ts';
 import { type Fault, type Restart, STALL, type Strain, type Trouble } from '../world/faults.ts';
 
 /** @param atS seconds after the start of the story */
-export type Strike = (member: number, atS?: number) => Trouble;
+export type FaultInjector = (member: number, atS?: number) => Trouble;
 
 /** A timestamp slightly after the whole second, so that no fault coincides with a tick. */
 export const at = (seconds = 0): number => T0 + seconds * 1_000 + 137;
 
-export const ofProcess =
-  (fault: Fault): Strike =>
+export const processFault =
+  (fault: Fault): FaultInjector =>
   (member, atS) => ({ at: at(atS), what: 'node', node: member - 1, fault });
 
-export const ofThreads =
-  (strain: Partial<Strain>): Strike =>
+export const threadFault =
+  (strain: Partial<Strain>): FaultInjector =>
   (member, atS) => ({ ...STALL, at: at(atS), node: member - 1, ...strain });
 
 /** The application needs 15 s at every start, as in the lab with `--production`. */
-export const ofService =
-  (how: Restart['how'], downMs: number, bootMs = 15_000): Strike =>
+export const serviceFault =
+  (how: Restart['how'], downMs: number, bootMs = 15_000): FaultInjector =>
   (member, atS) => ({ at: at(atS), what: 'service', nodes: [member - 1], how, downMs, bootMs });
 
 export const terminating =
-  (state: Extract<Trouble, { what: 'terminating' }>['state']): Strike =>
+  (state: Extract<Trouble, { what: 'terminating' }>['state']): FaultInjector =>
   (member, atS) => ({
     at: at(atS),
     what: 'terminating',
@@ -41,20 +41,20 @@ export const command =
   });
 
 const BY_NAME = {
-  hang: ofProcess({ kind: 'hang' }),
-  crash: ofProcess({ kind: 'kill' }),
-  'host-gone': ofProcess({ kind: 'hostGone' }),
-  flap: ofProcess({ kind: 'zombie', goodIn10: 4 }),
-  gc: ofProcess({ kind: 'pause', lastsMs: 8_000 }),
-  waves: ofProcess({ kind: 'waves', pauseMs: 6_000, everyMs: 15_000 }),
-  stall: ofThreads({}),
-  'partial-stall': ofThreads({ isPartial: true }),
-  slow: ofThreads({ delayMs: 3_000 }),
-  poison: ofThreads({ on: 'partition' }),
-  'shared-stall': ofThreads({ on: 'all', staggerMs: 2_000, lastsMs: 60_000 }),
-  'all-starved': ofThreads({ on: 'all', delayMs: 5_000, replyMs: 1_000, lastsMs: 60_000 }),
-  reboot: ofService('reboot', 10_000),
-  stop: ofService('stop', 40_000),
+  hang: processFault({ kind: 'hang' }),
+  crash: processFault({ kind: 'kill' }),
+  'host-gone': processFault({ kind: 'hostGone' }),
+  flap: processFault({ kind: 'zombie', goodIn10: 4 }),
+  gc: processFault({ kind: 'pause', lastsMs: 8_000 }),
+  waves: processFault({ kind: 'waves', pauseMs: 6_000, everyMs: 15_000 }),
+  stall: threadFault({}),
+  'partial-stall': threadFault({ isPartial: true }),
+  slow: threadFault({ delayMs: 3_000 }),
+  poison: threadFault({ on: 'partition' }),
+  'shared-stall': threadFault({ on: 'all', staggerMs: 2_000, lastsMs: 60_000 }),
+  'all-starved': threadFault({ on: 'all', delayMs: 5_000, replyMs: 1_000, lastsMs: 60_000 }),
+  reboot: serviceFault('reboot', 10_000),
+  stop: serviceFault('stop', 40_000),
   'ec2-ends': (member, atS) => ({ at: at(atS), what: 'ended', nodes: [member - 1] }),
   'in-hook': terminating('Terminating:Wait'),
   'zone-cut': (member, atS) => ({
@@ -83,6 +83,6 @@ const BY_NAME = {
     observer: 'probe-a',
     lastsMs: 40_000,
   }),
-} satisfies Record<string, Strike>;
+} satisfies Record<string, FaultInjector>;
 
-export const FAULTS: Readonly<Record<keyof typeof BY_NAME, Strike>> = BY_NAME;
+export const FAULTS: Readonly<Record<keyof typeof BY_NAME, FaultInjector>> = BY_NAME;

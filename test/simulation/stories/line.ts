@@ -17,12 +17,12 @@ const nameOf = (act: Action): string => {
  * Formats events in time order. An event that occurs more than twice is shown at its first and last time, with a count.
  */
 const timeline = (events: readonly (readonly [atMs: number, words: string])[]): string => {
-  const shown = [...Map.groupBy(events, ([, words]) => words).values()].flatMap((same) =>
+  const shown = [...Map.groupBy(events, ([, text]) => text).values()].flatMap((same) =>
     same.length <= 2 ? same : [same[0]!, [same.at(-1)![0], `${same[0]![1]} (#${same.length})`] as const],
   );
   return shown
     .toSorted(([a], [b]) => a - b)
-    .map(([atMs, words]) => `${secondsOf(atMs)} ${words}`)
+    .map(([atMs, text]) => `${secondsOf(atMs)} ${text}`)
     .join(', ');
 };
 

@@ -5,18 +5,18 @@
 import { FAST } from '../../../src/core/policy.ts';
 import { T0 } from '../../support/core/world.ts';
 import { type Fleet, PRODUCTION, type Trouble } from '../world/faults.ts';
-import { at, command, FAULTS, ofProcess, ofService, ofThreads, terminating } from './faults.ts';
+import { at, command, FAULTS, processFault, serviceFault, terminating, threadFault } from './faults.ts';
 import { type Story, story } from './story.ts';
 
 const { hang, crash, stall, poison, 'host-gone': hostGone, 'all-starved': starved } = FAULTS;
 const evict = command('evict');
 const replace = command('replace');
 const failover = command('failover');
-const move = command('move');
+const switchover = command('move');
 const abort = command('abort');
 const retire = command('retire');
 
-const never = (act: Extract<Trouble, { what: 'answer' }>['act'], as: 'failed' | 'useless') =>
+const failingAction = (act: Extract<Trouble, { what: 'answer' }>['act'], as: 'failed' | 'useless') =>
   ({ at: T0, what: 'answer', act, as, times: Infinity }) as const;
 const paused = (fromS: number, forS: number): Trouble => ({
   at: at(fromS),
@@ -32,15 +32,15 @@ const COMMANDS: readonly Story[] = [
   story('evict in shadow mode', 2, { policy: { mode: 'shadow' } }, [hang(2), evict(40, 2)]),
   story('evict during a pause', 3, {}, [paused(-5, 70), hang(2), evict(20, 2)]),
   story('replace gracefully (stop)', 8, PRODUCTION, [replace(0, 2)]),
-  story('replace, and the stop fails', 6, {}, [replace(0, 2), never('stop', 'failed')]),
+  story('replace, and the stop fails', 6, {}, [replace(0, 2), failingAction('stop', 'failed')]),
   story('replace, and the member hangs', 4, { bootMs: 30_000 }, [replace(0, 2), hang(2, 10)]),
   story('replace, and a peer stalls', 4, { bootMs: 30_000 }, [replace(0, 2), stall(3, 45)]),
   story('replace, and no spare starts', 13, {}, [{ at: at(), what: 'badRelease' }, replace(1, 2)]),
   story('replace, then quorum is lost (dismiss)', 6, { bootMs: 60_000 }, [replace(0, 2), hang(1, 10), hang(3, 10)]),
-  story('move', 9, PRODUCTION, [move(0)]),
-  story('move, abort before the switch', 4, { bootMs: 30_000 }, [move(0), abort(20)]),
-  story('move, abort after the switch', 5, {}, [move(0), abort(32)]),
-  story('move, and an old member hangs', 4, { bootMs: 30_000 }, [move(0), hang(2, 10)]),
+  story('move', 9, PRODUCTION, [switchover(0)]),
+  story('move, abort before the switch', 4, { bootMs: 30_000 }, [switchover(0), abort(20)]),
+  story('move, abort after the switch', 5, {}, [switchover(0), abort(32)]),
+  story('move, and an old member hangs', 4, { bootMs: 30_000 }, [switchover(0), hang(2, 10)]),
   story('failover of a healthy cluster', 4, {}, [failover(0)]),
   story('failover: tell waits for the command', 4, { policy: { failover: 'tell' } }, [hang(1), hang(2), failover(60)]),
   story('failover rebuilds a stalled cluster', 4, { failover: 'rebuild' }, [stall(1), stall(2), failover(60)]),
@@ -49,9 +49,13 @@ const COMMANDS: readonly Story[] = [
 ];
 
 const ACTIONS: readonly Story[] = [
-  story('the kill fails (fence)', 3, {}, [hang(2), never('kill', 'failed')]),
-  story('kill and fence fail (terminate)', 7, PRODUCTION, [hang(2), never('kill', 'failed'), never('fence', 'failed')]),
-  story('the fence removes nobody (terminate)', 7, PRODUCTION, [hostGone(2), never('fence', 'useless')]),
+  story('the kill fails (fence)', 3, {}, [hang(2), failingAction('kill', 'failed')]),
+  story('kill and fence fail (terminate)', 7, PRODUCTION, [
+    hang(2),
+    failingAction('kill', 'failed'),
+    failingAction('fence', 'failed'),
+  ]),
+  story('the fence removes nobody (terminate)', 7, PRODUCTION, [hostGone(2), failingAction('fence', 'useless')]),
   story('a second hang within the rate limit', 4, {}, [hang(2), hang(4, 90)]),
   story('shadow mode, hang', 2, { policy: { mode: 'shadow' } }, [hang(2)]),
   story('shadow mode, quorum lost', 2, { policy: { mode: 'shadow' } }, [hang(1), hang(2)]),
@@ -64,7 +68,7 @@ const SEVERE: Readonly<Record<string, readonly [nodes: number, ...Trouble[]]>> =
   'all crash': [3, crash(1), crash(2), crash(3)],
   'two stall': [3, stall(1), stall(2)],
   'all starved': [3, starved(1)],
-  'two restart': [3, ofService('restart', 0)(1), ofService('restart', 0)(2)],
+  'two restart': [3, serviceFault('restart', 0)(1), serviceFault('restart', 0)(2)],
   'two of five hang': [5, hang(2), hang(3)],
   'two of five hang 15 s apart': [5, hang(2), hang(3, 15)],
   'two of five are cut off for 30 s': [5, { at: at(), what: 'cut', zone: 'c', lastsMs: 30_000 }],
@@ -89,7 +93,7 @@ const POLICIES: readonly Story[] = Object.entries(SEVERE).flatMap(([name, [nodes
 );
 
 const allOf = (nodes: number) => Array.from({ length: nodes }, (_, index) => index);
-const dutyCycle = ofProcess({ kind: 'waves', pauseMs: 5_400, everyMs: 6_000 });
+const dutyCycle = processFault({ kind: 'waves', pauseMs: 5_400, everyMs: 6_000 });
 
 const ORDINARY: readonly Story[] = [
   story('repeated-pauses', 10, PRODUCTION, [FAULTS.waves(3)]),
@@ -101,8 +105,8 @@ const ORDINARY: readonly Story[] = [
   ]),
   story('the controller dies before it evicts', 4, {}, [hang(2), { at: at(10), what: 'die', when: 'act' }]),
   story('package-restart', 3, { ...PRODUCTION, nodes: 5 }, [
-    ofService('restart', 0, 3_000)(4),
-    ofService('restart', 0, 3_000)(5),
+    serviceFault('restart', 0, 3_000)(4),
+    serviceFault('restart', 0, 3_000)(5),
   ]),
   story('spot-two', 6, { ...PRODUCTION, bootMs: 125_000, failover: 'tell' }, [
     { at: at(), what: 'spot', nodes: [1, 2] },
@@ -113,9 +117,9 @@ const ORDINARY: readonly Story[] = [
   ]),
   story('a healthy refresh', 8, { ...PRODUCTION, drainMs: 20_000 }, [{ at: at(), what: 'refresh', everyMs: 150_000 }]),
   story('a rolling deploy', 4, PRODUCTION, [
-    ofService('restart', 0)(1),
-    ofService('restart', 0)(2, 45),
-    ofService('restart', 0)(3, 90),
+    serviceFault('restart', 0)(1),
+    serviceFault('restart', 0)(2, 45),
+    serviceFault('restart', 0)(3, 90),
   ]),
   story('a scale-in by one', 2, { nodes: 5 }, [{ at: at(), what: 'scaleIn', node: 4 }]),
   story('a scale-in by two', 2, { nodes: 5 }, [
@@ -147,13 +151,13 @@ const ORDINARY: readonly Story[] = [
     'a rolling deploy, rare ticks',
     8,
     VARIANTS['rare ticks']!,
-    [0, 45, 90].map((s, n) => ofService('restart', 0)(n + 1, s)),
+    [0, 45, 90].map((s, n) => serviceFault('restart', 0)(n + 1, s)),
   ),
   story('spot-three', 6, PRODUCTION, [{ at: at(), what: 'spot', nodes: allOf(3) }]),
   story('a link stays cut', 11, PRODUCTION, [{ at: at(), what: 'link', nodes: [1, 2], lastsMs: Infinity }]),
   story('EC2 ends all three', 6, PRODUCTION, [{ at: at(), what: 'ended', nodes: allOf(3) }]),
   story('EC2 ends one during a database outage, ELB checks', 8, { hasElbChecks: true }, [
-    ofThreads({ on: 'all', delayMs: 3_000 })(1),
+    threadFault({ on: 'all', delayMs: 3_000 })(1),
     { at: at(30), what: 'ended', nodes: [2] },
   ]),
   story(
@@ -167,7 +171,7 @@ const ORDINARY: readonly Story[] = [
   ),
 ];
 
-const outOfMetaspace = ofProcess({ kind: 'zombie', goodIn10: 0 });
+const outOfMetaspace = processFault({ kind: 'zombie', goodIn10: 0 });
 
 /** test/simulation/stories/permit.test.ts makes assertions on these stories. */
 const PERMIT: readonly Story[] = [
@@ -177,11 +181,11 @@ const PERMIT: readonly Story[] = [
     { at: at(200), what: 'listener', side: 'blue' },
     retire(240),
   ]),
-  story('stopped while the master hangs', 4, { nodes: 5 }, [hang(1), ofService('stop', 120_000)(2, 1)]),
-  story('starting while the master hangs', 4, { nodes: 5 }, [hang(1), ofService('restart', 0, 30_000)(2, 1)]),
+  story('stopped while the master hangs', 4, { nodes: 5 }, [hang(1), serviceFault('stop', 120_000)(2, 1)]),
+  story('starting while the master hangs', 4, { nodes: 5 }, [hang(1), serviceFault('restart', 0, 30_000)(2, 1)]),
   story('starting while the master of three hangs, rebuild', 4, { failover: 'rebuild' }, [
     hang(1),
-    ofService('restart', 0, 30_000)(2, 1),
+    serviceFault('restart', 0, 30_000)(2, 1),
   ]),
   story('the launches of a group that starts from 0 fail', 12, { nodes: 0, failover: 'tell' }, [
     { at: at(), what: 'badRelease' },
@@ -194,11 +198,11 @@ const PERMIT: readonly Story[] = [
     [1, 2, 3].map((n) => outOfMetaspace(n)),
   ),
   story('all starved for good, standby', 9, {}, [
-    ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(1),
-    ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(2),
-    ofThreads({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(3),
+    threadFault({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(1),
+    threadFault({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(2),
+    threadFault({ on: 'member', delayMs: 5_000, replyMs: 1_000 })(3),
   ]),
-  story('one starved among healthy peers', 3, {}, [ofThreads({ delayMs: 5_000, replyMs: 1_000 })(2)]),
+  story('one starved among healthy peers', 3, {}, [threadFault({ delayMs: 5_000, replyMs: 1_000 })(2)]),
 ];
 
 const RESTARTING = { ...PRODUCTION, failover: 'rebuild', policy: { restart: true } } as const;
@@ -240,25 +244,25 @@ const RESTART: readonly Story[] = [
       hang(1),
       hang(2),
       failover(30),
-      ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40),
+      processFault({ kind: 'pause', lastsMs: 3_000 })(3, 40),
     ]),
   ),
   story('two cut off while SSM works, the survivor pauses', 5, { ...SOON_DROPPED, bootMs: 90_000 }, [
     ...[0, 1].flatMap((node): Trouble[] => [
       // In the simulation a cut link does not make peers drop a member, but a pause does.
-      ofProcess({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
+      processFault({ kind: 'pause', lastsMs: CUT.lastsMs })(node + 1),
       { ...CUT, what: 'lossy', observer: 'probe-a', node, as: 'vanished' },
       { ...CUT, what: 'lossy', observer: 'probe-b', node, as: 'vanished' },
     ]),
     failover(30),
-    ofProcess({ kind: 'pause', lastsMs: 3_000 })(3, 40),
+    processFault({ kind: 'pause', lastsMs: 3_000 })(3, 40),
   ]),
   story('a drained member wakes as an island', 4, { ...RESTARTING, heartbeatMs: 10_000 }, [
-    ofProcess({ kind: 'pause', lastsMs: 11_500 })(2),
+    processFault({ kind: 'pause', lastsMs: 11_500 })(2),
   ]),
   story('restart: hangs again', 6, RESTARTING, [hang(2), hang(2, 90)]),
   story('restart: the service fails again', 5, RESTARTING, [{ at: at(), what: 'badRelease' }, hang(2)]),
-  story('restart: the start is refused', 6, RESTARTING, [hang(2), never('start', 'failed')]),
+  story('restart: the start is refused', 6, RESTARTING, [hang(2), failingAction('start', 'failed')]),
   story(
     'restart: two crash',
     4,
@@ -279,16 +283,19 @@ const RESTART: readonly Story[] = [
   story('restart: two crash, and the survivor pauses', 4, RESTARTING, [
     FAULTS.crash(2),
     FAULTS.crash(3),
-    ofProcess({ kind: 'pause', lastsMs: 25_000 })(1, 14),
+    processFault({ kind: 'pause', lastsMs: 25_000 })(1, 14),
   ]),
-  story('restart: on command, and the start is refused', 6, PRODUCTION, [restart(0, 2), never('start', 'failed')]),
+  story('restart: on command, and the start is refused', 6, PRODUCTION, [
+    restart(0, 2),
+    failingAction('start', 'failed'),
+  ]),
   story('a hang that the rate limit leaves to ELB checks', 4, { hasElbChecks: true, policy: { fleetKillsMax: 0 } }, [
     hang(2),
   ]),
   story('restart: on command', 3, PRODUCTION, [restart(0, 2)]),
   story('restart: a hung member on command', 3, PRODUCTION, [hang(2), restart(5, 2)]),
   story('restart: evict still replaces', 4, RESTARTING, [hang(2), evict(5, 2)]),
-  story('fast: a pause of 2 s', 2, QUICK, [ofProcess({ kind: 'pause', lastsMs: 2_000 })(2)]),
+  story('fast: a pause of 2 s', 2, QUICK, [processFault({ kind: 'pause', lastsMs: 2_000 })(2)]),
   story('fast: two hang', 4, { ...QUICK, nodes: 5 }, [hang(1), hang(2)]),
   story('fast: hang, no backup reports', 4, { ...QUICK, reportsBackups: false }, [hang(2)]),
 ];

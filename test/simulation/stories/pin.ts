@@ -3,12 +3,12 @@ import { knownFailureOf } from '../../../lab/user-judge/known-failures.ts';
 import { describeBreach } from '../../../lab/user-judge/view.ts';
 import { drive, failuresOf } from '../world/drive.ts';
 import { lineOf } from './line.ts';
-import { isPlayed, pinnedLineOf } from './sample.ts';
+import { isSelected, pinnedLineOf } from './sample.ts';
 import type { Story } from './story.ts';
 
 /** Runs the stories through the real controller loop, and compares the results with pinned/FILE.txt. */
 export const pin = (file: string, stories: readonly Story[]): void => {
-  const played = stories.filter(({ name }) => isPlayed(file, name));
+  const played = stories.filter(({ name }) => isSelected(file, name));
 
   describe(`${played.length} of ${stories.length} stories`, () => {
     const unknown: string[] = [];

@@ -118,8 +118,8 @@ describe('a member is restarted on its host', () => {
 it.each(['restart: two crash', 'restart: all crash'])(
   '%s: no other remedy is announced while the restarts run',
   async (name) => {
-    const said = (await play(name)).reports.map(({ sentence }) => sentence);
-    expect(said.filter((each) => /is needed|Fail over/.test(each))).toEqual([]);
+    const sentences = (await play(name)).reports.map(({ sentence }) => sentence);
+    expect(sentences.filter((each) => /is needed|Fail over/.test(each))).toEqual([]);
   },
 );
 

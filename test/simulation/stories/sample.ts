@@ -38,7 +38,7 @@ const shortestOfOutcome = new Map(
 export const pinnedLineOf = (file: string, name: string): string | undefined => PINNED.get(`${file} ${name}`);
 
 /** A new story has no pinned line yet, and always runs. */
-export const isPlayed = (file: string, name: string): boolean => {
+export const isSelected = (file: string, name: string): boolean => {
   const line = pinnedLineOf(file, name);
   const part = process.env['STORIES'];
   if (line === undefined || (part !== 'sample' && part !== 'rest')) return true;

@@ -1,11 +1,16 @@
 /** The session replication row and journal in memory, with the same write conditions as the real row. */
-import type { CourierRow, Instruction, Journal, Standing } from '../../../src/sessions/replication/ports.ts';
+import type {
+  ReplicationInstruction,
+  ReplicationJournal,
+  ReplicationRecord,
+  ReplicationRow,
+} from '../../../src/sessions/replication/ports.ts';
 
 export interface MemoryRow {
-  readonly row: { -readonly [Name in keyof CourierRow]: CourierRow[Name] };
-  readonly journal: { -readonly [Name in keyof Journal]: Journal[Name] };
-  standing: Standing | null;
-  instruction: Instruction;
+  readonly row: { -readonly [Name in keyof ReplicationRow]: ReplicationRow[Name] };
+  readonly journal: { -readonly [Name in keyof ReplicationJournal]: ReplicationJournal[Name] };
+  standing: ReplicationRecord | null;
+  instruction: ReplicationInstruction;
   /** While set, calls fail with this error. */
   broken: string | null;
   readonly items: Map<string, Buffer>;

@@ -1,5 +1,5 @@
 /** An in-memory snapshot bucket. */
-import type { KeeperRow, Vault, VaultObject } from '../../../src/sessions/replication/ports.ts';
+import type { SnapshotBucket, SnapshotObject, SnapshotRow } from '../../../src/sessions/replication/ports.ts';
 
 interface StoredObject {
   bytes: Buffer;
@@ -7,8 +7,8 @@ interface StoredObject {
 }
 
 export interface MemoryBucket {
-  readonly vault: { -readonly [Name in keyof Vault]: Vault[Name] };
-  readonly row: KeeperRow;
+  readonly vault: { -readonly [Name in keyof SnapshotBucket]: SnapshotBucket[Name] };
+  readonly row: SnapshotRow;
   readonly objects: Map<string, StoredObject>;
 }
 
@@ -17,14 +17,14 @@ export const createMemoryBucket = (nowMs: () => number): MemoryBucket => {
   const objects = new Map<string, StoredObject>();
   let holder: string | null = null;
   let before: Awaited<ReturnType<typeof word>> = null;
-  const word = async (): Promise<Parameters<KeeperRow['finish']>[1] | null> => before;
+  const word = async (): Promise<Parameters<SnapshotRow['finish']>[1] | null> => before;
   return {
     objects,
     vault: {
       list: async () => ({
         ok: true,
         value: [...objects].map(
-          ([name, { bytes, modifiedAtMs }]): VaultObject => ({
+          ([name, { bytes, modifiedAtMs }]): SnapshotObject => ({
             name,
             bytes: bytes.length,
             modifiedAtMs,

@@ -4,6 +4,6 @@
  */
 import fc from 'fast-check';
 
-const asked = process.env['PROPERTY_SEED'] ?? '20261123';
+const requestedSeed = process.env['PROPERTY_SEED'] ?? '20261123';
 
-if (asked !== 'random') fc.configureGlobal({ seed: Number(asked) });
+if (requestedSeed !== 'random') fc.configureGlobal({ seed: Number(requestedSeed) });

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { readReply, readRequest, SLICE_NODES_MAX } from '../../../src/prober/protocol.ts';
+import { readReply, readRequest, SLICE_MEMBERS_MAX } from '../../../src/prober/protocol.ts';
 import { NO_EXTRA_PROBES } from '../../support/members/extra-probes.ts';
 
 const REQUEST = {
@@ -45,7 +45,7 @@ describe('a request', () => {
     ['a path', { ...REQUEST, path: '/admin' }],
     ['networks', { ...REQUEST, networks: ['0.0.0.0/0'] }],
     ['a foreign kind of id', { ...REQUEST, nodes: [{ instanceId: '__proto__', address: '' }] }],
-    ['too many nodes', { ...REQUEST, nodes: Array.from({ length: SLICE_NODES_MAX + 1 }, () => REQUEST.nodes[0]) }],
+    ['too many nodes', { ...REQUEST, nodes: Array.from({ length: SLICE_MEMBERS_MAX + 1 }, () => REQUEST.nodes[0]) }],
     ['a host name', { ...REQUEST, balancerAddresses: ['example.com'] }],
     ['no deadline', { ...REQUEST, probeDeadlineMs: null }],
     ['an endless deadline', { ...REQUEST, probeDeadlineMs: Number.POSITIVE_INFINITY }],

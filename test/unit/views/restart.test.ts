@@ -19,7 +19,7 @@ import { explain } from '../../../src/views/explain.ts';
 import { manualPlanOf } from '../../../src/views/manual.ts';
 import { planOf } from '../../../src/views/plan.ts';
 import { statusOf } from '../../../src/views/status.ts';
-import { command, FAULTS, ofProcess } from '../../simulation/stories/faults.ts';
+import { command, FAULTS, processFault } from '../../simulation/stories/faults.ts';
 import { story } from '../../simulation/stories/story.ts';
 import { drive } from '../../simulation/world/drive.ts';
 import type { Fleet, Trouble } from '../../simulation/world/faults.ts';
@@ -92,7 +92,7 @@ beforeAll(async () => {
     twice: await play({ restart: true }, FAULTS.hang(2), FAULTS.hang(2, 60)),
     shadow: await play({ ...FAST, mode: 'shadow' }, FAULTS.hang(2)),
     fast: await play(FAST, FAULTS.hang(2)),
-    pause: await play(FAST, ofProcess({ kind: 'pause', lastsMs: 2_000 })(2)),
+    pause: await play(FAST, processFault({ kind: 'pause', lastsMs: 2_000 })(2)),
     crash: await play({ restart: true }, FAULTS.crash(2)),
     command: await play({}, command('restart')(0, 2)),
   };

@@ -37,7 +37,7 @@ const verdictOf = (runs: readonly PlayedRun[]): readonly string[] => {
   ];
 };
 
-const distinct = (words: readonly string[]): string => [...new Set(words)].join('; ');
+const distinct = (texts: readonly string[]): string => [...new Set(texts)].join('; ');
 
 const ranQuorate = ({ runs }: Session): boolean => runs.some(({ controller }) => controller === 'on');
 

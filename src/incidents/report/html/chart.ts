@@ -10,7 +10,7 @@ import { html, type Markup } from './markup.ts';
 import { laneLabelOf, type Tone, toneOf } from './tones.ts';
 
 /** A time as a percentage of the report's period. */
-type Position = (atMs: number) => number;
+type TimeToPercent = (atMs: number) => number;
 
 interface Span extends Period {
   readonly label: string;
@@ -26,7 +26,7 @@ const COLUMN_MIN = 8;
 
 export const chartOf = (report: IncidentReport): Markup => {
   const time = scaleUtc([report.fromMs, report.toMs], [0, 100]).clamp(true);
-  const x: Position = (atMs) => Number(time(atMs).toFixed(3));
+  const x: TimeToPercent = (atMs) => Number(time(atMs).toFixed(3));
   // A label at the very edge would stick out of the chart.
   const ticks = time
     .ticks(AXIS_TICKS)
@@ -52,10 +52,10 @@ const section = (title: string, rows: readonly Markup[]): Markup | false =>
 const row = (kind: string, name: Markup | string, track: Markup | readonly Markup[]): Markup =>
   html`<div class="row ${kind}"><div class="name">${name}</div><div class="track">${track}</div></div>\n`;
 
-const place = ({ fromMs, toMs }: Period, x: Position): string =>
+const place = ({ fromMs, toMs }: Period, x: TimeToPercent): string =>
   `left:${x(fromMs)}%;width:${(x(toMs) - x(fromMs)).toFixed(3)}%`;
 
-const bars = (spans: readonly Span[], x: Position): readonly Markup[] => {
+const bars = (spans: readonly Span[], x: TimeToPercent): readonly Markup[] => {
   const merged: Span[] = [];
   for (const span of spans) extend(merged, span);
   return merged
@@ -73,7 +73,12 @@ const plot = (description: string, scale: readonly string[], paths: readonly Mar
 
 const countScale = (max: number): readonly string[] => [count(Math.max(1, max)), '0'];
 
-const columns = (kind: string, values: readonly (Period & { value: number })[], max: number, x: Position): Markup => {
+const columns = (
+  kind: string,
+  values: readonly (Period & { value: number })[],
+  max: number,
+  x: TimeToPercent,
+): Markup => {
   const y = scaleLinear([0, Math.max(1, max)], [100, 0]).clamp(true);
   const merged: (Period & { value: number })[] = [];
   for (const each of values) if (each.value > 0) extend(merged, each);
@@ -86,7 +91,7 @@ const columns = (kind: string, values: readonly (Period & { value: number })[], 
 const maxOf = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
 
 /** One bar for each minute, with its numbers: a chart of columns would show an unknown minute as 0. */
-const countRows = ({ counts, fromMs, toMs }: IncidentReport, x: Position): readonly Markup[] => {
+const countRows = ({ counts, fromMs, toMs }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   if (counts.length === 0) return [];
   const known = new Map(counts.map((minute) => [minute.fromMs, minute]));
   const spans: Span[] = [];
@@ -99,7 +104,7 @@ const countRows = ({ counts, fromMs, toMs }: IncidentReport, x: Position): reado
   return [row('lane', '5xx per minute', bars(spans, x))];
 };
 
-const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly Markup[] => {
+const userRows = ({ requests, moments }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   const rows: Markup[] = [];
   if (requests !== null) {
     const max = maxOf(requests.seconds.map(({ total }) => total));
@@ -125,7 +130,7 @@ const userRows = ({ requests, moments }: IncidentReport, x: Position): readonly 
   return rows;
 };
 
-const marker = ({ atMs, type, outcome = 'done', text }: TimelineEvent, x: Position): Markup => {
+const marker = ({ atMs, type, outcome = 'done', text }: TimelineEvent, x: TimeToPercent): Markup => {
   const kind = outcome === 'done' ? type : 'missed';
   return html`<i class="mark ${kind}" style="left:${x(atMs)}%" data-at="${atMs}" title="${clockTime(atMs)} ${text}"></i>`;
 };
@@ -143,7 +148,7 @@ const ROW_NAMES = new Map([
   ['keep', 'session snapshot'],
 ]);
 
-const actionRows = ({ events, moments }: IncidentReport, x: Position): readonly Markup[] => {
+const actionRows = ({ events, moments }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   const phases = moments.flatMap(({ fromMs, toMs, failoverPhase: label }): readonly Span[] =>
     label === null ? [] : [{ fromMs, toMs, label, tone: 'busy' }],
   );
@@ -161,7 +166,7 @@ const actionRows = ({ events, moments }: IncidentReport, x: Position): readonly 
   ];
 };
 
-const blockRows = ({ events, moments }: IncidentReport, x: Position): readonly Markup[] => {
+const blockRows = ({ events, moments }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   const blocks = events.filter(({ type }) => type === 'block');
   return [...Map.groupBy(blocks, ({ name }) => name)].map(([rule, own]) => {
     const spans = moments
@@ -180,7 +185,7 @@ const isAffected = ({ incident }: IncidentReport, { instanceId }: TimelineMember
   incident?.members.some((each) => each.instanceId === instanceId) ?? false;
 
 /** The summary's start, duration and status on the time axis. */
-const incidentRows = ({ incident, summary, toMs }: IncidentReport, x: Position): readonly Markup[] => {
+const incidentRows = ({ incident, summary, toMs }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   if (incident === null) return [];
   const { startedAtMs, durationMs } = summary;
   const endMs = durationMs === null ? toMs : startedAtMs + durationMs;
@@ -191,7 +196,7 @@ const incidentRows = ({ incident, summary, toMs }: IncidentReport, x: Position):
   return [row('lane incident', 'incident', bars(spans, x))];
 };
 
-const memberRows = (report: IncidentReport, x: Position): readonly Markup[] => {
+const memberRows = (report: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   const { members, moments } = report;
   if (moments.length === 0) return [];
   const cluster = moments.map(({ fromMs, toMs, cluster: label }): Span => {
@@ -220,7 +225,7 @@ const POOLS: readonly (readonly [keyof MemoryUse, string])[] = [
   ['heap', 'Heap after GC'],
 ];
 
-const memoryRows = (report: IncidentReport, x: Position): readonly Markup[] =>
+const memoryRows = (report: IncidentReport, x: TimeToPercent): readonly Markup[] =>
   POOLS.flatMap(([pool, title]) => {
     const lines = report.members
       .toSorted((a, b) => Number(isAffected(report, a)) - Number(isAffected(report, b)))
@@ -237,7 +242,7 @@ const memoryRows = (report: IncidentReport, x: Position): readonly Markup[] =>
   });
 
 /** The line breaks wherever the member gave no reading. */
-const stepLine = ({ memory }: TimelineMember, pool: keyof MemoryUse, x: Position): string => {
+const stepLine = ({ memory }: TimelineMember, pool: keyof MemoryUse, x: TimeToPercent): string => {
   let endMs: number | null = null;
   let path = '';
   for (const { fromMs, toMs, [pool]: percent } of memory) {

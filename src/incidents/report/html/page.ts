@@ -32,7 +32,7 @@ export const renderPage = (report: IncidentReport, { style, script }: PageAssets
 <body>
 <main>
 ${header(report)}
-${answers(summary)}
+${summaryCards(summary)}
 ${timeline(report)}
 ${eventList(report)}
 ${hostEvidence(report)}
@@ -70,7 +70,7 @@ const items = (texts: readonly string[]): readonly Markup[] => texts.map((text) 
 const cause = ({ title, instanceIds, evidence, frame }: Cause): Markup =>
   html`<div class="finding"><p class="verdict">${title}</p><p class="who"><code>${names(instanceIds)}</code></p>${frame !== undefined && html`<pre>${frame}</pre>`}<ul>${items(evidence)}</ul></div>`;
 
-const answers = ({ happened, impact, causes, changes, status }: IncidentSummary): Markup => {
+const summaryCards = ({ happened, impact, causes, changes, status }: IncidentSummary): Markup => {
   const cards = [
     card('What happened', html`<ul>${items(happened)}</ul>`),
     card('What users lost', html`<ul>${items(impact)}</ul>`),

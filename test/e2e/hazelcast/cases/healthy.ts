@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
 import { crossingOf, healthOf, memberResponsesOf, viewOf } from '../observer.ts';
-import { canaryIs, SOON_MS, type Stage } from '../stage.ts';
+import { type ClusterFixture, expectedCanary, SOON_MS } from '../stage.ts';
 
-export const healthyCases = (stage: Stage): void => {
+export const healthyCases = (stage: ClusterFixture): void => {
   const { release, observer, all, addresses, first, second, third } = stage;
 
   it('is healthy, and every member lists the same members in the same order', async () => {
@@ -29,18 +29,18 @@ export const healthyCases = (stage: Stage): void => {
 
   it('reports that its backups are in sync, if the release supports that', async () => {
     const safe = { answer: 'ok', value: true };
-    let told: unknown;
+    let backupResults: unknown;
     await eventually(SOON_MS, 'it is safe', async () => {
       const seen = await observer().see(all(), { safety: true });
-      told = all().map((member) => memberResponsesOf(seen, member).safe);
-      return release.line === '2.x' || !JSON.stringify(told).includes('false');
+      backupResults = all().map((member) => memberResponsesOf(seen, member).safe);
+      return release.line === '2.x' || !JSON.stringify(backupResults).includes('false');
     });
 
-    expect(told).toMatchObject(release.line === '2.x' ? [null, null, null] : [safe, safe, safe]);
+    expect(backupResults).toMatchObject(release.line === '2.x' ? [null, null, null] : [safe, safe, safe]);
   });
 
   it('answers the canary on every member, even if the cluster is unused', async () => {
-    await stage.untilCanaries(all(), canaryIs(stage, 'ok'));
+    await stage.untilCanaries(all(), expectedCanary(stage, 'ok'));
   });
 
   it('has members that reach each other', async () => {

@@ -2,9 +2,9 @@
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
 import { canaryOf, crossingOf, healthOf, memberResponsesOf, viewOf } from '../observer.ts';
-import { canaryIs, SOON_MS, type Stage } from '../stage.ts';
+import { type ClusterFixture, expectedCanary, SOON_MS } from '../stage.ts';
 
-export const hungCases = (stage: Stage): void => {
+export const hungCases = (stage: ClusterFixture): void => {
   const { hasClient, observer, all, addresses, first, second, third } = stage;
 
   it('reports a hung member as silent after the TCP handshake, and the others as healthy', async () => {
@@ -16,9 +16,9 @@ export const hungCases = (stage: Stage): void => {
     expect(memberResponsesOf(seen, second()).tcp.answer).toBe('ok');
     expect(viewOf(seen, first()).toSorted()).toEqual(addresses());
     // Over REST, a healthy member may have been asked for a key that the hung member owns, which pauses its canary.
-    const spared = [first(), third()].map((member) => canaryOf(seen, member));
-    const allowed = hasClient ? ['ok', 'ok'] : spared.filter((answer) => answer !== 'silent');
-    expect(spared).toEqual(allowed);
+    const peerCanaries = [first(), third()].map((member) => canaryOf(seen, member));
+    const allowed = hasClient ? ['ok', 'ok'] : peerCanaries.filter((answer) => answer !== 'silent');
+    expect(peerCanaries).toEqual(allowed);
     // Over REST, a response that missed one round's deadline is reported in the next round.
     const later = hasClient ? seen : await observer().see(all());
     expect(canaryOf(later, second())).not.toBe('ok');
@@ -31,6 +31,6 @@ export const hungCases = (stage: Stage): void => {
       const seen = await observer().see(all());
       return all().every((member) => healthOf(seen, member) === 'ok');
     });
-    await stage.untilCanaries(all(), canaryIs(stage, 'ok'));
+    await stage.untilCanaries(all(), expectedCanary(stage, 'ok'));
   });
 };

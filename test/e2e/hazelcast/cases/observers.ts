@@ -11,14 +11,14 @@ import { putFleets } from '../../../../src/deploy/watched-fleets.ts';
 import { readReply } from '../../../../src/prober/protocol.ts';
 import { bundle } from '../../../../tools/bundle.ts';
 import { eventually } from '../cluster.ts';
-import { startFrozen } from '../frozen.ts';
+import { startFreezableProber } from '../frozen.ts';
 import { requestOf } from '../observer.ts';
-import { SOON_MS, type Stage } from '../stage.ts';
+import { type ClusterFixture, SOON_MS } from '../stage.ts';
 
 /** Lambda freezes a prober between rounds. For a thorough run, set `FREEZE_S` longer than any timeout of the client. */
 const FREEZE_MS = Number(process.env['FREEZE_S'] ?? 2) * 1_000;
 
-export const proberCases = ({ release, observer, all }: Stage): void => {
+export const proberCases = ({ release, observer, all }: ClusterFixture): void => {
   it('is probed by the packaged prober', async () => {
     const { fleet } = observer();
     const folder = await mkdtemp(join(tmpdir(), 'quorate-prober-'));
@@ -28,8 +28,8 @@ export const proberCases = ({ release, observer, all }: Stage): void => {
     const { handler } = (await import(url)) as { handler: (event: unknown) => Promise<unknown> };
     const canaries = async (): Promise<string> => {
       const reply = readReply(await handler(requestOf(fleet, all())));
-      const sights = reply.ok && 'sights' in reply.value ? reply.value.sights : {};
-      return Object.values(sights)
+      const responses = reply.ok && 'sights' in reply.value ? reply.value.sights : {};
+      return Object.values(responses)
         .map(({ canary }) => canary.answer)
         .join();
     };
@@ -40,12 +40,12 @@ export const proberCases = ({ release, observer, all }: Stage): void => {
   });
 
   it('is probed again at once by a prober that was frozen', async () => {
-    const frozen = await startFrozen(release.version, all());
+    const frozen = await startFreezableProber(release.version, all());
     await eventually(SOON_MS, 'it is connected', async () => (await frozen.look()) === 'ok,ok,ok');
     await frozen.freeze(FREEZE_MS);
-    const told = await frozen.look();
+    const canaryResults = await frozen.look();
     frozen.stop();
 
-    expect(told).toBe('ok,ok,ok');
+    expect(canaryResults).toBe('ok,ok,ok');
   });
 };

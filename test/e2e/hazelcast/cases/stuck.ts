@@ -12,12 +12,12 @@ import {
   viewOf,
 } from '../observer.ts';
 import type { Release } from '../releases.ts';
-import { SOON_MS, type Stage } from '../stage.ts';
+import { type ClusterFixture, SOON_MS } from '../stage.ts';
 
 /** The first Java version without a working `Thread.suspend`, which the test uses to block a 2.x member. */
-const SUSPENDS_BEFORE = 20;
+const FIRST_JAVA_WITHOUT_SUSPEND = 20;
 
-export const stuckByClient = ({ observer, all, addresses, first, third }: Stage): void => {
+export const stuckByClient = ({ observer, all, addresses, first, third }: ClusterFixture): void => {
   it('answers every HTTP probe on a stuck member, which only the canary identifies', async () => {
     await third().tell('stick', 'stuck');
     const suspected = await observer().see(all());
@@ -64,29 +64,29 @@ export const expectPartialStall = async (release: Release, member: Member): Prom
   }
 };
 
-export const stuckByRest = ({ observer, all, third }: Stage): void => {
+export const stuckByRest = ({ observer, all, third }: ClusterFixture): void => {
   it('identifies the stuck member after a few rounds, and no other member', async ({ skip }) => {
-    if ((findJdk()?.version ?? 0) >= SUSPENDS_BEFORE) skip('this Java suspends no thread');
+    if ((findJdk()?.version ?? 0) >= FIRST_JAVA_WITHOUT_SUSPEND) skip('this Java suspends no thread');
     await third().tell('stick', 'stuck');
     let turn = 0;
-    const told: string[][] = [];
-    const isNamed = async (): Promise<boolean> => {
+    const canaryHistory: string[][] = [];
+    const isIdentified = async (): Promise<boolean> => {
       turn += 1;
       const seen = await observer().see(all(), { turn });
-      told.push(all().map((member) => canaryOf(seen, member)));
+      canaryHistory.push(all().map((member) => canaryOf(seen, member)));
       expect(all().map((member) => healthOf(seen, member))).toEqual(['ok', 'ok', 'ok']);
-      return told.at(-1)?.[2] === 'silent';
+      return canaryHistory.at(-1)?.[2] === 'silent';
     };
-    await eventually(SOON_MS, 'the stuck member is named', isNamed).catch((error: unknown) => {
-      throw new Error(`told: ${JSON.stringify(told)}`, { cause: error });
+    await eventually(SOON_MS, 'the stuck member is named', isIdentified).catch((error: unknown) => {
+      throw new Error(`told: ${JSON.stringify(canaryHistory)}`, { cause: error });
     });
 
-    expect(told.filter(([one, two]) => one === 'silent' || two === 'silent')).toEqual([]);
-    expect(told.filter(([, , three]) => three === 'ok')).toEqual([]);
+    expect(canaryHistory.filter(([one, two]) => one === 'silent' || two === 'silent')).toEqual([]);
+    expect(canaryHistory.filter(([, , three]) => three === 'ok')).toEqual([]);
   });
 };
 
-export const notNamed = (): void => {
+export const stuckUndetectable = (): void => {
   it('cannot identify a stuck member', ({ skip }) => {
     skip('a stuck member of 3.x looks like every other one: docs/adr/0004');
   });

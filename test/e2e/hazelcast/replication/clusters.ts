@@ -1,9 +1,9 @@
 /** Two real clusters with different names, clients that act as their users, and a replication worker between them. */
 import { Client } from 'hazelcast-client';
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
-import { connectSides } from '../../../../src/sessions/hazelcast/connect.ts';
-import type { Side } from '../../../../src/sessions/hazelcast/members.ts';
-import { type CourierParts, carry } from '../../../../src/sessions/replication/replicate.ts';
+import { connectClusters } from '../../../../src/sessions/hazelcast/connect.ts';
+import type { ClusterAddresses } from '../../../../src/sessions/hazelcast/members.ts';
+import { type ReplicationDependencies, replicateSessions } from '../../../../src/sessions/replication/replicate.ts';
 import { systemClock } from '../../../../src/system/clock.ts';
 import { createMemoryRow, type MemoryRow } from '../../../support/fakes/memory-row.ts';
 import { type Cluster, eventually, startCluster } from '../cluster.ts';
@@ -31,17 +31,17 @@ export const releaseNamed = (cluster: string): Release => {
 };
 
 /** A cluster, or an application with an embedded member. */
-export interface Addressed {
+export interface HasMemberAddresses {
   readonly members: readonly { readonly address: string }[];
 }
 
-export const sideOf = ({ members }: Addressed, cluster: string): Side => ({
+export const connectionTo = ({ members }: HasMemberAddresses, cluster: string): ClusterAddresses => ({
   cluster,
   port: PORT,
   addresses: members.map(({ address }) => address),
 });
 
-export const clientOf = async ({ cluster, addresses }: Side): Promise<Client> =>
+export const clientOf = async ({ cluster, addresses }: ClusterAddresses): Promise<Client> =>
   await Client.newHazelcastClient({
     clusterName: cluster,
     network: { clusterMembers: addresses.map((address) => `${address}:${PORT}`) },
@@ -53,8 +53,8 @@ export const startClusterPair = async (net: number): Promise<ClusterPair> => {
     startCluster(releaseNamed('old'), net),
     startCluster(releaseNamed('fresh'), net + 1),
   ]);
-  const oldUsers = await clientOf(sideOf(old, 'old'));
-  const freshUsers = await clientOf(sideOf(fresh, 'fresh'));
+  const oldUsers = await clientOf(connectionTo(old, 'old'));
+  const freshUsers = await clientOf(connectionTo(fresh, 'fresh'));
   return {
     old,
     fresh,
@@ -69,7 +69,7 @@ export const startClusterPair = async (net: number): Promise<ClusterPair> => {
   };
 };
 
-export interface Running {
+export interface RunningWorker {
   readonly memory: MemoryRow;
   readonly word: () => ReplicationReport;
   readonly until: (what: string, isTrue: (word: ReplicationReport) => boolean) => Promise<ReplicationReport>;
@@ -77,30 +77,30 @@ export interface Running {
 }
 
 export const startReplicationWorker = (
-  { old, fresh }: Readonly<Record<'old' | 'fresh', Addressed>>,
+  { old, fresh }: Readonly<Record<'old' | 'fresh', HasMemberAddresses>>,
   job: number,
   maps: readonly string[],
-  connect?: CourierParts['connect'],
-): Running => {
+  connect?: ReplicationDependencies['connect'],
+): RunningWorker => {
   const memory = createMemoryRow();
   const word = (): ReplicationReport => {
     if (memory.standing === null) throw new Error('it has not said anything');
     return memory.standing.word;
   };
-  const way = { from: sideOf(old, 'old'), to: sideOf(fresh, 'fresh'), maps };
-  const ended = carry(
+  const direction = { from: connectionTo(old, 'old'), to: connectionTo(fresh, 'fresh'), maps };
+  const ended = replicateSessions(
     {
       clock: systemClock,
       row: memory.row,
       journalOf: () => memory.journal,
-      connect: connect ?? (async (hear) => await connectSides(way, hear)),
+      connect: connect ?? (async (listener) => await connectClusters(direction, listener)),
       random: Math.random,
     },
     {
       job,
       undoes: null,
-      from: way.from.addresses,
-      to: way.to.addresses,
+      from: direction.from.addresses,
+      to: direction.to.addresses,
       holder: `courier-${job}`,
       maps,
       entriesPerS: Infinity,
@@ -108,9 +108,9 @@ export const startReplicationWorker = (
       untilMs: Date.now() + 600_000,
     },
   );
-  const until: Running['until'] = async (what, isTrue) => {
-    const isSo = (): boolean => memory.standing !== null && isTrue(word());
-    await eventually(SOON_MS, what, isSo).catch((error: unknown) => {
+  const until: RunningWorker['until'] = async (what, isTrue) => {
+    const isReached = (): boolean => memory.standing !== null && isTrue(word());
+    await eventually(SOON_MS, what, isReached).catch((error: unknown) => {
       throw new Error(`${String(error)}, but ${JSON.stringify(memory.standing?.word)}`);
     });
     return word();

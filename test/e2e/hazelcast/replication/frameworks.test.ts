@@ -6,15 +6,15 @@ import { describe, expect, it, onTestFinished } from 'vitest';
 import { prepareProject } from '../../../../lab/setup/prepare.ts';
 import type { Jar } from '../../../../lab/traffic/clients/http.ts';
 import { describeWrongMapNames } from '../../../../src/core/model/map-sizes.ts';
-import { checkSide, connectKept } from '../../../../src/sessions/hazelcast/connect.ts';
-import type { Side } from '../../../../src/sessions/hazelcast/members.ts';
-import type { Entry } from '../../../../src/sessions/replication/ports.ts';
+import { checkClusterMaps, connectSnapshotSource } from '../../../../src/sessions/hazelcast/connect.ts';
+import type { ClusterAddresses } from '../../../../src/sessions/hazelcast/members.ts';
+import type { SessionEntry } from '../../../../src/sessions/replication/ports.ts';
 import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing, isThorough } from '../selection.ts';
-import { sideOf, startReplicationWorker } from './clusters.ts';
+import { connectionTo, startReplicationWorker } from './clusters.ts';
 import { type Framework, HAZELCAST_WM, type Shop, SPRING_SESSION, startShop } from './shops.ts';
 
-const EACH = 10;
+const USERS_PER_KIND = 10;
 const SOON_MS = 60_000;
 const SESSION_TIMEOUT_MS = 1_800_000;
 /** Hazelcast stores times in whole seconds. */
@@ -30,14 +30,14 @@ interface SetUp {
 }
 
 /** `test:full -- --fast` runs only this setup, which combines the two settings that are hardest to replicate. */
-const EVERYDAY: SetUp = {
+const DEFAULT_SETUP: SetUp = {
   name: 'Spring Session in OBJECT format, with a shared write-behind MapStore',
   framework: SPRING_SESSION,
   environment: { SESSION_FORMAT: 'OBJECT', SESSION_WRITE_DELAY_S: '5' },
   hasStore: true,
 };
 
-const OTHERS: readonly SetUp[] = [
+const OTHER_SETUPS: readonly SetUp[] = [
   {
     name: 'Spring Session with a shared write-through MapStore that is loaded at startup',
     framework: SPRING_SESSION,
@@ -101,11 +101,11 @@ const visitAll = async (
   );
 
 /** Reads the entries in a cluster's memory, without loading or changing any. */
-const entriesOf = async (side: Side, map: string): Promise<readonly Entry[]> => {
-  const opened = await connectKept(side, [map]);
+const entriesOf = async (connection: ClusterAddresses, map: string): Promise<readonly SessionEntry[]> => {
+  const opened = await connectSnapshotSource(connection, [map]);
   if (!opened.ok) throw new Error(opened.error);
   const source = opened.value;
-  const read = async (_: unknown, partition: number): Promise<readonly Entry[]> => {
+  const read = async (_: unknown, partition: number): Promise<readonly SessionEntry[]> => {
     const page = await source.page(0, partition, null);
     const keys = page.ok ? page.value.keys : [];
     const found = await Promise.all(keys.map(async (key) => await source.entry({ map: 0, partition, key })));
@@ -123,48 +123,48 @@ const untilStored = async (folder: string, count: number): Promise<void> =>
   });
 
 describe.skipIf(isMissing)('a failover keeps carts, logouts and expiry', () => {
-  it.each([EVERYDAY, ...(isThorough ? OTHERS : [])])(
+  it.each([DEFAULT_SETUP, ...(isThorough ? OTHER_SETUPS : [])])(
     '$name',
     async (setUp) => {
       const { map } = setUp.framework;
       const shops = await startShops(setUp);
       const { old, fresh } = shops;
-      const [oldSide, freshSide] = [sideOf(old, 'old'), sideOf(fresh, 'fresh')];
+      const [oldCluster, freshCluster] = [connectionTo(old, 'old'), connectionTo(fresh, 'fresh')];
       const [early, leaving, busy, idle] = await Promise.all([
         logIn(old, 2),
-        logIn(old, EACH),
-        logIn(old, EACH),
-        logIn(old, EACH),
+        logIn(old, USERS_PER_KIND),
+        logIn(old, USERS_PER_KIND),
+        logIn(old, USERS_PER_KIND),
       ]);
-      if (setUp.hasStore) await untilStored(shops.folder, 3 * EACH + 2);
+      if (setUp.hasStore) await untilStored(shops.folder, 3 * USERS_PER_KIND + 2);
 
-      const { maps } = await checkSide(oldSide, ['sessions']);
+      const { maps } = await checkClusterMaps(oldCluster, ['sessions']);
       expect(maps.ok && describeWrongMapNames(maps.value)).toContain(`"${map}" (32 entries)`);
 
       // The first use of the map makes the new cluster load the whole store, if the setup is configured to.
-      await entriesOf(freshSide, map);
+      await entriesOf(freshCluster, map);
       await visitAll(old, 'logout', early);
       // A write-behind store still has the earlier carts when the copy begins.
       await visitAll(old, 'write', [...leaving, ...busy, ...idle], 'first cart');
-      const courier = startReplicationWorker(shops, 1, [map]);
-      await courier.until('it has caught up', ({ phase }) => phase === 'level');
+      const worker = startReplicationWorker(shops, 1, [map]);
+      await worker.until('it has caught up', ({ phase }) => phase === 'level');
       await visitAll(old, 'write', busy, 'second cart');
       await visitAll(old, 'write', busy, 'third cart');
       await visitAll(old, 'logout', leaving);
       await eventually(
         SOON_MS,
         'the logouts are copied',
-        async () => (await entriesOf(freshSide, map)).length === 2 * EACH,
+        async () => (await entriesOf(freshCluster, map)).length === 2 * USERS_PER_KIND,
       );
-      expect(await courier.end()).toMatchObject({
-        moved: 3 * EACH,
+      expect(await worker.end()).toMatchObject({
+        moved: 3 * USERS_PER_KIND,
         conflicts: 0,
-        readBack: { equal: 3 * EACH, different: 0, missing: 0 },
+        readBack: { equal: 3 * USERS_PER_KIND, different: 0, missing: 0 },
       });
 
-      for (const side of [oldSide, freshSide]) {
-        const lives = (await entriesOf(side, map)).map(({ endsInMs }) => endsInMs);
-        expect(Math.max(...lives)).toBeLessThan(SESSION_TIMEOUT_MS + ROUNDING_MS);
+      for (const connection of [oldCluster, freshCluster]) {
+        const remainingTtls = (await entriesOf(connection, map)).map(({ endsInMs }) => endsInMs);
+        expect(Math.max(...remainingTtls)).toBeLessThan(SESSION_TIMEOUT_MS + ROUNDING_MS);
       }
       expect(new Set(await visitAll(fresh, 'read', idle))).toEqual(new Set(['200 first cart']));
       expect(new Set(await visitAll(fresh, 'read', busy))).toEqual(new Set(['200 third cart']));

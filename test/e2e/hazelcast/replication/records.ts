@@ -1,6 +1,6 @@
 /** Sessions as nested compact records, as written by an application that knows their classes. */
 import { Client, type CompactReader, type CompactSerializer, type CompactWriter } from 'hazelcast-client';
-import type { Side } from '../../../../src/sessions/hazelcast/members.ts';
+import type { ClusterAddresses } from '../../../../src/sessions/hazelcast/members.ts';
 
 export class Device {
   readonly name: string;
@@ -47,7 +47,7 @@ class SessionSerializer implements CompactSerializer<Session> {
 /**
  * @param release a suffix for the type names, so that a cluster that has only seen other releases does not know them
  */
-export const applicationOf = async ({ cluster, port, addresses }: Side, release: string): Promise<Client> =>
+export const applicationOf = async ({ cluster, port, addresses }: ClusterAddresses, release: string): Promise<Client> =>
   await Client.newHazelcastClient({
     clusterName: cluster,
     network: { clusterMembers: addresses.map((address) => `${address}:${port}`) },

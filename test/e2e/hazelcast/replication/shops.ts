@@ -13,7 +13,7 @@ import type { CallKind } from '../../../../lab/traffic/clients/call.ts';
 import { type CallAnswer, call, type Jar } from '../../../../lab/traffic/clients/http.ts';
 import { SITES, type Site } from '../../../../lab/traffic/clients/sites.ts';
 import { eventually } from '../cluster.ts';
-import type { Addressed } from './clusters.ts';
+import type { HasMemberAddresses } from './clusters.ts';
 
 export interface Framework {
   readonly project: MavenProject;
@@ -40,14 +40,14 @@ export const HAZELCAST_WM: Framework = {
   site: SITES.plain,
 };
 
-export interface Shop extends Addressed {
+export interface Shop extends HasMemberAddresses {
   /** Resolves when the shop serves requests. @throws Error with its log if it does not */
   readonly started: () => Promise<void>;
   readonly visit: (kind: CallKind, jar: Jar, body?: string) => Promise<CallAnswer>;
   readonly stop: () => Promise<void>;
 }
 
-interface Placement {
+interface ShopPlacement {
   readonly address: string;
   readonly cluster: string;
   /** A scratch folder. */
@@ -71,7 +71,7 @@ const FLAGS = [
 /** Starts a shop, whose process exits with this process. */
 export const startShop = async (
   { project, mainClass, site }: Framework,
-  { address, cluster, folder, environment }: Placement,
+  { address, cluster, folder, environment }: ShopPlacement,
 ): Promise<Shop> => {
   const [peers, logFile] = [join(folder, `${cluster}.peers`), join(folder, `${cluster}.log`)];
   await writeFile(peers, `${address}\n`);

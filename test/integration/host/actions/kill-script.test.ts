@@ -180,21 +180,21 @@ describe.skipIf(!canRun)('the kill script (needs Linux, ss and flock)', () => {
   });
 
   it('refuses a fencing token lower than the stored one', async () => {
-    const far = `${Date.now() - 3_600_000}`;
-    await host.run({ Fence: '8', StartedBefore: far });
+    const hourAgo = `${Date.now() - 3_600_000}`;
+    await host.run({ Fence: '8', StartedBefore: hourAgo });
     await expectRefusal({}, 13, /^refused: fence 7 is older than 8$/);
   });
 
   it('compares fencing tokens as decimal numbers', async () => {
-    const far = `${Date.now() - 3_600_000}`;
-    await host.run({ Fence: '9', StartedBefore: far });
+    const hourAgo = `${Date.now() - 3_600_000}`;
+    await host.run({ Fence: '9', StartedBefore: hourAgo });
     expect(await host.run({ Fence: '010' })).toMatchObject({ exitCode: 0 });
   });
 
   it('stores the fencing token even if the first folder is not writable', async () => {
     await writeFile(join(host.root, 'var'), 'in the way');
-    const far = `${Date.now() - 3_600_000}`;
-    await host.run({ Fence: '8', StartedBefore: far });
+    const hourAgo = `${Date.now() - 3_600_000}`;
+    await host.run({ Fence: '8', StartedBefore: hourAgo });
     await expectRefusal({}, 13, /^refused: fence 7 is older than 8$/);
   });
 

@@ -11,13 +11,13 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
   let member: Victim;
   let host: Host;
 
-  const unitIs = async (state: string): Promise<void> =>
+  const setUnitState = async (state: string): Promise<void> =>
     await writeFile(join(host.root, 'properties'), `ActiveState=${state}\n`);
 
   const end = async (state: string): Promise<void> => {
     member.process.kill('SIGKILL');
     await member.ended;
-    await unitIs(state);
+    await setUnitState(state);
   };
 
   const start = async (Fence = '7'): Promise<Ran> => {
@@ -25,14 +25,14 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     return await host.run({ Fence });
   };
 
-  const starts = async (): Promise<number> =>
+  const startCount = async (): Promise<number> =>
     (await host.systemctlCalls()).filter((call) => call.startsWith('restart')).length;
 
   beforeEach(async () => {
     member = await createVictim();
     host = await createHost(member.port);
     await host.setMainPid(member.pid);
-    await unitIs('active');
+    await setUnitState('active');
   });
 
   afterEach(async () => {
@@ -52,12 +52,12 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
       'reset-failed member.service',
       'restart --no-block member.service',
     ]);
-    await unitIs('active');
+    await setUnitState('active');
     expect(await start()).toMatchObject({
       exitCode: 0,
       lastLine: expect.stringMatching(/^already running/),
     });
-    expect(await starts()).toBe(1);
+    expect(await startCount()).toBe(1);
   });
 
   it('starts a service that the same eviction killed, but not after an operator has stopped it again', async () => {
@@ -65,7 +65,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     await end('inactive');
     expect((await start()).exitCode).toBe(0);
     expect((await start()).exitCode).toBe(26);
-    expect(await starts()).toBe(1);
+    expect(await startCount()).toBe(1);
   });
 
   it('starts a service that the same command stopped', async () => {
@@ -74,7 +74,7 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     expect((await host.run()).exitCode).toBe(0);
     await end('inactive');
     expect((await start()).exitCode).toBe(0);
-    expect(await starts()).toBe(1);
+    expect(await startCount()).toBe(1);
   });
 
   it('does not start a service that another eviction killed', async () => {
@@ -82,17 +82,17 @@ describe.skipIf(!canRun)('the start script (needs Linux, ss and flock)', () => {
     await end('inactive');
     expect((await start('6')).exitCode).toBe(13);
     expect((await start('8')).exitCode).toBe(26);
-    expect(await starts()).toBe(0);
+    expect(await startCount()).toBe(0);
   });
 
   it.each([
     ['had stopped', async () => await end('inactive')],
-    ['was stopping', async () => await unitIs('deactivating')],
+    ['was stopping', async () => await setUnitState('deactivating')],
   ])('does not start a service that an operator %s before the kill', async (_, stop) => {
     await stop();
     expect((await host.run()).exitCode).toBe(0);
     await end('inactive');
     expect((await start()).exitCode).toBe(26);
-    expect(await starts()).toBe(0);
+    expect(await startCount()).toBe(0);
   });
 });

@@ -100,11 +100,11 @@ it.each([
   [FAST, 'owner=docker\nrestart=no', [{ status: 'failed', fix: expect.stringContaining('profile balanced') }]],
   [{ restart: true }, 'owner=unit', [{ status: 'not-checked' }]],
   [{ restart: true }, 'unit=failed: wrong\nowner=process\nrestart=no', [{ status: 'not-checked' }]],
-] as const)('the restart needs an owner that can start the member (%#)', (policy, said, expected) => {
+] as const)('the restart needs an owner that can start the member (%#)', (policy, hostOutput, expected) => {
   const reply = { instanceId: INSTANCE, status: '', sentAtMs: SENT_MS, repliedAtMs: SENT_MS };
   const { problems } = evaluateHost(
     { ...fleet, policy: { ...DEFAULT_POLICY, ...policy } },
-    { ...reply, output: `now=${SENT_MS}\n${said}` },
+    { ...reply, output: `now=${SENT_MS}\n${hostOutput}` },
   );
 
   expect(problems.filter(({ id }) => id === 'restart')).toMatchObject(expected);

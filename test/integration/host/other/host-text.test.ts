@@ -132,9 +132,9 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       ]);
       const host = await hostOf(member.port);
       await host.run({ CaptureMs: '9000' });
-      const kept = await evidenceOf(join(host.root, 'var/log/quorate'));
-      expect(kept).toMatch(/^-Djdbc\.password=\.\.\.\n-Dnote=\.\.\.\n-XX:MaxMetaspaceSize=64m\nName:/m);
-      expect(kept).not.toContain('hunter');
+      const storedEvidence = await evidenceOf(join(host.root, 'var/log/quorate'));
+      expect(storedEvidence).toMatch(/^-Djdbc\.password=\.\.\.\n-Dnote=\.\.\.\n-XX:MaxMetaspaceSize=64m\nName:/m);
+      expect(storedEvidence).not.toContain('hunter');
     });
 
     it('deny access to other users, even in a folder that was readable before', async () => {
@@ -166,10 +166,10 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
   });
 
   /** The user and group `nobody` on most systems. Any non-root ID would work. */
-  const OTHER = 65_534;
-  const canBeOther = process.getuid?.() === 0 && ['java', 'jcmd', 'setpriv'].every(pathOf);
+  const OTHER_USER = 65_534;
+  const canSwitchUser = process.getuid?.() === 0 && ['java', 'jcmd', 'setpriv'].every(pathOf);
 
-  describe.skipIf(!canBeOther)('with a JVM of another user (need root, a JDK and setpriv)', () => {
+  describe.skipIf(!canSwitchUser)('with a JVM of another user (need root, a JDK and setpriv)', () => {
     let home: string;
     let member: Victim;
 
@@ -185,13 +185,13 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
       const tool = `#!/bin/sh\n{ id -u; id -G; grep NoNewPrivs /proc/self/status; env; } | tee '${home}/ran'\n`;
       await writeFile(join(home, 'bin/jcmd'), tool, { mode: 0o755 });
       await copyFile(join(listeningClass(), 'Member.class'), join(home, 'Member.class'));
-      for (const each of ['', 'bin', 'bin/jcmd']) await chown(join(home, each), OTHER, OTHER);
+      for (const each of ['', 'bin', 'bin/jcmd']) await chown(join(home, each), OTHER_USER, OTHER_USER);
       await chmod(home, 0o755);
       member = await victimOf(
         spawn(join(home, 'bin/java'), ['-XX:TieredStopAtLevel=1', 'Member'], {
           cwd: home,
-          uid: OTHER,
-          gid: OTHER,
+          uid: OTHER_USER,
+          gid: OTHER_USER,
           stdio: ['ignore', 'pipe', 'inherit'],
         }),
       );
@@ -208,9 +208,9 @@ describe.skipIf(!canRun)('the scripts on a host (need Linux, ss and flock)', () 
     it('run the tools beside its binary as that user, without the SSM environment', async () => {
       const host = await hostOf(member.port);
       expect(await host.run({ CaptureMs: '9000' })).toMatchObject({ exitCode: 0, stderr: '' });
-      const told = await evidence(host, 'threads');
-      expect(told).toMatch(new RegExp(`^${OTHER}\n${OTHER}\nNoNewPrivs:\t1\n`));
-      expect(told).not.toContain('SSM_');
+      const toolOutput = await evidence(host, 'threads');
+      expect(toolOutput).toMatch(new RegExp(`^${OTHER_USER}\n${OTHER_USER}\nNoNewPrivs:\t1\n`));
+      expect(toolOutput).not.toContain('SSM_');
     });
 
     it('capture its thread dump and Metaspace usage', async () => {

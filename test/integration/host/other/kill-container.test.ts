@@ -18,7 +18,7 @@ const PORT = 5701;
  * - the unit's main process, a Docker client.
  * The script then runs the given command, and writes one line for each surviving process.
  */
-const WORLD = `
+const CONTAINER_HOST_SCRIPT = `
   set -u
   ip link set lo up
   as() { ln "$NODE" "$QUORATE_ROOT/$1" 2>/dev/null || cp "$NODE" "$QUORATE_ROOT/$1"; }
@@ -53,7 +53,7 @@ describe.skipIf(!canRun)('the kill script with the member in a container (needs 
   let host: Host;
 
   beforeEach(async () => {
-    host = await createHost(PORT, 'kill-member', [...UNSHARE, 'bash', '-c', WORLD, 'world']);
+    host = await createHost(PORT, 'kill-member', [...UNSHARE, 'bash', '-c', CONTAINER_HOST_SCRIPT, 'world']);
   });
 
   afterEach(async () => {

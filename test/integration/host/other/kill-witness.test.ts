@@ -42,8 +42,8 @@ describe.skipIf(!canRun)('a kill that the host decides on (needs Linux, ss, floc
 
   const start = async (task: string, ...flags: readonly string[]): Promise<void> => {
     host = await createHost(0);
-    const words = ['-XX:+UseSerialGC', ...flags, '-cp', compiled(), 'Member', task];
-    member = await victimOf(spawn('java', [...words, join(host.root, 'heap.hprof')]));
+    const jvmArguments = ['-XX:+UseSerialGC', ...flags, '-cp', compiled(), 'Member', task];
+    member = await victimOf(spawn('java', [...jvmArguments, join(host.root, 'heap.hprof')]));
     await host.setMainPid(member.pid);
     await writeFile(join(host.root, 'properties'), 'ActiveState=active\n');
   };

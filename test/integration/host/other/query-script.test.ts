@@ -36,9 +36,9 @@ describe('the host query', () => {
     ['masked', 'inactive', 'inactive'],
     ['not-found', 'inactive', 'unknown'],
     ['loaded', 'maintenance', 'unknown'],
-  ])('reports the unit\'s state: %s and %s is "%s"', async (load, active, word) => {
+  ])('reports the unit\'s state: %s and %s is "%s"', async (load, active, expected) => {
     await systemctl(`echo LoadState=${load}; echo ActiveState=${active}`);
-    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
   });
 
   it.each([
@@ -47,9 +47,9 @@ describe('the host query', () => {
     ['took too long to start', 'timeout', 143, 'failed'],
     ['crashed', 'exit-code', 1, 'failed'],
     ['was killed', 'signal', 9, 'failed'],
-  ])('classifies a unit that systemd marks as failed because its JVM %s', async (_, result, status, word) => {
+  ])('classifies a unit that systemd marks as failed because its JVM %s', async (_, result, status, expected) => {
     await systemctl(`echo Result=${result}; echo ExecMainStatus=${status}; echo ActiveState=failed`);
-    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
+    expect(await host.run()).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
   });
 
   it('reports "unknown" without systemd', async () => {
@@ -87,7 +87,7 @@ describe('the host query', () => {
         'nothing',
         expect.stringMatching(/^running classes=\d{4} heap=\d+ collections=\d+ since=\d+ age=\d+$/),
       ],
-    ])('%s reports its memory state from its counters', async (_, what, word) => {
+    ])('%s reports its memory state from its counters', async (_, what, expected) => {
       await writeFile(join(host.root, 'Member.java'), SOURCE);
       const flags = ['-XX:+UseSerialGC', '-XX:TieredStopAtLevel=1', '-Xmx64m', '-XX:MaxMetaspaceSize=36m'];
       const jvm = spawn('java', [...flags, 'Member.java', what], { cwd: host.root });
@@ -97,9 +97,9 @@ describe('the host query', () => {
         let said = await host.run();
         // Retry while the JVM has not started yet or still has free memory.
         const isEarly = (line: string): boolean =>
-          /^running( age=\d+)?$|classes=0 /.test(line) || (word === 'exhausted' && line !== word);
+          /^running( age=\d+)?$|classes=0 /.test(line) || (expected === 'exhausted' && line !== expected);
         for (let tries = 0; isEarly(said.lastLine) && tries < 20; tries += 1) said = await host.run();
-        expect(said).toMatchObject({ exitCode: 0, lastLine: word, stderr: '' });
+        expect(said).toMatchObject({ exitCode: 0, lastLine: expected, stderr: '' });
       } finally {
         jvm.kill('SIGKILL');
         await ended;
@@ -161,7 +161,7 @@ describe('the host query', () => {
     ['some Metaspace, without a limit', metaspace(35, '-Xmx1g'), 'running'],
     ['all of its PermGen', permGen(64), 'exhausted'],
     ['half of its PermGen', permGen(35), 'running'],
-  ])('classifies a JVM that collects garbage constantly and uses %s', async (_, classes, word) => {
+  ])('classifies a JVM that collects garbage constantly and uses %s', async (_, classes, expected) => {
     const end = countAs((ms) => ({
       'sun.gc.collector.1.invocations': ms / 150,
       'sun.gc.collector.1.time': 0.9 * ms,
@@ -174,7 +174,7 @@ describe('the host query', () => {
     }));
     try {
       await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
-      expect((await host.run()).lastLine.split(' ')[0]).toBe(word);
+      expect((await host.run()).lastLine.split(' ')[0]).toBe(expected);
     } finally {
       end();
     }
@@ -183,7 +183,7 @@ describe('the host query', () => {
   it.each([
     [150, 'running classes=9687 heap=5000 collections=7 since=3'],
     [4_000, 'running heap=5000 collections=7 since=3'],
-  ])('omits class memory when many classes are unloaded: %i of 15,000', async (gone, words) => {
+  ])('omits class memory when many classes are unloaded: %i of 15,000', async (unloaded, expectedLine) => {
     const end = countAs(() => ({
       'sun.gc.collector.1.invocations': 7,
       'sun.gc.collector.1.time': 900,
@@ -193,12 +193,12 @@ describe('the host query', () => {
       'sun.gc.generation.1.space.0.used': 500 * MB,
       'sun.gc.generation.1.space.0.maxCapacity': 1_000 * MB,
       'java.cls.loadedClasses': 15_000,
-      'java.cls.unloadedClasses': gone,
+      'java.cls.unloadedClasses': unloaded,
       ...metaspace(64, '-XX:MaxMetaspaceSize=64m'),
     }));
     try {
       await systemctl(`echo ActiveState=active; echo MainPID=${process.pid}`);
-      expect((await host.run()).lastLine.replace(/ age=\d+$/, '')).toBe(words);
+      expect((await host.run()).lastLine.replace(/ age=\d+$/, '')).toBe(expectedLine);
     } finally {
       end();
     }

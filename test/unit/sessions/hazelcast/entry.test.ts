@@ -1,8 +1,8 @@
 /** Session replication reads an entry's times at offsets of its own. Hazelcast's own codec writes them here. */
 import { createRequire } from 'node:module';
 import { expect, it } from 'vitest';
-import { entryIn, storedIn } from '../../../../src/sessions/hazelcast/entry.ts';
-import type { Message } from '../../../../src/sessions/hazelcast/wire.ts';
+import { decodeEntry, decodeVersionedEntry } from '../../../../src/sessions/hazelcast/entry.ts';
+import type { LibraryMessage } from '../../../../src/sessions/hazelcast/wire.ts';
 
 // These modules declare no types.
 const require = createRequire(import.meta.url);
@@ -14,7 +14,7 @@ const MINUTE_MS = 60_000;
 const VALUE = Buffer.from('session');
 
 /** No two fields are equal, so that a wrong offset cannot give the right result. */
-const answer = (): Message => {
+const answer = (): LibraryMessage => {
   const message = ClientMessage.createForEncode();
   message.addFrame(Frame.createInitialFrame(13));
   SimpleEntryViewCodec.encode(message, {
@@ -31,11 +31,11 @@ const answer = (): Message => {
     maxIdle: 30 * MINUTE_MS,
     expirationTime: NOW_MS + 28 * MINUTE_MS,
   });
-  return ClientMessage.createForDecode(message.startFrame) as Message;
+  return ClientMessage.createForDecode(message.startFrame) as LibraryMessage;
 };
 
 it('reads the remaining time to live, the idle time and the expiry', () => {
-  expect(entryIn(answer(), NOW_MS)).toEqual({
+  expect(decodeEntry(answer(), NOW_MS)).toEqual({
     value: VALUE,
     ttlMs: 50 * MINUTE_MS,
     maxIdleMs: 30 * MINUTE_MS,
@@ -44,5 +44,5 @@ it('reads the remaining time to live, the idle time and the expiry', () => {
 });
 
 it('reads the version', () => {
-  expect(storedIn(answer())).toEqual({ value: VALUE, version: 7 });
+  expect(decodeVersionedEntry(answer())).toEqual({ value: VALUE, version: 7 });
 });

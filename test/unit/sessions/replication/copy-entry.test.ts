@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { createCarrier } from '../../../../src/sessions/replication/copy-entry.ts';
+import { createEntryCopier } from '../../../../src/sessions/replication/copy-entry.ts';
 import { createLedger } from '../../../../src/sessions/replication/ledger.ts';
 import { createWorld, entryOf } from './world.ts';
 
@@ -19,7 +19,7 @@ describe('a lost response', () => {
         return isLost ? { ok: false, error: 'no answer' } : done;
       };
     const { putIfAbsent, putIf } = world.target;
-    const carrier = createCarrier({
+    const carrier = createEntryCopier({
       target: { ...world.target, putIfAbsent: lost(putIfAbsent), putIf: lost(putIf) },
       ledgers: [createLedger()],
       note: () => {},
@@ -78,7 +78,7 @@ describe('an entry that expired in the new group', () => {
       isFailback: false,
       mayWrite: async () => true,
     };
-    const carrier = createCarrier({ ...carrying, nowMs: () => nowMs });
+    const carrier = createEntryCopier({ ...carrying, nowMs: () => nowMs });
     const idle = (value: string) => entryOf(value, { maxIdleMs: 60_000, endsInMs: 60_000 });
     await carrier.put(0, key(1), idle('first'), false);
     nowMs += 30_000;
@@ -98,7 +98,7 @@ describe('a replicator that no longer owns its row', () => {
   it('writes nothing, and forgets nothing', async () => {
     const world = createWorld();
     let mayWrite = true;
-    const carrier = createCarrier({
+    const carrier = createEntryCopier({
       target: world.target,
       ledgers: [createLedger()],
       note: () => {},

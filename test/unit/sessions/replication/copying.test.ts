@@ -1,12 +1,12 @@
 /** Checks the guarantees of session replication for any order of events: see `copy-entry.ts`. */
 import fc from 'fast-check';
 import { describe, it } from 'vitest';
-import { createChanges } from '../../../../src/sessions/replication/changes.ts';
-import { createCarrier } from '../../../../src/sessions/replication/copy-entry.ts';
-import { follow } from '../../../../src/sessions/replication/follow-changes.ts';
+import { createChangeQueue } from '../../../../src/sessions/replication/changes.ts';
+import { createEntryCopier } from '../../../../src/sessions/replication/copy-entry.ts';
+import { replicateReadyChanges } from '../../../../src/sessions/replication/follow-changes.ts';
 import { createKeyLocks } from '../../../../src/sessions/replication/key-locks.ts';
 import { createLedger } from '../../../../src/sessions/replication/ledger.ts';
-import { pass } from '../../../../src/sessions/replication/pass.ts';
+import { runPass } from '../../../../src/sessions/replication/pass.ts';
 import { createWorld, entryOf, PARTITIONS, partitionOf, type World } from './world.ts';
 
 const KEYS = ['a', 'b', 'c'];
@@ -36,8 +36,8 @@ const steps = fc.array(fc.record({ what: fc.constantFrom(...WHATS), key: fc.cons
 });
 
 const engineOf = (world: World) => {
-  const changes = createChanges();
-  const carrier = createCarrier({
+  const changes = createChangeQueue();
+  const carrier = createEntryCopier({
     target: world.target,
     ledgers: [createLedger()],
     note: () => {},
@@ -57,7 +57,7 @@ const engineOf = (world: World) => {
       if (change !== undefined) changes.hear(change, 0);
     },
     pass: async () =>
-      await pass(
+      await runPass(
         {
           ...parts,
           rate: { take: async () => {} },
@@ -68,7 +68,7 @@ const engineOf = (world: World) => {
         },
         all,
       ),
-    follow: async () => await follow({ ...parts, changes }),
+    follow: async () => await replicateReadyChanges({ ...parts, changes }),
   };
 };
 

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
-import { digestOf, isSame } from '../../../../src/sessions/replication/digest.ts';
+import { digestOf, isSameDigest } from '../../../../src/sessions/replication/digest.ts';
 
 const bytes = (length: number): Buffer => Buffer.from(Array.from({ length }, (_, n) => (n * 37 + length) % 256));
 
@@ -13,8 +13,8 @@ describe('a digest', () => {
 
   it('distinguishes two values in either half', () => {
     const one = digestOf(bytes(40));
-    expect(isSame(one, digestOf(bytes(40)))).toBe(true);
-    expect(isSame(one, { ...one, high: one.high ^ 1 })).toBe(false);
-    expect(isSame(one, { ...one, low: one.low ^ 1 })).toBe(false);
+    expect(isSameDigest(one, digestOf(bytes(40)))).toBe(true);
+    expect(isSameDigest(one, { ...one, high: one.high ^ 1 })).toBe(false);
+    expect(isSameDigest(one, { ...one, low: one.low ^ 1 })).toBe(false);
   });
 });

@@ -1,7 +1,7 @@
 /** A session replicator and its dependencies, in memory and on a virtual clock. */
 import type { ReplicationReport } from '../../../../src/core/model/observed/failover.ts';
-import type { CourierJob } from '../../../../src/sessions/replication/job.ts';
-import { carry } from '../../../../src/sessions/replication/replicate.ts';
+import type { SessionCopyJob } from '../../../../src/sessions/replication/job.ts';
+import { replicateSessions } from '../../../../src/sessions/replication/replicate.ts';
 import { createMemoryRow, type MemoryRow } from '../../../support/fakes/memory-row.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { createWorld, entryOf, type World } from './world.ts';
@@ -13,7 +13,7 @@ export interface Bench {
   readonly world: World;
   readonly memory: MemoryRow;
   /** Starts one invocation now. With `null`, it reaches no member. */
-  readonly invoke: (job?: Partial<CourierJob>, there?: World | null) => ReturnType<typeof carry>;
+  readonly invoke: (job?: Partial<SessionCopyJob>, there?: World | null) => ReturnType<typeof replicateSessions>;
   /** Calls `what` after `ms`. */
   readonly later: (ms: number, what: () => void) => Promise<void>;
   readonly word: () => ReplicationReport;
@@ -36,7 +36,7 @@ export const benchOf = (): Bench => {
     word: () => memory.standing!.word,
     invoke: async (job = {}, there = world) => {
       invocations += 1;
-      return await carry(
+      return await replicateSessions(
         {
           clock,
           row: memory.row,

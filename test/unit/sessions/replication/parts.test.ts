@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest';
-import { createChanges } from '../../../../src/sessions/replication/changes.ts';
+import { createChangeQueue } from '../../../../src/sessions/replication/changes.ts';
 import { type Digest, digestOf } from '../../../../src/sessions/replication/digest.ts';
-import { readCourierRequest } from '../../../../src/sessions/replication/event.ts';
-import { endsThereInMs, lifeLeft } from '../../../../src/sessions/replication/expiry.ts';
+import { readSessionsRequest } from '../../../../src/sessions/replication/event.ts';
+import { expiresOnTargetInMs, remainingLifetime } from '../../../../src/sessions/replication/expiry.ts';
 import {
   createLedger,
+  type LedgerEntry,
   LINE_BYTES,
   replay,
-  type Written,
   writeLine,
 } from '../../../../src/sessions/replication/ledger.ts';
-import { createRate } from '../../../../src/sessions/replication/rate.ts';
-import { createRecorder, readJournal } from '../../../../src/sessions/replication/recorder.ts';
+import { createRateLimiter } from '../../../../src/sessions/replication/rate.ts';
+import { createJournalWriter, readJournal } from '../../../../src/sessions/replication/recorder.ts';
 import { createMemoryRow } from '../../../support/fakes/memory-row.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 
@@ -19,7 +19,7 @@ const key = (n: number | string): Buffer => Buffer.from(`key ${n}`);
 /** The value that a member returns for "never". */
 const NEVER = 2 ** 63;
 const NOW_MS = 1_800_000_000_000;
-const lineOf = (of: Digest, written: Written): Buffer => {
+const lineOf = (of: Digest, written: LedgerEntry): Buffer => {
   const line = Buffer.alloc(LINE_BYTES);
   writeLine(line, 0, { map: 0, key: of, written });
   return line;
@@ -53,13 +53,13 @@ describe('the remaining lifetime of an entry', () => {
       0,
     ],
   ])('that %s', (_, times, ttlMs, maxIdleMs) => {
-    expect(lifeLeft(times, NOW_MS)).toMatchObject({ ttlMs, maxIdleMs });
+    expect(remainingLifetime(times, NOW_MS)).toMatchObject({ ttlMs, maxIdleMs });
   });
 
   it('ends with whatever comes first', () => {
-    expect(endsThereInMs({ ttlMs: 0, maxIdleMs: 0 })).toBe(Infinity);
-    expect(endsThereInMs({ ttlMs: 9, maxIdleMs: 0 })).toBe(9);
-    expect(endsThereInMs({ ttlMs: 9, maxIdleMs: 4 })).toBe(4);
+    expect(expiresOnTargetInMs({ ttlMs: 0, maxIdleMs: 0 })).toBe(Infinity);
+    expect(expiresOnTargetInMs({ ttlMs: 9, maxIdleMs: 0 })).toBe(9);
+    expect(expiresOnTargetInMs({ ttlMs: 9, maxIdleMs: 4 })).toBe(4);
   });
 });
 
@@ -69,7 +69,7 @@ describe('the ledger', () => {
     const lines: Buffer[] = [];
     for (let n = 0; n < 50_000; n += 1) {
       const fate = n % 3 === 0 ? 'gone' : 'written';
-      const written: Written = { fate, value: digestOf(key(-n)), endsAtS: n };
+      const written: LedgerEntry = { fate, value: digestOf(key(-n)), endsAtS: n };
       ledger.set(digestOf(key(n)), written);
       lines.push(lineOf(digestOf(key(n)), written));
     }
@@ -85,7 +85,7 @@ describe('the ledger', () => {
 
   it('skips journal lines that it cannot parse', () => {
     const ledger = createLedger();
-    const written: Written = { fate: 'written', value: digestOf(key(1)), endsAtS: 0 };
+    const written: LedgerEntry = { fate: 'written', value: digestOf(key(1)), endsAtS: 0 };
     const line = lineOf(digestOf(key(1)), written);
     const [otherMap, otherFate] = [Buffer.from(line), Buffer.from(line)];
     otherMap.writeUInt8(9, 0);
@@ -96,14 +96,14 @@ describe('the ledger', () => {
 });
 
 describe('the journal', () => {
-  const written = (n: number): Written => ({
+  const written = (n: number): LedgerEntry => ({
     fate: 'written',
     value: digestOf(key(n)),
     endsAtS: 0,
   });
   const noted = async (holder: string, n: number) => {
     const { journal, items } = createMemoryRow();
-    const recorder = createRecorder(journal, holder, []);
+    const recorder = createJournalWriter(journal, holder, []);
     recorder.note(0, digestOf(key(n)), written(n));
     await recorder.flush();
     return { journal, items, segments: recorder.segments() };
@@ -123,7 +123,7 @@ describe('the journal', () => {
 
   it('keeps what could not be written for the next time', async () => {
     const memory = createMemoryRow();
-    const recorder = createRecorder(memory.journal, 'one', []);
+    const recorder = createJournalWriter(memory.journal, 'one', []);
     recorder.note(0, digestOf(key(1)), written(1));
     memory.broken = 'no answer';
     expect(await recorder.flush()).toMatchObject({ ok: false });
@@ -136,7 +136,7 @@ describe('the journal', () => {
 describe('changes that are not copied yet', () => {
   const change = (what: 'put' | 'gone' | 'ended') => ({ map: 0, partition: 0, key: key(1), what }) as const;
   const taken = (...whats: readonly ('put' | 'gone' | 'ended')[]) => {
-    const changes = createChanges();
+    const changes = createChangeQueue();
     for (const [n, what] of whats.entries()) changes.hear(change(what), n);
     return changes.take(10, () => true).map(({ wasRemoved, wasPut }) => ({ wasRemoved, wasPut }));
   };
@@ -150,7 +150,7 @@ describe('changes that are not copied yet', () => {
   });
 
   it('keep their age until they are copied', () => {
-    const changes = createChanges();
+    const changes = createChangeQueue();
     changes.hear(change('put'), 5);
     const [first] = changes.take(1, () => true);
     expect(changes.waiting(() => true)).toEqual({ ready: 1, stuck: 0, oldestMs: 5 });
@@ -164,7 +164,7 @@ describe('changes that are not copied yet', () => {
 describe('the rate', () => {
   it('is maintained over time, and an idle period is not made up for', async () => {
     const clock = new VirtualClock(0);
-    const rate = createRate(1_000, clock);
+    const rate = createRateLimiter(1_000, clock);
     const spend = async (): Promise<void> => {
       for (let n = 0; n < 10; n += 1) await rate.take(100);
     };
@@ -187,7 +187,7 @@ describe('a request', () => {
   };
 
   it('is accepted as the controller writes it', () => {
-    expect(readCourierRequest(request)).toEqual({ ok: true, value: request });
+    expect(readSessionsRequest(request)).toEqual({ ok: true, value: request });
   });
 
   it.each([
@@ -199,7 +199,7 @@ describe('a request', () => {
     [{ ...request, to: { side: 'green', nodes: [{ ...node, address: 'x' }] } }, 'address'],
     ['nothing', 'the request'],
   ])('that is invalid is refused: %j', (event, why) => {
-    const read = readCourierRequest(event);
+    const read = readSessionsRequest(event);
     expect(read.ok ? '' : read.error).toContain(why);
   });
 });

@@ -1,6 +1,6 @@
 /** Replication during a failback: users were in the new group for a while, and their changes are copied back. */
 import { describe, expect, it } from 'vitest';
-import type { CourierJob } from '../../../../src/sessions/replication/job.ts';
+import type { SessionCopyJob } from '../../../../src/sessions/replication/job.ts';
 import { type Bench, benchOf, NOW_MS, newGroupValue } from './fixture.ts';
 import { createWorld, entryOf, type World } from './world.ts';
 
@@ -24,7 +24,7 @@ const afterFailover = async (bench: Bench): Promise<World> => {
   return back;
 };
 
-const BACK: Partial<CourierJob> = { job: 8, undoes: 7, from: ['i-3', 'i-4'], to: ['i-1', 'i-2'] };
+const BACK: Partial<SessionCopyJob> = { job: 8, undoes: 7, from: ['i-3', 'i-4'], to: ['i-1', 'i-2'] };
 
 const goBack = async (bench: Bench, back: World, job = BACK) => {
   const { clock, memory, invoke, later } = bench;

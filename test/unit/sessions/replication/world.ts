@@ -1,22 +1,22 @@
 /** Two small in-memory clusters, each with users, for the replication engine. All values are distinct strings. */
 import type {
-  Attempt,
-  Change,
-  Condition,
-  Entry,
-  Page,
-  Source,
-  Stored,
-  Target,
+  ConditionalWriteResult,
+  EntryChange,
+  KeyPage,
+  SessionEntry,
+  SessionSource,
+  SessionTarget,
+  VersionedEntry,
+  WriteCondition,
 } from '../../../../src/sessions/replication/ports.ts';
 
 export const PARTITIONS = 2;
 
 /** Counts the updates of each entry, as Hazelcast does. */
-class VersionedMap extends Map<string, Entry> {
+class VersionedMap extends Map<string, SessionEntry> {
   readonly versions = new Map<string, number>();
 
-  override set(key: string, entry: Entry): this {
+  override set(key: string, entry: SessionEntry): this {
     this.versions.set(key, this.has(key) ? (this.versions.get(key) ?? 0) + 1 : 0);
     return super.set(key, entry);
   }
@@ -24,13 +24,13 @@ class VersionedMap extends Map<string, Entry> {
 
 export interface World {
   /** `isObjectFormat`: the new group returns other bytes than it was given. `store`: what its MapStore would load. */
-  readonly setUp: { isObjectFormat: boolean; readonly store: Map<string, Entry> };
-  readonly source: { -readonly [Name in keyof Source]: Source[Name] };
-  readonly target: Target;
-  readonly old: Map<string, Entry>;
+  readonly setUp: { isObjectFormat: boolean; readonly store: Map<string, SessionEntry> };
+  readonly source: { -readonly [Name in keyof SessionSource]: SessionSource[Name] };
+  readonly target: SessionTarget;
+  readonly old: Map<string, SessionEntry>;
   readonly fresh: VersionedMap;
   /** Change events not yet delivered, by partition, oldest first. */
-  readonly told: Change[][];
+  readonly told: EntryChange[][];
   readonly put: (key: string, value: string) => void;
   readonly remove: (key: string) => void;
   /** Removes a key without an event, as a lost partition does. */
@@ -41,12 +41,12 @@ export interface World {
   readonly recover: (partition: number) => void;
   readonly isHung: (partition: number) => boolean;
   /** Listeners that receive each change immediately. */
-  readonly hearers: Set<(change: Change) => void>;
+  readonly hearers: Set<(change: EntryChange) => void>;
   /** The keys that replication wrote or changed in the new group. */
   readonly writes: string[];
 }
 
-export const entryOf = (value: string, life: Partial<Entry> = {}): Entry => ({
+export const entryOf = (value: string, life: Partial<SessionEntry> = {}): SessionEntry => ({
   value: Buffer.from(value),
   ttlMs: 0,
   maxIdleMs: 0,
@@ -58,21 +58,21 @@ export const partitionOf = (key: string): number => (key.codePointAt(0) ?? 0) % 
 
 const NO_ANSWER = { ok: false, error: 'no answer within 3000 ms' } as const;
 
-const pageOf = (side: ReadonlyMap<string, Entry>, partition: number): Page => ({
+const pageOf = (side: ReadonlyMap<string, SessionEntry>, partition: number): KeyPage => ({
   keys: [...side.keys()].filter((key) => partitionOf(key) === partition).map((key) => Buffer.from(key)),
   next: null,
 });
 
 /** @param turn yields to other work before and after each cluster call */
 export const createWorld = (turn: () => Promise<void> = async () => {}): World => {
-  const old = new Map<string, Entry>();
+  const old = new Map<string, SessionEntry>();
   const fresh = new VersionedMap();
-  const setUp = { isObjectFormat: false, store: new Map<string, Entry>() };
-  const told: Change[][] = Array.from({ length: PARTITIONS }, () => []);
+  const setUp = { isObjectFormat: false, store: new Map<string, SessionEntry>() };
+  const told: EntryChange[][] = Array.from({ length: PARTITIONS }, () => []);
   const readers: (number | null)[] = [1, 2];
   const owners = ['member-0', 'member-1'];
   const writes: string[] = [];
-  const hearers = new Set<(change: Change) => void>();
+  const hearers = new Set<(change: EntryChange) => void>();
   let lastReader = 2;
   const asked = async <T>(answer: () => T): Promise<{ ok: true; value: T }> => {
     await turn();
@@ -81,24 +81,24 @@ export const createWorld = (turn: () => Promise<void> = async () => {}): World =
     return { ok: true, value };
   };
   const isHung = (partition: number): boolean => readers[partition] === null;
-  const tell = (key: string, what: Change['what']): void => {
+  const tell = (key: string, what: EntryChange['what']): void => {
     const partition = partitionOf(key);
-    const change: Change = { map: 0, partition, key: Buffer.from(key), what };
+    const change: EntryChange = { map: 0, partition, key: Buffer.from(key), what };
     told[partition]?.push(change);
     for (const hear of hearers) hear(change);
   };
-  const write = (key: string, entry: Entry | null): void => {
+  const write = (key: string, entry: SessionEntry | null): void => {
     writes.push(key);
     if (entry === null) fresh.delete(key);
     else fresh.set(key, entry);
   };
-  const stored = (key: Buffer): Stored | null => {
+  const stored = (key: Buffer): VersionedEntry | null => {
     const there = fresh.get(String(key));
     if (there === undefined) return null;
     const value = setUp.isObjectFormat ? Buffer.from(there.value.toReversed()) : there.value;
     return { value, version: fresh.versions.get(String(key)) ?? 0 };
   };
-  const change = (key: Buffer, entry: Entry | null, condition: Condition): Attempt => {
+  const change = (key: Buffer, entry: SessionEntry | null, condition: WriteCondition): ConditionalWriteResult => {
     const found = stored(key);
     const isDone = condition(found);
     if (isDone) write(String(key), entry);

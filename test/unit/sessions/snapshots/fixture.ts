@@ -1,10 +1,10 @@
 /** A cluster, its snapshot bucket and a new cluster, in memory and on a virtual clock. */
 import type { SnapshotReport } from '../../../../src/core/model/observed/failover.ts';
-import type { KeptSource } from '../../../../src/sessions/replication/ports.ts';
-import { carry } from '../../../../src/sessions/replication/replicate.ts';
-import { findGeneration } from '../../../../src/sessions/snapshots/find.ts';
-import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
-import { keep } from '../../../../src/sessions/snapshots/take-snapshot.ts';
+import type { SnapshotSource } from '../../../../src/sessions/replication/ports.ts';
+import { replicateSessions } from '../../../../src/sessions/replication/replicate.ts';
+import { findSnapshot } from '../../../../src/sessions/snapshots/find.ts';
+import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
+import { takeSnapshot } from '../../../../src/sessions/snapshots/take-snapshot.ts';
 import { createMemoryRow, type MemoryRow } from '../../../support/fakes/memory-row.ts';
 import { createMemoryBucket, type MemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
@@ -34,21 +34,21 @@ export const benchOf = (): Bench => {
   const kept = createMemoryBucket(() => clock.nowMs());
   const memory = createMemoryRow();
   let holders = 0;
-  const source: KeptSource = {
+  const source: SnapshotSource = {
     ...world.source,
     page: async (...asked) => await world.source.page(...asked),
     learn: async () => ({ ok: true, value: null }),
     schemas: () => [{ typeName: 'user', fields: [{ fieldName: 'name', kind: 1 }] }],
   };
   const connect = async () => {
-    const found = await findGeneration(kept.vault, {
+    const found = await findSnapshot(kept.vault, {
       nowMs: clock.nowMs(),
       maxAgeMs: MAX_AGE_MS,
     });
     if (!found.ok) return found;
     const { generation, told: origin } = found.value;
     if (generation === null) return { ok: false, error: origin, isFinal: true } as const;
-    const restored = generationSource(kept.vault, generation, { maps: MAPS, clock });
+    const restored = sourceFromSnapshot(kept.vault, generation, { maps: MAPS, clock });
     return { ok: true, value: { source: restored, target: world.target, origin } } as const;
   };
   return {
@@ -61,7 +61,7 @@ export const benchOf = (): Bench => {
       holders += 1;
       const job = { ...LIMITS, holder: `keeper${holders}`, untilMs };
       const parts = { clock, ...kept, connect: async () => ({ ok: true, value: source }) as const };
-      return await clock.run(keep(parts, job));
+      return await clock.run(takeSnapshot(parts, job));
     },
     restore: async () => {
       world.old.clear();
@@ -79,7 +79,7 @@ export const benchOf = (): Bench => {
         await clock.sleep(10_000);
         memory.instruction = { endJob: 7 };
       };
-      await clock.run(Promise.all([carry(parts, job), isOver()]));
+      await clock.run(Promise.all([replicateSessions(parts, job), isOver()]));
       return memory.standing;
     },
   };

@@ -1,10 +1,10 @@
 /** Restores a snapshot that has more parts than are read at once. */
 import { expect, it } from 'vitest';
 import { createKeyLocks } from '../../../../src/sessions/replication/key-locks.ts';
-import { type Passing, pass } from '../../../../src/sessions/replication/pass.ts';
-import { createRate } from '../../../../src/sessions/replication/rate.ts';
-import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
-import { createWriter, type Parts } from '../../../../src/sessions/snapshots/writer.ts';
+import { type PassContext, runPass } from '../../../../src/sessions/replication/pass.ts';
+import { createRateLimiter } from '../../../../src/sessions/replication/rate.ts';
+import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
+import { createSnapshotWriter, type SnapshotPartList } from '../../../../src/sessions/snapshots/writer.ts';
 import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { entryOf } from '../replication/world.ts';
@@ -17,9 +17,9 @@ const keysOf = (part: number): readonly string[] =>
 
 const completeSnapshot = async () => {
   const { vault } = createMemoryBucket(() => 0);
-  const parts: Parts = { all: [] };
+  const parts: SnapshotPartList = { all: [] };
   for (let n = 0; n < PARTS; n += 1) {
-    const writer = createWriter(vault, 'g', { map: MAPS[n % MAPS.length]!, parts });
+    const writer = createSnapshotWriter(vault, 'g', { map: MAPS[n % MAPS.length]!, parts });
     for (const key of keysOf(n)) await writer.add(Buffer.from(key), entryOf(key), 0);
     await writer.end();
   }
@@ -34,10 +34,10 @@ it('is restored completely in one pass, with each part fetched once and released
     fetched.push(name);
     return await vault.get(name);
   };
-  const source = generationSource({ get }, { name: 'g', manifest }, { maps: MAPS, clock });
+  const source = sourceFromSnapshot({ get }, { name: 'g', manifest }, { maps: MAPS, clock });
   const there: string[] = [];
   const failed: string[] = [];
-  const passing: Passing = {
+  const passing: PassContext = {
     source,
     carrier: {
       put: async (_map, key) => {
@@ -49,14 +49,14 @@ it('is restored completely in one pass, with each part fetched once and released
       remove: async () => ({ ok: true, value: null }),
     },
     locks: createKeyLocks(),
-    rate: createRate(15_000, clock),
+    rate: createRateLimiter(15_000, clock),
     mayWrite: async () => true,
     saw: () => {},
     carried: () => {},
     failed: (_part, error) => failed.push(error),
   };
   const all = [...MAPS.keys()].flatMap((map) => Array.from({ length: PARTS }, (_, partition) => ({ map, partition })));
-  await clock.run(pass(passing, all));
+  await clock.run(runPass(passing, all));
   expect(failed).toEqual([]);
   const keys = Array.from({ length: PARTS }, (_, part) => keysOf(part)).flat();
   expect(there.toSorted()).toEqual(keys.toSorted());

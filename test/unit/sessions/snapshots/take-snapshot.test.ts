@@ -1,8 +1,8 @@
 /** How a snapshot is taken: completely or not at all, one at a time, in bounded memory. */
 import { describe, expect, it } from 'vitest';
 import { digestOf } from '../../../../src/sessions/replication/digest.ts';
-import { generationSource } from '../../../../src/sessions/snapshots/source.ts';
-import { createWriter, PART_BYTES, type Parts } from '../../../../src/sessions/snapshots/writer.ts';
+import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
+import { createSnapshotWriter, PART_BYTES, type SnapshotPartList } from '../../../../src/sessions/snapshots/writer.ts';
 import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
 import { entryOf } from '../replication/world.ts';
 import { benchOf, NOW_MS, namesIn } from './fixture.ts';
@@ -70,8 +70,8 @@ describe('memory', () => {
       await new Promise<void>((resolve) => underWay.push(resolve));
       return await vault.put(...object);
     };
-    const parts: Parts = { all: [] };
-    const writer = createWriter({ put }, 'g', { map: 'sessions', parts });
+    const parts: SnapshotPartList = { all: [] };
+    const writer = createSnapshotWriter({ put }, 'g', { map: 'sessions', parts });
     let added = 0;
     const adding = (async () => {
       for (let n = 0; n < 40; n += 1) {
@@ -92,8 +92,8 @@ describe('memory', () => {
 
   it('holds an entry that is larger than a part', async () => {
     const { vault, objects } = createMemoryBucket(() => 0);
-    const parts: Parts = { all: [] };
-    const writer = createWriter(vault, 'g', { map: 'sessions', parts });
+    const parts: SnapshotPartList = { all: [] };
+    const writer = createSnapshotWriter(vault, 'g', { map: 'sessions', parts });
     const value = Buffer.alloc(PART_BYTES + 1, 7);
     await writer.add(Buffer.from('small'), entryOf('small'), 0);
     await writer.add(Buffer.from('large'), entryOf('', { value }), 0);
@@ -101,7 +101,7 @@ describe('memory', () => {
     expect([...objects.keys()]).toEqual(['g/part-0', 'g/part-1']);
     const manifest = { schema: 1, beganAtMs: 0, parts: parts.all, schemas: [] } as const;
     const options = { maps: ['sessions'], clock: { nowMs: () => 0 } };
-    const source = generationSource(vault, { name: 'g', manifest }, options);
+    const source = sourceFromSnapshot(vault, { name: 'g', manifest }, options);
     const page = await source.page(0, 1, null);
     expect(page).toMatchObject({ ok: true, value: { next: null } });
     const entry = await source.entry({ map: 0, partition: 1, key: Buffer.from('large') });
