@@ -102,7 +102,7 @@ const proberAlarmOf = (zone) => ({
  * Whether the fleet is in low-cost mode.
  * @type {(fleet: Fleet) => boolean}
  */
-const isFrugal = ({ policy }) => policy.tickEveryMs >= 60_000;
+const isLowCost = ({ policy }) => policy.tickEveryMs >= 60_000;
 
 /**
  * `quorum-at-risk` -> `QuorumAtRisk`.
@@ -130,7 +130,7 @@ const alarmResourceOf = (stack, name, properties) => ({
 const fleetAlarms = ({ fleets, idOf, stack }) =>
   Object.fromEntries(
     fleets.flatMap((fleet) => {
-      const alarms = (isFrugal(fleet) ? lowCostAlarmsOf : alarmsOf)(fleet.name);
+      const alarms = (isLowCost(fleet) ? lowCostAlarmsOf : alarmsOf)(fleet.name);
       return Object.entries(alarms).map(([kind, alarm]) => [
         idOf(`${pascal(kind)}Alarm`, fleet.name),
         {
@@ -152,7 +152,7 @@ const fleetAlarms = ({ fleets, idOf, stack }) =>
  * @type {(context: StackContext) => TemplateResources<AlarmProperties>}
  */
 const proberAlarms = ({ fleets, stack }) =>
-  fleets.every(isFrugal)
+  fleets.every(isLowCost)
     ? {}
     : Object.fromEntries(
         ['a', 'b'].map((zone) => [
@@ -161,4 +161,4 @@ const proberAlarms = ({ fleets, stack }) =>
         ]),
       );
 
-module.exports = { fleetAlarms, proberAlarms, isFrugal };
+module.exports = { fleetAlarms, proberAlarms, isLowCost };

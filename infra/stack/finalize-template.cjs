@@ -7,7 +7,7 @@
 /** @import { TemplateResource, TemplateResources } from './types.d.ts' */
 const { createHash } = require('node:crypto');
 const doctorStackPolicy = require('./doctor-permissions.cjs');
-const { isFrugal } = require('./alarms.cjs');
+const { isLowCost } = require('./alarms.cjs');
 const { readBuilt } = require('./preflight.cjs');
 
 const GROUP = 'ProbersSecurityGroup';
@@ -79,7 +79,7 @@ const removeMetricReads = (resources) => {
 
 /** @type {(resources: CompiledResources, built: Partial<BuiltFleets>) => void} */
 const applyDeploySettings = (resources, { fleets = [], deploy = {}, ingress = [] }) => {
-  if (!fleets.some((each) => each.balancerMetrics ?? !isFrugal(each))) removeMetricReads(resources);
+  if (!fleets.some((each) => each.balancerMetrics ?? !isLowCost(each))) removeMetricReads(resources);
   const { vpc, email = [], permissionsBoundary, reserveConcurrency = true } = deploy;
   for (const each of reserveConcurrency ? [] : ofType(resources, 'AWS::Lambda::Function')) {
     delete each.Properties.ReservedConcurrentExecutions;

@@ -5,7 +5,7 @@
  */
 /** @import { BuiltOrEmpty, Fleet, LogicalIdOf, TemplateResource, TemplateString } from './types.d.ts' */
 const webhookResources = require('./webhooks.cjs');
-const { fleetAlarms, isFrugal, proberAlarms } = require('./alarms.cjs');
+const { fleetAlarms, isLowCost, proberAlarms } = require('./alarms.cjs');
 const { aliasArnOf, aliasesOf } = require('./checks-alias.cjs');
 const dashboardOf = require('./dashboard.cjs');
 const { readBuilt } = require('./preflight.cjs');
@@ -120,7 +120,7 @@ module.exports = async ({ resolveVariable }) => {
   const { fleets, deploy = {} } = readBuilt() ?? { fleets: [] };
   const stack = `${await resolveVariable('self:service')}-${await resolveVariable('sls:stage')}`;
   const alarms = fleetAlarms({ fleets, idOf: logicalIdOf, stack });
-  const dashboardFleets = fleets.filter((fleet) => !isFrugal(fleet));
+  const dashboardFleets = fleets.filter((fleet) => !isLowCost(fleet));
   const isDashboardRequested = deploy.dashboard === true || (await resolveVariable('param:dashboard')) === 'yes';
   const hasDashboard = dashboardFleets.length > 0 && isDashboardRequested;
   const acting = fleets.filter(({ policy }) => policy.mode === 'act').map(({ name }) => name);

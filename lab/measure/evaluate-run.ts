@@ -4,7 +4,7 @@ import { isDenial } from '../aws/iam/denial.ts';
 import { GROUP } from '../aws/world/world.ts';
 import { mayRestart, type Outcome, type Run } from '../run/run.ts';
 import { containerProblems } from '../run/stage/containers.ts';
-import { actionsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
 import { removalsOf, witnessedKills } from '../run/stage/removals.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { isGoing } from '../run/watch-recovery.ts';

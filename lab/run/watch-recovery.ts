@@ -5,7 +5,7 @@ import { mitigatedAt } from '../measure/mitigation.ts';
 import type { Story } from '../report/story.ts';
 import type { FleetMember } from '../scenarios/scenario.ts';
 import type { Call } from '../traffic/clients/call.ts';
-import { actionsOf, wasStarted } from './stage/controller-acts.ts';
+import { actionsOf, wasStarted } from './stage/controller-actions.ts';
 import type { Newcomers } from './stage/newcomers.ts';
 import { isFullyHealthy, type Stage } from './stage/stage.ts';
 

@@ -1,7 +1,7 @@
 /** A deadlock takes the quorum for good. Quorate fails over, and keeps the old members until an operator retires them. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { STANDBY } from '../aws/world/world.ts';
-import { actionsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { soon } from './evidence.ts';
 import { mailed, paged } from './notifications.ts';

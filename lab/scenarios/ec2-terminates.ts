@@ -1,7 +1,7 @@
 /** EC2 ends instances, as after a Spot interruption. Auto Scaling lists them as in service until it notices, two minutes later. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { TerminateInstancesCommand } from '@aws-sdk/client-ec2';
-import { actionsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { once } from './evidence.ts';
 import { all, totalLoss } from './quorum.ts';

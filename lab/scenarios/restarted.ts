@@ -1,6 +1,6 @@
 /** Quorate starts a member again on its own host, and replaces the instance only if that does not last. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actionsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { commandsOfKind, kills, once, soon } from './evidence.ts';
 import { totalLoss } from './quorum.ts';

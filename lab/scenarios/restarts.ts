@@ -3,7 +3,7 @@
  * deregistered from the load balancer.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actionsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-actions.ts';
 import { isFullyHealthy, type Stage } from '../run/stage/stage.ts';
 import { DEREGISTRATION_ACTIONS, onlyActions } from './evidence.ts';
 import { at, type Cast, KILL_GOAL_MS, type Played, type Scenario } from './scenario.ts';

@@ -1,6 +1,6 @@
 /** A member fails, and its host executes commands normally. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { actionsOf } from '../run/stage/controller-acts.ts';
+import { actionsOf } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { commandsOfKind, kills, named, once } from './evidence.ts';
 import { fullCollection } from './real-gc.ts';

@@ -6,7 +6,7 @@ import { GROUP } from '../aws/world/world.ts';
 import type { ScenarioResult } from '../measure/result.ts';
 import { perSecond, steadyCalls } from '../report/recording.ts';
 import type { Outcome, Run } from '../run/run.ts';
-import { actionsOf, wasStarted } from '../run/stage/controller-acts.ts';
+import { actionsOf, wasStarted } from '../run/stage/controller-actions.ts';
 import type { Stage } from '../run/stage/stage.ts';
 import { reasonOf, run as runProgram } from '../sandbox/command.ts';
 import { ENVIRONMENT } from '../scenarios/typed.ts';

@@ -77,7 +77,7 @@ const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => 
       const { standby, verifyBy } = fleet.policy;
       const preview = standby && verifyBy === 'balancer';
       const evaluation = await evaluateOnce(fleet, { move: true, preview });
-      const { state } = evaluation.stepped;
+      const { state } = evaluation.decision;
       const members = readableMembersOf(state, state.active);
       const check = (await fleet.deps.checkReplication?.(state.active, members)) ?? null;
       const report = failoverReport(evaluation, query.order, {
@@ -90,12 +90,12 @@ const runQuery = async (query: Query, fleet: Watchable): Promise<QueryReply> => 
     case 'explain': {
       const evaluation = await evaluateOnce(fleet);
       const report = explain(evaluation, query.instanceId ?? null);
-      return report === null ? refusalForUnknownMember(fleet, evaluation.stepped.nodes) : { ok: true, kind, report };
+      return report === null ? refusalForUnknownMember(fleet, evaluation.decision.nodes) : { ok: true, kind, report };
     }
     case 'restart': {
       const evaluation = await evaluateOnce(fleet);
       const report = restartReport(evaluation, query.instanceId);
-      return report === null ? refusalForUnknownMember(fleet, evaluation.stepped.nodes) : { ok: true, kind, report };
+      return report === null ? refusalForUnknownMember(fleet, evaluation.decision.nodes) : { ok: true, kind, report };
     }
     case 'probe':
       return await probe(fleet, query.instanceId ?? null);

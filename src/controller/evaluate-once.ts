@@ -33,7 +33,7 @@ export interface FleetEvaluation {
   /** The row's state, or the initial state of a fleet that was never watched. */
   readonly before: State;
   readonly observation: Observation;
-  readonly stepped: StepResult;
+  readonly decision: StepResult;
 }
 
 /** @throws StoreUnavailable, StateUnreadable */
@@ -56,7 +56,7 @@ export const evaluateOnce = async (fleet: Watchable, needs?: RequiredFailoverRea
     row,
     before,
     observation,
-    stepped: step(policy, before, observation),
+    decision: step(policy, before, observation),
   };
 };
 

@@ -88,7 +88,7 @@ const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> =
       const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
       const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };
       const tickResult = await tick({ ...context, ...now }, { ...currentRow, state });
-      leasedRow = tickResult.held;
+      leasedRow = tickResult.leasedRow;
       hasWriteConflict = leasedRow === null;
       lastState = leasedRow?.state ?? lastState;
       if (!hasWriteConflict) rechecks.markCommitted(now.rechecks);

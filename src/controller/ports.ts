@@ -291,7 +291,7 @@ export interface TickRecord {
   readonly before: State;
   readonly observation: Observation;
   /** What `step` returned. The report's plan differs from it while the store is unavailable. */
-  readonly stepped: { readonly state: State; readonly plan: Plan };
+  readonly decision: { readonly state: State; readonly plan: Plan };
   readonly report: TickReport;
 }
 

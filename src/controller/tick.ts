@@ -65,7 +65,7 @@ export interface TickContext {
 
 export interface TickResult {
   /** `null` after a write conflict: the row must be loaded again. */
-  readonly held: LeasedRow | null;
+  readonly leasedRow: LeasedRow | null;
   readonly report: TickReport;
 }
 
@@ -82,42 +82,42 @@ const ACTION_DEADLINE_MS = 3_000;
 /** Short, because the next tick waits for this call. */
 const HOST_QUERY_DEADLINE_MS = 1_000;
 
-export const tick = async (context: TickContext, held: LeasedRow): Promise<TickResult> => {
+export const tick = async (context: TickContext, leasedRow: LeasedRow): Promise<TickResult> => {
   const { deps, policy } = context;
-  const observation = await observe(context, held.state);
-  const stepped = step(policy, held.state, observation);
-  const { plan } = stepped;
-  const notificationInput = { policy, stepped, observation };
+  const observation = await observe(context, leasedRow.state);
+  const decision = step(policy, leasedRow.state, observation);
+  const { plan } = decision;
+  const notificationInput = { policy, decision, observation };
   // The notification about an action is decided after the action has run. Every notification is stored before it is
   // sent, so a tick whose write fails sends none.
   const next =
-    plan.kind === 'act' ? { state: stepped.state, message: null } : tellPeople(notificationInput, stepped.state);
-  const committed = await commit(context, held, { plan, state: next.state });
+    plan.kind === 'act' ? { state: decision.state, message: null } : tellPeople(notificationInput, decision.state);
+  const committed = await commit(context, leasedRow, { plan, state: next.state });
   const report = (outcome: PlanOutcome | null, state: State, message: Message | null): TickReport => {
-    const ending = { outcome, before: held.state, message };
-    const result = reportOf(context, observation, { ...stepped, state }, ending);
-    deps.recorder?.record({ policy, before: held.state, observation, stepped, report: result });
+    const ending = { outcome, before: leasedRow.state, message };
+    const result = reportOf(context, observation, { ...decision, state }, ending);
+    deps.recorder?.record({ policy, before: leasedRow.state, observation, decision, report: result });
     return result;
   };
   if (committed === null) {
     return {
-      held: null,
-      report: report(prevented('lease', 'another tick wrote first', true), held.state, null),
+      leasedRow: null,
+      report: report(prevented('lease', 'another tick wrote first', true), leasedRow.state, null),
     };
   }
-  const pendingQueries = queryHosts(context, committed, stepped.questions);
+  const pendingQueries = queryHosts(context, committed, decision.questions);
   if (plan.kind !== 'act') {
     const state = withQueryCommandIds(committed.state, await pendingQueries);
-    return { held: { ...committed, state }, report: report(null, state, next.message) };
+    return { leasedRow: { ...committed, state }, report: report(null, state, next.message) };
   }
   const inFlight = inFlightOf(committed.state);
-  const isNew = held.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
+  const isNew = leasedRow.state.evictions.every(({ fence }) => fence !== inFlight?.fence);
   const outcome = await executePlan(context, isNew, committed, plan);
   const state = withQueryCommandIds(committed.state, await pendingQueries);
   const settled = recordOutcome(policy, state, outcome, deps.clock.nowMs());
   const notified = tellPeople(notificationInput, withAttempts(settled, plan, outcome, observation.nowMs));
   const saved = await saveOutcome(context, committed, notified.state);
-  return { held: saved, report: report(outcome, notified.state, saved === null ? null : notified.message) };
+  return { leasedRow: saved, report: report(outcome, notified.state, saved === null ? null : notified.message) };
 };
 
 /**
@@ -130,28 +130,28 @@ export const tickWithoutStore = async (
   reason: string,
 ): Promise<{ readonly report: TickReport; readonly state: State }> => {
   const observation = await observe(context, before);
-  const stepped = step(context.policy, before, observation);
+  const decision = step(context.policy, before, observation);
   const block: SafetyBlock = { rail: 'I6', instanceId: null, reason, untilMs: null };
-  const holds = [...blocksOf(stepped.plan), block];
-  const { nextCheckAtMs } = stepped.plan;
-  const state = stepped.learnt;
+  const holds = [...blocksOf(decision.plan), block];
+  const { nextCheckAtMs } = decision.plan;
+  const state = decision.learnt;
   const plan: Plan = { kind: 'hold', holds, nextCheckAtMs };
   const ending = { outcome: null, before, message: null };
-  const report = reportOf(context, observation, { ...stepped, state, plan }, ending);
-  context.deps.recorder?.record({ policy: context.policy, before, observation, stepped, report });
+  const report = reportOf(context, observation, { ...decision, state, plan }, ending);
+  context.deps.recorder?.record({ policy: context.policy, before, observation, decision, report });
   return { report, state };
 };
 
 /** Saves the state before an action, after a change, and to renew the lease. Otherwise the state stays in memory. */
 const commit = async (
   context: TickContext,
-  held: LeasedRow,
+  leasedRow: LeasedRow,
   { state, plan }: Pick<StepResult, 'state' | 'plan'>,
 ): Promise<LeasedRow | null> => {
   const nowMs = context.deps.clock.nowMs();
-  const due = nowMs - held.savedAtMs >= RENEW_MS;
-  if (plan.kind !== 'act' && !due && !needsSaving(held.state, state)) return { ...held, state };
-  return await save(context, held, state);
+  const due = nowMs - leasedRow.savedAtMs >= RENEW_MS;
+  if (plan.kind !== 'act' && !due && !needsSaving(leasedRow.state, state)) return { ...leasedRow, state };
+  return await save(context, leasedRow, state);
 };
 
 /** Whether anything changed other than the volatile fields. */
@@ -178,10 +178,10 @@ const withoutVolatileFields = ({ sides, failover, incident, ...state }: State): 
   };
 };
 
-const save = async ({ fleet, deps }: TickContext, held: LeasedRow, state: State): Promise<LeasedRow | null> => {
+const save = async ({ fleet, deps }: TickContext, leasedRow: LeasedRow, state: State): Promise<LeasedRow | null> => {
   const nowMs = deps.clock.nowMs();
-  const lease = { holder: held.lease.holder, untilMs: nowMs + LEASE_MS };
-  const write = { expectedVersion: held.version, state, lease };
+  const lease = { holder: leasedRow.lease.holder, untilMs: nowMs + LEASE_MS };
+  const write = { expectedVersion: leasedRow.version, state, lease };
   const saved = await deps.store.save(fleet, write, AbortSignal.timeout(STORE_DEADLINE_MS));
   return saved === 'conflict' ? null : { version: saved.version, state, lease, savedAtMs: nowMs };
 };
@@ -191,16 +191,16 @@ const save = async ({ fleet, deps }: TickContext, held: LeasedRow, state: State)
  * no other invocation has decided anything, so our state is still current. If the store fails, the outcome stays in
  * memory and the next commit writes it.
  */
-const saveOutcome = async (context: TickContext, held: LeasedRow, state: State): Promise<LeasedRow | null> => {
+const saveOutcome = async (context: TickContext, leasedRow: LeasedRow, state: State): Promise<LeasedRow | null> => {
   try {
-    const saved = await save(context, held, state);
+    const saved = await save(context, leasedRow, state);
     if (saved !== null) return saved;
     const row = await context.deps.store.load(context.fleet, AbortSignal.timeout(STORE_DEADLINE_MS));
-    if (row.lease?.holder !== held.lease.holder) return null;
-    return await save(context, { ...held, version: row.version }, state);
+    if (row.lease?.holder !== leasedRow.lease.holder) return null;
+    return await save(context, { ...leasedRow, version: row.version }, state);
   } catch (error) {
     if (!(error instanceof StoreUnavailable)) throw error;
-    return { ...held, state, savedAtMs: 0 };
+    return { ...leasedRow, state, savedAtMs: 0 };
   }
 };
 

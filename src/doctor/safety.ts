@@ -45,14 +45,14 @@ export const checkSafety = async (context: CheckContext): Promise<readonly Check
 const NO_FAILOVER_READS = { move: false, preview: false };
 
 export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation): readonly Check[] => {
-  const { policy, observation, stepped } = evaluation;
+  const { policy, observation, decision } = evaluation;
   const { inventory, nowMs } = observation;
   if (!inventory.ok) return [unread('safety', inventory.error)];
   // Suspended processes are reported with their fix, and an instance refresh ends by itself.
   const byKind = Map.groupBy(inventory.value.otherActors, ({ kind }) => kind);
   const otherActors: readonly OtherActor[] = byKind.get('deployment') ?? [];
   const situation = withFacts({
-    ...stepped,
+    ...decision,
     policy: { ...policy, mode: 'act' },
     observation: {
       ...observation,

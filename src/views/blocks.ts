@@ -22,10 +22,10 @@ export const BlockJson = v.object({
 
 /** For a member that is already being removed, returns the blocks on its next step. */
 export const blocksAgainstMember = (
-  { policy, before, observation, stepped }: FleetEvaluation,
+  { policy, before, observation, decision }: FleetEvaluation,
   instanceId: InstanceId,
 ): readonly SafetyBlock[] => {
-  const { plan, state, nodes, cluster } = stepped;
+  const { plan, state, nodes, cluster } = decision;
   const busy = inFlightOf(before) ?? before.retirement;
   const isLeaving = [...before.evictions, busy].some((each) => each?.instanceId === instanceId);
   if (isLeaving) return blocksOf(plan);

@@ -10,7 +10,7 @@ import type { Summary } from '../core/model/stored/history.ts';
 import { seconds } from '../core/seconds.ts';
 import { describeBlockWithOverride } from '../text/tick.ts';
 
-export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEvaluation): readonly string[] => {
+export const caveatsOf = ({ policy, row, before, observation, decision }: FleetEvaluation): readonly string[] => {
   const { rounds, inventory, startedAtMs, nowMs } = observation;
   const blindProbers = rounds.filter((round) => !passedSelfTest(round)).map(({ observer }) => observer);
   const ageMs = startedAtMs - activeGroupState(before).lastTickMs;
@@ -23,13 +23,13 @@ export const caveatsOf = ({ policy, row, before, observation, stepped }: FleetEv
     isLive(row.lease, nowMs) ? null : 'the controller is not running now: due actions wait for the next scheduled run',
     inventory.ok ? null : `the inventory cannot be read: ${inventory.error}`,
     blindProbers.length === 0 ? null : `${blindProbers.join(' and ')} saw nothing`,
-    canaryCaveat(activeGroupState(stepped.state)),
-    ...memoryCaveats(activeGroupState(stepped.state), nowMs),
+    canaryCaveat(activeGroupState(decision.state)),
+    ...memoryCaveats(activeGroupState(decision.state), nowMs),
     tookMs > policy.lateAfterMs + SLOW_PROBES * policy.probeDeadlineMs
       ? `probing took ${seconds(tookMs)}: the controller would not act on results that old`
       : null,
   ];
-  return [...caveats.filter((caveat) => caveat !== null), ...describeProtectedInstances(stepped.state.summary, nowMs)];
+  return [...caveats.filter((caveat) => caveat !== null), ...describeProtectedInstances(decision.state.summary, nowMs)];
 };
 
 /** Describes the protected instances that are not already listed among the blocks. */

@@ -75,9 +75,9 @@ export type ExplainReport = v.InferOutput<typeof ExplainReport>;
  * @returns `null` if the fleet has no such member
  */
 export const explain = (evaluation: FleetEvaluation, instanceId: InstanceId | null): ExplainReport | null => {
-  const { fleet, observation, stepped } = evaluation;
-  const { condition, because } = stepped.cluster;
-  const wanted = stepped.nodes.filter((member) => (instanceId ?? member.instanceId) === member.instanceId);
+  const { fleet, observation, decision } = evaluation;
+  const { condition, because } = decision.cluster;
+  const wanted = decision.nodes.filter((member) => (instanceId ?? member.instanceId) === member.instanceId);
   if (instanceId !== null && wanted.length === 0 && observation.inventory.ok) return null;
   const verdicts = wanted.map((member) => verdictOfMember(member.condition));
   return {
@@ -91,9 +91,9 @@ export const explain = (evaluation: FleetEvaluation, instanceId: InstanceId | nu
 };
 
 const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberReport => {
-  const { policy, observation, stepped } = evaluation;
+  const { policy, observation, decision } = evaluation;
   const { instanceId, address, condition, because } = member;
-  const memberState = activeGroupState(stepped.state).nodes[instanceId];
+  const memberState = activeGroupState(decision.state).nodes[instanceId];
   const { rounds, nowMs } = observation;
   const instance = instanceIn(observation, instanceId);
   const holds = blocksAgainstMember(evaluation, instanceId);
@@ -117,12 +117,12 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
     streaks:
       memberState === undefined ? [] : streaksOf(withWitnessedTolerance(policy, evaluation.before), memberState, nowMs),
     lists: memberState?.view ?? null,
-    listedBy: Object.entries(activeGroupState(stepped.state).nodes)
+    listedBy: Object.entries(activeGroupState(decision.state).nodes)
       .filter(([id, { view }]) => id !== instanceId && view?.includes(address) === true)
       .map(([id]) => id),
     aws: instance === undefined ? ['not in the group'] : describeAwsStatus(instance, nowMs),
     holds,
-    expectedLoss: evictionLoss(withFacts({ ...stepped, policy, observation }), instanceId),
+    expectedLoss: evictionLoss(withFacts({ ...decision, policy, observation }), instanceId),
     next: whatIsNext(evaluation, member, holds),
   };
 };

@@ -65,8 +65,8 @@ export const failoverReport = (
   kind: FailoverReport['kind'],
   { maps, check, allowsEmptyMaps = false }: SessionFacts,
 ): FailoverReport => {
-  const { fleet, policy, before, observation, stepped } = evaluation;
-  const { cluster } = stepped;
+  const { fleet, policy, before, observation, decision } = evaluation;
+  const { cluster } = decision;
   const diagnosed = withFacts(diagnose(policy, before, observation));
   const recovery = chooseRecoveryPath(diagnosed, 'order');
   const automaticRecovery =
@@ -74,7 +74,7 @@ export const failoverReport = (
   const path = recovery.path === 'move' ? 'move' : 'rebuild';
   const forecast = check === null ? NO_FORECAST : forecastSessions(check, allowsEmptyMaps);
   // A rebuild replicates nothing, and without a readable member the loss is already known.
-  const isCopying = path === 'move' && readableMembersOf(stepped.state, before.active).length > 0;
+  const isCopying = path === 'move' && readableMembersOf(decision.state, before.active).length > 0;
   const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
   const answer = withObstacle(dryRunCommand(evaluation, kind), kind === 'move' ? obstacle : null);
   const verification = path === 'move' ? predictVerification(evaluation) : null;
@@ -123,7 +123,7 @@ const predictVerification = (evaluation: FleetEvaluation): BalancerCheck | null 
   const { routing, previews = [] } = evaluation.observation.move ?? {};
   if (evaluation.policy.verifyBy === 'nodes' || routing?.ok !== true) return null;
   const check = judgeRequests(routing.value, previews);
-  return check.result === 'failed' && evaluation.stepped.cluster.condition !== 'Quorate' ? null : check;
+  return check.result === 'failed' && evaluation.decision.cluster.condition !== 'Quorate' ? null : check;
 };
 
 const verificationCaveats = (check: BalancerCheck | null): readonly string[] => {

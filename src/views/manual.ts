@@ -47,16 +47,16 @@ export const manualPlanOf = async (
   evaluation: FleetEvaluation,
   cli: CliWriter | undefined,
 ): Promise<ManualPlan | null> => {
-  const decision = evaluation.policy.mode === 'shadow' ? decide(evaluation) : null;
-  if (decision === null || cli === undefined) return null;
-  const { summary, acts = [], afterwards = [], notes = [] } = decision;
-  const { active, following } = evaluation.stepped.state;
+  const steps = evaluation.policy.mode === 'shadow' ? decide(evaluation) : null;
+  if (steps === null || cli === undefined) return null;
+  const { summary, acts = [], afterwards = [], notes = [] } = steps;
+  const { active, following } = evaluation.decision.state;
   const validUntilMs = evaluation.observation.nowMs + VALID_MS;
   const signal = AbortSignal.timeout(DEADLINE_MS);
   const stepOf = async (given: Action): Promise<ManualStep> => {
     const action = given.kind === 'kill' ? { ...given, notAfterMs: validUntilMs } : given;
     const commands = await cli.commandsOf(
-      withReachedPort(action, evaluation.stepped.state),
+      withReachedPort(action, evaluation.decision.state),
       active,
       signal,
       following?.group,
@@ -74,7 +74,7 @@ export const manualPlanOf = async (
     notes: [
       ...notes,
       ...(evaluation.policy.restart === true && acts.some(({ kind }) => kind === 'replace') ? [NO_RESTART] : []),
-      ...evaluation.stepped.nodes.flatMap((member) => stoppedNote(member, acts)),
+      ...evaluation.decision.nodes.flatMap((member) => stoppedNote(member, acts)),
     ],
   };
 };
@@ -88,19 +88,19 @@ const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
   const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = evaluation.policy;
   const policy = { ...rest, mode: 'act', failover: 'act' } as const;
   const observation = { ...withSuspendedProcesses(evaluation.observation), orders: [] };
-  const stepped = step(policy, evaluation.before, observation);
-  const { plan, state, learnt, nodes, cluster } = stepped;
+  const decision = step(policy, evaluation.before, observation);
+  const { plan, state, learnt, nodes, cluster } = decision;
   const assessment = withFacts({ policy, state: learnt, observation, nodes, cluster });
   const acts = plan.kind === 'act' ? plan.acts : [];
   if (state.failover?.path === 'move') return { summary: FAILOVER };
   if (state.failover !== null && acts.some(({ kind }) => kind === 'replace')) {
-    return rebuild(evaluation, stepped, acts);
+    return rebuild(evaluation, decision, acts);
   }
   const [first] = acts.filter((action) => action.kind === 'kill' || action.kind === 'fence');
   if (first !== undefined && state.failover === null) {
     const { instanceId } = first.target;
     const blocks = blocksFor(assessment, { kind: 'replace', purpose: 'nextStep', instanceId });
-    return eviction(stepped, acts, first.target, blocks);
+    return eviction(decision, acts, first.target, blocks);
   }
   if (state.retirement !== null) return { summary: graceful(state.retirement) };
   // A plan does not list the restart grace as a block.
@@ -126,7 +126,7 @@ const isFeasible = ({ nodes }: StepResult, action: Action): boolean =>
   action.kind !== 'kill' || nodes.find(isSame(action.target))?.hostSilent !== true;
 
 const eviction = (
-  stepped: StepResult,
+  decision: StepResult,
   planned: readonly Action[],
   target: InstanceRef,
   blocks: readonly SafetyBlock[],
@@ -134,14 +134,14 @@ const eviction = (
   const own = planned.filter((action) => 'target' in action && isSame(target)(action.target));
   const first = own.filter(({ kind }) => kind === 'deregister' || kind === 'kill');
   if (first.length === 0) return { summary: `${target.instanceId} is gone. ${NO_FENCE}` };
-  const isKilled = first.every((action) => isFeasible(stepped, action));
+  const isKilled = first.every((action) => isFeasible(decision, action));
   const removal: readonly Action[] = [
     { kind: 'replace', target, shrink: false },
     ...(isKilled ? [] : [{ kind: 'terminate', target } as const]),
   ];
   return {
     summary: `evict ${target.instanceId}`,
-    acts: [...first.filter((action) => isFeasible(stepped, action)), ...(blocks.length > 0 ? [] : removal)],
+    acts: [...first.filter((action) => isFeasible(decision, action)), ...(blocks.length > 0 ? [] : removal)],
     notes: [
       ...blocks.map((block) => `Its termination is blocked by ${describeBlock(block)}.`),
       ...(isKilled ? [] : [`Its host cannot run the kill. ${NO_FENCE}`]),
@@ -151,10 +151,10 @@ const eviction = (
 
 const rebuild = (
   { observation: { inventory } }: FleetEvaluation,
-  stepped: StepResult,
+  decision: StepResult,
   planned: readonly Action[],
 ): ManualDecision => {
-  const { active: side, failover } = stepped.state;
+  const { active: side, failover } = decision.state;
   // Processes that others have suspended must stay suspended.
   const suspended = inventory.ok ? inventory.value.suspended : [];
   const processes = FAILOVER_PROCESSES.filter((each) => !suspended.includes(each));
@@ -163,7 +163,7 @@ const rebuild = (
   const removals = planned.filter(({ kind }) => kind === 'kill' || kind === 'replace');
   return {
     summary: `rebuild the cluster (expected loss: ${failover?.expected ?? 'unknown'})`,
-    acts: [...ofGroup('suspend'), ...removals.filter((action) => isFeasible(stepped, action))],
+    acts: [...ofGroup('suspend'), ...removals.filter((action) => isFeasible(decision, action))],
     afterwards: ofGroup('unsuspend'),
   };
 };

@@ -14,21 +14,21 @@ import { describeDeregistered, describeDistinctBlocks, describeFailover } from '
 import { asTyped } from './commands.ts';
 
 export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, blocks: readonly SafetyBlock[]): string => {
-  const { before, observation, stepped } = evaluation;
+  const { before, observation, decision } = evaluation;
   const { instanceId } = member;
   // A kill that the host has decided on becomes an eviction without an action.
-  const eviction = evictionsOf(before.witnessedKill ? stepped.state : before).find(isSame(member));
+  const eviction = evictionsOf(before.witnessedKill ? decision.state : before).find(isSame(member));
   // Follow-up actions on a member that has left the cluster, such as keeping its peers from readmitting it, are not
   // reported.
-  const plannedActions = eviction?.evictedAtMs == null ? describeActionsOn(stepped.plan, instanceId) : null;
+  const plannedActions = eviction?.evictedAtMs == null ? describeActionsOn(decision.plan, instanceId) : null;
   if (plannedActions !== null) return plannedActions;
   if (eviction !== undefined) {
     const then =
-      stepped.state.summary?.restarting?.includes(instanceId) === true ? '; then it is restarted on its host' : '';
+      decision.state.summary?.restarting?.includes(instanceId) === true ? '; then it is restarted on its host' : '';
     return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${blockedSuffix(blocks, observation.nowMs)}`;
   }
   // A replacement that only this evaluation would begin is not in progress yet.
-  const operation = operationsOf({ ...stepped.state, retirement: before.retirement }).find(
+  const operation = operationsOf({ ...decision.state, retirement: before.retirement }).find(
     (each) => each.kind !== 'eviction' && each.instanceId === instanceId,
   );
   // Only a graceful replacement waits for the blocks against the member's removal.
@@ -37,7 +37,7 @@ export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, block
   if (before.failover !== null) {
     return `${describeFailover(before.failover, before.sides, { carried: null, nowMs: observation.nowMs })}${blockedSuffix(blocks, observation.nowMs)}`;
   }
-  const deregistered = stepped.state.aside.find((each) => each.instanceId === instanceId);
+  const deregistered = decision.state.aside.find((each) => each.instanceId === instanceId);
   if (deregistered?.isEarly === true && member.suspicion !== null)
     return `${describeDeregistered(deregistered, observation.nowMs)}; ${describePendingEviction(evaluation, member, blocks)}`;
   if (deregistered !== undefined) {
@@ -68,12 +68,12 @@ const describeActionsOn = (plan: Plan, instanceId: InstanceId): string | null =>
  * For a member without a planned action: when its tolerance ends, and which safety rules would then block an eviction.
  */
 const describePendingEviction = (
-  { observation, stepped }: FleetEvaluation,
+  { observation, decision }: FleetEvaluation,
   { suspicion, condition }: Diagnosis,
   blocks: readonly SafetyBlock[],
 ): string => {
   const { nowMs } = observation;
-  const again = `checked again in ${seconds(Math.max(0, stepped.plan.nextCheckAtMs - nowMs))}`;
+  const again = `checked again in ${seconds(Math.max(0, decision.plan.nextCheckAtMs - nowMs))}`;
   if (suspicion === null) return `nothing, ${again}`;
   const leftMs = suspicion.ripeAtMs - nowMs;
   if (leftMs > 0 && condition !== 'Starting') {

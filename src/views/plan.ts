@@ -74,8 +74,8 @@ export const PlanReport = v.object({
 export type PlanReport = v.InferOutput<typeof PlanReport>;
 
 export const planOf = (evaluation: FleetEvaluation, manual: ManualPlan | null = null): PlanReport => {
-  const { fleet, policy, observation, stepped } = evaluation;
-  const { cluster, plan, nodes, symptoms, state } = stepped;
+  const { fleet, policy, observation, decision } = evaluation;
+  const { cluster, plan, nodes, symptoms, state } = decision;
   const { nowMs, inventory, move } = observation;
   return {
     fleet,
@@ -87,7 +87,7 @@ export const planOf = (evaluation: FleetEvaluation, manual: ManualPlan | null = 
       meaning: CLUSTER_CONDITIONS[cluster.condition],
       because: cluster.because,
     },
-    next: stepOf(stepped),
+    next: stepOf(decision),
     unheld: unblockedStepOf(evaluation),
     manual,
     troubles: nodes.filter(hasProblem).map((member) => problemOf(evaluation, member)),
@@ -109,9 +109,9 @@ export const planOf = (evaluation: FleetEvaluation, manual: ManualPlan | null = 
 };
 
 /** The verdict is `fine` only if the cluster is `Quorate` and no remediation is planned or in progress. */
-const verdictOf = ({ stepped }: FleetEvaluation): ReportVerdict => {
-  const verdict = verdictOfCluster(stepped.cluster.condition);
-  const { plan, state } = stepped;
+const verdictOf = ({ decision }: FleetEvaluation): ReportVerdict => {
+  const verdict = verdictOfCluster(decision.cluster.condition);
+  const { plan, state } = decision;
   const isBusy = (plan.kind !== 'watch' && !isUpkeep(plan)) || remediationsOf(state).length > 0;
   return verdict === 'fine' && isBusy ? 'unhealthy' : verdict;
 };
@@ -121,7 +121,7 @@ const stepOf = ({
   cluster,
   nodes,
   state,
-}: Pick<FleetEvaluation['stepped'], 'plan' | 'cluster' | 'nodes' | 'state'>): PlannedStep => {
+}: Pick<FleetEvaluation['decision'], 'plan' | 'cluster' | 'nodes' | 'state'>): PlannedStep => {
   switch (plan.kind) {
     case 'watch': {
       const isBlind = verdictOfCluster(cluster.condition) === 'unknown';

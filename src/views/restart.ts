@@ -23,18 +23,18 @@ export type RestartReport = v.InferOutput<typeof RestartReport>;
 
 /** @returns `null` if the fleet has no such member */
 export const restartReport = (evaluation: FleetEvaluation, instanceId: InstanceId): RestartReport | null => {
-  const { fleet, policy, observation, stepped } = evaluation;
-  if (observation.inventory.ok && !stepped.nodes.some(isSame({ instanceId }))) return null;
+  const { fleet, policy, observation, decision } = evaluation;
+  if (observation.inventory.ok && !decision.nodes.some(isSame({ instanceId }))) return null;
   const about = { kind: 'replace', instanceId: RESTART_MEMBER, member: instanceId } as const;
   const commanded = stepWithCommand(evaluation, about);
   const answer = dryRunResultOf(
     commanded,
     'the command would wait until the cluster can be evaluated, or a short block has ended',
   );
-  const { condition, because } = stepped.cluster;
+  const { condition, because } = decision.cluster;
   const plan = {
     isGraceful: !commanded.state.evictions.some(isSame({ instanceId })),
-    expectedLoss: evictionLoss(withFacts({ ...stepped, policy, observation }), instanceId),
+    expectedLoss: evictionLoss(withFacts({ ...decision, policy, observation }), instanceId),
   };
   return {
     fleet,

@@ -22,6 +22,6 @@ export const evaluateScene = (scene: Scene, parts: SceneOptions = {}): FleetEval
   const observation = judged(before, observationAt(nowMs, scene));
   const { pause, orders } = observation;
   const row = { version: 7, state, lease, watcher: null, pause, orders };
-  const stepped = step(policy, before, observation);
-  return { fleet: 'api', policy, row, before, observation, stepped };
+  const decision = step(policy, before, observation);
+  return { fleet: 'api', policy, row, before, observation, decision };
 };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { JournalEntry } from '../../aws/gateway/journal.ts';
-import { actionsOf } from '../../run/stage/controller-acts.ts';
+import { actionsOf } from '../../run/stage/controller-actions.ts';
 import { removalsOf, type Witness } from '../../run/stage/removals.ts';
 
 const entry = (action: string, parameters: object, other: Partial<JournalEntry> = {}) => ({

@@ -68,8 +68,8 @@ const canEvaluate = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
 const isAtRisk = ({ cluster: { condition, core }, seats }: TickReport): boolean =>
   condition !== 'Blind' && core.length < seats && core.length <= quorumOf(seats);
 
-/** @param isFrugal the fleet ticks once a minute */
-export const metricsOf = (report: TickReport, tally: MetricsTally, isFrugal: boolean): MetricDatum[] => {
+/** @param isLowCost the fleet ticks once a minute */
+export const metricsOf = (report: TickReport, tally: MetricsTally, isLowCost: boolean): MetricDatum[] => {
   const { nodes, cluster } = report;
   const problemCounts: Readonly<Record<string, number>> = {
     NotQuorate: cluster.condition === 'Quorate' ? 0 : 1,
@@ -80,7 +80,7 @@ export const metricsOf = (report: TickReport, tally: MetricsTally, isFrugal: boo
     Holds: tally.holds,
   };
   const nonzero = Object.entries(problemCounts).filter(([, value]) => value > 0);
-  const sendsAllGauges = !isFrugal || nonzero.length > 0;
+  const sendsAllGauges = !isLowCost || nonzero.length > 0;
   const gauges: Readonly<Record<string, number>> = {
     Heartbeat: tally.hasSeen ? 1 : 0,
     ...(sendsAllGauges && {
@@ -100,7 +100,7 @@ export const metricsOf = (report: TickReport, tally: MetricsTally, isFrugal: boo
   if (ageMs !== null) {
     counts.push({ ...every, MetricName: 'VaultAgeS', Value: ageMs / 1_000, Unit: 'Seconds' });
   }
-  if (isFrugal) return counts;
+  if (isLowCost) return counts;
   const times = { TickMs: [...tally.tickMs], TickDelayMs: [tally.delayMs] };
   return [
     ...counts,

@@ -170,8 +170,8 @@ const throwIfRefused = (results: readonly PutEventsResultEntry[]): void => {
 
 const createMetrics = ({ fleet, clients, clock, log }: AwsReporterParts): SendTickReport => {
   const attempt = createAttempt('metrics', { clock, log });
-  const isFrugal = fleet.policy.tickEveryMs >= METRICS_EVERY_MS;
-  const everyMs = isFrugal ? FRUGAL_METRICS_EVERY_MS - EARLY_MS : METRICS_EVERY_MS;
+  const isLowCost = fleet.policy.tickEveryMs >= METRICS_EVERY_MS;
+  const everyMs = isLowCost ? FRUGAL_METRICS_EVERY_MS - EARLY_MS : METRICS_EVERY_MS;
   let tally: MetricsTally = EMPTY_TALLY;
   let sentAtMs = Number.NEGATIVE_INFINITY;
   return async (report, abortSignal) => {
@@ -179,7 +179,7 @@ const createMetrics = ({ fleet, clients, clock, log }: AwsReporterParts): SendTi
     const nowMs = clock.nowMs();
     const hasChanges = report.changes.length > 0 || actionsStartedIn(report) > 0 || report.usersFail?.isNew === true;
     await attempt(hasChanges || nowMs - sentAtMs >= everyMs, async () => {
-      const MetricData = metricsOf(report, tally, isFrugal);
+      const MetricData = metricsOf(report, tally, isLowCost);
       const command = new PutMetricDataCommand({ Namespace: 'Quorate', MetricData });
       const sent = clients.retried.cloudWatch.send(command, { abortSignal });
       await call('cloudwatch:PutMetricData', sent);

@@ -36,7 +36,7 @@ const KEPT_MAX = 40;
 
 export interface NotificationContext {
   readonly policy: Policy;
-  readonly stepped: Pick<StepResult, 'plan' | 'unheld' | 'cluster' | 'nodes'>;
+  readonly decision: Pick<StepResult, 'plan' | 'unheld' | 'cluster' | 'nodes'>;
   readonly observation: Pick<Observation, 'nowMs' | 'pause' | 'inventory'>;
 }
 
@@ -58,13 +58,13 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
     ...(before ?? { ...NOTHING, sinceMs: nowMs }),
     ...(outage && { outageSinceMs: outage.sinceMs }),
   };
-  const heldSinceMs = blocksOf(tick.stepped.plan).length > 0 ? (known.heldSinceMs ?? nowMs) : null;
+  const heldSinceMs = blocksOf(tick.decision.plan).length > 0 ? (known.heldSinceMs ?? nowMs) : null;
   const lasted = { heldForMs: nowMs - (heldSinceMs ?? nowMs), sinceMs: known.sinceMs };
   const { urgent, others } = alertsOf(state, known, nowMs);
   const left = leftToAutoScaling(state);
   const own = concernOf(tick, state, lasted) ?? (left === null ? partlyServed(state) : null);
   const lacksQuorum = urgent.some(({ topic }) => topic === 'lost');
-  const spared = lacksQuorum ? sparedWithoutQuorum(blocksOf(tick.stepped.plan)) : null;
+  const spared = lacksQuorum ? sparedWithoutQuorum(blocksOf(tick.decision.plan)) : null;
   const concerns = [...urgent, spared, left, own, ...others].filter((each) => each !== null);
   const isWell = concerns.length === 0 && heldSinceMs === null && isRecovered(tick, state, known);
   const wellSinceMs = isWell ? (known.wellSinceMs ?? nowMs) : null;
@@ -122,14 +122,14 @@ const afterClosing = (state: State): State => {
 const keyOf = ({ rail, instanceId }: SafetyBlock): string => `${rail} ${instanceId ?? ''}`;
 
 const isRecovered = (tick: NotificationContext, state: State, { topics }: NotificationState): boolean => {
-  const { observation, stepped } = tick;
+  const { observation, decision } = tick;
   if ((state.summary?.impacts ?? []).length > 0) return false;
   if (isScaledToZero(observation)) return true;
   const { usersFail, symptomsSinceMs } = activeGroupState(state);
   const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
   // After a failed launch, the next instance that boots proves nothing until it has joined.
   const { inventory } = observation;
-  const isShort = inventory.ok && stepped.cluster.core.length < inventory.value.desired;
+  const isShort = inventory.ok && decision.cluster.core.length < inventory.value.desired;
   return isServed && isMended(tick, state) && !(isShort && topics.includes('launch'));
 };
 
@@ -177,7 +177,7 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
 ];
 
 /** In shadow mode what would be done counts. */
-const plannedBy = ({ stepped: { plan, unheld } }: NotificationContext, state: State): PlanAndState =>
+const plannedBy = ({ decision: { plan, unheld } }: NotificationContext, state: State): PlanAndState =>
   unheld ?? { plan, state };
 
 interface Lasted extends Pick<NotificationState, 'sinceMs'> {
@@ -185,17 +185,17 @@ interface Lasted extends Pick<NotificationState, 'sinceMs'> {
 }
 
 const concernOf = (tick: NotificationContext, state: State, { heldForMs, sinceMs }: Lasted): Concern | null => {
-  const { stepped } = tick;
+  const { decision } = tick;
   const planned = plannedBy(tick, state);
   // Without a judgement of the cluster, only its impact and the actions under way are reported.
-  if (UNCERTAIN_CONDITIONS.includes(stepped.cluster.condition)) return underWay(state, false);
+  if (UNCERTAIN_CONDITIONS.includes(decision.cluster.condition)) return underWay(state, false);
   // There is no last look in shadow mode: the next tick takes its place.
-  const isBegun = stepped.unheld === null || heldForMs > 0;
-  const filling = fillingOf(stepped.nodes);
+  const isBegun = decision.unheld === null || heldForMs > 0;
+  const filling = fillingOf(decision.nodes);
   return (
     heldBy(tick, state, blocksOf(planned.plan), heldForMs) ??
     (filling?.topic === 'release' ? filling : null) ??
-    (isBegun ? underWay(planned.state, stepped.unheld !== null) : null) ??
+    (isBegun ? underWay(planned.state, decision.unheld !== null) : null) ??
     unmended(tick, state, sinceMs) ??
     filling
   );
@@ -209,7 +209,7 @@ const partlyServed = (state: State): Concern | null =>
   isPartlyServed(activeGroupState(state)) ? { topic: 'short', key: 'partly served', needsPerson: true } : null;
 
 /** Only people can mend a release. */
-const fillingOf = (nodes: NotificationContext['stepped']['nodes']): Concern | null => {
+const fillingOf = (nodes: NotificationContext['decision']['nodes']): Concern | null => {
   const victims = nodes.flatMap(({ instanceId, shortage }) => (shortage === undefined ? [] : [instanceId]));
   const [first] = victims;
   if (first === undefined) return null;
@@ -219,7 +219,7 @@ const fillingOf = (nodes: NotificationContext['stepped']['nodes']): Concern | nu
 };
 
 const heldBy = (
-  { policy, stepped: { cluster, nodes }, observation: { nowMs } }: NotificationContext,
+  { policy, decision: { cluster, nodes }, observation: { nowMs } }: NotificationContext,
   state: State,
   blocks: readonly SafetyBlock[],
   heldForMs: number,
@@ -298,8 +298,8 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
 };
 
 /** A cut between two members is no reason to replace one, and fails calls. */
-const isMended = ({ stepped }: NotificationContext, state: State): boolean =>
-  isFullyRecovered(stepped, state) && stepped.nodes.every(({ condition }) => condition !== 'Severed');
+const isMended = ({ decision }: NotificationContext, state: State): boolean =>
+  isFullyRecovered(decision, state) && decision.nodes.every(({ condition }) => condition !== 'Severed');
 
 /** What Quorate can do nothing about. */
 const unmended = (tick: NotificationContext, state: State, sinceMs: number): Concern | null => {
@@ -310,7 +310,7 @@ const unmended = (tick: NotificationContext, state: State, sinceMs: number): Con
   // A member that is silent for a moment is not missing, however long the cluster has been what it is.
   const isShort =
     !isMended(tick, state) &&
-    tick.stepped.cluster.condition !== 'Quorate' &&
+    tick.decision.cluster.condition !== 'Quorate' &&
     tick.observation.nowMs - Math.max(sinceMs, clusterSinceMs) >= SHORT_MS;
   return isShort ? { topic: 'short', key: 'short', needsPerson: true } : null;
 };

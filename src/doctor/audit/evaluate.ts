@@ -53,24 +53,24 @@ const MIN_COST_S = 5;
 const SIGNIFICANT_COST_S = 30;
 const WITHOUT_QUORATE_SUFFIX = ' while Quorate cannot act';
 
-export const evaluateSettings = ({ chain, told, names }: AuditInput): AuditEvaluation => {
-  let best = chain;
+export const evaluateSettings = ({ recovery, descriptions, names }: AuditInput): AuditEvaluation => {
+  let best = recovery;
   for (const rule of RULES) best = withRemedy(rule, best);
   return {
     cases: FAULT_NAMES.map((fault) => ({
-      ...worstCase(chain, fault),
+      ...worstCase(recovery, fault),
       fault: FAULTS[fault],
-      aloneS: worstCase(withoutQuorate(chain), fault).relievedS,
+      aloneS: worstCase(withoutQuorate(recovery), fault).relievedS,
     })),
-    findings: RULES.flatMap((rule) => findingOf(rule, { chain, best, told, names })).toSorted(
+    findings: RULES.flatMap((rule) => findingOf(rule, { recovery, best, descriptions, names })).toSorted(
       (a, b) => weightOf(b) - weightOf(a),
     ),
   };
 };
 
 interface AuditInput {
-  readonly chain: RecoverySettings;
-  readonly told: SettingDescriptions;
+  readonly recovery: RecoverySettings;
+  readonly descriptions: SettingDescriptions;
   readonly names: RemedyNames;
 }
 
@@ -79,17 +79,20 @@ interface FindingContext extends AuditInput {
   readonly best: RecoverySettings;
 }
 
-const findingOf = (rule: AuditRule, { chain, best, told, names }: FindingContext): readonly AuditFinding[] => {
+const findingOf = (
+  rule: AuditRule,
+  { recovery, best, descriptions, names }: FindingContext,
+): readonly AuditFinding[] => {
   const { name, source, of, remedy, commands = () => [], flags = () => [] } = rule;
-  const read = told[of];
-  const remedied = withRemedy(rule, chain);
-  if (read === undefined || isSame(remedied[of], chain[of])) return [];
+  const read = descriptions[of];
+  const remedied = withRemedy(rule, recovery);
+  if (read === undefined || isSame(remedied[of], recovery[of])) return [];
   // If two settings each delay recovery, fixing only one does not help. Each is therefore also evaluated with all other
   // settings fixed.
-  const onlyThisWrong = { ...best, [of]: chain[of] };
-  const now = rule.effect ? [rule.effect] : worstOf([...costsOf(chain, remedied), ...costsOf(onlyThisWrong, best)]);
+  const onlyThisWrong = { ...best, [of]: recovery[of] };
+  const now = rule.effect ? [rule.effect] : worstOf([...costsOf(recovery, remedied), ...costsOf(onlyThisWrong, best)]);
   const alone = worstOf([
-    ...costsOf(withoutQuorate(chain), withoutQuorate(remedied)),
+    ...costsOf(withoutQuorate(recovery), withoutQuorate(remedied)),
     ...costsOf(withoutQuorate(onlyThisWrong), withoutQuorate(best)),
   ]);
   const costs = now.length > 0 ? now : alone.map((cost) => ({ ...cost, when: cost.when + WITHOUT_QUORATE_SUFFIX }));
@@ -113,17 +116,17 @@ const isSame = (one: unknown, other: unknown): boolean => JSON.stringify(one) ==
 
 const isOver = (seconds: number | null, leastS: number): boolean => seconds === null || seconds >= leastS;
 
-/** The additional costs of `chain` compared with `better`. */
-const costsOf = (chain: RecoverySettings, better: RecoverySettings): readonly Cost[] => {
+/** The additional costs of `recovery` compared with `better`. */
+const costsOf = (recovery: RecoverySettings, better: RecoverySettings): readonly Cost[] => {
   const waits = FAULT_NAMES.flatMap((fault): readonly Cost[] => {
-    const [now, then] = [worstCase(chain, fault), worstCase(better, fault)];
+    const [now, then] = [worstCase(recovery, fault), worstCase(better, fault)];
     return [
       ...longer('relief', now.relievedS, then.relievedS, FAULTS[fault]),
       ...longer('whole', now.wholeS, then.wholeS, FAULTS[fault]),
     ];
   });
   const least = new Map(lossesOf(better).map(({ when, share }) => [when, share]));
-  const losses = lossesOf(chain)
+  const losses = lossesOf(recovery)
     .map(({ when, share }) => ({ sessions: share - (least.get(when) ?? 0), when }))
     .filter(({ sessions }) => sessions > 0);
   return [...waits, ...losses];

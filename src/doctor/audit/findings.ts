@@ -18,7 +18,7 @@ export interface AuditRule {
    * Returns the recommended settings, which equal the current ones if nothing is wrong. If absent, the setting should
    * be `true`.
    */
-  readonly right?: (chain: RecoverySettings) => Partial<RecoverySettings>;
+  readonly right?: (recovery: RecoverySettings) => Partial<RecoverySettings>;
   /** The cost of a setting that the worst cases do not model. */
   readonly effect?: { readonly effect: string; readonly when: string };
   readonly remedy: string | ((right: RecoverySettings, names: RemedyNames) => string);
@@ -29,9 +29,9 @@ export interface AuditRule {
   readonly source: string;
 }
 
-export const withRemedy = ({ of, right }: AuditRule, chain: RecoverySettings): RecoverySettings => ({
-  ...chain,
-  ...(right === undefined ? { [of]: true } : right(chain)),
+export const withRemedy = ({ of, right }: AuditRule, recovery: RecoverySettings): RecoverySettings => ({
+  ...recovery,
+  ...(right === undefined ? { [of]: true } : right(recovery)),
 });
 
 const HAZELCAST = 'https://docs.hazelcast.com/hazelcast/latest';

@@ -23,7 +23,7 @@ export const hostSettings = (hosts: readonly HostFacts[], fleet: Fleet, isMute: 
   const unitless = hosts.filter((host) => unitProblemOf(host) !== null);
   const [problem = ''] = unitless.map(unitProblemOf);
   return mergeParts(
-    stopS > 0 ? { chain: { stopS }, told: {} } : NOTHING,
+    stopS > 0 ? { recovery: { stopS }, descriptions: {} } : NOTHING,
     flag('showsProcess', failed, `${namesOf(failed)}: ${failed[0]?.failure ?? ''}`),
     flag('canRefuse', unableToFence, `neither nft, iptables nor ss -K works on ${namesOf(unableToFence)}`),
     flag('hasUnit', unitless, `${fleet.member.service} ${problem} on ${namesOf(unitless)}`),
@@ -83,8 +83,8 @@ const jvmSettings = (all: readonly HostFacts[]): SettingsPart => {
     flag('limitsMetaspace', unlimited, `no MaxMetaspaceSize on ${namesOf(unlimited)}`),
     flag('endsOutOfMemory', withoutExitFlag, `no ExitOnOutOfMemoryError on ${namesOf(withoutExitFlag)}`),
     {
-      chain: { heapDumpS },
-      told: {
+      recovery: { heapDumpS },
+      descriptions: {
         heapDumpS: `HeapDumpOnOutOfMemoryError: a full heap takes ${heapDumpS} s at 125 MiB/s`,
       },
     },
@@ -151,8 +151,8 @@ const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): SettingsPart
   return heartbeatS === 0
     ? NOTHING
     : {
-        chain: { heartbeatS },
-        told: { heartbeatS: `${HEARTBEAT} is ${heartbeatS} on ${listed(longest)}` },
+        recovery: { heartbeatS },
+        descriptions: { heartbeatS: `${HEARTBEAT} is ${heartbeatS} on ${listed(longest)}` },
       };
 };
 
@@ -184,8 +184,8 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
     least.length === 0
       ? NOTHING
       : {
-          chain: { backups },
-          told: { backups: `backup-count is ${backups} for ${listed(least)}` },
+          recovery: { backups },
+          descriptions: { backups: `backup-count is ${backups} for ${listed(least)}` },
         },
     flag('mergesWrites', discarding, `merge-policy is DiscardMergePolicy for ${listed(discarding)}`),
     flag('spreadsCopies', mixed, `partition-group is not ZONE_AWARE on ${namesOf(mixed)}`),
@@ -208,8 +208,8 @@ const protection = (hosts: readonly HostFacts[]): SettingsPart => {
   if (strictest?.members == null) return NOTHING;
   const { name, members } = strictest;
   return {
-    chain: { protectedMembers: members },
-    told: { protectedMembers: `split-brain protection "${name}" needs ${members} members` },
+    recovery: { protectedMembers: members },
+    descriptions: { protectedMembers: `split-brain protection "${name}" needs ${members} members` },
   };
 };
 

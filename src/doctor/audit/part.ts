@@ -44,12 +44,12 @@ export interface RemedyNames {
 export type SettingDescriptions = Partial<Readonly<Record<keyof RecoverySettings, string>>>;
 
 export interface SettingsPart {
-  readonly chain: Partial<RecoverySettings>;
-  readonly told: SettingDescriptions;
+  readonly recovery: Partial<RecoverySettings>;
+  readonly descriptions: SettingDescriptions;
   readonly names?: Partial<RemedyNames>;
 }
 
-export const NOTHING: SettingsPart = { chain: {}, told: {} };
+export const NOTHING: SettingsPart = { recovery: {}, descriptions: {} };
 
 /** The names of the boolean settings. */
 type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never }[keyof RecoverySettings];
@@ -57,8 +57,8 @@ type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean
 /** A boolean setting that is `true` unless `against` has entries. */
 export const flag = (name: Flag, against: readonly unknown[], description: string): SettingsPart =>
   against.length === 0
-    ? { chain: { [name]: true }, told: {} }
-    : { chain: { [name]: false }, told: { [name]: description } };
+    ? { recovery: { [name]: true }, descriptions: {} }
+    : { recovery: { [name]: false }, descriptions: { [name]: description } };
 
 const LISTED_MAX = 5;
 
@@ -69,7 +69,7 @@ export const listed = (names: readonly string[]): string => {
 };
 
 export const mergeParts = (...parts: readonly SettingsPart[]): SettingsPart => ({
-  chain: Object.assign({}, ...parts.map(({ chain }) => chain)),
-  told: Object.assign({}, ...parts.map(({ told }) => told)),
+  recovery: Object.assign({}, ...parts.map(({ recovery }) => recovery)),
+  descriptions: Object.assign({}, ...parts.map(({ descriptions }) => descriptions)),
   names: Object.assign({}, ...parts.map(({ names }) => names)),
 });

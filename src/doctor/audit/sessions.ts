@@ -19,12 +19,12 @@ interface SessionLoss {
   readonly share: number;
 }
 
-export const lossesOf = (chain: RecoverySettings): readonly SessionLoss[] => {
-  const { members, backups, zoneMembers, surplus, pooled } = chain;
+export const lossesOf = (recovery: RecoverySettings): readonly SessionLoss[] => {
+  const { members, backups, zoneMembers, surplus, pooled } = recovery;
   const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
-  const isSpread = chain.spreadsCopies && zoneMembers < members && backups > 0;
+  const isSpread = recovery.spreadsCopies && zoneMembers < members && backups > 0;
   // Auto Scaling terminates a healthy member along with the unhealthy one, unless Quorate is active and prevents that.
-  const isCulled = chain.asksCluster && chain.believesBalancer && chain.replaces && !canQuorateAct(chain);
+  const isCulled = recovery.asksCluster && recovery.believesBalancer && recovery.replaces && !canQuorateAct(recovery);
   return [
     { when: 'a member is lost', share: lost(1) },
     { when: 'a zone is lost', share: isSpread ? 0 : lost(zoneMembers) },
@@ -32,10 +32,10 @@ export const lossesOf = (chain: RecoverySettings): readonly SessionLoss[] => {
       when: 'Auto Scaling replaces healthy members along with an unhealthy one',
       share: isCulled ? lost(2) : 0,
     },
-    { when: 'the group is scaled in', share: chain.stopsGracefully ? 0 : lost(surplus) },
+    { when: 'the group is scaled in', share: recovery.stopsGracefully ? 0 : lost(surplus) },
     {
       when: 'a split heals',
-      share: chain.mergesWrites ? 0 : Math.floor((members - 1) / 2) / members,
+      share: recovery.mergesWrites ? 0 : Math.floor((members - 1) / 2) / members,
     },
     { when: 'the warm pool is stopped', share: pooled > 0 ? lost(pooled, members + pooled) : 0 },
   ];

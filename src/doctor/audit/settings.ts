@@ -20,8 +20,8 @@ import {
 import { ASSUMED_SETTINGS, type RecoverySettings } from './recovery-settings.ts';
 
 export interface AuditedSettings {
-  readonly chain: RecoverySettings;
-  readonly told: SettingDescriptions;
+  readonly recovery: RecoverySettings;
+  readonly descriptions: SettingDescriptions;
   readonly names: RemedyNames;
   readonly unread: readonly Unread[];
 }
@@ -45,8 +45,8 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   });
   take('its lifecycle hooks', hooks, hookSettings);
   take('its warm pool', pooled, (count) => ({
-    chain: { pooled: count },
-    told: { pooled: `there is a warm pool of ${count}` },
+    recovery: { pooled: count },
+    descriptions: { pooled: `there is a warm pool of ${count}` },
   }));
   take('the target groups', targetGroups, (all) => checkSettings(all, ids.length));
   take('the SSM agents', agents, (online) => {
@@ -57,8 +57,8 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   take('hosts, JVMs and members', hosts, (all) => hostSettings(all, fleet, isMute));
   take('Quorate itself', controller, controllerSettings);
   if (hosts.ok) unread.push(...unreadHosts(hosts.value, ids, fleet));
-  const { chain, told, names } = mergeParts(...parts);
-  if (chain.believesBalancer === true && chain.isDeployed === true && chain.bootS === null) {
+  const { recovery, descriptions, names } = mergeParts(...parts);
+  if (recovery.believesBalancer === true && recovery.isDeployed === true && recovery.bootS === null) {
     unread.push({
       what: 'how long a member takes to start',
       why: 'Quorate has seen none start yet. HealthCheckGracePeriod has to be longer, or none ever will',
@@ -66,8 +66,8 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
     });
   }
   return {
-    chain: { ...ASSUMED_SETTINGS, ...chain },
-    told,
+    recovery: { ...ASSUMED_SETTINGS, ...recovery },
+    descriptions,
     names: { ...DEFAULT_NAMES, ...names, fleet: fleet.name, group: fleet.group, region: facts.region },
     unread,
   };
@@ -97,8 +97,8 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: AuditFacts): S
   const isOff = member.canary === null && !hasNone;
   return mergeParts(
     {
-      chain: { policy, asksPeers, namesStuck: !hasNone },
-      told: {
+      recovery: { policy, asksPeers, namesStuck: !hasNone },
+      descriptions: {
         policy: `a look every ${seconds(policy.tickEveryMs)}, silence is endured for ${seconds(policy.silenceToleranceMs)}, a wrong answer for ${seconds(policy.faultToleranceMs)}`,
       },
       // Members up to 3.9 respond to `node-state` with 400, and up to 4.0 that endpoint also depends on the cluster.
@@ -112,7 +112,7 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: AuditFacts): S
 const controllerSettings = ({ isDeployed, idleFor, isMute, bootsS }: ControllerFacts): SettingsPart => {
   const slow = bootsS.toSorted((a, b) => a - b)[Math.ceil(bootsS.length * SLOW_BOOT_QUANTILE) - 1] ?? null;
   return mergeParts(
-    { chain: { bootS: slow }, told: {} },
+    { recovery: { bootS: slow }, descriptions: {} },
     flag('isDeployed', isDeployed ? [] : ['none'], 'there is no deployment of this stage'),
     flag('isWatching', idleFor === null ? [] : [idleFor], idleFor ?? ''),
     isMute ? flag('namesStuck', ['mute'], 'no canary gets a connection to any member') : NOTHING,
@@ -130,14 +130,14 @@ const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
   const missing = suspended.filter((each) => REQUIRED_PROCESSES.includes(each));
   return mergeParts(
     {
-      chain: {
+      recovery: {
         members: instances.length,
         zoneMembers: Math.max(0, ...sizes),
         surplus: isProtected ? 0 : Math.max(0, desired - min),
         believesBalancer: checkTypes.includes('ELB'),
         graceS,
       },
-      told: {
+      descriptions: {
         zoneMembers: `all members are in ${[...zones.keys()].join(', ')}`,
         graceS: `HealthCheckGracePeriod is ${graceS} s`,
       },
@@ -151,7 +151,7 @@ const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
 /** A hook counts in the worst cases, but is no finding: it may be waiting for a safe cluster, and a shorter timeout would lose data. */
 const hookSettings = (hooks: readonly HookFacts[]): SettingsPart => {
   const timeouts = hooks.filter(({ isTermination }) => isTermination).map(({ timeoutS }) => timeoutS);
-  return { chain: { hookS: Math.max(0, ...timeouts) }, told: {} };
+  return { recovery: { hookS: Math.max(0, ...timeouts) }, descriptions: {} };
 };
 
 /** Hazelcast endpoints that wait for other members. */
@@ -168,13 +168,13 @@ const checkSettings = (groups: readonly TargetGroupFacts[], members: number): Se
     Math.max(healthyCount, Math.ceil((healthyPercent * members) / 100));
   const [opening = first] = groups.toSorted((a, b) => leastOf(b) - leastOf(a));
   return {
-    chain: {
+    recovery: {
       check: first.check,
       asksCluster: asking.length > 0,
       deregistrationS: slowest.deregistrationS,
       healthyLeast: leastOf(opening),
     },
-    told: {
+    descriptions: {
       check: `${first.name} is checked every ${intervalS} s, time-out ${timeoutS} s, unhealthy after ${failures} failures, healthy after ${successes} good answers`,
       asksCluster: `${asking[0]?.name ?? ''} is checked by GET ${asking[0]?.path ?? ''}`,
       deregistrationS: `${slowest.name} drains for ${slowest.deregistrationS} s`,

@@ -79,32 +79,37 @@ const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySetting
 };
 
 /** Adds the final check to `untilToleranceEnds`. Peers or the load balancer must confirm that a host is unreachable. */
-const untilDecision = (chain: RecoverySettings, fault: Fault): RecoveryStages => {
-  const own = untilToleranceEnds(chain, fault);
+const untilDecision = (recovery: RecoverySettings, fault: Fault): RecoveryStages => {
+  const own = untilToleranceEnds(recovery, fault);
   const balancerStages = [
-    stage("the load balancer's check", slowest(chain.check)),
+    stage("the load balancer's check", slowest(recovery.check)),
     stage('the next reading of it', REREAD_S),
   ];
-  const needsBalancer = fault === 'vanishes' && !(chain.asksPeers && chain.namesStuck);
+  const needsBalancer = fault === 'vanishes' && !(recovery.asksPeers && recovery.namesStuck);
   const path = needsBalancer && lengthOf(balancerStages) > lengthOf(own) ? balancerStages : own;
-  return [...path, stage('the last look', chain.policy.lastLookDeadlineMs / 1000)];
+  return [...path, stage('the last look', recovery.policy.lastLookDeadlineMs / 1000)];
 };
 
-export const canQuorateAct = (chain: RecoverySettings): boolean =>
-  chain.isDeployed && chain.acts && chain.isTagged && chain.isWatching && chain.isReadable && chain.members > 1;
+export const canQuorateAct = (recovery: RecoverySettings): boolean =>
+  recovery.isDeployed &&
+  recovery.acts &&
+  recovery.isTagged &&
+  recovery.isWatching &&
+  recovery.isReadable &&
+  recovery.members > 1;
 
-const byQuorate = (chain: RecoverySettings, fault: Fault): RecoveryStages | null => {
-  if (!canQuorateAct(chain) || (fault === 'stuck' && !chain.namesStuck)) return null;
-  if (fault === 'dies' || fault === 'restarts') return untilToleranceEnds(chain, fault);
+const byQuorate = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
+  if (!canQuorateAct(recovery) || (fault === 'stuck' && !recovery.namesStuck)) return null;
+  if (fault === 'dies' || fault === 'restarts') return untilToleranceEnds(recovery, fault);
   const commandStages = [
-    ...untilDecision(chain, fault),
+    ...untilDecision(recovery, fault),
     stage('the order to a host', DISPATCH_S),
     stage('the other members let go', DROPPED_S),
   ];
-  const canKill = fault !== 'vanishes' && chain.hasAgents && chain.showsProcess;
-  if (canKill) return [...commandStages, stage('evidence', chain.policy.captureMs / 1000)];
+  const canKill = fault !== 'vanishes' && recovery.hasAgents && recovery.showsProcess;
+  if (canKill) return [...commandStages, stage('evidence', recovery.policy.captureMs / 1000)];
   // Hosts do not fence a peer in a fleet of two, because that peer is half of the fleet.
-  return chain.hasAgents && chain.canRefuse && chain.members > 2 ? commandStages : null;
+  return recovery.hasAgents && recovery.canRefuse && recovery.members > 2 ? commandStages : null;
 };
 
 // Recovery without Quorate
@@ -115,12 +120,12 @@ const byHazelcast = ({ heartbeatS }: RecoverySettings): RecoveryStages => [
   stage('its next comparison', HEARTBEAT_INTERVAL_S),
 ];
 
-const byAutoScaling = (chain: RecoverySettings): RecoveryStages | null => {
-  const { check, deregistrationS, hookS, stopS, members, bootS } = chain;
-  if (!chain.believesBalancer || !chain.replaces) return null;
+const byAutoScaling = (recovery: RecoverySettings): RecoveryStages | null => {
+  const { check, deregistrationS, hookS, stopS, members, bootS } = recovery;
+  if (!recovery.believesBalancer || !recovery.replaces) return null;
   const noticed = slowest(check);
   // All targets fail a cluster-wide check together, and Auto Scaling replaces them one by one.
-  const healthyFirst = chain.asksCluster ? members - 1 : 0;
+  const healthyFirst = recovery.asksCluster ? members - 1 : 0;
   const each = noticed + deregistrationS + LAUNCH_S + (bootS ?? 0);
   return [
     stage("the load balancer's check", noticed),
@@ -132,30 +137,30 @@ const byAutoScaling = (chain: RecoverySettings): RecoveryStages | null => {
 };
 
 /** Auto Scaling replaces a member whose process is only restarting, unless Quorate suspends its health checks. */
-const isRestartCutShort = (chain: RecoverySettings): boolean => {
-  const { believesBalancer, replaces, bootS, check } = chain;
+const isRestartCutShort = (recovery: RecoverySettings): boolean => {
+  const { believesBalancer, replaces, bootS, check } = recovery;
   if (!believesBalancer || !replaces || bootS === null) return false;
-  return bootS > check.intervalS * check.failures && !canQuorateAct(chain);
+  return bootS > check.intervalS * check.failures && !canQuorateAct(recovery);
 };
 
 /** The load balancer routes the failed member's requests to other members. */
 const byBalancer = ({ check, healthyLeast, members }: RecoverySettings): RecoveryStages | null =>
   healthyLeast > members - 1 ? null : [stage("the load balancer's check", slowest(check))];
 
-const fastestPath = (chain: RecoverySettings, fault: Fault): RecoveryStages | null => {
+const fastestPath = (recovery: RecoverySettings, fault: Fault): RecoveryStages | null => {
   switch (fault) {
     case 'dies':
     case 'restarts':
-      return shortest([byQuorate(chain, fault), byBalancer(chain)]);
+      return shortest([byQuorate(recovery, fault), byBalancer(recovery)]);
     case 'stuck':
-      return shortest([byQuorate(chain, fault), byAutoScaling(chain)]);
+      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery)]);
     case 'hangs':
-      return shortest([byQuorate(chain, fault), byAutoScaling(chain), byHazelcast(chain)]);
+      return shortest([byQuorate(recovery, fault), byAutoScaling(recovery), byHazelcast(recovery)]);
     case 'vanishes':
       // Terminating an unreachable host closes no connections, so Auto Scaling does not help the other members.
-      return shortest([byQuorate(chain, fault), byHazelcast(chain)]);
+      return shortest([byQuorate(recovery, fault), byHazelcast(recovery)]);
     case 'metaspace':
-      return outOfMetaspace(chain);
+      return outOfMetaspace(recovery);
   }
 };
 
@@ -163,33 +168,33 @@ const fastestPath = (chain: RecoverySettings, fault: Fault): RecoveryStages | nu
  * Without a Metaspace limit the host runs out of memory and stops responding. With a limit the JVM either exits or
  * fails indefinitely.
  */
-const outOfMetaspace = (chain: RecoverySettings): RecoveryStages | null => {
-  if (!chain.limitsMetaspace) return fastestPath(chain, 'vanishes');
-  const endures = shortest([byQuorate(chain, 'metaspace'), byAutoScaling(chain)]);
-  if (!chain.endsOutOfMemory) return endures;
-  const ends = fastestPath(chain, 'dies');
-  const dumped = ends && [stage('the heap dump', chain.heapDumpS), ...ends];
-  return chain.heapDumpS > 0 ? shortest([dumped, endures, byHazelcast(chain)]) : ends;
+const outOfMetaspace = (recovery: RecoverySettings): RecoveryStages | null => {
+  if (!recovery.limitsMetaspace) return fastestPath(recovery, 'vanishes');
+  const endures = shortest([byQuorate(recovery, 'metaspace'), byAutoScaling(recovery)]);
+  if (!recovery.endsOutOfMemory) return endures;
+  const ends = fastestPath(recovery, 'dies');
+  const dumped = ends && [stage('the heap dump', recovery.heapDumpS), ...ends];
+  return recovery.heapDumpS > 0 ? shortest([dumped, endures, byHazelcast(recovery)]) : ends;
 };
 
-export const worstCase = (chain: RecoverySettings, fault: Fault): WorstCase => {
-  const path = fastestPath(chain, fault);
+export const worstCase = (recovery: RecoverySettings, fault: Fault): WorstCase => {
+  const path = fastestPath(recovery, fault);
   if (path === null) return { noticedS: null, relievedS: null, wholeS: null, weakest: null };
   const relievedS = lengthOf(path);
   const [first] = path;
-  const isOurs = byQuorate(chain, fault) !== null;
+  const isOurs = byQuorate(recovery, fault) !== null;
   return {
-    noticedS: isOurs ? Math.min(relievedS, lengthOf(untilDecision(chain, fault))) : (first?.s ?? 0),
+    noticedS: isOurs ? Math.min(relievedS, lengthOf(untilDecision(recovery, fault))) : (first?.s ?? 0),
     relievedS,
-    wholeS: recoveredAfter(chain, fault, relievedS),
+    wholeS: recoveredAfter(recovery, fault, relievedS),
     weakest: path.toSorted((a, b) => b.s - a.s)[0] ?? null,
   };
 };
 
-const recoveredAfter = (chain: RecoverySettings, fault: Fault, relievedS: number): number | null => {
-  const { believesBalancer, bootS, graceS, replaces, check, deregistrationS, hookS } = chain;
+const recoveredAfter = (recovery: RecoverySettings, fault: Fault, relievedS: number): number | null => {
+  const { believesBalancer, bootS, graceS, replaces, check, deregistrationS, hookS } = recovery;
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
-  const isBack = fault === 'restarts' && !isRestartCutShort(chain);
+  const isBack = fault === 'restarts' && !isRestartCutShort(recovery);
   if (isBack) return Math.max(relievedS, startedS);
   // A new instance that is marked unhealthy before it has started is replaced, and so is every successor.
   const neverStarts = believesBalancer && bootS !== null && graceS < bootS;
@@ -199,4 +204,4 @@ const recoveredAfter = (chain: RecoverySettings, fault: Fault, relievedS: number
 };
 
 /** The settings when Quorate is paused, in shadow mode or broken. */
-export const withoutQuorate = (chain: RecoverySettings): RecoverySettings => ({ ...chain, isWatching: false });
+export const withoutQuorate = (recovery: RecoverySettings): RecoverySettings => ({ ...recovery, isWatching: false });

@@ -84,7 +84,7 @@ export const createRecorder = (parts: RecorderParts): Recorder => {
     record: (tick) => {
       try {
         buffer.add(tickLine(tick, previous), tick.policy);
-        previous = tick.stepped.state;
+        previous = tick.decision.state;
         collector?.follow(tick);
       } catch (error) {
         warn(error);

@@ -75,11 +75,11 @@ export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: P
       continue;
     }
     const policy = { ...DEFAULT_POLICY, ...header?.policy };
-    const stepped = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
-    replayedState = stepped?.state ?? null;
-    if (stepped === null) counts.unreadable += 1;
-    else if (isSameDecision(entry.plan, stepped.plan)) counts.identical += 1;
-    else difference = differenceAt(entry, stepped);
+    const decision = stepOver(profile ? withProfile(policy, profile) : policy, entry, replayedState);
+    replayedState = decision?.state ?? null;
+    if (decision === null) counts.unreadable += 1;
+    else if (isSameDecision(entry.plan, decision.plan)) counts.identical += 1;
+    else difference = differenceAt(entry, decision);
   }
   return { fleet: header?.fleet ?? '', recordedBy: header?.quorate ?? null, ...counts, difference };
 };

@@ -8,7 +8,7 @@ import type { RecordedTick, RecordedVerdict } from './format.ts';
 
 /** @param previous what `step` returned in the previous tick of this invocation */
 export const tickLine = (tick: TickRecord, previous: State | null): RecordedTick => {
-  const { before, observation, stepped, report } = tick;
+  const { before, observation, decision, report } = tick;
   const { outcome } = report;
   return {
     type: 'tick',
@@ -18,7 +18,7 @@ export const tickLine = (tick: TickRecord, previous: State | null): RecordedTick
     changed: previous === null ? undefined : changedFields(previous, before),
     state: { ...before },
     observation: { ...observation },
-    plan: stepped.plan,
+    plan: decision.plan,
     outcome: outcome?.kind === 'acted' ? { ...outcome, outcomes: [...outcome.outcomes] } : outcome,
     verdict: verdictOf(tick),
   };
@@ -30,10 +30,10 @@ const changedFields = (previous: State, next: State): string[] => {
   return [...new Set([...was.keys(), ...is.keys()])].filter((key) => was.get(key) !== is.get(key));
 };
 
-const verdictOf = ({ before, stepped, report }: TickRecord): RecordedVerdict => {
+const verdictOf = ({ before, decision, report }: TickRecord): RecordedVerdict => {
   const { cluster, nodes, incident, message, failover } = report;
   const other = oppositeGroup(before.active);
-  const standby = failover === null ? [] : Object.entries(stepped.state.sides[other].nodes);
+  const standby = failover === null ? [] : Object.entries(decision.state.sides[other].nodes);
   return {
     cluster: cluster.condition,
     because: cluster.because,

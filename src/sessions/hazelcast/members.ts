@@ -5,7 +5,7 @@
 
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
-import { connectToSingleMember } from './connect-alone.ts';
+import { connectToSingleMember } from './connect-member.ts';
 import { createDeadlines, type Deadlines } from './deadlines.ts';
 import { dataOf, invokeOnMember, type LibraryMessage, library, type SingleMemberClient, type Uuid } from './wire.ts';
 

@@ -1,7 +1,7 @@
 /** The probe that checks whether backups are in sync, at startup and after a join. Runs in `npm run test:versions`. */
 import { describe, expect, it } from 'vitest';
 import { eventually, type Member } from './cluster.ts';
-import { healthOf, memberResponsesOf } from './observer.ts';
+import { healthOf, memberResponsesOf } from './prober.ts';
 import { RELEASES, type Release, withElements, withoutRest } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
 import { type ClusterFixture, SOON_MS, useClusterFixture } from './stage.ts';

@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest';
 import type { ProbeResponses } from '../../../src/prober/evaluate/responses.ts';
 import { expectPartialStall } from './cases/stuck.ts';
 import { eventually, type Member } from './cluster.ts';
-import { canaryOf, crossingOf, memberResponsesOf } from './observer.ts';
+import { canaryOf, crossingOf, memberResponsesOf } from './prober.ts';
 import { RELEASES, withElements, withoutRest, withPartitionThreads } from './releases.ts';
 import { isMissing, selectedClientReleases } from './selection.ts';
 import { SOON_MS, useClusterFixture } from './stage.ts';

@@ -7,7 +7,7 @@ import { clientCases } from './cases/client.ts';
 import { healthyCases } from './cases/healthy.ts';
 import { hungCases } from './cases/hung.ts';
 import { killedCases } from './cases/killed.ts';
-import { proberCases } from './cases/observers.ts';
+import { proberCases } from './cases/probers.ts';
 import { stuckByClient, stuckByRest, stuckUndetectable } from './cases/stuck.ts';
 import { RELEASES, type Release } from './releases.ts';
 import { type ClusterFixture, useClusterFixture } from './stage.ts';

@@ -7,9 +7,9 @@ import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { type Cluster, eventually, hostNameOf, type Member, startCluster } from './cluster.ts';
+import { actionsIn, lastDiagnoses, MANY_ROUNDS, startWatcher, type Watcher } from './controller.ts';
 import { CLUSTER, PORT, RELEASES, type Release } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
-import { actionsIn, lastDiagnoses, MANY_ROUNDS, startWatcher, type Watcher } from './watcher.ts';
 
 const newest = RELEASES.at(-1) as Release;
 /** The second octet of 127.x.0.0/16. */

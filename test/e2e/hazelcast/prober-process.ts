@@ -1,7 +1,7 @@
 /** Runs one round for each line on standard input, and prints the canary results. Arguments: release, members. */
 import { createInterface } from 'node:readline';
 import type { InstanceRef } from '../../../src/core/model/observed/identity.ts';
-import { canaryOf, createClusterProber } from './observer.ts';
+import { canaryOf, createClusterProber } from './prober.ts';
 import { RELEASES } from './releases.ts';
 
 const [, , version, members = '[]'] = process.argv;

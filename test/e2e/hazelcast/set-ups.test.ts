@@ -9,9 +9,9 @@ import { describe, expect, it } from 'vitest';
 import type { StepResult } from '../../../src/core/step.ts';
 import { makeCertificate } from '../../support/members/certificate.ts';
 import { type Cluster, type Member, startCluster } from './cluster.ts';
+import { APPLICATION_PORT, actionsIn, lastDiagnoses, startWatcher, type Watcher } from './controller.ts';
 import { PORT, RELEASES, type Release, withoutRest, withPartitionThreads } from './releases.ts';
 import { isMissing, isThorough } from './selection.ts';
-import { APPLICATION_PORT, actionsIn, lastDiagnoses, startWatcher, type Watcher } from './watcher.ts';
 
 const newest = withoutRest(RELEASES.at(-1) as Release);
 /** The second octet of 127.x.0.0/16. */

@@ -1,7 +1,7 @@
 /** The fixture that the cases of one release share: three members and one prober. */
 import { afterAll, beforeAll } from 'vitest';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
-import { type ClusterProber, canaryOf, createClusterProber } from './observer.ts';
+import { type ClusterProber, canaryOf, createClusterProber } from './prober.ts';
 import type { Release } from './releases.ts';
 
 /** A member that returns or leaves is detected at once, but the machine may be busy. */

@@ -4,11 +4,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { UnservedData } from '../../../src/core/model/observed/probes.ts';
 import { probeResultsOf } from '../../../src/prober/evaluate/results.ts';
 import { type Cluster, eventually, type Member, startCluster } from './cluster.ts';
-import { type ClusterProber, createClusterProber } from './observer.ts';
+import { startWatcher } from './controller.ts';
+import { type ClusterProber, createClusterProber } from './prober.ts';
 import { RELEASES, type Release, withElements, withoutRest } from './releases.ts';
 import { isMissing, selectedClientReleases, selectedReleases } from './selection.ts';
 import { SOON_MS, useClusterFixture } from './stage.ts';
-import { startWatcher } from './watcher.ts';
 
 /** The second octet of 127.x.0.0/16. */
 const NET = { lite: 130, protected: 140, unreadable: 150 };

@@ -30,18 +30,18 @@ const watch = (sights: ResponsesOverTime, untilMs: number, policy: Policy = POLI
   const told: { ms: number; because: string; instanceId: string }[] = [];
   const messages: string[] = [];
   for (let ms = 5_000; ms <= untilMs; ms += 5_000) {
-    const stepped = w.play([{ fromMs: T0 + ms, scene: { sights: sights(ms) } }], T0 + ms, {
+    const decision = w.play([{ fromMs: T0 + ms, scene: { sights: sights(ms) } }], T0 + ms, {
       state,
       policy,
     })[0]!;
     const observation = w.observationAt(T0 + ms, { sights: sights(ms) });
-    const { state: notifiedState, message } = tellPeople({ policy, stepped, observation }, stepped.state);
+    const { state: notifiedState, message } = tellPeople({ policy, decision, observation }, decision.state);
     state = notifiedState;
     if (message !== null) messages.push(`${message.moment} ${message.topic}`);
-    for (const { instanceId, to, because } of stepped.changes) {
+    for (const { instanceId, to, because } of decision.changes) {
       if (to === 'Impaired' && instanceId !== null) told.push({ ms, because, instanceId });
     }
-    if (stepped.plan.kind === 'act') return { atMs: ms, plan: stepped.plan, told, messages };
+    if (decision.plan.kind === 'act') return { atMs: ms, plan: decision.plan, told, messages };
   }
   return { atMs: null, plan: null, told, messages, state };
 };

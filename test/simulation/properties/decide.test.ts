@@ -135,7 +135,7 @@ const outcomeOf = (
 interface Moved {
   readonly before: State;
   readonly observation: Observation;
-  readonly stepped: StepResult;
+  readonly decision: StepResult;
 }
 
 const HEALTHY: w.Scene = {
@@ -153,15 +153,15 @@ const stepsOfStory = ({ moments, illnesses, outcomes }: Story): readonly Moved[]
     nowMs += each.afterMs;
     const before = state;
     const observation = observationOf(nowMs, index, { moment: each, illnesses });
-    const stepped = step(POLICY, before, observation);
-    state = stepped.state;
-    if (stepped.plan.kind === 'act') {
+    const decision = step(POLICY, before, observation);
+    state = decision.state;
+    if (decision.plan.kind === 'act') {
       const was = outcomes[acts % outcomes.length] ?? 'done';
-      const came = outcomeOf(stepped.plan, was, isNew(before, stepped.state), nowMs);
+      const came = outcomeOf(decision.plan, was, isNew(before, decision.state), nowMs);
       acts += 1;
       if (came !== null) state = recordOutcome(POLICY, state, came, nowMs);
     }
-    return { before, observation, stepped };
+    return { before, observation, decision };
   });
 };
 
@@ -195,7 +195,7 @@ const everyStep = (check: (moved: Moved) => void): void => {
 describe('every decision', () => {
   it('is exercised here with evictions, blocks and rollbacks, or the other properties mean nothing', () => {
     const kinds = new Set<string>();
-    everyStep(({ stepped: { plan } }) => {
+    everyStep(({ decision: { plan } }) => {
       if (plan.kind === 'act') for (const { kind } of plan.acts) kinds.add(kind);
       else if (plan.kind === 'hold') for (const { rail } of plan.holds) kinds.add(rail);
     });
@@ -205,10 +205,10 @@ describe('every decision', () => {
   });
 
   it('is the same for the same input, also after a round trip through JSON (I7)', () => {
-    everyStep(({ before, observation, stepped }) => {
+    everyStep(({ before, observation, decision }) => {
       const copy = JSON.parse(JSON.stringify({ before, observation })) as Moved;
-      expectSame(step(POLICY, copy.before, copy.observation), stepped);
-      expectSame(JSON.parse(JSON.stringify(stepped.state)), stepped.state);
+      expectSame(step(POLICY, copy.before, copy.observation), decision);
+      expectSame(JSON.parse(JSON.stringify(decision.state)), decision.state);
     });
   });
 
@@ -231,8 +231,8 @@ describe('every decision', () => {
   });
 
   it('is no more disruptive when less is known', () => {
-    everyStep(({ before, observation, stepped }) => {
-      if (isDisruptive(stepped.plan)) return;
+    everyStep(({ before, observation, decision }) => {
+      if (isDisruptive(decision.plan)) return;
       for (const n of NUMBERS) {
         const rounds = observation.rounds.map((round) => without(round, w.idOf(n)));
         expect(isDisruptive(step(POLICY, before, { ...observation, rounds }).plan)).toBe(false);
@@ -241,7 +241,7 @@ describe('every decision', () => {
   });
 
   it('acts on recorded victims, and begins one eviction at a time, under an increasing fencing token (I1, I6)', () => {
-    everyStep(({ before, stepped: { plan, state } }) => {
+    everyStep(({ before, decision: { plan, state } }) => {
       expect(state.fence - before.fence).toBeGreaterThanOrEqual(0);
       expect(state.fence - before.fence).toBeLessThanOrEqual(1);
       if (plan.kind !== 'act' || !isDisruptive(plan)) return;
@@ -255,7 +255,7 @@ describe('every decision', () => {
   });
 
   it('begins only on instances of the fleet, and preserves quorum (I3, I11)', () => {
-    everyStep(({ before, observation, stepped: { plan, state, cluster } }) => {
+    everyStep(({ before, observation, decision: { plan, state, cluster } }) => {
       if (plan.kind !== 'act' || !isDisruptive(plan)) return;
       if (state.fence === before.fence || !observation.inventory.ok) return;
       // The same plan may lift an earlier fence and query a host.

@@ -190,10 +190,10 @@ export const play = (story: Story): StoryResult => {
   let state = INITIAL_STATE;
   for (let s = FIRST_S; s <= story.untilS; s += 1) {
     if (s >= gap[0] && s < gap[1]) continue;
-    const stepped = step(policy, state, observe(s));
-    const { plan } = stepped;
-    steps.push(stepped);
-    state = hosts.asked(stepped, s);
+    const decision = step(policy, state, observe(s));
+    const { plan } = decision;
+    steps.push(decision);
+    state = hosts.asked(decision, s);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act) => perform(s, act.kind, w.instanceOf(act)));
     state = recordOutcome(policy, state, { kind: 'acted', confirmed: plan.lastLook, outcomes }, w.T0 + 1_000 * s);

@@ -174,8 +174,8 @@ export const ways = (...cut: readonly (readonly [number, number])[]): Scene => {
 export const instanceOf = (act: Action): InstanceId | null => ('target' in act ? act.target.instanceId : null);
 
 /** The state of the active group after a step. */
-export const activeGroupAfter = (stepped: { readonly state: State } | undefined): GroupState | undefined =>
-  stepped === undefined ? undefined : activeGroupState(stepped.state);
+export const activeGroupAfter = (decision: { readonly state: State } | undefined): GroupState | undefined =>
+  decision === undefined ? undefined : activeGroupState(decision.state);
 
 /** Applies `change` to the state of the active group. */
 export const withActiveGroup = (state: State, change: Partial<GroupState>): State =>
@@ -199,9 +199,9 @@ export const play = (
   let current = state;
   for (let nowMs = scenes[0]?.fromMs ?? T0; nowMs <= untilMs; nowMs += everyMs) {
     const { scene } = scenes.findLast(({ fromMs }) => fromMs <= nowMs) ?? scenes[0]!;
-    const stepped = step(policy, current, observationAt(nowMs, scene));
-    current = stepped.state;
-    steps.push({ ...stepped, nowMs });
+    const decision = step(policy, current, observationAt(nowMs, scene));
+    current = decision.state;
+    steps.push({ ...decision, nowMs });
   }
   return steps;
 };

@@ -111,12 +111,12 @@ describe("an operator's command", () => {
     ],
   ])('%s is refused, with the safety rule', (_, detail, given) => {
     const { scene, state = w.quorate(), policy = POLICY } = given(w.quorate());
-    const stepped = step(policy, state, w.observationAt(T0 + 2_000, scene));
-    expect(stepped.state.orders.at(-1)).toMatchObject({
+    const decision = step(policy, state, w.observationAt(T0 + 2_000, scene));
+    expect(decision.state.orders.at(-1)).toMatchObject({
       status: 'refused',
       detail: expect.stringMatching(detail),
     });
-    expect(stepped.plan.kind).not.toBe('act');
+    expect(decision.plan.kind).not.toBe('act');
   });
 
   it('waits briefly when no prober has results, and is refused if that persists', () => {

@@ -227,7 +227,7 @@ describe('explain', () => {
       atMs: T0,
     } as const;
     const asked = evaluateScene({ ...HEALTHY_THREE, more: { orders: [order] } });
-    const { state } = asked.stepped;
+    const { state } = asked.decision;
     const instances = [instance(1), instance(2), instance(3, { lifecycle: 'Standby' })];
     const begun = evaluateScene({ ...HEALTHY_THREE, instances }, { state, nowMs: T0 + 2_000 });
 
@@ -249,7 +249,7 @@ describe('explain', () => {
     const evaluation = evaluateScene({ ...HEALTHY_THREE, more: { orders: [order] } });
     const undecided = {
       ...evaluation,
-      stepped: { ...evaluation.stepped, plan: { kind: 'watch', nextCheckAtMs: T0 } as const },
+      decision: { ...evaluation.decision, plan: { kind: 'watch', nextCheckAtMs: T0 } as const },
     };
 
     expect(third(undecided).next).toBe('the command to replace it is decided at the next tick');

@@ -52,7 +52,7 @@ const evaluationAt = (tick: TickRecord): FleetEvaluation => ({
   ...tick,
   fleet: 'api',
   row: rowOf(tick),
-  stepped: step(tick.policy, tick.before, tick.observation),
+  decision: step(tick.policy, tick.before, tick.observation),
 });
 
 const oneLine = (lines: readonly string[]): string => lines.join(' ').replaceAll(/\s+/g, ' ');
@@ -80,7 +80,7 @@ const history = (ticks: Ticks): string => {
 };
 
 const recordingOf = (ticks: Ticks) => {
-  const lines = ticks.map((tick, at) => tickLine(tick, ticks[at - 1]?.stepped.state ?? null));
+  const lines = ticks.map((tick, at) => tickLine(tick, ticks[at - 1]?.decision.state ?? null));
   return readRecording([packed([headerOf('api', ticks[0]?.policy), ...lines])]);
 };
 

@@ -1,6 +1,6 @@
 /** Cases for 4.x and 5.x that need the Hazelcast client. */
 import { expect, it } from 'vitest';
-import { canaryOf, createClusterProber, healthOf } from '../observer.ts';
+import { canaryOf, createClusterProber, healthOf } from '../prober.ts';
 import type { ClusterFixture } from '../stage.ts';
 
 export const clientCases = ({ release, all }: ClusterFixture): void => {

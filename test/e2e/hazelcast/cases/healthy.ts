@@ -1,7 +1,7 @@
 /** Three healthy members, on every release line. */
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
-import { crossingOf, healthOf, memberResponsesOf, viewOf } from '../observer.ts';
+import { crossingOf, healthOf, memberResponsesOf, viewOf } from '../prober.ts';
 import { type ClusterFixture, expectedCanary, SOON_MS } from '../stage.ts';
 
 export const healthyCases = (stage: ClusterFixture): void => {

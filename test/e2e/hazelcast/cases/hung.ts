@@ -1,7 +1,7 @@
 /** One of three members hangs, and then resumes. */
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
-import { canaryOf, crossingOf, healthOf, memberResponsesOf, viewOf } from '../observer.ts';
+import { canaryOf, crossingOf, healthOf, memberResponsesOf, viewOf } from '../prober.ts';
 import { type ClusterFixture, expectedCanary, SOON_MS } from '../stage.ts';
 
 export const hungCases = (stage: ClusterFixture): void => {

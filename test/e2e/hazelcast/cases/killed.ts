@@ -1,7 +1,7 @@
 /** The third member is killed. */
 import { expect, it } from 'vitest';
 import { eventually } from '../cluster.ts';
-import { canaryOf, healthOf, viewOf } from '../observer.ts';
+import { canaryOf, healthOf, viewOf } from '../prober.ts';
 import { type ClusterFixture, expectedCanary, SOON_MS } from '../stage.ts';
 
 export const killedCases = (stage: ClusterFixture): void => {

@@ -10,7 +10,7 @@ import {
   memberResponsesOf,
   partitionOf,
   viewOf,
-} from '../observer.ts';
+} from '../prober.ts';
 import type { Release } from '../releases.ts';
 import { type ClusterFixture, SOON_MS } from '../stage.ts';
 

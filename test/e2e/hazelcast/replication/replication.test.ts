@@ -9,7 +9,7 @@ import { findSnapshot } from '../../../../src/sessions/snapshots/find.ts';
 import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
 import { takeSnapshot } from '../../../../src/sessions/snapshots/take-snapshot.ts';
 import { systemClock } from '../../../../src/system/clock.ts';
-import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket } from '../../../support/fakes/memory-snapshots.ts';
 import { eventually, loopbackAddress } from '../cluster.ts';
 import { isMissing } from '../selection.ts';
 import {

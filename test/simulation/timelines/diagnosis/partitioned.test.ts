@@ -337,13 +337,13 @@ describe('a member that no prober reaches', () => {
   });
 
   it('is Unreachable without another witness', () => {
-    const stepped = step(
+    const decision = step(
       POLICY,
       from([[1, seen('none')]], 20).at(-1)!.state,
       w.observationAt(T0 + 21_000, seen('none')),
     );
-    expect(stepped.nodes[2]?.condition).toBe('Unreachable');
-    expect(stepped.plan.kind).toBe('watch');
+    expect(decision.nodes[2]?.condition).toBe('Unreachable');
+    expect(decision.plan.kind).toBe('watch');
   });
 });
 

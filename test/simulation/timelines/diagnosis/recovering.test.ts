@@ -26,9 +26,9 @@ const until = (
 ): (StepResult & { readonly s: number }) | null => {
   let current = state;
   for (let s = fromS; s <= toS; s += 1) {
-    const stepped = step(POLICY, current, w.observationAt(atS(s), shown(s)));
-    if (stepped.plan.kind === 'act') return { ...stepped, s };
-    current = stepped.state;
+    const decision = step(POLICY, current, w.observationAt(atS(s), shown(s)));
+    if (decision.plan.kind === 'act') return { ...decision, s };
+    current = decision.state;
   }
   return null;
 };
@@ -104,9 +104,9 @@ describe('the failure time', () => {
     ] as const;
     let state = w.quorate();
     for (const [s, sight] of looks) {
-      const stepped = step(POLICY, state, w.observationAt(atS(s), withVictim(sight)));
-      expect(stepped.plan.kind).toBe('watch');
-      state = stepped.state;
+      const decision = step(POLICY, state, w.observationAt(atS(s), withVictim(sight)));
+      expect(decision.plan.kind).toBe('watch');
+      state = decision.state;
     }
   });
 
@@ -136,9 +136,9 @@ describe('the failure time', () => {
     const sizes: number[] = [];
     for (let s = 1; s < 120; s += 1) {
       const bad = s <= 15 ? ALL : [1, 2 + (s % 4)];
-      const stepped = step(policy, state, w.observationAt(atS(s), scene(bad)));
-      state = stepped.state;
-      sizes.push(stepped.cluster.core.length);
+      const decision = step(policy, state, w.observationAt(atS(s), scene(bad)));
+      state = decision.state;
+      sizes.push(decision.cluster.core.length);
     }
     expect(Math.min(...sizes.slice(30))).toBe(3);
   });
@@ -220,9 +220,9 @@ describe('two probers', () => {
     let state = w.quorate();
     const conditions: (string | undefined)[] = [];
     for (let s = 1; s <= 25; s += 1) {
-      const stepped = step(SHADOW, state, w.observationAt(atS(s), shown(s)));
-      state = stepped.state;
-      conditions.push(stepped.nodes[2]?.condition);
+      const decision = step(SHADOW, state, w.observationAt(atS(s), shown(s)));
+      state = decision.state;
+      conditions.push(decision.nodes[2]?.condition);
     }
     // The prober resets five seconds after the last failure that it saw.
     expect(conditions.slice(12, 17)).toEqual(['Healthy', 'Zombie', 'Zombie', 'Zombie', 'Unreachable']);
@@ -257,14 +257,14 @@ describe('ticks', () => {
     while (nowMs < atS(16)) {
       const isSick = nowMs < atS(10.4);
       const tookMs = isSick ? 500 : 5;
-      const stepped = step(POLICY, state, {
+      const decision = step(POLICY, state, {
         ...w.observationAt(nowMs + tookMs, isSick ? withVictim(w.hung) : w.HEALTHY_THREE),
         dueAtMs: nowMs,
         startedAtMs: nowMs,
       });
-      state = stepped.state;
+      state = decision.state;
       ticks += 1;
-      nowMs = Math.max(stepped.plan.nextCheckAtMs, nowMs + tookMs);
+      nowMs = Math.max(decision.plan.nextCheckAtMs, nowMs + tookMs);
     }
     expect(ticks).toBeLessThan(30);
   });

@@ -144,9 +144,9 @@ describe('the load balancer as a witness', () => {
       }));
       const [seeing, blind] = scene.more!.rounds as readonly Round[];
       const rounds = [{ ...seeing!, crossings: told } as Round, blind!];
-      const stepped = step(POLICY, state, w.observationAt(nowMs, { ...scene, more: { rounds } }));
-      state = stepped.state;
-      if (stepped.plan.kind === 'act') acts.push(s);
+      const decision = step(POLICY, state, w.observationAt(nowMs, { ...scene, more: { rounds } }));
+      state = decision.state;
+      if (decision.plan.kind === 'act') acts.push(s);
     }
     expect(acts[0]).toBe(11);
   });

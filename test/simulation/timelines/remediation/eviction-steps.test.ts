@@ -235,9 +235,9 @@ describe('the eviction sequence', () => {
   });
 
   it('reports that it diagnoses again after a crash and a gap', () => {
-    const stepped = next(start().state, T0 + 30_000, withVictim(w.hung));
-    expect(acts(stepped.plan)).toEqual([]);
-    expect(describeProgress(stepped)).toContain('eviction 1 of i-3 was interrupted and is being re-evaluated');
+    const decision = next(start().state, T0 + 30_000, withVictim(w.hung));
+    expect(acts(decision.plan)).toEqual([]);
+    expect(describeProgress(decision)).toContain('eviction 1 of i-3 was interrupted and is being re-evaluated');
   });
 
   it('registers a recovered member again after a crash between commit and action', () => {

@@ -87,9 +87,9 @@ const play = ({ size, sickAtS, sick = w.hung, untilS, ...more }: Story): Timelin
   let state = w.play([{ fromMs: T0 - 20_000, scene: sceneAt(-20) }], T0, { policy }).at(-1)!.state;
   for (let s = 1; s <= untilS; s += 1) {
     const nowMs = T0 + s * 1_000;
-    const stepped = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
-    const { plan } = stepped;
-    state = hosts.asked(stepped, s);
+    const decision = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
+    const { plan } = decision;
+    state = hosts.asked(decision, s);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act): ActionOutcome => {
       const instanceId = w.instanceOf(act);

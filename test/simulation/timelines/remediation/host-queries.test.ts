@@ -29,11 +29,11 @@ const play = (
     const commands = answered === undefined ? [] : [w.result(3, `command-${answered}`, said)];
     const seen = s >= healsAtS ? w.works(1, 2, 3) : s < silentS ? unserved(s) : sight;
     const scene = { ...w.withVictim(seen), more: { commands } };
-    const stepped = step(policy, state, w.observationAt(T0 + s * 1_000, scene));
-    if (w.actionKindsOf(stepped.plan).includes('kill')) return { askedS, killedS: s };
-    const names = stepped.questions.map(({ target }) => [target.instanceId, `command-${s}`]);
+    const decision = step(policy, state, w.observationAt(T0 + s * 1_000, scene));
+    if (w.actionKindsOf(decision.plan).includes('kill')) return { askedS, killedS: s };
+    const names = decision.questions.map(({ target }) => [target.instanceId, `command-${s}`]);
     if (names.length > 0) askedS.push(s);
-    state = withQueryCommandIds(stepped.state, Object.fromEntries(names));
+    state = withQueryCommandIds(decision.state, Object.fromEntries(names));
   }
   return { askedS, killedS: null };
 };
@@ -111,14 +111,14 @@ describe('a healthy member without memory metrics', () => {
       const commands = [1, 2, 3].map((n) =>
         w.result(n, `command-${n}-${s - 5}`, { status: 'succeeded', detail: words(s) }),
       );
-      const stepped = step(policy, state, w.observationAt(T0 + s * 1_000, { sights, more: { commands } }));
-      if (stepped.plan.kind === 'act') return { askedS, state: stepped.state, plan: stepped.plan };
-      const names = stepped.questions.map(({ target }) => {
+      const decision = step(policy, state, w.observationAt(T0 + s * 1_000, { sights, more: { commands } }));
+      if (decision.plan.kind === 'act') return { askedS, state: decision.state, plan: decision.plan };
+      const names = decision.questions.map(({ target }) => {
         const n = target.instanceId.slice(2);
         return [target.instanceId, `command-${n}-${s}`];
       });
-      if (stepped.questions.some(({ target }) => target.instanceId === 'i-3')) askedS.push(s);
-      state = withQueryCommandIds(stepped.state, Object.fromEntries(names));
+      if (decision.questions.some(({ target }) => target.instanceId === 'i-3')) askedS.push(s);
+      state = withQueryCommandIds(decision.state, Object.fromEntries(names));
     }
     return { askedS, state, plan: null };
   };

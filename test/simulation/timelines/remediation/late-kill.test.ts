@@ -35,10 +35,10 @@ const asked = (lastS: number, answer: (atS: number) => ActionOutcome): Readonly<
   let state = confirmed();
   for (let s = 13; s <= lastS; s += 1) {
     const atMs = T0 + s * 1_000;
-    const stepped = step(POLICY, state, w.observationAt(atMs, withVictim(w.hung)));
-    plans[s] = stepped.plan;
-    const outcomes = w.actionKindsOf(stepped.plan).includes('kill') ? [{ ...answer(s), finishedAtMs: atMs }] : [];
-    state = recordOutcome(POLICY, stepped.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
+    const decision = step(POLICY, state, w.observationAt(atMs, withVictim(w.hung)));
+    plans[s] = decision.plan;
+    const outcomes = w.actionKindsOf(decision.plan).includes('kill') ? [{ ...answer(s), finishedAtMs: atMs }] : [];
+    state = recordOutcome(POLICY, decision.state, { kind: 'acted', confirmed: false, outcomes }, atMs);
   }
   return plans;
 };
@@ -76,9 +76,9 @@ describe('the fence after a kill that was planned at 11 s', () => {
     for (let s = 14; s <= 20; s += 1) {
       const startedAtMs = T0 + (s - 1) * 1_000;
       const observation = w.observationAt(T0 + s * 1_000, sceneAt(s));
-      const stepped = step(policy, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
-      if (stepped.plan.kind === 'act') return `${s} ${w.actionKindsOf(stepped.plan).join()}`;
-      state = stepped.state;
+      const decision = step(policy, state, { ...observation, startedAtMs, dueAtMs: startedAtMs });
+      if (decision.plan.kind === 'act') return `${s} ${w.actionKindsOf(decision.plan).join()}`;
+      state = decision.state;
     }
     return null;
   };

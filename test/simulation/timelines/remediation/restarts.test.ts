@@ -87,9 +87,9 @@ const play = ({ size = 3, away, hangsAtS = {}, missing = {}, service, untilS, ..
   let sentence = '';
   for (let s = 1; s <= untilS; s += 1) {
     const nowMs = T0 + s * 1_000;
-    const stepped = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
-    const { plan } = stepped;
-    state = hosts.asked(stepped, s);
+    const decision = step(policy, state, w.observationAt(nowMs, sceneAt(s)));
+    const { plan } = decision;
+    state = hosts.asked(decision, s);
     sentence = JSON.stringify(plan.kind === 'hold' ? plan.holds : plan.kind);
     if (plan.kind !== 'act') continue;
     const outcomes = plan.acts.map((act): ActionOutcome => {

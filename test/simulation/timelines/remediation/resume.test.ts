@@ -97,12 +97,12 @@ describe('an eviction that was perhaps begun, of a member whose process is gone 
     const hosts = hostsThat(() => word);
     let state = committed();
     return Array.from({ length: 15 }, (_, n) => 60 + n).flatMap((s) => {
-      const stepped = next(state, T0 + s * 1_000, {
+      const decision = next(state, T0 + s * 1_000, {
         ...gone,
         more: { commands: hosts.answersAt(s) },
       });
-      state = hosts.asked(stepped, s);
-      return acts(stepped.plan);
+      state = hosts.asked(decision, s);
+      return acts(decision.plan);
     });
   };
 

@@ -56,9 +56,9 @@ const play = ({ failing, type, marked = [], unhealthy = () => [], untilS = 60, .
       ),
       inventory: { ...(type !== 'EC2' && { isCheckedByBalancer: true }), suspended },
     };
-    const [stepped] = w.play([{ fromMs: atS(s), scene }], atS(s), { state });
-    state = stepped!.state;
-    for (const act of stepped!.plan.kind === 'act' ? stepped!.plan.acts : []) {
+    const [decision] = w.play([{ fromMs: atS(s), scene }], atS(s), { state });
+    state = decision!.state;
+    for (const act of decision!.plan.kind === 'act' ? decision!.plan.acts : []) {
       acts.push([s, act]);
       if (act.kind === 'suspend' && more.missesSchedule) state = suspendedAt(s, state, more.missesSchedule(s));
       if (act.kind === 'suspend') suspended = [...new Set([...suspended, ...act.processes])];
@@ -154,10 +154,10 @@ describe("Auto Scaling's health checks", () => {
     const { nodes } = activeGroupState(w.quorate());
     const filling = { ...nodes['i-2']!, filling: { classes, heap: [] } };
     const before = w.withActiveGroup(w.quorate(), { nodes: { ...nodes, 'i-2': filling } });
-    const [stepped] = w.play([{ fromMs: atS(1), scene: w.HEALTHY_THREE }], atS(1), {
+    const [decision] = w.play([{ fromMs: atS(1), scene: w.HEALTHY_THREE }], atS(1), {
       state: before,
     });
-    expect(stepped?.nodes[1]?.condition).toBe('Impaired');
+    expect(decision?.nodes[1]?.condition).toBe('Impaired');
 
     const { acts } = play({ failing: from(5, 20), marked: [2], before });
     expect(acts[1]).toMatchObject([29, { kind: 'markHealthy', node: { instanceId: 'i-2' } }]);
@@ -188,7 +188,7 @@ describe("Auto Scaling's health checks", () => {
       active: 'green' as const,
       sides: { ...held.sides, green: held.sides.blue },
     };
-    const [stepped] = w.play([{ fromMs: atS(11), scene: w.HEALTHY_THREE }], atS(11), { state });
-    expect(stepped?.plan).toMatchObject({ acts: [{ kind: 'unsuspend', side: 'blue' }] });
+    const [decision] = w.play([{ fromMs: atS(11), scene: w.HEALTHY_THREE }], atS(11), { state });
+    expect(decision?.plan).toMatchObject({ acts: [{ kind: 'unsuspend', side: 'blue' }] });
   });
 });

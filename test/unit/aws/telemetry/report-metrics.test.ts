@@ -3,11 +3,11 @@ import { EMPTY_TALLY, emptied, metricsOf, tallied } from '../../../../src/aws/te
 import type { TickReport } from '../../../../src/controller/ports.ts';
 import { BLOCKED, QUIET } from '../../../support/aws/reports.ts';
 
-const valuesOf = (reports: readonly TickReport[], isFrugal = false): Record<string, unknown> => {
+const valuesOf = (reports: readonly TickReport[], isLowCost = false): Record<string, unknown> => {
   const tally = reports.reduce(tallied, EMPTY_TALLY);
   const last = reports.at(-1) ?? QUIET;
   return Object.fromEntries(
-    metricsOf(last, tally, isFrugal).map(({ MetricName, Value, Values }) => [MetricName, Value ?? Values]),
+    metricsOf(last, tally, isLowCost).map(({ MetricName, Value, Values }) => [MetricName, Value ?? Values]),
   );
 };
 

@@ -32,8 +32,8 @@ describe('the worst case', () => {
     ['stuck-member', 'stuck', LAB, 10.2],
     ['host-vanishes', 'vanishes', LAB, 14.7],
     ['metaspace-zombie', 'metaspace', LAB, 10.8],
-  ] as const)('of %s is within a fifth of what was measured', (_, fault, chain, mitigatedS) => {
-    expectNear(worstCase(chain, fault).relievedS, mitigatedS);
+  ] as const)('of %s is within a fifth of what was measured', (_, fault, recovery, mitigatedS) => {
+    expectNear(worstCase(recovery, fault).relievedS, mitigatedS);
   });
 
   // Seconds until the fleet recovered, and the boot time of the replacement.
@@ -54,9 +54,9 @@ describe('the worst case', () => {
   });
 
   it('of a restart with health check type ELB is a new instance only without Quorate', () => {
-    const chain = { ...ELB, bootS: 60 };
-    expect(worstCase(chain, 'restarts').wholeS).toBe(70);
-    expect(worstCase(withoutQuorate(chain), 'restarts').wholeS).toBeGreaterThan(370);
+    const recovery = { ...ELB, bootS: 60 };
+    expect(worstCase(recovery, 'restarts').wholeS).toBe(70);
+    expect(worstCase(withoutQuorate(recovery), 'restarts').wholeS).toBeGreaterThan(370);
   });
 
   it('has no end when nothing ends it', () => {

@@ -6,7 +6,7 @@ import { findSnapshot } from '../../../../src/sessions/snapshots/find.ts';
 import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
 import { takeSnapshot } from '../../../../src/sessions/snapshots/take-snapshot.ts';
 import { createMemoryRow, type MemoryRow } from '../../../support/fakes/memory-row.ts';
-import { createMemoryBucket, type MemoryBucket } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket, type MemoryBucket } from '../../../support/fakes/memory-snapshots.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { createWorld, type World } from '../replication/world.ts';
 

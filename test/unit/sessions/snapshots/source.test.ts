@@ -5,7 +5,7 @@ import { type PassContext, runPass } from '../../../../src/sessions/replication/
 import { createRateLimiter } from '../../../../src/sessions/replication/rate.ts';
 import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
 import { createSnapshotWriter, type SnapshotPartList } from '../../../../src/sessions/snapshots/writer.ts';
-import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket } from '../../../support/fakes/memory-snapshots.ts';
 import { VirtualClock } from '../../../support/fakes/virtual-clock.ts';
 import { entryOf } from '../replication/world.ts';
 

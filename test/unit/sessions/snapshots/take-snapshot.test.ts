@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { digestOf } from '../../../../src/sessions/replication/digest.ts';
 import { sourceFromSnapshot } from '../../../../src/sessions/snapshots/source.ts';
 import { createSnapshotWriter, PART_BYTES, type SnapshotPartList } from '../../../../src/sessions/snapshots/writer.ts';
-import { createMemoryBucket } from '../../../support/fakes/memory-vault.ts';
+import { createMemoryBucket } from '../../../support/fakes/memory-snapshots.ts';
 import { entryOf } from '../replication/world.ts';
 import { benchOf, NOW_MS, namesIn } from './fixture.ts';
 

@@ -17,7 +17,7 @@ import * as w from '../../support/core/world.ts';
 import type { Round } from '../../support/members/evaluated.ts';
 import { step } from '../../support/members/evaluated.ts';
 import type { Member } from './cluster.ts';
-import { type ClusterProber, createClusterProber } from './observer.ts';
+import { type ClusterProber, createClusterProber } from './prober.ts';
 import { CLUSTER, PORT, type Release } from './releases.ts';
 
 /** All actions are enabled. The startup grace is a minute, because these members boot in seconds. */

@@ -1,6 +1,6 @@
 /**
  * Measures the throughput and memory use of session replication in one process:
- * `node tools/bench-courier.ts [--entries N] [--members N] [--bytes N] [--backups N]`.
+ * `node tools/bench-replication.ts [--entries N] [--members N] [--bytes N] [--backups N]`.
  * Real members of the newest release line run on loopback, and share the machine's cores with that process.
  */
 import { fork } from 'node:child_process';

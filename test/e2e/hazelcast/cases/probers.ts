@@ -12,7 +12,7 @@ import { readReply } from '../../../../src/prober/protocol.ts';
 import { bundle } from '../../../../tools/bundle.ts';
 import { eventually } from '../cluster.ts';
 import { startFreezableProber } from '../frozen.ts';
-import { requestOf } from '../observer.ts';
+import { requestOf } from '../prober.ts';
 import { type ClusterFixture, SOON_MS } from '../stage.ts';
 
 /** Lambda freezes a prober between rounds. For a thorough run, set `FREEZE_S` longer than any timeout of the client. */
