@@ -7,6 +7,7 @@
 const { createHash } = require('node:crypto');
 const { existsSync, readFileSync } = require('node:fs');
 const path = require('node:path');
+const frameworkRequire = require('./framework-require.cjs');
 
 const SERVICE = path.resolve(__dirname, '../..');
 const BUILT = path.join(SERVICE, 'dist', 'fleets.json');
@@ -133,11 +134,9 @@ const sum = (numbers) => numbers.reduce((all, each) => all + each, 0);
  */
 const findQuotaProblem = async (serverless) => {
   if (readBuilt()?.deploy?.reserveConcurrency === false) return null;
-  // The SDK comes from the Serverless Framework, because none may be installed next to this file.
   /** @type {typeof import('@aws-sdk/client-lambda')} */
-  const { GetAccountSettingsCommand, GetFunctionConcurrencyCommand, LambdaClient } = (require.main ?? module).require(
-    '@aws-sdk/client-lambda',
-  );
+  const { GetAccountSettingsCommand, GetFunctionConcurrencyCommand, LambdaClient } =
+    frameworkRequire('@aws-sdk/client-lambda');
   const client = new LambdaClient(await serverless.getProvider('aws').getAwsSdkV3Config());
   /** @type {(fn: ServerlessFunction) => Promise<number | null>} */
   const reservationOf = async ({ name: FunctionName }) => {

@@ -5,11 +5,12 @@
 /** @import { Serverless } from './types.d.ts' */
 const { writeFileSync } = require('node:fs');
 const path = require('node:path');
+const frameworkRequire = require('./framework-require.cjs');
 
 /** @param {Serverless} serverless */
 const saveDeployed = async (serverless) => {
   /** @type {typeof import('@aws-sdk/client-cloudformation')} */
-  const { CloudFormationClient, DescribeStacksCommand, GetTemplateCommand } = (require.main ?? module).require(
+  const { CloudFormationClient, DescribeStacksCommand, GetTemplateCommand } = frameworkRequire(
     '@aws-sdk/client-cloudformation',
   );
   const provider = serverless.getProvider('aws');

@@ -1,4 +1,4 @@
-/** Types for the JSDoc annotations in this folder. `tsc -p infra/stack` checks them. */
+/** Types for the JSDoc annotations in this folder. `npm run check` checks them. */
 import type { LambdaClientConfig } from '@aws-sdk/client-lambda';
 import type { DeployConfig } from '../../src/config/deploy-field.ts';
 import type { Fleet, FleetRouting } from '../../src/config/fleet.ts';

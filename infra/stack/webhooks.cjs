@@ -3,7 +3,7 @@
  * failover events go to a fleet's webhook, and notifications and alarms to Slack and PagerDuty. The keys come from
  * Secrets Manager.
  */
-/** @import { AlarmForwarding, Deployment, LogicalIdOf, StackContext, WebhookFleet, WebhookSpec } from './types.d.ts' */
+/** @import { AlarmForwarding, DeployConfig, LogicalIdOf, StackContext, WebhookFleet, WebhookSpec } from './types.d.ts' */
 /** @import { TemplateResource, TemplateResources, TemplateString } from './types.d.ts' */
 
 /** @type {(id: string) => TemplateString} */
@@ -49,7 +49,7 @@ const slackWebhookOf = (name) => ({
   input: { InputPath: '$.detail.chat' },
 });
 
-/** @type {(name: string, region: Deployment['pagerdutyRegion']) => WebhookSpec} */
+/** @type {(name: string, region: DeployConfig['pagerdutyRegion']) => WebhookSpec} */
 const pagerDutyWebhookOf = (name, region) => ({
   ids: ['PagerDutyKey', 'PagerDuty', 'PagerDutyRule'],
   descriptions: ['The routing key of PagerDuty', 'Pages people', 'What people are paged for'],
@@ -249,7 +249,7 @@ const deadLettersPolicy = (rules) => ({
 
 /**
  * `people` is the `deploy` section of the fleets file, which names the notification channels.
- * @type {(context: StackContext & { idOf: LogicalIdOf; people: Deployment }) => TemplateResources}
+ * @type {(context: StackContext & { idOf: LogicalIdOf; people: DeployConfig }) => TemplateResources}
  */
 module.exports = ({ fleets, idOf, stack, people: { slack, pagerduty, pagerdutyRegion } }) => {
   const withWebhook = fleets.filter(/** @returns {fleet is WebhookFleet} */ (fleet) => fleet.announce !== null);
