@@ -1,0 +1,70 @@
+/**
+ * `npm run test:mutations [-- NAME...]`: plants each known fault in a copy of the checkout, and fails unless a test
+ * catches it. The checkout itself is never changed.
+ */
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { MUTATIONS, type Mutation } from './test/mutations.ts';
+
+const CHECKOUT = resolve(import.meta.dirname, '..');
+
+const copyCheckout = (copy: string): void => {
+  const args = ['ls-files', '-z', '--cached', '--others', '--exclude-standard'];
+  const files = execFileSync('git', args, { cwd: CHECKOUT, encoding: 'utf8' }).split('\0');
+  for (const file of files.filter((each) => each !== '' && existsSync(join(CHECKOUT, each)))) {
+    cpSync(join(CHECKOUT, file), join(copy, file));
+  }
+  symlinkSync(join(CHECKOUT, 'node_modules'), join(copy, 'node_modules'));
+};
+
+/** Runs tests up to the first failure. A file that does not load fails the run, but catches nothing. */
+const runTests = (copy: string, path: string): { hasPassed: boolean; hasFailedTest: boolean } => {
+  const report = join(copy, 'report.json');
+  rmSync(report, { force: true });
+  const args = ['run', '--bail=1', '--reporter=json', `--outputFile=${report}`, path];
+  const { status } = spawnSync(join(copy, 'node_modules/.bin/vitest'), args, { cwd: copy, stdio: 'ignore' });
+  const hasFailedTest = existsSync(report) && JSON.parse(readFileSync(report, 'utf8')).numFailedTests > 0;
+  return { hasPassed: status === 0, hasFailedTest };
+};
+
+const isCaught = (copy: string, { file, from, to, caughtBy }: Mutation): boolean => {
+  const source = readFileSync(join(copy, file), 'utf8');
+  writeFileSync(join(copy, file), source.replace(from, to));
+  const { hasFailedTest } = runTests(copy, caughtBy);
+  writeFileSync(join(copy, file), source);
+  return hasFailedTest;
+};
+
+const mutate = (copy: string, mutations: readonly Mutation[]): boolean => {
+  const paths = [...new Set(mutations.map(({ caughtBy }) => caughtBy))];
+  console.log('Running the tests without a fault ...');
+  const failing = paths.find((path) => !runTests(copy, path).hasPassed);
+  if (failing !== undefined) {
+    console.error(`The tests fail without a fault. Fix them first: npx vitest run ${failing}`);
+    return false;
+  }
+  const caught = mutations.filter((mutation) => {
+    const result = isCaught(copy, mutation);
+    console.log(`${result ? 'caught' : 'MISSED'} ${mutation.name}: ${mutation.fault}`);
+    return result;
+  });
+  console.log(`${caught.length} of ${mutations.length} caught`);
+  return caught.length === mutations.length;
+};
+
+const names = process.argv.slice(2);
+const unknown = names.filter((name) => MUTATIONS.every((mutation) => mutation.name !== name));
+if (unknown.length > 0) {
+  console.error(`Unknown: ${unknown.join(', ')}. The mutations are: ${MUTATIONS.map(({ name }) => name).join(', ')}`);
+  process.exit(2);
+}
+const copy = mkdtempSync(join(tmpdir(), 'quorate-mutations-'));
+try {
+  copyCheckout(copy);
+  const selected = MUTATIONS.filter(({ name }) => names.length === 0 || names.includes(name));
+  process.exitCode = mutate(copy, selected) ? 0 : 1;
+} finally {
+  rmSync(copy, { recursive: true, force: true });
+}
