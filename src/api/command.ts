@@ -1,7 +1,7 @@
 /**
- * Handles operator commands. A command to evict, replace, restart, fail over or abort is added to the row, and the loop
- * decides it under all safety rules. This file validates the command and waits for the decision. A pause is written to
- * the row immediately.
+ * Handles operator commands. A command to evict, replace, restart, fail over or abort is added to the fleet's row in
+ * the state table, and the control loop accepts or refuses it under all safety rules. This file validates the command
+ * and waits for that decision. A pause is written to the row immediately.
  *
  * Every request may be repeated: a command is identified by its request id, and pauses are idempotent as described in
  * pauses.ts. A test notification is sent again.
@@ -42,7 +42,7 @@ const CommandSchema = v.variant('kind', [
 ]);
 export type CommandRequest = v.InferOutput<typeof CommandSchema>;
 
-/** Rejects only on a programming error: an unavailable store is returned as a refusal. */
+/** Handles one command. It throws only on a programming error: an unavailable store is returned as a refusal. */
 export const handleCommand = async (
   event: unknown,
   fleets: readonly Watchable[],
@@ -81,7 +81,10 @@ export const handleCommand = async (
   }
 };
 
-/** `retire` and `restart` are stored in forms that an earlier version can parse and then refuses. */
+/**
+ * The stored form of a command. `retire` and `restart` are stored as a `replace` with a placeholder instance id, so
+ * that an older Quorate version can still parse the row, and then refuses the command.
+ */
 const storedAs = (
   kind: OperatorCommand['kind'] | 'retire' | 'restart',
   instanceId: InstanceId | null,
@@ -109,7 +112,10 @@ const notify = async (
   }
 };
 
-/** Refuses a fleet that was never watched. Otherwise a fleet that is not deployed yet would appear to be paused. */
+/**
+ * Converts the result of a pause or resume request into a reply. A fleet that the control loop has never watched is
+ * refused, because a fleet that is not deployed yet would otherwise appear to be paused.
+ */
 const commandReplyOfPause = (
   fleet: string,
   requestId: string,
@@ -138,15 +144,16 @@ const enqueueCommand = async (fleet: Watchable, operatorCommand: OperatorCommand
       : await refusalForForeignInstance(fleet, row.state ?? INITIAL_STATE, instanceId);
   if (foreign !== null) return foreign;
   await fleet.deps.store.addOrder(fleet.name, operatorCommand, AbortSignal.timeout(STORE_DEADLINE_MS));
-  // Another request may have used the same id in the same second. The stored command wins.
+  // Checks the row again, because another request may have stored a different command under the same id in the
+  // meantime. If so, the stored command stays and this one is refused.
   return matchByRequestId(await loadRow(fleet), operatorCommand) === 'other'
     ? refusalForReusedId(operatorCommand)
     : null;
 };
 
 /**
- * Compares the command with the queued command of the same id, which has all fields, or else with the record of its
- * decision.
+ * Whether the command's request id is new, or was already used for the same command or for another one. The comparison
+ * uses the queued command, which has all fields, or else the record of its decision.
  */
 const matchByRequestId = ({ orders, state }: Row, operatorCommand: OperatorCommand): 'new' | 'same' | 'other' => {
   const waiting = orders.find(({ id }) => id === operatorCommand.id);
@@ -165,8 +172,8 @@ const refusalForReusedId = ({ id }: OperatorCommand): ApiRefusal =>
   refusal('refused', `request id ${id} was used for another command: choose a new one`);
 
 /**
- * Instance ids must come from AWS (I12): an id that is neither in the group nor was detached from it is never passed
- * on.
+ * Refuses an instance id that is neither in the group nor was detached from it. The target identity rule (I12) allows
+ * actions only on instance ids that come from AWS.
  */
 const refusalForForeignInstance = async (
   { name, deps }: Watchable,

@@ -1,7 +1,7 @@
 /**
- * Waits until the loop has decided a command. A watching invocation decides it at its next tick. If none is watching,
- * this invocation runs the loop itself until the command completes or the time is up, so that a command is not left
- * half done for longer than necessary. A repeated request continues from there.
+ * Waits until the control loop has accepted or refused a command. An invocation that is running the loop does so at its
+ * next tick. If none is running it, this invocation runs the loop itself until the command completes or the time is up,
+ * so that a command is not left half done for longer than necessary. A repeated request continues from there.
  */
 
 import { StoreUnavailable } from '../controller/errors.ts';
@@ -26,8 +26,8 @@ export interface DecideContext {
 
 const POLL_MS = 500;
 /**
- * An invocation that has just started holds no lease until its first tick ends. This delay keeps it from being replaced
- * for that reason.
+ * How long the fleet must have been without a lease holder before this invocation runs the loop itself. Another
+ * invocation that has just started holds no lease until its first tick ends, and must not be displaced for that reason.
  */
 const FALLBACK_LOOP_AFTER_MS = 3_000;
 
@@ -99,7 +99,11 @@ const untilDecided = async (
   return replyOf(command, decided);
 };
 
-/** `null`: the store is unavailable, and the caller retries until the time is up. @throws StateUnreadable */
+/**
+ * Loads the fleet's row. Returns `null` if the store is unavailable; the caller then retries until its time is up.
+ *
+ * @throws StateUnreadable
+ */
 const tryLoadRow = async (fleet: Watchable): Promise<Row | null> => {
   try {
     return await loadRow(fleet);

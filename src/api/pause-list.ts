@@ -2,7 +2,8 @@
 import type { Pause } from '../core/model/observed/commands.ts';
 
 /**
- * More concurrent pauses than this indicate a script that never resumes. Each pause takes less than 1.5 KB of the row.
+ * The most pauses that a fleet can have at once. More would indicate a script that never resumes. Each pause takes less
+ * than 1.5 KB of the fleet's row.
  */
 const PAUSES_MAX = 8;
 
@@ -10,8 +11,8 @@ const PAUSES_MAX = 8;
 export const NO_REASON = 'no reason given';
 
 /**
- * A request from CI appends this suffix to `by`, because deployed functions reject unknown fields. Earlier versions
- * stored the suffix.
+ * A request from CI appends this suffix to the caller's name (`by`). It cannot use a field of its own, because deployed
+ * functions reject unknown fields. Earlier versions stored the name with the suffix.
  */
 export const CI_SUFFIX = ' (CI)';
 
@@ -28,7 +29,8 @@ export const pausesInForce = (pause: Pause | null, nowMs: number): readonly Paus
         .toSorted(longestFirst);
 
 /**
- * A manually written pause contains the earlier pauses, each with its own `others`
+ * Flattens nested pauses into one list. A pause that an operator wrote by hand contains the earlier pauses in `others`,
+ * and each of those may have its own `others`
  * (docs/runbook.md, "Pause with the AWS CLI").
  */
 const flattenPauses = ({ others = [], ...first }: Pause): readonly Pause[] => [
@@ -41,7 +43,8 @@ const endOf = ({ untilMs }: Pause): number => untilMs ?? Number.MAX_SAFE_INTEGER
 const longestFirst = (one: Pause, other: Pause): number => endOf(other) - endOf(one);
 
 /**
- * Combines pauses into the stored form. A version that ignores `others` sees only the first pause, which expires last.
+ * Combines pauses into the stored form: the pause that expires last, with the rest in `others`. An older version that
+ * ignores `others` thus stays paused for long enough.
  */
 export const pauseOf = (pauses: readonly Pause[]): Pause | null => {
   const [first, ...others] = pauses.toSorted(longestFirst);

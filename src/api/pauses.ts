@@ -1,7 +1,7 @@
 /**
- * Handles pause requests from callers that may do nothing else. This code cannot issue commands: the `pause` function
- * has IAM permission to write only a row's pause, and rejects other requests. When Lambda is down, the CLI runs the
- * same logic directly against the row.
+ * Handles pause and resume requests, for callers that are allowed nothing else. This code cannot issue commands: the
+ * `pause` Lambda function has IAM permission to write only the pause in a fleet's row, and rejects other requests. When
+ * Lambda is down, the CLI runs the same logic directly against the row.
  *
  * Every request is idempotent: a repeated pause is the same pause, and a resume that identifies its pause lifts no
  * other.
@@ -32,7 +32,7 @@ export const PauseRequest = v.strictObject({
 export const ResumeRequest = v.strictObject({
   kind: v.literal('resume'),
   ...commonFields,
-  /** The `atMs` of the pause to lift. Absent: any pause. */
+  /** Identifies the pause to lift by its request time (`atMs`). If absent, pauses match whatever their time. */
   pausedAtMs: v.optional(Ms),
   /**
    * Lifts only the pause that `by` requested. If several match, none is lifted: a script on a shared machine must not
@@ -59,7 +59,10 @@ export interface Paused {
   readonly pause: Pause | null;
   /** The pauses that a resume lifted. */
   readonly lifted: readonly Pause[];
-  /** The active group, if Auto Scaling replaces its instances when they fail the load balancer's check. A pause does not stop that. */
+  /**
+   * Names the active group if Auto Scaling replaces its instances when they fail the load balancer's health check.
+   * Pausing Quorate does not stop those replacements.
+   */
   readonly elbHealthChecksOn?: GroupColor;
 }
 
@@ -77,7 +80,8 @@ export interface PauseDeps {
 }
 
 /**
- * Rejects only on a programming error.
+ * Handles one request. It throws only on a programming error.
+ *
  * @param fleets lists the fleets of the deployment, or of the store
  */
 export const handlePauseRequest = async (
@@ -137,7 +141,8 @@ export const resume = async (
       (pausedAtMs ?? each.atMs) === each.atMs &&
       (reason ?? each.reason) === each.reason &&
       (own !== true || each.by === ownerOf(by).by);
-    // An expired pause counts too: the script that requested it does not mean to lift the remaining pause.
+    // With `own`, nothing is lifted if several pauses match. Expired pauses are included in that count: a script whose
+    // own pause has expired must not lift the one that remains.
     const isAmbiguous = own === true && pausesInForce(known, 0).filter(matchesRequest).length > 1;
     const lifted = isAmbiguous ? [] : pauses.filter(matchesRequest);
     const remaining = pauseOf(pauses.filter((each) => !lifted.includes(each)));
@@ -154,7 +159,10 @@ const resumeMessage = (fleet: string, lifted: readonly Pause[], remaining: Pause
 };
 
 const STORE_DEADLINE_MS = 3_000;
-/** The loop writes at most once a second, so a second attempt almost always succeeds. */
+/**
+ * How often a pause is written before giving up on write conflicts. The control loop writes at most once a second, so a
+ * second attempt almost always succeeds.
+ */
 const ATTEMPTS_MAX = 5;
 
 /** Reloads the row after a write conflict, so that no pause overwrites another. */

@@ -1,4 +1,7 @@
-/** Read-only requests, answered from the row, from one observation, or from both. */
+/**
+ * Read-only requests. They are answered from the fleet's stored row, from one fresh observation of the fleet, or from
+ * both.
+ */
 import * as v from 'valibot';
 import { evaluateOnce, loadRow, observeOnce, type Watchable } from '../controller/evaluate-once.ts';
 import { readableMembersOf } from '../core/failover/sessions.ts';
@@ -28,7 +31,7 @@ const QuerySchema = v.variant('kind', [
   v.strictObject({
     kind: v.picklist(['explain', 'probe']),
     fleet: FleetName,
-    /** Absent: all members. */
+    /** The member to report on. If absent, the report covers all members. */
     instanceId: v.optional(InstanceName),
   }),
 ]);
@@ -44,7 +47,7 @@ export type QueryReply =
   | { readonly ok: true; readonly kind: 'restart'; readonly report: RestartReport }
   | ApiRefusal;
 
-/** Rejects only on a programming error: an unavailable store is returned as a refusal. */
+/** Answers one query. It throws only on a programming error: an unavailable store is returned as a refusal. */
 export const answerQuery = async (event: unknown, fleets: readonly Watchable[]): Promise<QueryReply> => {
   const parsed = v.safeParse(QuerySchema, event);
   if (!parsed.success) return invalidRequest(parsed.issues);

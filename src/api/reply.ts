@@ -10,7 +10,7 @@ export const ApiRefusal = v.object({
    */
   why: v.picklist(['wrong', 'refused', 'unknown']),
   message: v.string(),
-  /** The message begins with what did not happen, so the CLI adds no prefix. */
+  /** Set when the message itself begins by saying what did not happen. The CLI then prints it without a prefix. */
   statesOutcome: v.exactOptional(v.literal(true)),
 });
 export type ApiRefusal = v.InferOutput<typeof ApiRefusal>;
@@ -37,7 +37,10 @@ export const refusal = (why: ApiRefusal['why'], message: string): ApiRefusal => 
 export const invalidRequest = (issues: readonly [v.BaseIssue<unknown>, ...v.BaseIssue<unknown>[]]) =>
   refusal('wrong', `the request's ${v.getDotPath(issues[0]) ?? 'form'} is not ${expectationOf(issues[0])}`);
 
-/** Valibot's built-in messages begin with "Invalid" and repeat the received value. */
+/**
+ * Describes what a field should have been. Valibot's built-in messages (those that begin with "Invalid") are not used,
+ * because they repeat the received value.
+ */
 const expectationOf = ({ type, message, expected }: v.BaseIssue<unknown>): string => {
   if (type === 'strict_object') return expected === 'never' ? 'known here' : 'there';
   return message.startsWith('Invalid') ? (expected ?? type).replaceAll(/["()]/g, '') : message;

@@ -4,8 +4,8 @@ import { enableCompileCache } from 'node:module';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 
-// Compilation takes half the run time of a short command. The cache is in the home folder, because other users can
-// write to the default location.
+// Node's compile cache is enabled because compilation takes half the run time of a short command. The cache is kept in
+// the home folder, because other users can write to its default location.
 enableCompileCache(join(homedir(), '.cache/quorate'));
 const { run } = await import('./program.ts');
 const { processTerminal } = await import('./shared/terminal.ts');

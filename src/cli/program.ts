@@ -22,7 +22,10 @@ import { printConfigProblems, printRefusal, refusalOfError } from './shared/refu
 import { findFleetsFile, type GivenOptions, resolveOptions, resolveTarget } from './shared/target.ts';
 import { EXIT, type Exit, type Terminal } from './shared/terminal.ts';
 
-/** The packaged template, which is in `.quorate` in a team's repository and in `.serverless` in a checkout. */
+/**
+ * The file name of the packaged CloudFormation template. The file is in `.quorate` in a user's repository, and in
+ * `.serverless` in a checkout of Quorate itself.
+ */
 const TEMPLATE = 'cloudformation-template-update-stack.json';
 const packagedTemplate = (): string =>
   existsSync(`.quorate/${TEMPLATE}`) ? `.quorate/${TEMPLATE}` : `.serverless/${TEMPLATE}`;
@@ -212,7 +215,8 @@ const reportError = (error: unknown, terminal: Terminal): Exit => {
     // Without `--json`, Commander has already printed the error.
     return terminal.isJson === true ? printRefusal(wrongUsage(error), terminal) : EXIT.usage;
   }
-  // An invalid file is a usage error: nothing is known about the fleet's health yet.
+  // An invalid fleets file exits as a usage error, not as `unhealthy`, because nothing is known about the fleet's
+  // health yet.
   if (error instanceof ConfigInvalid) {
     printConfigProblems(error, terminal);
     return EXIT.usage;

@@ -2,8 +2,8 @@
 
 const ARN = 'arn:aws:elasticloadbalancing:[a-z0-9-]+:[0-9]{12}:';
 /**
- * Only letters, digits and dashes, as in the names that AWS accepts: a `*` would widen the IAM permissions on the
- * resource.
+ * The pattern of a load balancer's name: only letters, digits and dashes, as AWS requires. The ARN is used in IAM
+ * policies, where a `*` would grant access to other resources.
  */
 const NAME = '[A-Za-z0-9-]+';
 const LISTENER = new RegExp(`^${ARN}listener/(app|net)/${NAME}/[0-9a-f]+/[0-9a-f]+$`);

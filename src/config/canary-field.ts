@@ -1,5 +1,6 @@
 /**
- * The map that the canary reads. YAML parses some spellings of "no" as strings, which must not be taken for map names.
+ * The `member.canary` field of a fleets file: the name of the Hazelcast map that the canary probe reads, or off. YAML
+ * parses words such as "no" and "off" as strings, so they are recognised here and not taken for map names.
  */
 import * as v from 'valibot';
 import { text } from './schema-parts.ts';

@@ -35,7 +35,10 @@ export const coercedValueOf = (source: YamlSource): unknown => {
   return value;
 };
 
-/** Extension fields as in Docker Compose: top-level blocks that fleets merge in with `<<`. */
+/**
+ * Matches top-level fields whose name starts with `x-`. As in Docker Compose, they only hold shared settings that
+ * fleets merge in with `<<`, so they are removed before validation.
+ */
 const EXTENSION_FIELD = /^x-/;
 
 const dropExtensionFields = (value: unknown): void => {
@@ -58,7 +61,8 @@ const coercionFor = (issue: CoercionIssue, source: YamlSource): { readonly value
     const flag = YES_OR_NO[input.toLowerCase()];
     return flag === undefined ? null : { value: flag };
   }
-  // An empty fleet is a mistake, so it is not dropped.
+  // An empty block, which YAML parses as `null`, is removed as if it were not written. A fleet's own block is the
+  // exception: an empty fleet is a mistake that must be reported.
   const isFleet = path.length === 2 && path[0] === 'fleets';
   return input === null && type === 'strict_object' && !isFleet ? { value: undefined } : null;
 };

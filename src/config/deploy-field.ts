@@ -10,7 +10,10 @@ const ARN = /^arn:aws[a-z-]*:(iam|sts)::\d{12}:[!-~]{1,512}$/;
 const POLICY = /^arn:aws[a-z-]*:iam::(\d{12}|aws):policy\/[\w+=,.@/-]{1,640}$/;
 const EMAIL = /^[!-?A-~]{1,64}@[A-Za-z0-9.-]{1,253}$/;
 
-/** Every notification repeats the URL, so it must not contain credentials. Each alert appends its own fragment. */
+/**
+ * The pattern of `runbookUrl`. It allows no credentials, because the URL appears in every notification. It allows no
+ * `#fragment`, because each alert appends its own.
+ */
 const RUNBOOK_URL = /^https?:\/\/[A-Za-z0-9.-]{1,253}(:\d{1,5})?([/?][\w.~%!&()*+,;=:@/?-]{0,400})?$/;
 const RUNBOOK_ALLOWED = 'a URL such as https://wiki.example.com/quorate/runbook, without a user or a #fragment';
 

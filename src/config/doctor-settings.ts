@@ -1,4 +1,7 @@
-/** The deployed parts that only the doctor function knows (serverless.yml). */
+/**
+ * Parses the environment variables that serverless.yml sets only for the doctor function. They name the deployed
+ * resources that it checks.
+ */
 import * as v from 'valibot';
 import type { DataOf } from '../core/model/stored/fields.ts';
 

@@ -7,18 +7,25 @@ import type { DeploymentTarget } from './target.ts';
 export type HazelcastLine = '2.x' | '3.x' | '4.x' | '5.x';
 
 /**
- * How traffic is routed to the blue or green group. The Application Load Balancer was tested with real members. The
- * other kinds have the same interface, are tested against the wire protocol only, and are reported as unproven.
+ * How traffic is routed to the fleet's blue or green Auto Scaling group. Routing through an Application Load Balancer
+ * was tested with real members. The other kinds were tested only against the wire protocol of the AWS APIs, so
+ * Quorate's output labels them as unproven.
  */
 export type FleetRouting =
   | {
       readonly kind: 'application';
-      /** The load balancer's listener, whose default action is changed, or one of its rules. */
+      /**
+       * The ARN of the listener or listener rule that a failover changes. For a listener, its default action is
+       * changed.
+       */
       readonly arn: string;
       /** The listener's port, which verification requests are sent to, and whether it requires TLS. */
       readonly port: number;
       readonly isSecure: boolean;
-      /** The verification request. The defaults are the application's path, the load balancer's address and any 2xx status. */
+      /**
+       * The request with which a failover tests the new group through the load balancer. By default it uses the
+       * application's path and the load balancer's address, and accepts any 2xx status.
+       */
       readonly verify?: {
         readonly path?: string;
         readonly host?: string;
@@ -41,21 +48,24 @@ export interface Fleet {
   /** Unique; also the value of the opt-in tag `quorate:fleet`. */
   readonly name: string;
   readonly kind: 'hazelcast';
-  /** Auto Scaling group, or `BY_TAG`. */
+  /** The name of the Auto Scaling group, or `BY_TAG` if the group is selected by its tag. */
   readonly group: string;
   readonly member: {
     /** Hazelcast's port, REST included. */
     readonly port: number;
-    /** The systemd unit that runs the member on its host; `null`: a container or a script does. */
+    /** The systemd unit that runs the member on its host. `null` if a container engine or a script runs it. */
     readonly service: string | null;
-    /** Determines the member's endpoints and how the canary queries it. */
+    /** The Hazelcast major version. It determines the member's endpoints and how the canary probe queries it. */
     readonly version: HazelcastLine;
     /** Hazelcast's cluster name (group name before 4.0). */
     readonly cluster: string;
-    /** The map that the canary reads; `null` when it is off. */
+    /** The Hazelcast map that the canary probe reads to detect a stuck member. `null` if that probe is off. */
     readonly canary: string | null;
   };
-  /** The endpoint that serves users, monitored as a symptom. `null`: there is none. */
+  /**
+   * The health endpoint of the application that serves users. A failure there is treated as a symptom, not as proof
+   * that the member is unhealthy. `null` if none is configured.
+   */
   readonly application: {
     readonly port: number;
     readonly path: string;
@@ -69,17 +79,20 @@ export interface Fleet {
     readonly format: 'prometheus' | 'actuator' | 'jolokia';
   } | null;
   /**
-   * The failover target, `green`. Its cluster name always differs from the member's. `null`: the fleet can only be
-   * rebuilt in place.
+   * The standby Auto Scaling group (`green`) that a failover moves to. Its Hazelcast cluster name always differs from
+   * `member.cluster`. `null` if there is none, in which case a lost cluster can only be rebuilt in place.
    */
   readonly standby: { readonly group: string; readonly cluster: string } | null;
-  /** Never `null` if the fleet has a standby group. */
+  /** How traffic is switched between the two groups. Never `null` if the fleet has a standby group. */
   readonly routing: FleetRouting | null;
-  /** What session replication copies to the other group. `null`: nothing. */
+  /**
+   * The settings of session replication, which copies Hazelcast maps to the other group in a failover. `null` if
+   * nothing is copied.
+   */
   readonly sessions: {
     readonly maps: readonly string[];
     readonly entriesPerS: number;
-    /** An entry that expires sooner than this is not replicated. */
+    /** A map entry with less than this time left to live is not copied. */
     readonly leastTtlMs: number;
     /** Where session snapshots are stored outside the cluster. `null`: no snapshots are taken. */
     readonly vault: {
@@ -87,7 +100,7 @@ export interface Fleet {
       /** ARN of the KMS key that encrypts the snapshots. */
       readonly key: string;
       readonly everyMs: number;
-      /** An older snapshot is not restored. */
+      /** A snapshot that is older than this is not restored. */
       readonly maxAgeMs: number;
     } | null;
   } | null;
@@ -95,23 +108,38 @@ export interface Fleet {
   readonly announce: { readonly webhook: string; readonly secret: string } | null;
   /** CIDR blocks that probers may connect to. */
   readonly networks: readonly string[];
-  /** Security groups to which the stack adds rules for the probers. Absent: the team adds them. */
+  /**
+   * The team's security groups to which the stack adds ingress rules for the probers. Absent if the team adds those
+   * rules itself.
+   */
   readonly ingress?: { readonly nodes: string; readonly balancer?: string };
   /** `deploy.runbookUrl`, copied into each fleet so that the functions and `quorate watch` produce the same links. */
   readonly runbookUrl?: string;
-  /** Whether the load balancer's metrics are read. Absent: yes, except in low-cost mode. */
+  /**
+   * Whether the load balancer's metrics are read from CloudWatch. If absent, they are read unless the fleet is in
+   * low-cost mode (a tick interval of a minute or more).
+   */
   readonly balancerMetrics?: boolean;
   readonly policy: Policy;
 }
 
-/** In place of a group's name, which cannot contain a colon: the fleet follows its tagged group that receives traffic. */
+/**
+ * A value for `group` that selects the Auto Scaling group by tag: of the groups with the fleet's tag, Quorate monitors
+ * the one that receives traffic. It cannot be mistaken for a group's name, which cannot contain a colon.
+ */
 export const BY_TAG = 'tag:quorate:fleet';
 
-/** The fleet with the group that it follows. A group that the fleets file names is never overridden by stored state. */
+/**
+ * For a fleet that selects its Auto Scaling group by tag, returns the fleet with `group` as its group name. A fleet
+ * whose group is named in the fleets file is returned unchanged, so that stored state never overrides the file.
+ */
 export const withFollowed = (fleet: Fleet, group: string | undefined): Fleet =>
   fleet.group === BY_TAG && group !== undefined ? { ...fleet, group } : fleet;
 
-/** The fleet with the Auto Scaling group and cluster name of one color. `null`: the fleet has no such group. */
+/**
+ * Returns the fleet with the Auto Scaling group and cluster name of the given color: blue is the fleet's own `group`,
+ * and green is its standby group. Returns `null` for green if the fleet has no standby group.
+ */
 export const fleetOn = (fleet: Fleet, color: GroupColor): Fleet | null => {
   if (color === 'blue') return fleet;
   const { standby, member } = fleet;
@@ -134,10 +162,13 @@ export interface RuntimeSettings {
   readonly probers: readonly string[];
   /** The prefix of the SSM document names: `quorate-prod` for `quorate-prod-kill-member`. */
   readonly documents: string;
-  /** ARN of the role that AWS uses to resume a group's suspended processes. Empty if the deployment has none. */
+  /**
+   * ARN of the IAM role with which a schedule resumes the Auto Scaling processes that Quorate has suspended. Empty if
+   * the deployment has none.
+   */
   readonly resumer: string;
-  /** The deployment that notifications name. */
+  /** The account, region and stage of this deployment, which are shown in notifications. */
   readonly target?: DeploymentTarget;
-  /** The bucket of the flight recorder. Absent: nothing is recorded in S3. */
+  /** The S3 bucket for recordings of the controller's ticks. If absent, nothing is recorded in S3. */
   readonly recordings?: string;
 }

@@ -36,7 +36,10 @@ const groupOrTag = text(/^([ -9;-~]{1,255}|tag:quorate:fleet)$/, 'the name of an
 const clusterName = text(/^[!-~]{1,128}$/, 'a cluster name without spaces');
 const mapName = text(/^[ -~]{1,256}$/, 'the name of a map');
 
-/** An entry with a shorter TTL would expire before its user's next request. */
+/**
+ * The least remaining TTL that a session entry needs in order to be copied. An entry with less would expire before its
+ * user's next request.
+ */
 const leastTtl = durationOr({
   standardMs: 5_000,
   minMs: 0,
@@ -203,7 +206,10 @@ export const fleetSchema = block({
   ),
 });
 
-/** Fleet names appear in a role's IAM policies, which are limited to 10,240 characters. This many fleets take 8,000. */
+/**
+ * The most fleets that one file may hold. Each fleet's name appears in an IAM role's policies, which are limited to
+ * 10,240 characters, and 20 fleets take 8,000.
+ */
 const FLEETS_MAX = 20;
 
 export const fleetsSchema = block({

@@ -4,7 +4,7 @@ import { fileInvalid } from '../controller/errors.ts';
 import { field } from './field.ts';
 import { decode } from './typed-text.ts';
 
-/** Twenty fleets with comments take about 40 KB. */
+/** The size limit of a fleets file. For comparison, twenty fleets with comments take about 40 KB. */
 const BYTES_MAX = 1024 * 1024;
 
 const UNREADABLE: Readonly<Record<string, string>> = {
@@ -28,11 +28,14 @@ export const readFleetsText = (path: string): string => {
   throw fileInvalid(path, 'is larger than 1 MB, the limit for a fleets file: is it the right file?');
 };
 
-/** Finds the file under a name that an editor may have given it. */
+/**
+ * Looks for the file under a wrong name that an editor may have given it: with `.yaml` instead of `.yml`, or with
+ * `.txt` appended.
+ */
 export const misnamed = (path: string): string | undefined =>
   [path.replace(/\.yml$/, '.yaml'), `${path}.txt`].find((name) => existsSync(name));
 
-/** A pipe or device has no size to check beforehand, so the read itself is limited. */
+/** Reads at most `limit` bytes. The file's size is not checked beforehand, because a pipe or device has none. */
 const readUpTo = (path: string, limit: number): Uint8Array => {
   const file = openSync(path, 'r');
   try {

@@ -22,7 +22,11 @@ export const ingressField = v.pipe(
   v.description('Security groups to which the stack adds ingress rules for the probers. Needs deploy.vpc.'),
 );
 
-/** The stack adds rules only for a group that it creates, so that it never duplicates a rule of the team. */
+/**
+ * Checks that `ingress` is used only with `deploy.vpc`, and `deploy.vpc` never with `deploy.securityGroup`. The stack
+ * adds ingress rules only if it creates the probers' security group itself, so that it never duplicates a rule that the
+ * team already has.
+ */
 export const ingressProblems = (file: unknown): readonly UnlocatedProblem[] => {
   const deploy = field(file, 'deploy');
   if (field(deploy, 'vpc') !== undefined) {

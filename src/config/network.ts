@@ -14,7 +14,10 @@ const RESERVED_RANGES = [
   ['224.0.0.0', 3],
 ] as const;
 
-/** A VPC's block is at most a /16; a /8 allows for the whole private range 10.0.0.0/8. */
+/**
+ * The shortest CIDR prefix that is accepted. A VPC's block is at most a /16, but a /8 is allowed so that the whole
+ * private range 10.0.0.0/8 can be given.
+ */
 const WIDEST_PREFIX = 8;
 
 export const NETWORK_ALLOWED = `an IPv4 block such as 10.77.0.0/16, /${WIDEST_PREFIX} to /32`;

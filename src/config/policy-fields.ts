@@ -1,14 +1,15 @@
 /**
- * The policy fields of a fleets file: each name is a field of `Policy` without the unit, and durations are text.
- * Editors show the help texts. core/policy.ts documents each value and the source of its default.
+ * The `policy` fields of a fleets file. Each has the name of a field of `Policy` without its `Ms` suffix, and durations
+ * are written as text such as `10s`. Editors show the help texts. core/policy.ts documents each value and the source of
+ * its default.
  */
 
 import { namesOf } from '../core/model/stored/group.ts';
 import type { Policy } from '../core/policy.ts';
 
 /**
- * A numeric field of `Policy` that a fleets file may set. The lighter remediations, which can be off, are in
- * remedies.ts.
+ * A numeric field of `Policy` that a fleets file may set. The settings for restart and early deregistration, which can
+ * be turned off, are handled in remedies.ts instead.
  */
 export type PolicyKey = Exclude<
   keyof Policy,
@@ -40,11 +41,17 @@ export const nameInFile = (key: string): string => key.replace(/Ms$/, '');
 
 type Range = readonly [min: number, max: number];
 
-/** Below 250 ms the loop would only measure itself. The schedule starts the loop at most once a minute. */
+/**
+ * The allowed range of a tick interval. Below 250 ms, the control loop would measure only its own overhead. The maximum
+ * is one minute, which is how often the schedule starts the loop.
+ */
 const TICK: Range = [250, 60_000];
-/** The limits that probers enforce (src/prober/round.ts). */
+/** The allowed range of a probe timeout. The probers enforce the same limits (src/prober/round.ts). */
 const PROBE: Range = [100, 5_000];
-/** The kill document's parameter pattern allows four digits, and its overall timeout is 30 s. */
+/**
+ * The allowed range of the time that a host may spend gathering evidence before a kill. The SSM document that kills the
+ * member accepts at most four digits for it, and times out after 30 s in total.
+ */
 const CAPTURE: Range = [0, 5_000];
 const DAY_MS = 86_400_000;
 const DURATION: Range = [1, DAY_MS];

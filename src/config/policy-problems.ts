@@ -1,13 +1,23 @@
-/** Checks policy settings against each other: inconsistent timeouts were half the cause of the original incident. */
+/**
+ * Checks that the policy's settings are consistent with each other, because timeouts that contradict each other can
+ * cause an outage.
+ */
 import type { Policy } from '../core/policy.ts';
 
-/** infra/host/fence-peer.sh refuses longer fences. */
+/**
+ * The longest time for which peers may fence a member (block its traffic). The script on the hosts,
+ * infra/host/fence-peer.sh, refuses a longer time.
+ */
 const FENCE_MAX_MS = 600_000;
 
 /** Settings that cannot work together. */
 export interface PolicyProblem {
   readonly fields: readonly string[];
-  /** @param names the names of `fields`, in order, as spelled where the policy was written */
+  /**
+   * Builds the error message.
+   * @param names the names of `fields`, in the same order, spelled as the policy's author wrote them (a fleets file
+   * omits the `Ms` suffix)
+   */
   readonly say: (...names: readonly string[]) => string;
 }
 

@@ -25,7 +25,10 @@ import { arnsElsewhere, foreignArns, placeholderProblems } from './text-rules.ts
 import { isUnknownField } from './wording.ts';
 import { readYaml, type UnlocatedProblem, type YamlProblem, type YamlSource } from './yaml-source.ts';
 
-/** The validator runs once more for each unknown field of a block, so thousands of them would take minutes. */
+/**
+ * Validation stops after this many unknown fields. The validator must run once more for each unknown field of a block,
+ * so thousands of them would take minutes.
+ */
 const UNKNOWN_FIELDS_MAX = 100;
 const TOO_MANY: UnlocatedProblem = {
   path: [],
@@ -33,7 +36,10 @@ const TOO_MANY: UnlocatedProblem = {
 };
 
 interface ReadFleetsOptions {
-  /** Skips the rules that concern only what is packaged and deployed: IAM's limit on the number of fleets, and the probers' subnets. */
+  /**
+   * Skips two checks that matter only for packaging and deploying: the limit on the number of fleets, and that the
+   * probers' two subnets differ.
+   */
   readonly anyNumber?: boolean;
 }
 
@@ -41,7 +47,10 @@ interface ReadFleetsOptions {
 export const readFleetsFile = (path: string, options: ReadFleetsOptions = {}): readonly Fleet[] =>
   readFleets(readFleetsText(path), path, options);
 
-/** Reads where Quorate itself runs. @throws ConfigInvalid when the file cannot be read or is invalid. */
+/**
+ * Returns the `deploy` block of a fleets file, which says where Quorate itself runs.
+ * @throws ConfigInvalid when the file cannot be read or is invalid.
+ */
 export const readDeployment = (path: string, options: ReadFleetsOptions = {}): DeployConfig => {
   const text = readFleetsText(path);
   readFleets(text, path, options);
@@ -76,7 +85,8 @@ const check = (
 ): { fleets: readonly Fleet[]; problems: readonly YamlProblem[] } => {
   const value = coercedValueOf(source);
   const entries: readonly RawFleetEntry[] = Object.entries(field(value, 'fleets') ?? {});
-  // A fleet that matches the schema gets the further checks even if another fleet is invalid.
+  // Each fleet is parsed separately, so that the consistency checks below still run on the valid fleets when another
+  // fleet violates the schema.
   const validFleets = entries.flatMap(([name, raw]) => {
     const parsed = v.safeParse(fleetSchema, raw);
     return parsed.success ? [{ raw, entry: parsed.output, fleet: toFleet(name, parsed.output) }] : [];
@@ -101,8 +111,9 @@ const check = (
 };
 
 /**
- * Deduplicates problems. An invalid block that ten fleets merge in is reported once, and a placeholder is reported only
- * as a placeholder.
+ * Removes duplicate problems. A mistake in a shared YAML block is reported once, even if ten fleets merge that block
+ * in. A value that is a leftover placeholder, such as `<group>`, is reported as such, and its other problems are
+ * dropped.
  */
 const distinctProblems = (
   source: YamlSource,
@@ -116,7 +127,7 @@ const distinctProblems = (
     const key = JSON.stringify([offset, problem.path.at(-1), problem.message]);
     return [key, { ...problem, line: source.lineAt(offset) }] as const;
   });
-  // Of duplicate problems, the one in the first fleet is kept.
+  // A `Map` keeps the last value for each key, so the list is reversed to keep the problem of the first fleet.
   return [...new Map(problems.toReversed()).values()].toReversed();
 };
 
@@ -165,7 +176,8 @@ const schemaProblems = (value: unknown, { anyNumber = false }: ReadFleetsOptions
 
 const problemOfIssue = (issue: v.BaseIssue<unknown>): UnlocatedProblem => {
   const steps = issue.path ?? [];
-  // The validator treats a list as a block with the fields 0, 1, 2. The problem is reported once, at the list.
+  // If a list is written where a block is expected, the validator treats it as a block with the fields 0, 1, 2 and so
+  // on. Those issues are all reported as one problem, at the list.
   const list = steps.findIndex(({ type, input }) => type === 'object' && Array.isArray(input));
   const path = pathOf(issue);
   return list === -1
@@ -243,7 +255,8 @@ const toPolicy = (entry: FleetEntry): Policy => {
 };
 
 /**
- * Reports settings that cannot work together, using the file's field names, at the first of them that the file sets.
+ * Reports policy settings that cannot work together, by their names in the fleets file. Each problem points to the
+ * first of the conflicting fields that the file sets.
  */
 const policyConflicts = (fleet: Fleet, raw: unknown): readonly UnlocatedProblem[] =>
   policyProblems(fleet.policy).map(({ fields, say }) => {

@@ -1,6 +1,7 @@
 /**
- * Reads only the account, region and stage of a fleets file. A mistake inside a fleet must not prevent a pause, but a mistake
- * that could hide the region or stage must not send the command to another deployment.
+ * Reads only the account, region and stage of a fleets file. Mistakes inside a fleet are ignored, because they must not
+ * prevent `quorate pause`. A mistake that could hide the region or stage is an error, because the command could
+ * otherwise reach another deployment.
  */
 import * as v from 'valibot';
 import { fileInvalid } from '../controller/errors.ts';
@@ -22,7 +23,7 @@ export const readDeploymentSelector = (path: string): DeploymentSelector => {
   const source = readYaml(text);
   const selector = source.problems.length > 0 ? selectorInInvalidYaml(text) : selectorIn(source);
   if (selector !== null) return selector;
-  // The full check reports each problem with its line.
+  // The deployment is unclear. Validating the whole file throws an error that lists each problem with its line.
   readFleets(text, path);
   throw fileInvalid(path, 'does not say which deployment it describes');
 };
@@ -32,8 +33,8 @@ const DEPLOY_BLOCK = /^deploy:.*(?:\n(?:[ #].*)?$)*/m;
 const SELECTOR_KEY = /\b(deploy|stage|region|account)["']?\s*:/i;
 
 /**
- * A file with invalid YAML still identifies its deployment if the `deploy:` block is valid by itself, and no other line
- * could belong to it.
+ * Reads the account, region and stage from a file with YAML syntax errors. This succeeds only if the `deploy:` block is
+ * valid by itself, and none of its keys appears elsewhere in the file. Otherwise it returns `null`.
  */
 const selectorInInvalidYaml = (typed: string): DeploymentSelector | null => {
   const text = normalizedText(typed);
@@ -54,7 +55,10 @@ const selectorIn = (source: YamlSource): DeploymentSelector | null => {
   return field(value, 'fleets') === undefined || hasStraySelector(value) ? null : parsed.output;
 };
 
-/** A misspelt or wrongly indented `deploy:` block shows as an unknown top-level field, or as its fields among the fleets. */
+/**
+ * Detects signs of a misspelt or wrongly indented `deploy:` block: an unknown top-level field, or a `stage`, `region`
+ * or `account` field somewhere under `fleets`.
+ */
 const hasStraySelector = (value: unknown): boolean =>
   Object.keys(value ?? {}).some((name) => !/^(fleets|deploy|x-.*)$/.test(name)) ||
   mentionsSelector(field(value, 'fleets'));

@@ -10,10 +10,16 @@ import type { UnlocatedProblem } from './yaml-source.ts';
 
 const isLowCost = (tickEveryMs: number): boolean => tickEveryMs >= 60_000;
 
-/** The inventory reports a Network Load Balancer that the file does not name. */
+/**
+ * Whether the fleets file routes traffic through a Network Load Balancer. One that the file does not name is detected
+ * at run time instead, when Quorate reads the group's inventory from AWS.
+ */
 const namesNetworkBalancer = ({ routing }: FleetEntry): boolean => toRouting(routing)?.kind === 'network';
 
-/** A remediation that is off has no field. */
+/**
+ * Returns the policy fields for restart and early deregistration, from the fleet's profile and its overrides. The field
+ * of a remediation that is turned off is omitted.
+ */
 export const remediesOf = (
   entry: FleetEntry,
   tickEveryMs: number,

@@ -1,4 +1,4 @@
-/** The fields of `policy` that turn the lighter remediations on and off. remedies.ts applies their defaults. */
+/** The fields of `policy` that turn restart and early deregistration on and off. remedies.ts applies their defaults. */
 import * as v from 'valibot';
 import { DEREGISTER_AFTER_MS } from '../core/policy.ts';
 import { DURATION_EXAMPLES, formatDuration } from './duration.ts';

@@ -9,8 +9,9 @@ import type { RoutingEntry } from './routing-field.ts';
 export type ValidationRule = readonly [isBroken: boolean, field: readonly string[], message: string];
 
 /**
- * Route 53 updates its servers within 60 s, and clients cache a response for the record's TTL, 60 s for an alias. The
- * old group still receives requests for that long.
+ * The smallest `policy.drain` that is allowed with Route 53 routing. After a switch, the old group still receives
+ * requests for this long: Route 53 updates its servers within 60 s, and clients then cache the old answer for the
+ * record's TTL, which is 60 s for an alias.
  */
 const RECORD_DRAIN_MS = 120_000;
 

@@ -17,6 +17,9 @@ export const toRouting = (entry: RoutingEntry | undefined): FleetRouting | null 
   return { kind: 'application', arn, port, isSecure, ...(verify && { verify }) };
 };
 
-/** Only an Application Load Balancer can route individual requests to the new group before traffic is switched. */
+/**
+ * How a failover verifies the new group before it switches traffic: through the load balancer, or by calling the
+ * instances directly. Only an Application Load Balancer can route individual test requests to the new group.
+ */
 export const verifiedBy = (routing: FleetRouting | null): Policy['verifyBy'] =>
   routing === null || routing.kind === 'application' ? 'balancer' : 'nodes';

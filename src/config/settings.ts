@@ -1,4 +1,4 @@
-/** The only reader of the environment. */
+/** Reads settings from environment variables. No other module reads them. */
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
@@ -87,7 +87,8 @@ export const followAwsCli = (
   else if (environment['AWS_ACCESS_KEY_ID'] === undefined) {
     if (otherProfile !== undefined) environment['AWS_PROFILE'] ??= otherProfile;
   } else if (environment['AWS_REGION'] !== undefined) {
-    // Without a region, the profile is kept because it supplies one.
+    // Access keys are set, so the profile is removed to make the SDK use the keys. That is done only if a region is
+    // set, because otherwise the profile is needed to supply one.
     delete environment['AWS_PROFILE'];
   }
 };

@@ -1,4 +1,7 @@
-/** Two fleets that share a group or a listener would act against each other. */
+/**
+ * Checks that no two fleets share an Auto Scaling group or a routing resource, because Quorate's actions for one fleet
+ * would conflict with those for the other.
+ */
 import { field } from './field.ts';
 import { BY_TAG } from './fleet.ts';
 import type { Path } from './yaml-place.ts';

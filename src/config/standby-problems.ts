@@ -4,7 +4,10 @@ import type { FleetEntry } from './fleets-schema.ts';
 import { routingRules, type ValidationRule } from './routing-problems.ts';
 import type { UnlocatedProblem } from './yaml-source.ts';
 
-/** Equals the number of snapshots that are retained. */
+/**
+ * The number of session snapshots that are retained in the bucket. `maxAge` must cover at least this many snapshot
+ * intervals, so that a usable snapshot remains if one fails.
+ */
 const RETAINED_SNAPSHOTS = 2;
 
 export const standbyProblems = (name: string, entry: FleetEntry): readonly UnlocatedProblem[] => {

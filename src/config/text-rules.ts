@@ -1,7 +1,7 @@
 /**
- * Rules for every string in a fleets file, whatever its field, so that a new field cannot miss them. Some strings end
- * up in the template, where the Serverless Framework expands `${...}`, CloudFormation `{{resolve:...}}` and `${...}`,
- * and IAM `${...}` once more.
+ * Rules that apply to every string in a fleets file, so that a new field is covered automatically. They reject variable
+ * syntax, because some strings end up in the CloudFormation template, where it would be expanded: `${...}` by the
+ * Serverless Framework, CloudFormation and IAM, and `{{resolve:...}}` by CloudFormation.
  */
 import { field } from './field.ts';
 import { found, NO_VARIABLES } from './wording.ts';
@@ -20,7 +20,8 @@ const textsIn = (value: unknown, path: Path = []): readonly Text[] => {
   if (Array.isArray(value)) return value.flatMap((item, at) => textsIn(item, [...path, at]));
   return Object.entries(value).flatMap(([name, inner]) => {
     const fieldPath = [...path, name];
-    // Without quotes, YAML reads {{ name }} as a nested block, and uses the inner block as the field's name.
+    // YAML parses an unquoted `{{ name }}` as a block with one field, whose name is `{ name }`. The outer braces are
+    // restored here, so that the text is recognised as a variable.
     const own = /^\{[^{]/.test(name) ? { path, text: `{${name}}` } : { path: fieldPath, text: name };
     return [own, ...textsIn(inner, fieldPath)];
   });
@@ -31,7 +32,11 @@ const textsIn = (value: unknown, path: Path = []): readonly Text[] => {
  */
 const VARIABLE = /\$[{(]|\{\{|^\$[A-Z_][A-Z0-9_]*$|^%\w+%$/;
 
-/** A fleets file has no variable substitution: a variable would be taken for a name, or be expanded unexpectedly. */
+/**
+ * Patterns of values that are probably mistakes, each with the advice for its error message. Variables are among them
+ * because a fleets file has no variable substitution: a variable would be taken for a name, or be expanded unexpectedly
+ * later.
+ */
 const PLACEHOLDER_PATTERNS: readonly (readonly [what: RegExp, allowed: string])[] = [
   [VARIABLE, NO_VARIABLES],
   [/^<[^<>]+>$/, 'the value itself in place of this'],

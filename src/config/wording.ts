@@ -13,7 +13,8 @@ const show = (value: unknown): string => {
   if (typeof value === 'object') return 'a block';
   const text = JSON.stringify(value);
   const shown = text.length > SHOWN_MAX ? `${text.slice(0, SHOWN_MAX)}...` : text;
-  // Non-ASCII letters can look like ASCII letters, so the code point is shown.
+  // The code point of the first non-ASCII character is shown too, because such a character can look just like an ASCII
+  // letter.
   const [other] = /[^ -~]/u.exec(text) ?? [];
   return other === undefined ? shown : `${shown} with ${codeOf(other)}`;
 };
@@ -30,7 +31,7 @@ const suggestionFor = (word: unknown, words: readonly string[]): string => {
   return guess === null ? '' : ` (did you mean ${guess}?)`;
 };
 
-/** `found 0; allowed: a port from 1 to 65535`. */
+/** Builds a message such as `found 0; allowed: a port from 1 to 65535`. */
 export const found = (value: unknown, text: string): string => `found ${show(value)}; allowed: ${text}`;
 
 export const NO_VARIABLES = 'the value itself, because no variable is replaced here';

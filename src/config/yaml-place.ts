@@ -47,7 +47,10 @@ const fieldAt = (document: Document, block: unknown, name: string): YamlPathEntr
   return null;
 };
 
-/** The library represents the merge key as a symbol, so a quoted "<<" is an ordinary name. */
+/**
+ * Whether a key is YAML's merge key `<<`. The yaml library represents that key as a symbol, whereas a quoted "<<" stays
+ * a string and is an ordinary field name.
+ */
 export const isMergeKey = (key: unknown): key is Scalar => isScalar(key) && typeof key.value === 'symbol';
 
 export const mergedBy = (document: Document, value: unknown): readonly unknown[] => {

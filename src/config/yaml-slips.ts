@@ -23,7 +23,10 @@ const isNotPlainText = (text: string): boolean => text.includes('\0') || text.st
 
 const UNCLOSED = 'Missing closing';
 
-/** The parser reports an unclosed quote at the end of the file, so the start of its scalar is used instead. */
+/**
+ * Returns the offset at which to report an error. The parser reports an unclosed quote at the end of the file, so for
+ * that error the start of the quoted value is used instead.
+ */
 const startOf = ({ pos: [offset], message }: YAMLError, document: Document): number => {
   let start = offset;
   if (!message.startsWith(UNCLOSED)) return start;
@@ -35,21 +38,28 @@ const startOf = ({ pos: [offset], message }: YAMLError, document: Document): num
   return start;
 };
 
-/** Drops the follow-on errors after the first syntax error. Only a duplicate key does not confuse the parser. */
+/**
+ * Drops the errors after the first syntax error, because they are usually its side effects. A duplicate key does not
+ * count as that first error, because the parser continues correctly after it.
+ */
 const independent = (errors: readonly YAMLError[]): readonly YAMLError[] => {
   const first = errors.find(({ code }) => code !== 'DUPLICATE_KEY');
   const end = first?.pos[0] ?? Infinity;
   return errors.filter((error) => error === first || error.pos[0] < end);
 };
 
-/** The parser's message quotes the offending input, which may be an entire binary file. */
+/**
+ * Rewords a parser error for the file's author. The parser's own message is the last resort, because it quotes the
+ * offending input, which may be an entire binary file.
+ */
 const messageOf = ({ code, message }: YAMLError, offset: number, text: string): string => {
   const key = /^[\w-]+/.exec(text.slice(offset))?.[0];
   if (code === 'DUPLICATE_KEY' && key !== undefined) {
     return `${key}: stands here for the second time; allowed: once`;
   }
   if (code === 'MULTIPLE_DOCS') return 'found a second document after ---; allowed: one';
-  // An unquoted variable causes a syntax error on most lines.
+  // If the line contains a variable such as `${NAME}`, that is reported as the cause: an unquoted variable is a syntax
+  // error in most places.
   const line = lineAround(text, offset);
   const [variable] = VARIABLE.exec(line) ?? [];
   if (variable !== undefined) return found(variable, NO_VARIABLES);
@@ -79,7 +89,10 @@ const lineAround = (text: string, offset: number): string => {
   return /^[^\n#]*/.exec(text.slice(start))?.[0] ?? '';
 };
 
-/** Errors that the library would report later without a line number, or would accept as a name. */
+/**
+ * Finds mistakes that the parser does not report: bad aliases and merges, which the yaml library would reject later
+ * without a line number, and `name:value` without a space, which it would accept as a field name.
+ */
 const unreportedProblems = (document: Document): readonly YamlSyntaxProblem[] => {
   const problems: YamlSyntaxProblem[] = [];
   const add = (node: Node, message: string): void => void problems.push({ offset: node.range?.[0] ?? 0, message });

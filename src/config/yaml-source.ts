@@ -26,13 +26,22 @@ export interface YamlSource {
   readonly writtenAt: (path: Path) => string | undefined;
 }
 
-/** A valid fleets file nests 5 levels deep. Thousands of levels would overflow the stack, or take minutes. */
+/**
+ * The deepest nesting that is accepted. A valid fleets file needs only 5 levels, and thousands would overflow the
+ * parser's stack or take minutes.
+ */
 const DEPTH_MAX = 32;
 
-/** Twenty fleets with comments have about 10,000 tokens. The parser compares every key of a block with every other one. */
+/**
+ * The most YAML tokens that are accepted. A huge file would parse slowly, because the parser compares every key of a
+ * block with every other one. Twenty fleets with comments have about 10,000 tokens.
+ */
 const TOKENS_MAX = 100_000;
 
-/** The first limit that the text exceeds. Parsing stops there. */
+/**
+ * Returns a problem if the text exceeds the limit on nesting depth or on tokens, otherwise `null`. Parsing stops as
+ * soon as a limit is exceeded.
+ */
 const excessIn = (text: string): YamlProblem | null => {
   const parser = new Parser();
   let tokens = 0;
@@ -79,7 +88,8 @@ const parseYaml = (text: string): YamlSource => {
   }));
   if (problems.length > 0) return { value: null, problems, ...source };
   try {
-    // The file is small and hand-written, so exponential alias expansion is an attack or a mistake.
+    // Alias expansion is limited. A fleets file is small and hand-written, so aliases that expand exponentially are an
+    // attack or a mistake.
     const value: unknown = document.toJS({ maxAliasCount: 100, reviver: trimmed });
     return { value, problems, ...source };
   } catch (error) {

@@ -1,10 +1,10 @@
-/** Reads the load balancer's counts once in each minute of the clock, in the background. */
+/** Reads the load balancer's request and error counts in the background, once per clock minute. */
 import { MINUTE_MS } from '../core/alerting/balancer-counts.ts';
 import type { Observation } from '../core/model/observation.ts';
 import type { State } from '../core/model/state.ts';
 import type { Deps } from './ports.ts';
 
-/** Covers three consecutive calls, each of which may be retried. */
+/** The deadline of one read. It allows for three consecutive AWS calls, each of which may be retried. */
 const DEADLINE_MS = 10_000;
 /** A single-tick invocation waits this long for the response, because no later tick could collect it. */
 const SINGLE_TICK_WAIT_MS = 1_000;
@@ -18,7 +18,10 @@ export class CountsPoller {
     this.#isSingleTick = isSingleTick;
   }
 
-  /** The time of the last read is kept in the state, because every read is billed and invocations overlap. */
+  /**
+   * Starts a read unless one was already made in this clock minute. The time of the last read is also kept in the
+   * state, because every read is billed and invocations overlap.
+   */
   async ask({ clock, balancerMetrics }: Deps, state: State): Promise<void> {
     const { active, following, summary } = state;
     if (balancerMetrics === undefined) return;

@@ -1,8 +1,9 @@
 /**
  * A dry run of one tick for an operator: it reads and decides everything, but commits nothing and takes no action.
  *
- * The state comes from the row, so running tolerances and confirmed member lists are those of the watching invocation.
- * The last seconds may be missing, because an unchanged state is written only every 5 s.
+ * The state comes from the stored row, so the dry run uses the same tolerance timers and confirmed member lists as the
+ * running control loop. The last few seconds may be missing, because a state without significant changes is written
+ * only every 5 s.
  */
 
 import type { RequiredFailoverReads } from '../core/diagnosis/extra-probes.ts';
@@ -41,7 +42,9 @@ export const loadRow = async ({ name, deps }: Watchable): Promise<Row> =>
   await deps.store.load(name, AbortSignal.timeout(STORE_DEADLINE_MS));
 
 /**
- * @param needs what to read about the other group. Absent: what the state requires.
+ * Observes the fleet and decides as one tick would.
+ *
+ * @param needs what to read about the inactive group. If absent, the state determines that.
  * @throws StoreUnavailable, StateUnreadable
  */
 export const evaluateOnce = async (fleet: Watchable, needs?: RequiredFailoverReads): Promise<FleetEvaluation> => {

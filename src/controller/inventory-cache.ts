@@ -24,18 +24,24 @@ export interface ObserveContext {
   readonly pause: Observation['pause'];
   readonly orders: readonly OperatorCommand[];
   readonly cache: InventoryCache;
-  /** The rechecks that have ended since the last committed tick. Absent: none. */
+  /**
+   * The rechecks (slow second probes of unresponsive members, see rechecks.ts) that have ended since the last committed
+   * tick. Absent if there are none.
+   */
   readonly rechecks?: readonly Round[];
-  /** Absent: the load balancer's counts are not read. */
+  /** Reads the load balancer's request and error counts. If absent, they are not read. */
   readonly counts?: CountsPoller;
-  /** What to read for a failover. Absent: what the state requires. */
+  /** What to read for a failover. If absent, the state determines that. */
   readonly needs?: RequiredFailoverReads;
   /** A one-off observation for an operator, which reads every member's metrics whether or not they are due. */
   readonly isSingleLook?: boolean;
 }
 
 const INVENTORY_DEADLINE_MS = 5_000;
-/** A prober responds after one probe deadline. The prober adapters have their own margins; this one is the last resort. */
+/**
+ * How long past the probe deadline the loop waits for a prober, which should respond by that deadline. The prober
+ * adapters have their own margins; this one is the last resort.
+ */
 const PROBE_MARGIN_MS = 4_000;
 
 interface ProbeOptions {
@@ -56,7 +62,10 @@ export class InventoryCache {
   readonly #inventories = new Map<GroupColor, Fallible<Inventory>>();
   /** The groups that have not been read since the last action. */
   readonly #changed = new Set<GroupColor>();
-  /** When the last round of each group began. `lastTickMs` is its end, which may lie in the next interval of the metrics schedule. */
+  /**
+   * When the last probe round of each group began, which determines whose metrics are due. `lastTickMs` is not used for
+   * that, because it marks the round's end, which may already lie in the next interval of the metrics schedule.
+   */
   readonly #lookedAtMs = new Map<GroupColor, number>();
 
   async inventory(
@@ -94,7 +103,10 @@ export class InventoryCache {
     return this.#inventories.get(side) ?? { ok: false, error: 'it was not read yet' };
   }
 
-  /** The load balancer's addresses, which only the group that it routes to reports. `null`: currently unknown. */
+  /**
+   * The load balancer's IP addresses, or `null` if they are currently unknown. They appear only in the inventory of the
+   * group that the load balancer routes to.
+   */
   balancerAddresses(): readonly Address[] | null {
     const addressesByGroup = [...this.#inventories.values()].map((one) =>
       one.ok ? one.value.balancerAddresses : null,

@@ -1,17 +1,21 @@
 /** What the loop derives from a Lambda invocation: how long it may watch, and in which account and region it runs. */
 
-/** The next invocation takes over after one minute. The second minute covers an invocation that is lost. */
+/**
+ * The longest time for which one invocation runs the control loop. The next invocation normally takes over after one
+ * minute. The second minute covers the case that it never arrives.
+ */
 const WATCH_MS = 120_000;
 /** The time reserved for the last tick, which may be acting, before Lambda ends the process. */
 const LAST_TICK_MS = 20_000;
 
-/** When to stop if no successor has registered. */
+/** When this invocation stops running the control loop, unless a newer invocation has taken over before then. */
 export const watchUntilMs = (nowMs: number, remainingMs: number): number =>
   nowMs + Math.min(WATCH_MS, remainingMs - LAST_TICK_MS);
 
 /**
- * A schedule fires at any second of its minute (EventBridge Scheduler, "Schedule types": 60 s precision), and delivery
- * and a cold start add to that. After two minutes a later invocation has arrived.
+ * An invocation that starts more than this long after its scheduled time is stale, because a later one has arrived by
+ * then. Shorter delays are normal: a schedule fires at any second of its minute (EventBridge Scheduler, "Schedule
+ * types": 60 s precision), and delivery and a cold start add to that.
  */
 const STALE_MS = 120_000;
 

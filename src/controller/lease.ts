@@ -1,4 +1,7 @@
-/** Whether an invocation is watching. Only the lease shows that, because a crashed invocation leaves no other sign. */
+/**
+ * Tells whether some invocation is running the control loop for a fleet. Only an unexpired lease shows that, because an
+ * invocation that crashes leaves no other sign.
+ */
 import type { Lease } from './ports.ts';
 
 /** The clocks of two machines may differ by this much, so a lease expires only after this margin. */

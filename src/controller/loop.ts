@@ -24,7 +24,7 @@ export interface LoopOptions {
   readonly policy: Policy;
   /** Unique for each invocation. */
   readonly id: string;
-  /** When to stop if no successor has registered. */
+  /** When the loop stops, unless a newer invocation has taken over before then. */
   readonly untilMs: number;
   /** Ends the loop after the current tick. */
   readonly signal?: AbortSignal;
@@ -39,7 +39,7 @@ export interface LoopResult {
 const LEASE_POLL_MS = 250;
 const STORE_DEADLINE_MS = 2_000;
 const REPORT_DEADLINE_MS = 2_000;
-/** With a tick interval of at least this, each invocation runs one tick and returns. */
+/** If the fleet's tick interval is at least this long, each invocation runs one tick and returns. */
 const SINGLE_TICK_INTERVAL_MS = 60_000;
 
 export const runLoop = async (deps: Deps, options: LoopOptions): Promise<LoopResult> => {
@@ -83,7 +83,8 @@ const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> =
       const { pause, orders } = row;
       const currentRow = leasedRowFrom(row, leasedRow, options.id);
       const state = currentRow.state === row.state ? await memoryTrends.recall(row.state) : currentRow.state;
-      // No later tick of this invocation could collect the responses.
+      // An invocation that runs only one tick waits for the rechecks here, because it has no later tick to collect
+      // their responses.
       const isAwaited = isSingleTick && !rechecks.isPending;
       const waitedMs = isAwaited ? await timed(clock, () => rechecks.ask(context, state)) : 0;
       const now = { pause, orders, rechecks: rechecks.answered, dueAtMs: dueAtMs + waitedMs };
@@ -105,7 +106,8 @@ const runTicks = async (deps: Deps, options: LoopOptions): Promise<LoopResult> =
     ticks += 1;
     if (isSingleTick) {
       if (!hasWriteConflict) break;
-      // A pause or a command changed the row first. Without another tick, this minute's probes and messages would be lost.
+      // The tick's write failed, because a pause request or an operator command changed the row first. The tick is
+      // repeated, or this minute's probe results and notifications would be lost.
       dueAtMs = clock.nowMs() + LEASE_POLL_MS;
     }
     await clock.sleep(Math.max(0, Math.min(dueAtMs, options.untilMs) - clock.nowMs()), options.signal);
@@ -143,8 +145,9 @@ const leasedRowFrom = (row: Row, leasedRow: LeasedRow | null, id: string): Lease
 };
 
 /**
- * Sends the report. After a slow action or report the next tick is due at once and does not count as late: lateness
- * means that the loop did not get to run.
+ * Sends the tick's report. If a slow action or report has used up the interval, the next tick is due now rather than in
+ * the past. It then does not count as late, because lateness is meant to show that the loop did not get to run.
+ *
  * @returns when the next tick is due
  */
 const sendReport = async ({ reporter, clock }: Deps, report: TickReport): Promise<number> => {
@@ -159,7 +162,7 @@ const releaseLease = async (
   leasedRow: LeasedRow | null,
 ): Promise<void> => {
   if (row.lease?.holder !== id || row.state === null) return;
-  // A conflict means that another invocation already has the lease.
+  // A write conflict is ignored here: it means that another invocation already has the lease.
   await store.save(
     fleet,
     { expectedVersion: row.version, state: leasedRow?.state ?? row.state, lease: null },

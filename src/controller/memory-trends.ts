@@ -1,6 +1,7 @@
 /**
- * Keeps members' memory trends from one invocation to the next, in a note outside the row. Without the note a forecast
- * takes a few minutes longer and nothing else is lost, so an unavailable store is not an error here.
+ * Keeps members' memory trends from one invocation to the next, in a note (a stored item separate from the fleet's
+ * row). If the note is lost, a forecast takes a few minutes longer and nothing else is affected, so an unavailable
+ * store is not an error here.
  */
 import * as v from 'valibot';
 import { MEMORY_POOLS, MIN_MEMORY_GROWTH } from '../core/diagnosis/forecast/memory.ts';
@@ -18,7 +19,10 @@ const DEADLINE_MS = 500;
 const Note = v.record(InstanceId, v.looseObject({ sinceMs: v.number(), filling: MemoryTrend }));
 type Note = DataOf<typeof Note>;
 
-/** Every change of these fields is saved: they decide when a host is queried again, and whether its next answer counts. */
+/**
+ * A change to any of these fields is always saved. They determine when a host is next queried, and whether its next
+ * answer is used as a sample.
+ */
 const ALWAYS_SAVED_FIELDS = ['isFree', 'askedAtS', 'collections', 'collectedAtS'] as const;
 
 export interface MemoryTrendStore {
@@ -53,7 +57,10 @@ export const createMemoryTrendStore = ({ notes }: StateStore, fleet: string): Me
   };
 };
 
-/** Adds the saved trends for display. `null`: the note cannot be read, which is not the same as having no trends. */
+/**
+ * Adds the saved memory trends to the state, for display. Returns `null` if they cannot be read, so that the caller can
+ * tell that from having no trends.
+ */
 export const withMemoryTrends = async (
   { notes }: Pick<StateStore, 'notes'>,
   fleet: string,

@@ -25,14 +25,25 @@ import { operationsOf } from '../core/operations.ts';
 import { type ObserveContext, targetsOf } from './inventory-cache.ts';
 import type { FailoverReader } from './ports.ts';
 
-/** While a member is suspect or an operation is in progress, AWS's data serves as evidence and must be fresh. */
+/**
+ * The maximum age of the cached inventory while a member is suspect or an operation is in progress. AWS's data then
+ * serves as evidence, so it must be fresh.
+ */
 const INVENTORY_SUSPECT_AGE_MS = 3_000;
-/** While a failover waits only for the new group's targets to become healthy. */
+/**
+ * The maximum age of the new group's cached inventory while a failover waits only for its targets to become healthy.
+ */
 const INVENTORY_VERIFY_AGE_MS = 1_000;
 const COMMAND_DEADLINE_MS = 1_000;
-/** Pending SSM command results are read again within the tick if they are at least this old. */
+/**
+ * If the probe round took at least this long, SSM commands that were pending at its start are read again in the same
+ * tick.
+ */
 const COMMAND_AGE_MS = 250;
-/** The snapshot report is a single row, and changes only every few minutes. */
+/**
+ * The deadline for reading the session snapshot report. It is short, because the report is a single row and changes
+ * only every few minutes.
+ */
 const SNAPSHOT_REPORT_DEADLINE_MS = 1_000;
 
 export const observe = async (context: ObserveContext, stored: State): Promise<Observation> => {
@@ -73,7 +84,8 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
   const isAwaited = isOld && firstResults.some(({ status }) => status === 'pending');
   const commands = isAwaited ? await readCommands(context, state) : firstResults;
   return {
-    // A slow inventory read does not count as lateness: the probes run after it, so their results are still fresh.
+    // The tick's due time is moved forward by the duration of the inventory read, so that a slow read does not make the
+    // tick count as late. The probes run after that read, so their results are still fresh.
     dueAtMs: dueAtMs + startedAtMs - begunAtMs,
     startedAtMs,
     nowMs: deps.clock.nowMs(),
@@ -92,12 +104,14 @@ export const observe = async (context: ObserveContext, stored: State): Promise<O
 const VERIFYING: readonly FailoverPhase[] = ['verify', 'switch'];
 
 const needsFreshInventory = (state: State): boolean =>
-  // The host decides on a witnessed kill, so nothing that AWS reports can change it.
+  // Every operation needs a fresh inventory except a witnessed kill. The member's host decides on that kill, so nothing
+  // that AWS reports can change it.
   operationsOf(state).some(({ kind }) => kind !== 'witnessedKill') ||
   state.aside.some(({ isEarly }) => isEarly) ||
   activeGroupState(state).loss !== null ||
   hasSuspectMember(activeGroupState(state)) ||
-  // A page must not be based on a single reading of the target health.
+  // The inventory is also refreshed while an `unrouted` impact is waiting to be reported, so that nobody is paged on a
+  // single reading of the target health.
   activeGroupState(state).lastTickMs < (impactOf(state.summary, 'unrouted')?.notifyAtMs ?? 0);
 
 const hasSuspectMember = ({ nodes, lastTickMs }: GroupState): boolean =>
@@ -106,7 +120,8 @@ const hasSuspectMember = ({ nodes, lastTickMs }: GroupState): boolean =>
       failingSinceMs !== null ||
       strayingSinceMs !== null ||
       condition === 'Ghost' ||
-      // An instance that stays missing for longer was detached.
+      // A missing instance is suspect only for a limited time. One that stays missing for longer was detached from the
+      // group.
       (missingSinceMs !== null && lastTickMs - missingSinceMs < 2 * GONE_AFTER_MS),
   );
 
@@ -123,11 +138,14 @@ const readCommands = async ({ deps }: ObserveContext, state: State): Promise<rea
  * replication report. None of them is read while the fleet is healthy.
  */
 
-/** The same deadline as for the inventory. */
+/** The deadline for reading the load balancer's routing, the same as for the inventory. */
 const ROUTING_DEADLINE_MS = 5_000;
-/** The session replication report is a single row. */
+/** The deadline for reading the session replication report, which is a single row. */
 const REPLICATION_REPORT_DEADLINE_MS = 2_000;
-/** Added to the request's deadline. The prober adapter's own margin is shorter. */
+/**
+ * How long past the verification request's deadline the loop waits for a prober. The prober adapter's own margin is
+ * shorter.
+ */
 const PREVIEW_MARGIN_MS = 4_000;
 
 interface FailoverReads {

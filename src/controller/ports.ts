@@ -28,10 +28,11 @@ export interface Clock {
 
 export interface InventoryReader {
   /**
-   * Never rejects: a failed or lost AWS call gives `{ ok: false }`.
+   * Reads one group's instances from AWS. Never rejects: a failed or lost AWS call gives `{ ok: false }`.
    *
    * @param known instances that were seen before. EC2 is asked about any that the group no longer lists.
-   * @param followed for a fleet that selects its group by tag. Absent: the group that receives traffic is read.
+   * @param followed the group that is being followed, for a fleet that selects its group by tag. If absent, the group
+   * that receives traffic is read.
    */
   read(
     side: GroupColor,
@@ -41,7 +42,10 @@ export interface InventoryReader {
   ): Promise<Fallible<Inventory>>;
 }
 
-/** What a failover reads besides the two groups. `null` in `Deps`: the fleet has no routing to change. */
+/**
+ * Reads what a failover needs besides the inventories of the two groups. `Deps.move` is `null` if the fleet has no
+ * routing to change.
+ */
 export interface FailoverReader {
   /** Where the load balancer routes traffic. Never rejects. */
   routing(signal: AbortSignal): Promise<Fallible<Routing>>;
@@ -109,8 +113,8 @@ export interface Actuator {
    */
   perform(act: Action, side: GroupColor, signal: AbortSignal, followed?: string): Promise<ActionResult>;
   /**
-   * Sends a host query (the action `ask`, which `perform` never gets). The host's answer is the result of the SSM
-   * command. Absent: hosts cannot be queried.
+   * Sends a host query, which is the action `ask`; `perform` is never called with that action. The host's answer
+   * arrives later, as the result of the SSM command. If this method is absent, hosts cannot be queried.
    */
   ask?(question: HostQuery, side: GroupColor, signal: AbortSignal): Promise<ActionResult>;
   /** The result of an SSM command on each of its hosts. Never rejects. */
@@ -119,9 +123,12 @@ export interface Actuator {
 
 /** Writes actions as shell commands, for an operator to run. It changes nothing itself. */
 export interface CliWriter {
-  /** Commands that end a script after `untilMs`, or in another account. */
+  /** Shell commands that make the script exit if it is run after `untilMs`, or in another AWS account. */
   checks(untilMs: number): readonly string[];
-  /** Takes the arguments of `Actuator.perform`. Never rejects; an error explains why the action is omitted. */
+  /**
+   * The shell commands for one action. Takes the same arguments as `Actuator.perform`. Never rejects; an error result
+   * explains why the action is omitted.
+   */
   commandsOf(
     act: Action,
     side: GroupColor,
@@ -136,7 +143,10 @@ export interface AskedHosts {
   readonly instanceIds: readonly InstanceId[];
 }
 
-/** Held by the one invocation that may act. `untilMs` is on the holder's clock; readers add a margin (lease.ts). */
+/**
+ * The lease on a fleet. Only the invocation that holds it may act. `untilMs` is on the holder's clock, so other
+ * invocations add a margin for clock skew (lease.ts).
+ */
 export interface Lease {
   readonly holder: string;
   readonly untilMs: number;
@@ -148,7 +158,10 @@ export interface Successor {
   readonly sinceMs: number;
 }
 
-/** One fleet's row. Every write increments `version`, so a pause invalidates a plan that was made before it. */
+/**
+ * One fleet's row in the state table. Every write increments `version`, so an operator's pause makes the commit of any
+ * plan that was made before it fail.
+ */
 export interface Row {
   readonly version: number;
   readonly state: State | null;
@@ -175,8 +188,10 @@ export interface Notes {
   write(fleet: string, topic: Topic, text: string, signal?: AbortSignal): Promise<void>;
 }
 /**
- * `memory`: members' memory trends (controller/memory-trends.ts). `audit`: the findings already notified (audit/daily.ts).
- * `doctor`: the last result (doctor/record.ts).
+ * The kinds of note:
+ * - `memory`: members' memory trends (controller/memory-trends.ts).
+ * - `audit`: the audit findings that have already been notified (audit/daily.ts).
+ * - `doctor`: the last result of `quorate doctor` (doctor/record.ts).
  */
 export type Topic = 'memory' | 'audit' | 'doctor';
 
@@ -245,16 +260,21 @@ export interface TickReport {
   readonly carried: ReplicationReport | null;
   readonly vault: SnapshotState | null;
   readonly plan: Plan;
-  /** The blocks of the previous tick, even if another invocation ran it. Absent: no previous tick is known. */
+  /**
+   * The safety rule blocks of the previous tick, even if another invocation ran it. Absent if no previous tick is
+   * known.
+   */
   readonly heldBefore?: Summary['holds'];
   readonly outcome: PlanOutcome | null;
   /** The incident that is open, or that ended in this tick. */
   readonly incident?: Incident;
   /** A one-sentence summary of the tick. */
   readonly sentence: string;
-  /** Since when requests have been failing with no member identified as the cause. Absent: that is not the case. */
+  /**
+   * Present while requests are failing and no member has been identified as the cause. `sinceMs` is when that began.
+   */
   readonly usersFail?: { readonly sinceMs: number; readonly isNew: boolean };
-  /** The group's desired capacity is 0, so there is no cluster to evaluate. */
+  /** Set when the group's desired capacity is 0, so that there is no cluster to evaluate. */
   readonly isScaledToZero?: true;
   /** The notification to send now, if any. */
   readonly message?: Message;
@@ -311,12 +331,12 @@ export interface Deps {
   readonly actuator: Actuator;
   readonly store: StateStore;
   readonly reporter: Reporter;
-  /** Absent: nothing is recorded. */
+  /** The flight recorder. If absent, ticks are not recorded. */
   readonly recorder?: Recorder;
-  /** Absent: the fleet replicates no sessions. */
+  /** Checks session replication. Absent if the fleet replicates no sessions. */
   readonly checkReplication?: ReplicationChecker;
-  /** Absent: the load balancer's metrics are not read for this fleet. */
+  /** Absent if the load balancer's metrics are not read for this fleet. */
   readonly balancerMetrics?: BalancerMetrics;
-  /** Absent: `plan` prints no commands in shadow mode. */
+  /** Writes the shell commands that `quorate plan` prints in shadow mode. If absent, it prints none. */
   readonly cli?: CliWriter;
 }

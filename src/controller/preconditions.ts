@@ -74,7 +74,10 @@ export const refusalFor = (
   return refusalForDeployment(fresh.sides[state.active], state) ?? firstRefusal ?? null;
 };
 
-/** A deployment may have begun or ended since the tick read the inventory. The next tick then decides again. */
+/**
+ * Refuses the actions if a blue/green deployment has begun or ended since the tick read the inventory. The next tick
+ * then decides again.
+ */
 const refusalForDeployment = (inventory: Fallible<Inventory>, { following }: State): PreconditionFailure | null => {
   if (!inventory.ok) return null;
   const now = followingOf(inventory.value);
@@ -89,7 +92,7 @@ const refusalForMemberAction = (
   action: MemberAction | HostQuery,
   isFirst: boolean,
 ): PreconditionFailure | null => {
-  // Lifting a fence harms no member.
+  // Lifting a fence (removing the firewall rules against a member) is never refused, because it harms no member.
   if (action.kind === 'lift') return null;
   if (!inventory.ok) return { rail: 'I2', reason: inventory.error };
   const known = withOwnStandby(inventory.value, state.retirement);
@@ -101,15 +104,18 @@ const refusalForMemberAction = (
 const DISRUPTIVE_ACTIONS: readonly Action['kind'][] = ['kill', 'stop', 'start', 'enterStandby', 'replace', 'terminate'];
 
 /**
- * Whether the action disrupts a member. A fence that some host has applied does not count: it must be completed,
- * because a partial fence is worse (docs/adr/0006).
+ * Whether the action disrupts a member. A fence is not treated as disruptive once some host has applied it: it must
+ * then be completed, because a partly applied fence does more harm than a complete one (docs/adr/0006).
  */
 const isDisruptive = (action: MemberAction | HostQuery, { fences }: State): boolean =>
   action.kind === 'fence'
     ? fences.every(({ fence, hosts }) => fence !== action.fence || hosts.every(({ status }) => status !== 'done'))
     : DISRUPTIVE_ACTIONS.includes(action.kind);
 
-/** An operator may have tagged the instance as protected a moment ago. */
+/**
+ * Refuses an action on an instance that is tagged as protected. An operator may have added the tag since the tick read
+ * the inventory.
+ */
 const refusalForProtected = (
   inventory: Fallible<Inventory>,
   members: readonly Pick<InstanceRef, 'instanceId'>[],
@@ -119,8 +125,8 @@ const refusalForProtected = (
 const RESTORING_ACTIONS: readonly Action['kind'][] = ['markHealthy', 'unsuspend', 'endPreview', 'endCarry'];
 
 /**
- * These actions run even if others in the same plan are refused: a group that cannot be read must not keep the other
- * group's Auto Scaling processes suspended.
+ * Whether the action only restores something. Such actions run even if others in the same plan are refused, so that one
+ * unreadable group does not keep the other group's Auto Scaling processes suspended.
  */
 export const isRestoringAction = ({ kind }: Action): boolean => RESTORING_ACTIONS.includes(kind);
 
@@ -196,7 +202,8 @@ const refusalForTarget = (
   const [problem] = ownershipProblems(inventory, instanceId);
   const instance = inventory.instances.find((each) => each.instanceId === instanceId);
   if (problem !== undefined || instance === undefined) return problem ?? null;
-  // A draining instance may still be evicted, because its member still stalls the others.
+  // An eviction does not begin on an instance that is leaving the group. A draining instance is the exception, because
+  // its member can still stall the others.
   if (isFirst && isLeaving(instance) && !isDraining(instance)) return { rail: 'I2', reason: 'it is leaving the group' };
   // EC2 releases the address when it terminates an instance. From then on only the instance id is compared.
   return instance.address === '' || instance.address === address
@@ -204,7 +211,10 @@ const refusalForTarget = (
     : { rail: 'I12', reason: 'its address is no longer the one that was judged' };
 };
 
-/** The hosts of a fence must belong to the fleet. Its victim may already have left the group. */
+/**
+ * Checks a fence action. The hosts that apply the fence must belong to the fleet, but the fenced member may already
+ * have left the group.
+ */
 const refusalForFence = (
   inventory: Inventory,
   state: State,

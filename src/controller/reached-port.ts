@@ -1,4 +1,7 @@
-/** Hosts must look for a member on the port where the probers last reached it, or they would act on another process or on none. */
+/**
+ * Adds to a host command the port on which the probers last reached the member. The host finds the member's process by
+ * its port, so with a different port it would act on another process or on none.
+ */
 import type { Action } from '../core/model/actions.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
 

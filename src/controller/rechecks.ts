@@ -10,7 +10,10 @@ import type { ObserveContext } from './inventory-cache.ts';
 
 type RecheckContext = Omit<ObserveContext, 'pause' | 'orders'>;
 
-/** As in the final check, a canary read is sent even while an earlier one is open: only a read shows an `OutOfMemoryError`. */
+/**
+ * The probe options of a recheck. As in the final check before an eviction, a canary read (a test read of the member's
+ * data) is sent even while an earlier one is unanswered, because only a read reveals an `OutOfMemoryError`.
+ */
 const RECHECK_PROBES = { turn: 0, confirm: {}, isLast: true, crossings: [], safety: false };
 
 export class RecheckRunner {
@@ -42,8 +45,8 @@ export class RecheckRunner {
     if (rechecksDue.length === 0 || nowMs - this.#askedAtMs < RECHECK_EVERY_MS) return;
     this.#askedAtMs = nowMs;
     this.#turn += 1;
-    // A fleet that ticks rarely starts each tick with a new instance of this class, so the first turn uses every
-    // prober.
+    // The first recheck uses every prober, and later ones take turns. A fleet that ticks rarely creates a new
+    // `RecheckRunner` for each tick, and would otherwise always use the same prober.
     const observers = deps.observers.filter((_, at) => this.#turn === 1 || at === this.#turn % deps.observers.length);
     const probeContext = { ...context, deps: { ...deps, observers }, pause: null, orders: [] };
     const pendingRounds = GroupColor.options.map(async (side) => {

@@ -30,9 +30,9 @@ const Columns = v.object({
 export type RowColumns = v.InferOutput<typeof Columns>;
 
 /**
- * Schema 1 is flat: the active group's fields are stored next to the fleet's fields, and the other group is in
- * `failover.side`. The list of evictions is stored as `inFlight` and `finishing`. Unknown fields are preserved and
- * ignored (the schema only grows).
+ * The stored layout of the state (schema 1), which differs from `State`. It is flat: the active group's fields are
+ * stored next to the fleet's fields, and the other group is in `failover.side`. The list of evictions is stored as
+ * `inFlight` and `finishing`. Unknown fields are preserved and ignored, because newer versions only add fields.
  */
 const [Forward, Rollback] = Failover.options;
 const side = v.nullable(GroupState);
@@ -94,7 +94,10 @@ const stateOf = (fleet: string, text: string): State => {
   return unflattened(parsed.output);
 };
 
-/** Other versions, including older ones, read this format, so fields and enum values are only ever added. */
+/**
+ * Converts the state to its stored layout. Other Quorate versions, including older ones, read this layout, so fields
+ * and enum values are only ever added.
+ */
 const flattened = ({ active, sides, failover, evictions, ...fleetFields }: State): StoredState => {
   const other = sides[oppositeGroup(active)];
   const stored = failover && {
@@ -103,8 +106,8 @@ const flattened = ({ active, sides, failover, evictions, ...fleetFields }: State
     side: other.lastTickMs === 0 ? null : other,
   };
   const inFlight = inFlightOf({ evictions }) ?? placeholderEvictionOf(fleetFields);
-  // Only this field marks an eviction as finishing, because an earlier version moves records between `inFlight` and
-  // `finishing`.
+  // A stored eviction is finishing only by being in the `finishing` list, so its own marker is removed. An older
+  // version moves records between `inFlight` and `finishing`, and would not update the marker.
   const finishing = finishingOf({ evictions }).map(asInFlight);
   return { ...sides[active], ...fleetFields, inFlight, finishing, schema: 1, active, failover: stored };
 };
@@ -121,7 +124,10 @@ const failoverOf = (stored: NonNullable<StoredState['failover']>): Failover => {
   return failover.phase === 'undo' ? failover : toForwardPhase(failover, failover.phase);
 };
 
-/** Unknown fields stay with the fleet's fields and are written back. */
+/**
+ * Converts the stored layout to `State`. Unknown fields are kept among the fleet's fields, so that they are written
+ * back.
+ */
 const unflattened = ({ active, failover: stored, ...row }: StoredState): State => {
   const { schema: _, inFlight, finishing, ...flat } = row;
   const { lastTickMs, nodes, seats, core, cluster, clusterSinceMs, ...rest } = flat;
@@ -149,9 +155,10 @@ const unflattened = ({ active, failover: stored, ...row }: StoredState): State =
 };
 
 /**
- * Earlier versions do not support members that are only deregistered (`aside`), and would never register them with the
- * load balancer again. The first such member is therefore also stored as an eviction that was started but never
- * confirmed: those versions re-register its victim once it is healthy. They support only one eviction.
+ * A placeholder eviction for older Quorate versions. They do not know members that are only deregistered (`aside`), and
+ * would never register them with the load balancer again. So the first such member is also stored as an eviction that
+ * was started but never confirmed, whose victim those versions register again once it is healthy. Only the first is
+ * stored, because they support only one eviction.
  */
 const placeholderEvictionOf = ({ aside: [first], fence }: Pick<State, 'aside' | 'fence'>): Eviction | null => {
   if (first === undefined) return null;
@@ -179,9 +186,9 @@ const isPlaceholderEviction = (inFlight: Eviction | null, aside: State['aside'])
   aside.some(({ instanceId }) => instanceId === inFlight.instanceId);
 
 /**
- * DynamoDB limits an item to 400 KB, and the state holds text from operators and AWS: reasons, refusals, tags and
- * names. No message of Quorate's own comes near this length. Text left by an older version is truncated too, so that
- * its row can be saved again.
+ * The longest string that is stored in the state; longer ones are truncated. DynamoDB limits an item to 400 KB, and the
+ * state holds text from operators and AWS: reasons, refusals, tags and names. No message of Quorate's own comes near
+ * this length. Text left by an older version is truncated too, so that its row can be saved again.
  */
 const TEXT_MAX = 2_000;
 
@@ -198,8 +205,8 @@ const truncated = (text: string, lengthMax: number): string =>
   text.length <= lengthMax ? text : printable(text, lengthMax);
 
 /**
- * The limits are twice those of a request (api/text-fields.ts), because a character may take two UTF-16 code units. An
- * older version accepted text of any length.
+ * Truncates `by` and `reason`, because an older version accepted text of any length. The limits are twice those of a
+ * request (api/text-fields.ts), because one character may take two UTF-16 code units.
  */
 const withBoundedText = <T extends Pick<Pause, 'by' | 'reason'>>(written: T): T => ({
   ...written,

@@ -2,8 +2,9 @@
  * One tick: observe -> diagnose -> guard -> plan -> commit -> act -> report. The decision is pure (core/step.ts); this
  * file is the only place where side effects are sequenced.
  *
- * No action runs unless it was committed first (I6). Just before it runs, the lease and the ownership are checked
- * again, and for a new eviction the victim is probed once more.
+ * Under the state store rule (I6), no action runs unless it was saved to the store first. Just before it runs, Quorate
+ * checks again that it holds the lease and may act on the target, and for a new eviction it probes the victim once
+ * more.
  */
 
 import { isDeepStrictEqual } from 'node:util';
@@ -79,7 +80,7 @@ const LEASE_MARGIN_MS = 1_000;
 const STORE_DEADLINE_MS = 2_000;
 /** The deadline of one mutating call. AWS responds in well under a second; a lost response is recorded as `unknown`. */
 const ACTION_DEADLINE_MS = 3_000;
-/** Short, because the next tick waits for this call. */
+/** The deadline for sending a host query. It is short, because the next tick waits for this call. */
 const HOST_QUERY_DEADLINE_MS = 1_000;
 
 export const tick = async (context: TickContext, leasedRow: LeasedRow): Promise<TickResult> => {
@@ -121,7 +122,9 @@ export const tick = async (context: TickContext, leasedRow: LeasedRow): Promise<
 };
 
 /**
- * Runs a tick while nothing can be committed: it observes and reports, but takes no action (I6).
+ * Runs a tick while the store is unavailable. It observes and reports, but the state store rule (I6) forbids any
+ * action.
+ *
  * @returns the report, and the state with what was observed but without what was only planned
  */
 export const tickWithoutStore = async (

@@ -1,7 +1,8 @@
 /**
- * Decides operators' commands (`orders` in the row). Each request id is decided once, and its result is stored. A
- * command passes the same safety rules as an automatic action, but skips the tolerance, the final check, the gate and
- * the fleet's rate limit.
+ * Accepts or refuses operators' commands (`orders` in the fleet's state row). Each request id is decided once, and its
+ * result is stored. A command passes the same safety rules as an automatic action, with four exceptions: it skips the
+ * failure tolerance, the final check of the member, the gate for destructive actions (safety/gate.ts) and the fleet's
+ * rate limit.
  */
 
 import { begin, chooseRecoveryPath, type RecoveryPath } from './failover/begin.ts';
@@ -36,8 +37,9 @@ import { blocksFor } from './safety/permit.ts';
 /** How many results are kept to answer repeated requests. */
 const RESULTS_MAX = 20;
 /**
- * Some blocks clear by themselves: probers may recover in the next tick, and after a gap members count as healthy again
- * after one tolerance. Such a block refuses a command only once the command is this old. The caller waits for 25 s.
+ * How long after it was given a command may wait for a temporary safety block to clear, before it is refused. Probers
+ * may recover in the next tick, for example, and after a gap in observation members count as healthy again after one
+ * tolerance. The value is below the 25 s for which the caller waits for a result.
  */
 const TRANSIENT_BLOCK_WAIT_MS = 20_000;
 
@@ -114,14 +116,17 @@ const beginRestart = (tick: PlanContext, node: Diagnosis, orderId: string): Plan
   return idlePlan(tick, withRestart({ ...tick.state, fence }, restart));
 };
 
-/** An eviction that the gate has blocked continues as the operator's, which overrides the gate. */
+/**
+ * Marks the member's existing eviction as commanded by an operator. An eviction that the gate (safety/gate.ts) has
+ * blocked can then continue, because a command overrides the gate.
+ */
 const asOrdered = (state: State, node: Diagnosis, orderId: string): State => {
   const ordered = (eviction: Eviction): Eviction =>
     isSame(node)(eviction) ? { ...eviction, begunBy: 'order', orderId } : eviction;
   return { ...state, evictions: state.evictions.map(ordered) };
 };
 
-/** The commands that would be accepted now, so that no page recommends one that would be refused. */
+/** Lists the commands that would be accepted now, so that an alert never recommends a command that would be refused. */
 export const acceptedCommands = (tick: PlanContext): NonNullable<Summary['accepted']> => {
   const troubled = tick.nodes.filter(
     ({ suspicion, condition, slow }) => suspicion !== null || condition !== 'Healthy' || slow !== undefined,
@@ -154,7 +159,8 @@ const decideFleetCommand = (tick: PlanContext, order: OperatorCommand): PlanAndS
   const way = chooseRecoveryPath(tick, 'order');
   const holds = blocksFleetCommand(tick, order.kind, way);
   const isTransient = holds.some(({ rail }) => rail === 'I2');
-  // The standby and the routing are only observed from the next tick on.
+  // The standby group and the routing are first read in the tick after the command arrives, so the command waits for
+  // that evidence.
   if (isTransient && observation.nowMs < order.atMs + TRANSIENT_BLOCK_WAIT_MS) return null;
   if (holds.length > 0) return refused(tick, order, describeBlocks(holds));
   const isPlanned = order.kind === 'move';
@@ -169,7 +175,7 @@ const blocksSwitchCommand = (
   kind: OperatorCommand['kind'],
   way: RecoveryPath,
 ): readonly SafetyBlock[] => {
-  // Without quorum, a graceful replacement cannot finish, and must not stand in the way.
+  // Without quorum, a graceful replacement cannot finish, so it must not block the command.
   const retirement = activeGroupState(state).loss === null ? state.retirement : null;
   const restart = unfinishedRestarts(state)[0] ?? null;
   const busy = retirement ?? (kind === 'move' ? (inFlightOf(state) ?? restart) : null);
@@ -237,8 +243,8 @@ const awaitsOperator = (tick: PlanContext, node: Diagnosis): boolean => {
 };
 
 /**
- * The gate blocks this member's removal, and no other eviction is in flight. A graceful replacement that waits for such
- * a member does not block the command.
+ * Whether the gate (safety/gate.ts) blocks a removal of this member that is due or has begun. In that case the
+ * operator's `evict` is not refused as "busy", even if a graceful replacement is waiting for the member.
  */
 const isStoppedAtGate = (tick: PlanContext, node: Diagnosis): boolean => {
   const isDue = node.suspicion !== null || tick.state.retirement?.phase === 'stop';

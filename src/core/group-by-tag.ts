@@ -1,6 +1,8 @@
 /**
- * A fleet whose group is replaced at each deployment selects it by tag, and follows the group that receives traffic. The state
- * names the one group that is monitored and acted on. That group changes only between actions, or when it has been deleted.
+ * Supports fleets that get a new Auto Scaling group with each deployment. Such a fleet selects its groups by tag, and
+ * Quorate follows the one that receives traffic. The state names the single group that is monitored and acted on.
+ * Quorate changes over to another group only while no action is in progress, or when the monitored group has been
+ * deleted.
  */
 import { blockedBy, type SafetyBlock } from './model/actions.ts';
 import type { Fallible } from './model/observed/fallible.ts';
@@ -31,23 +33,32 @@ export const followedIn = (state: State): Followed | undefined =>
     isRebuilding: state.failover !== null,
   };
 
-/** Auto Scaling may drain the instance for minutes. The group that receives traffic must not go unmonitored for that long. */
+/**
+ * Whether the eviction only waits for Auto Scaling to drain and terminate the instance. That can take minutes, so it
+ * does not delay the changeover: the group that receives traffic must not go unmonitored for that long.
+ */
 const isOnlyDraining = (eviction: Eviction): boolean =>
   eviction.evictedAtMs !== null && evictionStepOf(eviction, 'replace')?.outcome === 'done';
 
-/** Whether another group than the described one clearly receives the traffic. */
+/** Whether the traffic clearly goes to a different group than the one that this inventory describes. */
 export const hasTrafficLeft = (inventory: Fallible<Inventory>): boolean => {
   const following = inventory.ok ? inventory.value.following : undefined;
   return following?.traffic.ok === true && following.traffic.value !== following.group;
 };
 
-/** I2: while it is not clear which group receives traffic, any action might disturb a deployment. */
+/**
+ * Blocks all actions under the insufficient-evidence rule (I2) while it is unclear which group receives traffic,
+ * because any action might disturb a deployment.
+ */
 export const blocksUnclearGroup = (inventory: Fallible<Inventory>): readonly SafetyBlock[] => {
   const traffic = inventory.ok ? inventory.value.following?.traffic : undefined;
   return traffic?.ok === false ? [blockedBy('I2', traffic.error)] : [];
 };
 
-/** The state's record of the described group; `undefined` if the fleets file names the group. */
+/**
+ * Builds the state's `following` record: the monitored group, and any reason to doubt that it is the right one. Returns
+ * `undefined` if the fleets file names the group instead of selecting it by tag.
+ */
 export const followingOf = ({ following }: Inventory): State['following'] => {
   if (following === undefined) return undefined;
   const { group, traffic } = following;
@@ -67,8 +78,9 @@ export const withFollowedGroup = (stored: State, inventory: Fallible<Inventory>)
 };
 
 /**
- * Forgets the members that Quorate would register again once they recover. The groups may share a target group, where such a
- * member would serve the previous release.
+ * Forgets the deregistered members of a group that has lost the traffic, so that Quorate does not register them again
+ * when they recover. The old and the new group may share a target group, where such a member would serve the previous
+ * release.
  */
 const withoutRegistrations = (state: State): State => {
   const { evictions, retirement } = state;
@@ -77,7 +89,10 @@ const withoutRegistrations = (state: State): State => {
   return { ...state, aside: [], evictions: evictions.filter(isKept) };
 };
 
-/** Rate limits and boot times describe the fleet, and are kept. An action is still in progress here only if its group was deleted. */
+/**
+ * Resets the state for a newly followed group. Rate limits and boot times describe the whole fleet, and are kept.
+ * Actions in progress are dropped; there can be any only if the previous group was deleted.
+ */
 const forNewGroup = (state: State): State => {
   const { asked: _asked, failedLaunches: _failedLaunches, restarts: _restarts, summary: _summary, ...kept } = state;
   const blue = { ...EMPTY_GROUP_STATE, boots: state.sides.blue.boots };

@@ -42,7 +42,7 @@ const listed = <Kind extends OperationKind>(
 ): readonly OperationOfKind<Kind>[] =>
   record == null ? [] : [{ kind, record, instanceId: on?.instanceId ?? null, commandId: on?.commandId ?? null }];
 
-/** The most disruptive operation comes first. */
+/** Lists the operations in progress, with the most disruptive kind first. */
 export const operationsOf = (state: State): readonly Operation[] => {
   const { failover, evictions, witnessedKill, retirement, handover, refreshHold } = state;
   return [
@@ -65,7 +65,7 @@ const IS_REMEDIATION: Readonly<Record<OperationKind, boolean>> = {
   replacement: true,
   // The member is still within its tolerance. If its host kills it, the operation becomes an eviction.
   witnessedKill: false,
-  // These two accompany a change that AWS makes to a healthy fleet.
+  // A handover and a refresh hold repair nothing: they accompany a change that AWS makes to a healthy fleet.
   handover: false,
   refreshHold: false,
 };

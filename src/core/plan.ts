@@ -2,15 +2,16 @@
  * Chooses the next actions from the diagnosis. `planMember` decides whether a member is killed. An automatic eviction
  * starts only if all of the following hold:
  *
- * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in diagnosis.ts).
- * 2. No other eviction is in flight (I1), and no failover or rebuild is still preparing or switching.
- * 3. The permit allows it: see the row `kill` in safety/permit.ts.
+ * 1. The member's condition is evictable and its tolerance has ended (`isEvictable` in model/diagnosis.ts).
+ * 2. No other eviction is in flight (one action at a time, I1), and no failover or rebuild is preparing or switching.
+ * 3. The safety rules allow it: see the row `kill` in safety/permit.ts.
  *
  * Of several candidates, the one that has failed longest goes first. If all are blocked, the plan has kind `hold` and
  * lists every block. A final check (`lastLook`) just before the kill cancels the eviction if the member has recovered.
  *
- * The order of priority is: operators' commands, failover, a handover, the eviction in flight, a new eviction,
- * graceful replacement. Fences, snapshots, and suspensions and deregistrations (reversible/) are maintained alongside.
+ * The order of priority is: operators' commands, failover, a handover (stopping members that AWS is about to take
+ * away), the eviction in flight, a new eviction, graceful replacement. Firewall fences, snapshots, suspensions and
+ * deregistrations (reversible/) are maintained alongside.
  */
 
 import { decideOperatorCommand } from './commands.ts';
@@ -57,7 +58,7 @@ import { blocksFor, withPermit } from './safety/permit.ts';
 import { withJoins } from './safety/rate-limit.ts';
 import { blocksAnyAction } from './safety/rules.ts';
 
-/** Every plan must pass the permit. */
+/** Plans this tick's actions, and checks every destructive one against the safety rules (safety/permit.ts). */
 export const planNext = (situation: Assessment): PlanAndState => {
   const { nowMs } = situation.observation;
   const tick = tickOf({
@@ -87,7 +88,11 @@ const planAll = (seen: PlanContext): PlanAndState => {
   return { ...planned, plan: withUpkeep(planned.plan, fencing) };
 };
 
-/** The retained group is never urgent, and a refusal that concerns it must not cancel an action on the active group. */
+/**
+ * Adds maintenance of the retained group (the previous group, left running after a failover), but only to a plan
+ * without other actions. That work is never urgent, and if it were refused, it must not cancel an action on the active
+ * group.
+ */
 const withRetained = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
   if (planned.plan.kind === 'act') return planned;
   const kept = maintainRetainedGroup(tick, planned.state);
@@ -95,8 +100,8 @@ const withRetained = (tick: PlanContext, planned: PlanAndState): PlanAndState =>
 };
 
 const withReversibleChanges = (tick: PlanContext, given: PlanAndState): PlanAndState =>
-  // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
-  // In the tick of a traffic switch, the observation still describes the old group as the active one.
+  // Nothing is added in two cases. A plan with a final check concerns one victim, and that check can cancel all of its
+  // actions. In the tick of a traffic switch, the observation still describes the old group as the active one.
   (given.plan.kind === 'act' && given.plan.lastLook) || given.state.active !== tick.state.active
     ? given
     : [planOwnRestarts, planRegistrations, planSuspensions, planOwnDuties].reduce((planned, planOf) => {
@@ -169,7 +174,8 @@ const withFirstFailoverStep = (tick: PlanContext, begun: PlanAndState): PlanAndS
 const planFailover = (tick: PlanContext, failover: Failover): PlanAndState => {
   const planned = failover.path === 'move' ? planStandbyFailover(tick, failover) : planRebuild(tick, failover);
   const next = planned.state.failover;
-  // This tick's diagnosis describes the group that was active when the tick began.
+  // If the failover has just swapped the groups, no member action is planned, because this tick's diagnosis describes
+  // the previously active group.
   const hasSwapped = planned.state.active !== tick.state.active;
   if (next === null || hasSwapped) return planned;
   if (!PHASES_ALLOWING_EVICTION.includes(next.phase)) return planned;
@@ -191,7 +197,8 @@ const planMembers = (given: PlanContext): PlanAndState => {
   // A final check concerns one victim, and can cancel all actions of its plan, so nothing is added to that plan.
   if (planned.plan.kind === 'act' && planned.plan.lastLook) return planned;
   const finished = advanceFinishingEvictions(tick, planned.state);
-  // An action that only waits must not take the tick from a failover's steps.
+  // Actions that are waiting in back-off are removed here already. Otherwise they would take priority over a failover's
+  // steps in this tick, and then not run.
   return withBackOff(tick, {
     plan: withUpkeep(planned.plan, finished),
     state: finished.state,
@@ -217,7 +224,7 @@ const planMember = (given: PlanContext): PlanAndState => {
     node,
     holds: blocksFor(tick, { kind: 'kill', purpose: 'eviction', instanceId: node.instanceId }),
   }));
-  // An eviction that backs off is not begun, and the next member has its turn.
+  // If a member's eviction is waiting in back-off, it does not begin, and the next candidate is tried.
   let waiting = state;
   for (const { node } of judged.filter(({ holds }) => holds.length === 0)) {
     const begun = startEviction({ ...tick, state: waiting }, node);
@@ -226,7 +233,8 @@ const planMember = (given: PlanContext): PlanAndState => {
   }
   const blocks = judged.flatMap(({ holds }) => holds);
   if (judged.length > 0) return { state: waiting, plan: withBlocks(idlePlan(tick, waiting).plan, blocks) };
-  // A spare would come too late, and a replacement's own stop must not coincide with one of the handover.
+  // A graceful replacement waits during a handover or a restart, unless it is already stopping its member or rolling
+  // back. In a handover its spare instance would arrive too late, and two members must not be stopped at once.
   const isHandingOver =
     (handover !== null || unfinishedRestarts(state).length > 0) &&
     !['stop', 'undo'].includes(state.retirement?.phase ?? '');
@@ -243,13 +251,19 @@ const planMember = (given: PlanContext): PlanAndState => {
     : planned;
 };
 
-/** A member that shuts down gracefully fails its probes while it hands its partitions over. */
+/**
+ * Whether the member fails its probes only because Quorate is stopping it for a restart. A member that shuts down
+ * gracefully gives wrong answers while it hands its data partitions over.
+ */
 const isStoppedForRestart = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
   restartOf(state, instanceId)?.phase === 'stop' && suspicion?.evidence === 'fault';
 
 const sinceMs = ({ suspicion }: Diagnosis): number => suspicion?.sinceMs ?? 0;
 
-/** A member that fails during its graceful replacement is evicted. That also completes the operator's command. */
+/**
+ * Begins an automatic eviction. If the member failed during a graceful replacement that an operator commanded, the
+ * eviction takes over that command and completes it.
+ */
 const startEviction = (tick: PlanContext, node: Diagnosis): PlanAndState => {
   const { retirement } = tick.state;
   const isRetiring = retirement?.instanceId === node.instanceId;
@@ -273,7 +287,8 @@ const nextCheck = (situation: Assessment): number => {
   const isBusy =
     activeGroupState(state).loss !== null ||
     isDoubtful ||
-    // A refresh is held for minutes, and nothing in it is timed to the second.
+    // The suspension of an instance refresh does not need fast ticks: it lasts minutes, and nothing in it is timed to
+    // the second.
     operationsOf(state).some(({ kind }) => kind !== 'refreshHold') ||
     state.fences.length > 0;
   if (suspicions.length === 0 && !isBusy) return startedAtMs + policy.tickEveryMs;
@@ -287,7 +302,10 @@ const nextCheck = (situation: Assessment): number => {
   return decisive.length > 0 ? Math.min(...decisive) : fastTickAtMs;
 };
 
-/** The two tick times that confirm quorum loss without delay: one for a round that times out, one for a fast round. */
+/**
+ * The two tick start times at which a loss of quorum can be confirmed without delay. The earlier one suits a probe
+ * round that runs into its timeout, and the later one a round that returns at once.
+ */
 const lossConfirmationTicksMs = ({ policy, state }: Assessment): readonly number[] => {
   const { confirmMs, probeDeadlineMs } = policy;
   const sureSinceMs = state.failover === null ? (activeGroupState(state).loss?.sureSinceMs ?? null) : null;

@@ -4,11 +4,15 @@
  */
 
 export interface Policy {
-  /** `shadow`: decide and report, but take no action. New fleets start in shadow mode (I5). */
+  /**
+   * In `shadow` mode Quorate decides and reports, but takes no action, under the operator-control rule (I5). New fleets
+   * start in shadow mode.
+   */
   readonly mode: 'shadow' | 'act';
   /**
-   * The priority when backups are not back in sync in time after a loss (I4). `data`: the next kill waits indefinitely.
-   * `mitigation`: it proceeds after `safetyDeadlineMs`, because requests are failing.
+   * What the backup-sync rule (I4) does when backups are slow to get back in sync after a member was lost. With `data`,
+   * the next kill waits indefinitely. With `mitigation`, it proceeds after `safetyDeadlineMs`, because requests are
+   * failing.
    */
   readonly prefer: 'data' | 'mitigation';
   /** On quorum loss, `tell` notifies and waits for an operator's command; `act` starts the failover automatically. */
@@ -40,15 +44,23 @@ export interface Policy {
   readonly silenceToleranceMs: number;
   /** How long a member may return bad responses. */
   readonly faultToleranceMs: number;
-  /** How long some partitions of a member may stall while others answer. One long call looks the same, and ends by itself. */
+  /**
+   * How long some of a member's data partitions may stall while others answer. A single long-running call looks the
+   * same and ends by itself, so this tolerance is longer than the others.
+   */
   readonly partialStallToleranceMs: number;
   /** The time from launch until a member that was never healthy counts as failed. */
   readonly startupGraceMs: number;
   /** How long the cluster must list a new member before it fills a member slot. */
   readonly stableAfterMs: number;
-  /** A tick that starts more than this long after its scheduled time takes no action (I2). */
+  /**
+   * A tick that starts more than this long after its scheduled time takes no action, under the insufficient-evidence
+   * rule (I2).
+   */
   readonly lateAfterMs: number;
-  /** After a gap between ticks longer than this, all timers restart (I2). */
+  /**
+   * After a gap between ticks longer than this, all failure timers restart, under the insufficient-evidence rule (I2).
+   */
   readonly blindGapMs: number;
   /** Kill step: the time from SendCommand until the next eviction step. */
   readonly killDeadlineMs: number;
@@ -60,7 +72,10 @@ export interface Policy {
   readonly fenceDeadlineMs: number;
   /** Fence step: the peers remove the firewall rule after this long. It is renewed while the victim may be running. */
   readonly fenceMs: number;
-  /** How long the next kill waits for backups to be in sync again (I4). */
+  /**
+   * The longest time that the next kill waits, after a member was lost, for backups to be in sync again (backup-sync
+   * rule, I4).
+   */
   readonly safetyDeadlineMs: number;
   /** Graceful replacement: how long the spare may take to become a healthy cluster member. */
   readonly spareDeadlineMs: number;
@@ -72,7 +87,10 @@ export interface Policy {
   readonly retireBackoffMs: number;
   /** Replace step: the time from the Auto Scaling termination until a forced EC2 termination. */
   readonly replaceDeadlineMs: number;
-  /** Replaces `replaceDeadlineMs` while the member is not proven to have left the cluster, and may still harm it. */
+  /**
+   * Used instead of `replaceDeadlineMs` while the member is not proven to have left the cluster, and so may still harm
+   * it.
+   */
   readonly replaceUnprovenDeadlineMs: number;
   /** Terminate step: the time until the EC2 termination is retried. */
   readonly terminateDeadlineMs: number;
@@ -100,22 +118,29 @@ export interface Policy {
   readonly courierSilenceMs: number;
   /** The backoff after a failed failover. */
   readonly failoverBackoffMs: number;
-  /** The maximum number of kills per member slot within `seatBudgetWindowMs` (I9). */
+  /** The rate limit (I9) per member slot: the maximum number of kills within `seatBudgetWindowMs`. */
   readonly seatKillsMax: number;
   readonly seatBudgetWindowMs: number;
-  /** The maximum number of incidents with kills per fleet within `fleetBudgetWindowMs` (I9). */
+  /** The rate limit (I9) per fleet: the maximum number of incidents with kills within `fleetBudgetWindowMs`. */
   readonly fleetKillsMax: number;
   readonly fleetBudgetWindowMs: number;
-  /** For this long after a kill, no member is evicted that only Quorate's probers find unhealthy (I9). */
+  /**
+   * For this long after a kill, the rate limit (I9) blocks the eviction of any member that only Quorate's own probers
+   * find unhealthy.
+   */
   readonly cooldownMs: number;
-  /*
-   * The lighter remedies. Each is off when absent, as in the recordings of earlier versions.
+  /**
+   * The remaining fields enable optional remedies that act sooner or cost less than replacing an instance. Each is off
+   * when its field is absent, as it is in recordings made by earlier versions.
    */
   /** A sole suspect is deregistered once it has failed for both probers for this long (remediation/early-drain.ts). */
   readonly deregisterAfterMs?: number;
   /** A killed or crashed member is started again on its host before its instance is replaced (restart/). */
   readonly restart?: true;
-  /** The tolerance for silence that the member's host or its peers witness (remediation/witnessed-kill.ts). */
+  /**
+   * A shorter silence tolerance, which applies when the member's host or its peers confirm the silence
+   * (remediation/witnessed-kill.ts).
+   */
   readonly witnessedToleranceMs?: number;
 }
 
@@ -138,10 +163,13 @@ export const PROFILES: Readonly<
   eager: { silenceToleranceMs: 4_000, faultToleranceMs: 3_000, partialStallToleranceMs: 15_000 },
 };
 
-/** A full collection of a small heap ends sooner, and registering a target again costs it a health check. */
+/**
+ * The standard value of `deregisterAfterMs`. It is long enough for a full collection of a small heap to end first. A
+ * needless deregistration has a cost, because the target must pass a health check when it is registered again.
+ */
 export const DEREGISTER_AFTER_MS = 3_000;
 
-/** What the profile `fast` changes in `balanced`. */
+/** The profile `fast` is the profile `balanced` with these overrides. */
 export const FAST = {
   tickEveryMs: 1_000,
   deregisterAfterMs: 0,
@@ -165,17 +193,21 @@ export const DEFAULT_POLICY: Policy = {
   startupGraceMs: 300_000,
   stableAfterMs: 10_000,
   lateAfterMs: 2_000,
-  // Below the default silence tolerance, so that unobserved time cannot use it up. A slow tick takes 5 s.
+  // This is below the default silence tolerance, so that unobserved time cannot use that tolerance up, and above the 5
+  // s that a slow tick takes.
   blindGapMs: 8_000,
   // Twice what SSM needs: about 1.5 s to dispatch and 1.5 s to report.
   killDeadlineMs: 6_000,
-  // A working kill shows by then: 1.5 s to dispatch, 0.5 s of diagnostics, 0.4 s until peers drop it (measured).
+  // A successful kill is visible within this time: 1.5 s for SSM to dispatch it, 0.5 s of diagnostics, and 0.4 s until
+  // the peers drop the member (measured).
   fenceAfterMs: 4_000,
   // Twice what SSM needs to dispatch and to report.
   fenceDeadlineMs: 6_000,
-  // The maximum that a host accepts, because EC2 may reassign the address to another instance.
+  // This is the longest fence that a host accepts. Hosts limit it because EC2 may reassign the blocked address to
+  // another instance.
   fenceMs: 600_000,
-  // A few hundred MB re-replicate in seconds, but with a second unhealthy member backups never get in sync.
+  // A few hundred MB re-replicate in seconds. Waiting much longer would not help, because with a second unhealthy
+  // member backups never get in sync.
   safetyDeadlineMs: 30_000,
   spareDeadlineMs: 600_000,
   drainMs: 15_000,
@@ -190,13 +222,16 @@ export const DEFAULT_POLICY: Policy = {
   terminateDeadlineMs: 60_000,
   // Twice Hazelcast's default heartbeat timeout up to 3.8 (300 s).
   ghostPatienceMs: 600_000,
-  // This adds to the tolerances. Instances recover from a zone-wide pause within seconds.
+  // This wait comes on top of the members' tolerances. It covers a brief freeze of a whole Availability Zone, from
+  // which instances recover within seconds.
   confirmMs: 10_000,
-  // A database failover takes one or two minutes, and the stall ends with it. A deadlock never ends.
+  // This outlasts a stall caused by a database failover, which takes one or two minutes. A longer stall may be a
+  // deadlock, which never ends.
   stallFailoverMs: 300_000,
-  // An instance runs 10-60 s after the request. A capacity shortage does not end within minutes.
+  // An instance is normally running 10-60 s after the request. A longer deadline would not help, because a capacity
+  // shortage does not end within minutes.
   launchDeadlineMs: 300_000,
-  // A million entries take about a minute (goal: 15,000 in a second).
+  // Copying a million entries takes about a minute at the target rate of 15,000 entries per second.
   copyDeadlineMs: 900_000,
   levelDeadlineMs: 120_000,
   lagMaxMs: 1_000,

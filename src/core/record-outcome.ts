@@ -32,7 +32,10 @@ export const recordOutcome = (policy: Policy, state: State, outcome: PlanOutcome
   }
 };
 
-/** Removes the eviction that was about to begin, and its unsent fence. Its command, if any, is decided again. */
+/**
+ * Removes the eviction that was about to begin, and its unsent fence. If an operator commanded the eviction, the
+ * command's stored result is removed too, so that the command is decided again.
+ */
 const withoutPlan = (state: State): State => {
   const inFlight = inFlightOf(state);
   if (inFlight === null) return state;

@@ -1,13 +1,15 @@
 /**
  * The decision of one tick. Start here to learn why a member was or was not killed.
  *
- * 1. `diagnose` (judge/) gives each member a condition. A failing member becomes evictable when its tolerance ends.
- * 2. `withFacts` (facts/facts.ts) computes what is true of each member and of the cluster.
- * 3. `planNext` (plan.ts) chooses the next actions. Each destructive one needs the permit (safety/permit.ts), whose
- *    table lists the safety rules, which read those facts.
- * 4. The caller (controller/tick.ts) commits the new state, runs the actions, and records their outcome with record-outcome.ts.
+ * 1. `diagnose` (diagnosis/) gives each member a condition. A failing member becomes evictable when its tolerance ends.
+ * 2. `withFacts` (safety/facts/) computes what is true of each member and of the cluster.
+ * 3. `planNext` (plan.ts) chooses the next actions. Each destructive one must pass the safety rules in
+ * safety/permit.ts, which read those facts.
+ * 4. The caller (controller/tick.ts) commits the new state, runs the actions, and records their outcome with
+ * record-outcome.ts.
  *
- * `step` is pure: the same policy, state and observation give the same plan (I7), so every decision can be replayed.
+ * `step` is pure: the same policy, state and observation give the same plan (invariant I7), so every decision can be
+ * replayed.
  */
 
 import { countsSummaryOf } from './alerting/balancer-counts.ts';
@@ -50,7 +52,10 @@ export interface StepResult {
   /** The state after this tick's diagnosis and before planning. */
   readonly learnt: State;
   readonly plan: Plan;
-  /** In shadow mode, when the plan is blocked: the plan in mode `act` and without a pause. Otherwise `null`. */
+  /**
+   * What Quorate would have planned in mode `act` and without `quorate pause`. This is set only in shadow mode when the
+   * plan is blocked, and is otherwise `null`.
+   */
   readonly unheld: PlanAndState | null;
   /** Read-only queries to hosts, sent in addition to the plan. */
   readonly questions: readonly HostQuery[];

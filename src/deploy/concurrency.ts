@@ -1,7 +1,8 @@
 /** The threshold and the warning for the account's Lambda quota *Concurrent executions*. */
 
 /**
- * One fleet without a standby reserves 26 executions, and Lambda keeps 100 for functions without reserved concurrency.
+ * The lowest Lambda concurrency quota with which Quorate can reserve concurrency. A deployment for one fleet without a
+ * standby group reserves 26 executions, and Lambda requires 100 to stay unreserved.
  */
 export const LEAST_CONCURRENCY = 126;
 

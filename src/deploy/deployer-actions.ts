@@ -87,8 +87,8 @@ export const TYPE_GRANTS: Readonly<Record<string, readonly Grant[]>> = {
       'connection/CONNECTIONS',
     ),
   ],
-  // A connection stores its credentials in a secret that a service-linked role manages. The values are read from the
-  // team's own secrets.
+  // An EventBridge connection stores its credentials in a Secrets Manager secret that a service-linked role manages.
+  // The deployer also needs to read the team's own secrets, from which those credentials come.
   'AWS::Events::Connection': [
     grant('events', 'CreateConnection UpdateConnection DeleteConnection DescribeConnection', 'connection/CONNECTIONS'),
     grant(

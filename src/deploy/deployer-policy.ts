@@ -18,10 +18,16 @@ export interface PolicyDocument {
   readonly Statement: readonly PolicyStatement[];
 }
 
-/** CloudFormation shortens the stack's name in the names that it generates for buckets, roles, rules and schedules. */
+/**
+ * How many leading characters of the stack's name the policy relies on. CloudFormation may cut off the rest in the
+ * names that it generates for buckets, roles, rules and schedules.
+ */
 const STACK_PREFIX_CHARS = 23;
 
-/** A logical id longer than this may be shortened in a generated name of 64 characters. */
+/**
+ * How many leading characters of a logical ID the policy relies on. CloudFormation may cut off the rest to fit a
+ * generated name into 64 characters.
+ */
 const ID_PREFIX_CHARS = 40;
 
 /** CloudFormation names connections and API destinations after their logical ids, without the stack's name. */

@@ -51,12 +51,16 @@ export const runFramework = async (
   return output;
 };
 
-/** The framework prints its version and links first; the reason follows `Error:`. */
+/**
+ * Extracts the reason for a failure from the Serverless Framework's output. The framework prints its version and some
+ * links first, and the reason after the line `Error:`.
+ */
 const reasonIn = (output: string, command: string): string => {
   const errorText = output.split(/^\s*(?:✖ )?Error:?\s*$/m).at(-1) ?? output;
   const lines = errorText.split('\n').map((line) => line.trim());
   const [first = `${command} ended without a word`, second] = lines.filter((line) => line !== '');
-  // The framework repeats one error for each place that it affects.
+  // After a heading that ends in "errored with:", the framework lists the same error once for each setting that it
+  // affects. Only the first entry is used.
   const isHeading = first.endsWith('errored with:') && second !== undefined;
   return remedyFor(isHeading ? second.replace(/^- Cannot resolve [^:]*: |,$/g, '') : first);
 };

@@ -3,7 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import * as v from 'valibot';
 
-/** The source file and its build output are at the same folder depth. */
+/**
+ * Quorate's root folder. The same relative path works for this source file and for its build output, because both are
+ * two folders deep.
+ */
 export const HOME = resolve(import.meta.dirname, '../..');
 
 /** In a checkout the source runs directly, and may have changed since the last build. */

@@ -12,7 +12,8 @@ export interface IngressRule {
 }
 
 /**
- * A restarted member binds the next port while its usual one is still in use. The probers try this many further ports.
+ * How many ports after `member.port` are also opened, because the probers try them too. A restarted Hazelcast member
+ * binds the next port if its usual one is still in use.
  */
 const SPARE_MEMBER_PORTS = 7;
 const LAST_PORT = 65_535;
@@ -31,8 +32,8 @@ const rulesOf = (fleet: Fleet): readonly IngressRule[] => {
 };
 
 /**
- * The listener's port for the verification request, plus the ports of the probers' self-test unless the listener uses
- * one of them.
+ * The load balancer ports that the probers must reach. The verification request needs the listener's port. The probers'
+ * network self-test needs one of `SELF_TEST_PORTS`, so those are added unless the listener already uses one.
  */
 const balancerPorts = ({ routing }: Fleet): readonly number[] => {
   const listener = routing?.kind === 'application' ? [routing.port] : [];

@@ -24,9 +24,11 @@ const PACKAGE_TIMEOUT_MS = 120_000;
 export const TEMPLATE = 'cloudformation-template-update-stack.json';
 
 /**
- * In Quorate's own folder, the bundles go to dist, and the zips and the template to .serverless. Any other folder
- * becomes a separate service folder, so that two packages never interfere: it holds dist, the template and the zips at
- * the top level, and the plain template in `cloudformation`.
+ * Builds the package in `folder`. If that is Quorate's own folder, the bundles go to `dist`, and the zips and the
+ * template to `.serverless`.
+ *
+ * Any other folder first gets its own copy of the Serverless service, so that two packages never interfere. It ends up
+ * with `dist`, the template and the zips at its top level, and the plain CloudFormation template in `cloudformation`.
  *
  * @throws QuorateError
  */

@@ -122,7 +122,8 @@ const withParameters = (
       Code: { S3Bucket: { Ref: 'CodeBucket' }, S3Key: { 'Fn::Sub': `\${CodePrefix}${name}` } },
       ...(network.success && {
         VpcConfig: {
-          // A security group that the stack creates is already a reference.
+          // A security group that is given by its ID becomes a template parameter. One that the stack creates is
+          // already a CloudFormation reference, and is left unchanged.
           SecurityGroupIds: network.output.SecurityGroupIds.map((group) =>
             typeof group === 'string' ? { Ref: 'SecurityGroup' } : group,
           ),

@@ -68,7 +68,10 @@ const settingChanges = (before: StackVersion['tags'], after: StackVersion['tags'
     .filter((name) => before[name] !== after[name])
     .map((name) => ({ name, from: before[name] ?? null, to: after[name] ?? null }));
 
-/** Every version uses this description for a fleet's schedule (infra/stack/fleets.cjs). */
+/**
+ * Extracts a fleet's name and mode from the description of its EventBridge schedule. Every Quorate version writes the
+ * description in this form (infra/stack/fleets.cjs).
+ */
 const SCHEDULE = /^Quorate watches fleet (\S+) \((\w+)\)$/;
 
 const modesOf = (resources: ComparedResources): StackVersion['tags'] =>
@@ -87,7 +90,7 @@ const resourceChange = (id: string, before: Resource, after: Resource): readonly
   const type = (after ?? before)?.Type ?? '';
   if (before === undefined || after === undefined)
     return [{ action: before === undefined ? 'add' : 'remove', id, type, properties: [] }];
-  // The key of a function's code contains the time of packaging, so it always differs.
+  // Ignore the `Code` property of functions. Its S3 key contains the time of packaging, so it always differs.
   const properties = keysOf(before.Properties, after.Properties).filter(
     (name) => name !== 'Code' && !isDeepStrictEqual(before.Properties[name], after.Properties[name]),
   );

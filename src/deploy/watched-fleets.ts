@@ -15,7 +15,9 @@ export interface WatchedFleets {
   /** The fleets file's name, for display. */
   readonly source: string;
   readonly path: string;
-  /** The hash of the fleets file. A deployment is refused if the file has changed since. */
+  /**
+   * The hash of the fleets file at packaging time. Deploying the package is refused if the file has changed since then.
+   */
   readonly sha256: string;
   readonly fleets: readonly Fleet[];
   readonly deploy: DeployConfig;

@@ -1,4 +1,7 @@
-/** Quorate deregisters members from target groups only, and reads only their health. */
+/**
+ * Warns about a Classic Load Balancer. Quorate deregisters members and reads their health only in target groups, which
+ * a Classic Load Balancer does not use.
+ */
 
 import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';

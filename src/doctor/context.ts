@@ -21,9 +21,13 @@ export interface DeployedFleet extends FleetParts {
 
 export interface Doctor extends DeployedFleet {
   readonly own: DoctorSettings;
-  /** `deploy` of the deployed fleets file. */
+  /** The `deploy` section of the fleets file, as it was deployed. */
   readonly deployment: DeployConfig;
-  /** Runs an exercise in the command function, so that it uses a role that acts in an emergency. @throws QuorateError */
+  /**
+   * Runs an exercise (a check that makes real AWS calls) in the command Lambda function, so that it tests an IAM role
+   * that also acts in a real incident.
+   * @throws QuorateError
+   */
   readonly exercise: (request: ExerciseRequest, signal: AbortSignal) => Promise<readonly Check[]>;
 }
 
@@ -37,7 +41,10 @@ export interface CheckContext extends Doctor {
   /** The active group's instances that are in service. */
   readonly members: readonly Instance[];
   readonly group: GroupSetup;
-  /** Read on first use, because only the fixes need it. Never rejects; `null`: it cannot be read. */
+  /**
+   * Reads the security groups on first use, because they are needed only to suggest fixes. Never rejects, and resolves
+   * to `null` if they cannot be read.
+   */
   readonly network: () => Promise<FleetNetwork | null>;
   readonly signal: AbortSignal;
 }
@@ -45,13 +52,13 @@ export interface CheckContext extends Doctor {
 export const membersOf = ({ instances }: Inventory): readonly Instance[] =>
   instances.filter(({ lifecycle, ec2State }) => lifecycle === 'InService' && ec2State === 'running');
 
-/** A check whose read has failed. */
+/** Builds the result of a check that could not run because an AWS read failed. */
 export const unread = (id: string, error: string): Check => ({
   ...notChecked(id, forManualRetry(error)),
   isTransient: true,
 });
 
-/** An AWS call that fails costs only the check that made it, which is then reported as not checked. */
+/** Runs a check. If one of its AWS calls fails, only this check is reported as not checked, and the others continue. */
 export const attempt = async (id: string, checks: Promise<readonly Check[]>): Promise<readonly Check[]> => {
   const result = await readingOf(checks);
   return result.ok ? result.value : [unread(id, result.error)];

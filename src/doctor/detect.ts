@@ -1,4 +1,7 @@
-/** Detect: the controller runs, and both probers reach every member's port, canary, application and metrics. */
+/**
+ * Doctor's checks for the `detect` capability: the controller runs, and both probers reach every member's Hazelcast
+ * port, application and metrics, and can connect as a Hazelcast client (the canary).
+ */
 
 import type { Fleet } from '../config/fleet.ts';
 import { observeOnce } from '../controller/evaluate-once.ts';
@@ -14,7 +17,10 @@ import { openMemberPort, REDEPLOY } from './fixes.ts';
 import { type Check, failed, notApplicable, notChecked, orPassed } from './report.ts';
 import { checkSelfTest } from './self-test.ts';
 
-/** A cold prober needs a round to open its client connections, and one lost packet is no mistake in the setup. */
+/**
+ * The maximum number of probe rounds before a problem is reported. One failed round does not prove a configuration
+ * error: a packet may be lost, and after a cold start a prober needs a round to open its client connections.
+ */
 const ROUNDS_MAX = 3;
 const BETWEEN_ROUNDS_MS = 1_000;
 
@@ -28,7 +34,11 @@ export const checkDetect = async (context: CheckContext): Promise<readonly Check
   ...(context.own.isUnreserved ? [notApplicable('concurrency', UNRESERVED_WARNING)] : []),
 ];
 
-/** Two probers in one zone share its failures, and would confirm each other's wrong view. @throws CallFailed */
+/**
+ * Checks that the probers run in different Availability Zones. In one zone, a network fault would affect both, and each
+ * would confirm the other's false result.
+ * @throws CallFailed
+ */
 const checkZones = async (context: CheckContext): Promise<readonly Check[]> => {
   const placements = await readProberPlacements(context, context.signal);
   const zones = placements.flatMap(({ subnets }) => subnets.map(({ zone }) => zone));
@@ -48,7 +58,10 @@ const controllerProblems = ({ own, row, deps }: CheckContext): readonly Check[] 
 export interface ProbeProblem {
   readonly id: string;
   readonly what: string;
-  /** A number is a port that has to be opened. `null`: the member is starting, so nothing is proven yet. */
+  /**
+   * How to fix the problem: an instruction, or the number of a port that has to be opened. `null` if the member is
+   * still starting, so that it is too early to tell whether anything is wrong.
+   */
   readonly fix: string | number | null;
 }
 
@@ -77,7 +90,7 @@ const checkProbes = async (context: CheckContext): Promise<readonly Check[]> => 
   return orPassed(checks.flat(), 'probes', `${reach} (${probes.join(', ')})`);
 };
 
-/** The problems that every round shows. */
+/** Runs up to `ROUNDS_MAX` probe rounds, and returns only the problems that persist in all of them. */
 const lastingProblems = async (context: CheckContext): Promise<readonly ObservedProblem[]> => {
   const { fleet, deps, row, signal } = context;
   const keyOf = ({ id, prober, instanceId }: ObservedProblem): string => `${id} ${prober} ${instanceId}`;
@@ -92,7 +105,8 @@ const lastingProblems = async (context: CheckContext): Promise<readonly Observed
     await deps.clock.sleep(BETWEEN_ROUNDS_MS, signal);
     const earlier = lasting;
     const now = await probe();
-    // A failed prober has proven nothing, so the problems that it reports in the next round still count.
+    // If a prober itself failed in the previous round, it could not report any member's problems. Those that it reports
+    // now are therefore kept, although they are new.
     const wasBlind = ({ prober }: ObservedProblem): boolean =>
       earlier.some((each) => each.prober === prober && each.instanceId === null);
     const keys = new Set(earlier.map(keyOf));
@@ -132,7 +146,7 @@ export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolea
     ...endpointProblems('application', fleet.application, finding.application),
     ...endpointProblems('memory', fleet.memory, finding.memory),
   ];
-  // The application and its metrics often share a port, which is opened once.
+  // Report each blocked port only once, because the application and its metrics often share a port.
   return problems.filter(
     ({ fix }, index) => typeof fix !== 'number' || problems.findIndex((each) => each.fix === fix) === index,
   );
@@ -141,7 +155,8 @@ export const problemsIn = (fleet: Fleet, finding: ProbeResult, isBooting: boolea
 const memberProblems = ({ member }: Fleet, finding: ProbeResult): readonly ProbeProblem[] => {
   const { judgement, noList, work, isPortSilent } = finding;
   const id = 'member-port';
-  // The judgement alone does not tell a closed port from a hung member while the application answers.
+  // Also check `isPortSilent`. While the application answers, `judgement` is the same for a blocked member port as for
+  // a hung member.
   if (judgement.says === 'unreached' || isPortSilent === true)
     return [{ id, what: `gives no connection on member port ${member.port}`, fix: member.port }];
   if (judgement.says === 'unreadable' || judgement.says === 'fails') {

@@ -1,4 +1,7 @@
-/** Evict: every host would carry out a kill and a fence in time, and the controller may send them and deregister targets. */
+/**
+ * Doctor's checks for the `evict` capability: every host could kill its own member and fence (block the connections of)
+ * another one in time, and the controller has the IAM permissions to send those commands and to deregister targets.
+ */
 
 import { pausesInForce } from '../api/pause-list.ts';
 import type { InstanceId } from '../core/model/observed/identity.ts';
@@ -64,7 +67,10 @@ const checkAllHosts = async (context: CheckContext): Promise<readonly Check[]> =
   return orPassed(merged, 'hosts', `${detail}${owned}`);
 };
 
-/** One slow delivery is no mistake in the setup, and may be due to a shared command, so slow hosts get a second one. */
+/**
+ * Runs the host check, and repeats it once for the hosts to which SSM delivered it too slowly. One slow delivery does
+ * not prove a configuration error, and may be due to sharing a command with other hosts.
+ */
 const checkHostsWithRetry = async (
   { clients, settings, fleet, deps, signal }: CheckContext,
   ids: readonly InstanceId[],

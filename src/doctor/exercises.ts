@@ -1,6 +1,6 @@
 /**
- * The checks that make real calls with an acting role. They run in the command function, which finishes and cleans up
- * even if its caller is interrupted.
+ * Exercises: the doctor checks that make real AWS calls with an IAM role that also acts in incidents. They run in the
+ * command Lambda function, which finishes and cleans up even if its caller is interrupted.
  */
 import * as v from 'valibot';
 import { type ApiRefusal, fleetIn, invalidRequest } from '../api/reply.ts';
@@ -49,7 +49,10 @@ const exercise = async (deployed: DeployedFleet, request: ExerciseRequest): Prom
   return [...termination, checkOf('schedule', 'resume schedule created and deleted', schedule)];
 };
 
-/** Shadow mode and missing tags are reported by other checks. */
+/**
+ * Tests the permission to terminate instances with an EC2 dry run. It is skipped in shadow mode and if no member has
+ * the fleet's tag, because other checks report those cases.
+ */
 const exerciseTermination = async (
   { fleet, clients }: DeployedFleet,
   inventory: Inventory,

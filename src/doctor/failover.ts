@@ -1,4 +1,7 @@
-/** Fail over: traffic goes to the active group, the standby can launch, and the verification request passes the load balancer. */
+/**
+ * Doctor's checks for the `failover` capability: traffic goes to the active Auto Scaling group, the standby group can
+ * launch instances, and the verification request gets through the load balancer.
+ */
 
 import { GroupGone } from '../aws/inventory/group.ts';
 import { createRouter } from '../aws/routing/router.ts';
@@ -31,7 +34,8 @@ const checkRouting = async (context: CheckContext): Promise<readonly Check[]> =>
   const { deps, side, group, signal } = context;
   const router = createRouter({ ...context, clock: deps.clock });
   const routing = await router?.read(signal).catch((error: unknown) => {
-    // Throttling and timeouts pass by themselves; every other error also blocks a failover.
+    // Throttling and timeouts are temporary, so they are rethrown and the check counts as not run. Any other AWS error
+    // fails the check, because it would also block a failover.
     if (isTransient(error) || !(error instanceof QuorateError)) throw error;
     return error.message;
   });
@@ -61,7 +65,8 @@ const checkRouting = async (context: CheckContext): Promise<readonly Check[]> =>
 const checkVerification = async (context: CheckContext): Promise<readonly Check[]> => {
   const { fleet, exercise, trigger, signal, network } = context;
   const { routing, policy, name } = fleet;
-  // The other kinds of routing verify the members directly, which `detect` already checks.
+  // Skip the check unless a failover would verify the new group through an Application Load Balancer. In all other
+  // cases it probes the members directly, which the `detect` checks already cover.
   if (routing?.kind !== 'application' || policy.verifyBy !== 'balancer') return [];
   const changesListener = trigger === 'person';
   const cleanup = trigger === 'dry-run' ? {} : ({ removesLeftover: true } as const);

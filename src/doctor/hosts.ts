@@ -7,7 +7,9 @@ import type { HostReply } from './aws/host-check.ts';
 import { REDEPLOY } from './fixes.ts';
 import { type Check, failed, notChecked } from './report.ts';
 
-/** Synchronised clocks differ by milliseconds. */
+/**
+ * How far a host's clock may be off before it is reported as wrong. Synchronized clocks differ by only milliseconds.
+ */
 const CLOCK_TOLERANCE_MS = 1_000;
 
 const CLOCK_FIX = 'synchronise the clock with the Amazon Time Sync Service (chrony)';
@@ -30,13 +32,17 @@ export interface HostResult {
   readonly problems: readonly Check[];
   /** From sending the command until the script ran, by the host's clock; `null`: the host did not report it. */
   readonly delayMs: number | null;
-  /** What owns the member, and what follows from that; `null`: the host did not report it. */
+  /**
+   * Describes what runs the member (a systemd unit, a container or a plain process) and whether Quorate can start it
+   * again. `null` if the host did not report it.
+   */
   readonly owner: string | null;
 }
 
 export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   const { instanceId, output, status, sentAtMs } = reply;
-  // The line break marks the last line as whole: this short output has no closing `done`.
+  // Append a line break so that the last line is kept. This output does not end with `done`, so `readHostText` takes it
+  // for truncated and drops whatever follows the last line break.
   const { settings, failure } = readHostText(instanceId, `${output}\n`);
   if (settings['now'] === undefined) {
     const problem =
@@ -60,7 +66,10 @@ export const evaluateHost = (fleet: Fleet, reply: HostReply): HostResult => {
   };
 };
 
-/** A host without a member, or with another unit than `member.service`, has that finding already. */
+/**
+ * With `policy.restart` on, checks that the host can start the member again. If the host found no member, or found it
+ * in another unit than `member.service`, another check has already failed, and this one is reported as not checked.
+ */
 const restartProblems = (
   { policy }: Fleet,
   { owner = '', unit = 'ok', restart }: Readonly<Record<string, string>>,
@@ -91,7 +100,10 @@ const describeOwner = ({ member }: Fleet, { owner = '', restart }: Readonly<Reco
     : `${name}, which can be killed and stopped, but not started again`;
 };
 
-/** The script ran between the sending and the reply, so a time outside that span shows a wrong clock. */
+/**
+ * Checks the host's clock and SSM's delivery time. The script ran after the command was sent and before the reply
+ * arrived, so a host time outside that interval proves that the host's clock is wrong.
+ */
 const timingProblems = (
   { policy }: Fleet,
   { sentAtMs, repliedAtMs }: HostReply,
@@ -106,7 +118,8 @@ const timingProblems = (
     const detail = `clock is at least ${seconds(sentAtMs - hostNowMs)} behind, so expired commands are accepted`;
     return [failed('clock', detail, CLOCK_FIX)];
   }
-  // The kill script checks its deadline again after it has collected evidence.
+  // Add the time for collecting diagnostic evidence (`captureMs`), because the kill script checks its deadline again
+  // after that step.
   const neededMs = hostNowMs - sentAtMs + policy.captureMs;
   if (neededMs <= policy.killDeadlineMs) return [];
   const detail = `SSM delivered after ${seconds(hostNowMs - sentAtMs)}, too late for a kill that expires after ${seconds(policy.killDeadlineMs)}`;

@@ -7,10 +7,11 @@ import { OPERATION_NAMES } from '../text/operations.ts';
 import { isStale } from '../views/status.ts';
 
 /**
- * A cluster that is `Blind` or `Unknown` does not count, because that is what a mistake in the setup looks like. Neither
- * does an evicted instance that is only draining.
+ * Describes the incident that is in progress. The cluster conditions `Blind` and `Unknown` are not incidents here,
+ * because they are how a configuration error shows, which doctor should then look for. An evicted instance that only
+ * awaits its termination is not an incident either.
  *
- * @returns a description, or `null` if there is none
+ * @returns a description, or `null` if there is no incident
  */
 export const incidentIn = (state: State | null, nowMs: number): string | null => {
   if (state === null) return null;

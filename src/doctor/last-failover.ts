@@ -7,7 +7,10 @@ import { readRecord } from './record.ts';
 import { type Check, passed } from './report.ts';
 
 const DAY_MS = 86_400_000;
-/** The history costs one read per day. Doctor's record keeps the date between runs, so a few days are enough. */
+/**
+ * How far back the incident history is searched for a failover. Each day costs one DynamoDB read. A few days are
+ * enough, because doctor stores the date of the last failover between runs.
+ */
 const HISTORY_MS = 3 * DAY_MS;
 
 const UNPROVEN = 'no move is recorded: only a planned failover proves that the standby boots';

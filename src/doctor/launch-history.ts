@@ -1,4 +1,7 @@
-/** What only a real launch can show: that a launch hook is completed, and that EC2 accepts what doctor cannot read. */
+/**
+ * Checks what only a real instance launch can prove: that something completes each launch lifecycle hook, and that EC2
+ * accepts the launch settings that doctor cannot inspect.
+ */
 
 import { seconds } from '../core/seconds.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
@@ -12,8 +15,10 @@ export const PROVE_LAUNCH =
   'prove it with one launch: npx --no-install quorate replace, or npx --no-install quorate failover --planned for a standby';
 
 /**
- * AWS tells neither who completes a hook nor when it was created. So a hook is proven once an instance has entered service that was
- * launched after doctor first saw the hook. @throws QuorateError
+ * Checks that the group's launch lifecycle hooks get completed. AWS reports neither who completes a hook nor when it
+ * was created. A hook therefore passes once an instance that was launched after doctor first saw the hook has entered
+ * service.
+ * @throws QuorateError
  */
 export const checkHooks = async (context: CheckContext, group: GroupSetup): Promise<readonly Check[]> => {
   const { clients, deps, fleet, members, signal } = context;
@@ -43,7 +48,8 @@ export const checkLastLaunch = async (
   const reason = await readLaunchFailure(clients, name, signal);
   if (reason === null) return [];
   const detail = `the last launch of group ${name} failed: ${reason}`;
-  // A group that needs no instance does not try again, so the cause may be gone.
+  // If the group has all its instances, Auto Scaling has no reason to retry the launch. The cause may have been fixed
+  // since, so the result is "not checked" instead of "failed".
   return instances.length < desired
     ? [failed('last-launch', detail, 'remove that cause; Auto Scaling keeps trying')]
     : [{ ...notChecked('last-launch', detail), fix: `remove that cause, and ${PROVE_LAUNCH}` }];

@@ -1,4 +1,7 @@
-/** The next instance's security groups must allow every connection that Quorate and the cluster need and a running member has. */
+/**
+ * Checks the security groups of the next instance that a group would launch. They must allow each connection that
+ * Quorate or the cluster needs, if a running member is allowed that connection.
+ */
 import type { Instance as Described } from '@aws-sdk/client-ec2';
 import { listed } from './audit/part.ts';
 import type { GroupSetup } from './aws/group-setup.ts';
@@ -27,7 +30,10 @@ interface ConnectionEnd {
 
 type RequiredConnection = readonly [from: ConnectionEnd, to: ConnectionEnd, port: number];
 
-/** SSM is reached by HTTPS, on the internet or at a VPC endpoint. Only a rule for all addresses is recognised. */
+/**
+ * Hosts reach SSM by HTTPS, on the internet or at a VPC endpoint. Its addresses are unknown here, so only an egress
+ * rule for all addresses counts as allowing the connection.
+ */
 const SSM: ConnectionEnd = { name: 'SSM', groups: [], addresses: [] };
 const HTTPS_PORT = 443;
 
@@ -38,7 +44,8 @@ const groupIdsOf = ({ SecurityGroups = [] }: Described): readonly string[] =>
 export const securityGroupProblems = async (context: CheckContext, next: NextInstance): Promise<readonly Check[]> => {
   const { clients, signal } = context;
   const { group, source, settings, subnets, running } = next;
-  // Without a subnet, which is reported, the VPC is unknown.
+  // Skip the check if the group has no existing subnet, because its VPC is then unknown. Another check reports the
+  // missing subnets.
   if (subnets.length === 0) return [];
   const wanted = settings.securityGroups.length > 0 ? settings.securityGroups : ['default'];
   const key = wanted.every((each) => each.startsWith('sg-')) ? 'group-id' : 'group-name';
@@ -52,7 +59,8 @@ export const securityGroupProblems = async (context: CheckContext, next: NextIns
   const ids = groups.map(({ id }) => id);
   const [model] = running;
   if (model === undefined) return [];
-  // With a running member's groups, only a rule for a range of addresses can treat the next instance differently.
+  // Skip the comparison if the next instance has the same security groups and subnets as the running members. The
+  // subnets matter because a rule for an address range could treat a new subnet differently.
   const isAlike = running.every((each) => groupIdsOf(each).toSorted().join() === ids.toSorted().join());
   if (isAlike && subnets.every(({ id }) => running.some(({ SubnetId }) => SubnetId === id))) return [];
   const self = { name: 'new instances', groups, addresses: subnets.map(({ cidr }) => cidr) };
@@ -67,7 +75,10 @@ export const securityGroupProblems = async (context: CheckContext, next: NextIns
   return [failed('launch-network', detail, { fix, commands })];
 };
 
-/** The connections that `model`, a running member, has and the next instance would not. @throws CallFailed */
+/**
+ * Returns the required connections that the security groups allow for `model`, a running member, but would block for
+ * the next instance. @throws CallFailed
+ */
 const lostConnections = async (
   context: CheckContext,
   group: GroupSetup,
@@ -98,7 +109,8 @@ const lostConnections = async (
   ]);
   const { port } = fleet.member;
   const probed = [fleet.member, fleet.application, fleet.memory].flatMap((each) => each?.port ?? []);
-  // A standby forms a cluster of its own.
+  // An instance of the active group must reach the running members. An instance of the standby group need not, because
+  // that group forms its own cluster.
   const joins = group.name === context.group.name;
   const needsOf = (self: ConnectionEnd): readonly RequiredConnection[] => [
     ...probed.map((each): RequiredConnection => [probers, self, each]),
@@ -120,7 +132,10 @@ const mayEnter = ([from, to, port]: RequiredConnection): boolean =>
 
 const isOpen = (connection: RequiredConnection): boolean => mayLeave(connection) && mayEnter(connection);
 
-/** An end without a security group gets no command, because only its owner knows the right range of addresses. */
+/**
+ * Returns the AWS CLI commands that allow a connection. There are none if either end has no security group, because the
+ * rule would need an address range that only the operator knows.
+ */
 const commandsFor = (context: CheckContext, connection: RequiredConnection): readonly string[] => {
   const [
     {

@@ -93,7 +93,10 @@ const keepTagProblems = (context: CheckContext, { name, propagated }: GroupSetup
   return [failed('launch-tag', detail, { fix: 'remove it from the group', commands })];
 };
 
-/** A new instance receives traffic only if it passes its target group's health check, and only the active group's are proven. */
+/**
+ * Warns if a target group of `next` has a health check that none of the active group's target groups has. A new
+ * instance receives traffic only if it passes the check, and only the active group's checks are known to pass.
+ */
 const healthCheckProblems = (active: GroupSetup, next: GroupSetup): readonly Check[] => {
   const proven = active.targetGroups.map(describeHealthCheck);
   return next.targetGroups
@@ -107,7 +110,10 @@ const healthCheckProblems = (active: GroupSetup, next: GroupSetup): readonly Che
     }));
 };
 
-/** The running members are the proof of what works, because doctor has just run a command on them. */
+/**
+ * Finds launch settings that would keep Quorate from sending commands to the next instance or terminating it. The
+ * running members' instance profiles are known to work, because doctor has just run an SSM command on those hosts.
+ */
 const hostProblems = (
   source: string,
   { profile, hasMetadata, isTerminationProtected }: LaunchSettings,

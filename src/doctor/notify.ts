@@ -1,4 +1,4 @@
-/** Notify: somebody receives the notifications, and the last one was delivered. */
+/** Doctor's checks for the `notify` capability: somebody receives the notifications, and the last one was delivered. */
 
 import { readingOf } from '../aws/sdk/call.ts';
 import type { Fallible } from '../core/model/observed/fallible.ts';
@@ -26,7 +26,10 @@ export const checkNotify = async (doctor: Doctor, signal: AbortSignal): Promise<
 
 const CONFIRM = 'open the link in the mail "AWS Notification - Subscription Confirmation"';
 
-/** Mail is a channel of its own: a working Slack does not excuse a configured address that gets nothing. stack.ts checks the others. */
+/**
+ * Checks that somebody receives notifications. Every configured email address needs a confirmed subscription, even if
+ * Slack or PagerDuty works. stack.ts checks the channels other than email.
+ */
 export const checkReceivers = (
   deployment: NotifyTarget,
   { confirmed, pending }: Subscribers,
@@ -74,7 +77,10 @@ export const checkDelivery = (deployment: NotifyTarget, mail: LastMail | null): 
   });
 };
 
-/** What Slack, PagerDuty or a webhook did not accept ends in the dead-letter queue. */
+/**
+ * Checks that the dead-letter queue is empty. It receives the notifications that Slack, PagerDuty or a webhook did not
+ * accept.
+ */
 const checkQueue = async (doctor: Doctor, signal: AbortSignal): Promise<readonly Check[]> => {
   const { deadLetters } = doctor.own;
   const letters = await countDeadLetters(doctor.clients, deadLetters, signal);

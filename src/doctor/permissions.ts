@@ -1,4 +1,7 @@
-/** IAM permissions of the acting roles, by IAM's policy simulator, for the calls that have no `DryRun`. */
+/**
+ * Checks the permissions of the IAM roles with which Quorate acts on a fleet. Uses IAM's policy simulator, for the
+ * calls that have no `DryRun` option.
+ */
 
 import { listenerOf } from '../config/balancer-arn.ts';
 import { type Denial, type Need, simulate } from './aws/simulation.ts';
@@ -95,7 +98,8 @@ export const checkOfDenials = (by: Denial['by'], denials: readonly Denial[], sta
   const detail = `IAM denies ${actions} to ${roles} (simulated)`;
   switch (by) {
     case 'organization':
-      // The simulator is known to deny wrongly under such policies with conditions (aws/aws-sdk issue 102).
+      // Report "not checked" instead of "failed". The simulator is known to report false denials under service control
+      // policies that have conditions (aws/aws-sdk issue 102).
       return notChecked(
         'permissions',
         `${detail} by a service control policy, which the simulator may evaluate wrongly: read the policy, or rehearse in this account`,

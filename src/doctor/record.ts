@@ -1,4 +1,7 @@
-/** The last result of a fleet, which `status` shows, and the failures that were already notified. */
+/**
+ * Stores a fleet's last doctor result, which `quorate status` shows, and the failed checks that operators were already
+ * notified of.
+ */
 import * as v from 'valibot';
 import type { Advice, StateStore } from '../controller/ports.ts';
 import type { DataOf } from '../core/model/stored/fields.ts';
@@ -19,7 +22,7 @@ export const HOOK_CHECK = 'launch-hook:';
 
 type Store = Pick<StateStore, 'notes'>;
 
-/** `null`: doctor has not run yet. @throws StoreUnavailable */
+/** Returns `null` if doctor has not stored a result for the fleet yet. @throws StoreUnavailable */
 export const readRecord = async (store: Store, fleet: string): Promise<DoctorRecord | null> => {
   const text = await store.notes?.read(fleet, 'doctor');
   const record = v.safeParse(DoctorRecord, parseJson(text ?? ''));
@@ -33,9 +36,11 @@ interface FailedCheck {
 }
 
 /**
- * Stores a report. A failure is notified again only after its check has passed in between.
+ * Stores a doctor report, and notifies operators of newly failed checks. A check that keeps failing causes only one
+ * notification, until it has passed again.
  *
- * @param advise absent where a person reads the result; the next daily run then notifies what still fails
+ * @param advise sends the notification. It is omitted when a person ran doctor and sees the result; the next daily run
+ * then notifies operators of what still fails.
  * @throws QuorateError
  */
 export const record = async (
@@ -65,7 +70,10 @@ export const record = async (
   await write([...new Set([...kept, ...fresh.map(({ key }) => key)])]);
 };
 
-/** A hook that is gone is forgotten, unless this run may only have failed to read it. */
+/**
+ * Returns when each launch lifecycle hook was first seen. Hooks that are missing from this report are dropped, unless a
+ * read failed in this run, in which case they may still exist.
+ */
 const hooksIn = (
   { capabilities }: DoctorReport,
   known: Readonly<Record<string, number>>,
@@ -78,7 +86,10 @@ const hooksIn = (
   return { ...(isPartial && known), ...Object.fromEntries(seen) };
 };
 
-/** A failure may still exist if a part of its capability could not be checked. Shadow mode never checks permissions. */
+/**
+ * Whether the earlier failure `key` may still exist, because some check of its capability could not run this time. The
+ * permissions check is ignored in shadow mode, where it never runs.
+ */
 const isOpen = ({ capabilities, mode }: DoctorReport, key: string): boolean =>
   capabilities
     .filter(({ name }) => key.startsWith(`${name}/`))

@@ -1,4 +1,7 @@
-/** Replace: the controller may terminate an instance, and Auto Scaling can launch its successor. */
+/**
+ * Doctor's checks for the `replace` capability: the controller is allowed to terminate an instance, and Auto Scaling
+ * can launch a replacement.
+ */
 
 import { listed } from './audit/part.ts';
 import { findProtected } from './aws/termination.ts';
@@ -25,7 +28,10 @@ export const checkReplace = async (context: CheckContext): Promise<readonly Chec
   ];
 };
 
-/** `DryRun` tests permissions only, and does not notice termination protection. */
+/**
+ * Checks that no member has EC2 termination protection. This needs its own check, because a `DryRun` termination tests
+ * only permissions.
+ */
 const checkProtection = async (context: CheckContext): Promise<readonly Check[]> => {
   const { clients, members, signal } = context;
   const tagged = members.filter((each) => each.tagged);

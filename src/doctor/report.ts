@@ -19,11 +19,14 @@ const CheckStatus = v.picklist(['ok', 'failed', 'not-checked']);
 export type CheckStatus = DataOf<typeof CheckStatus>;
 
 export const Check = v.object({
-  /** What was checked. The id is stable, and names no instance, so that a replaced instance does not notify again. */
+  /**
+   * Identifies what was checked. The ID never contains an instance ID, so that the same failure on a replacement
+   * instance does not cause a new notification.
+   */
   id: v.string(),
   status: CheckStatus,
   detail: v.string(),
-  /** Present in every failed check. */
+  /** How to fix the problem. Every failed check has this field. */
   fix: v.exactOptional(v.string()),
   /** Shell commands that apply the fix. */
   commands: v.exactOptional(v.array(v.string())),
@@ -49,7 +52,10 @@ export const DoctorReport = v.object({
   tookMs: v.number(),
   mode: v.string(),
   verdict: ReportVerdict,
-  /** The incident that limited the run to passive checks; `null`: there was none. */
+  /**
+   * Describes the incident that was in progress, because of which doctor sent no host commands and ran no exercises.
+   * `null` if there was none.
+   */
   incident: v.nullable(v.string()),
   capabilities: v.array(Capability),
 });

@@ -5,13 +5,19 @@ import type { DataOf } from '../core/model/stored/fields.ts';
 
 export const DoctorRequest = v.strictObject({
   fleet: FleetName,
-  /** Only a `person` run changes a listener. A `dry-run` checks what a failover needs, and is not stored. */
+  /**
+   * What started the run. Only a run by a `person` may add a temporary rule to the load balancer's listener. A
+   * `dry-run` checks only what a failover needs, and its result is not stored.
+   */
   trigger: v.picklist(['person', 'deploy', 'dry-run']),
 });
 export type DoctorRequest = DataOf<typeof DoctorRequest>;
 export type Trigger = DoctorRequest['trigger'] | 'daily';
 
-/** The request names no target: the command function reads them from AWS (I12). */
+/**
+ * A request from the doctor function to the command function. It names no instance or other target: the command
+ * function looks those up in AWS itself, as the target identity rule (I12) requires.
+ */
 export const ExerciseRequest = v.strictObject({
   fleet: FleetName,
   exercise: v.picklist(['replace', 'verification']),

@@ -33,8 +33,9 @@ import { checkStack } from './stack.ts';
 const DEADLINE_MS = 25_000;
 
 /**
- * The adapters use a tick's short deadlines. A capability with a transient failure is checked again if less than this
- * time has passed.
+ * If a capability's checks had a transient failure, they are repeated once, provided that less than this time has
+ * passed since the run began. Such failures can occur because doctor's AWS calls have the same short deadlines as the
+ * controller's.
  */
 const REPEAT_UNTIL_MS = 13_000;
 
@@ -58,7 +59,8 @@ export const runChecks = async (doctor: Doctor, trigger: Trigger): Promise<Docto
   let prepared: Promise<CheckContext | Check> | undefined;
   const checksOf = async (name: CapabilityName): Promise<readonly Check[]> => {
     if (name === 'notify') return await checkNotify(doctor, signal);
-    // The probers run during an incident anyway, and what they cannot reach may be its cause.
+    // During an incident, skip every remaining capability except `detect`. Its probes add no risk, because the probers
+    // run anyway, and what they cannot reach may be the incident's cause.
     if (incident !== null && name !== 'detect') return [notChecked('incident', incident)];
     prepared ??= prepare(doctor, { trigger, row, signal });
     const context = await prepared;
@@ -98,7 +100,10 @@ const GROUP_FIX = 'correct the group in the fleets file, then run npx --no-insta
 const TAG_FIX =
   'finish the deployment, so that exactly one group has the tag and receives traffic; empty, delete or untag the others';
 
-/** @returns a check instead if the active group cannot be read */
+/**
+ * Reads what all checks need.
+ * @returns the checks' context, or a single check that reports why the active group cannot be read or used
+ */
 const prepare = async (
   doctor: Doctor,
   run: { readonly trigger: Trigger; readonly row: Row; readonly signal: AbortSignal },

@@ -25,7 +25,8 @@ export const answerDoctor = async (
   if ('ok' in doctor) return doctor;
   try {
     const report = await runChecks(doctor, trigger);
-    // A partial result must not replace a complete one. The caller gets the report even if it cannot be stored.
+    // Do not store the result of a dry run or of a run during an incident, because it is partial and would replace a
+    // complete one. The caller gets the report even if storing it fails.
     if (trigger !== 'dry-run' && report.incident === null) await readingOf(record(doctor.deps.store, report));
     const names = doctors.map(({ name }) => name);
     return {
@@ -38,7 +39,10 @@ export const answerDoctor = async (
   }
 };
 
-/** One fleet after the other, so that doctor never takes more than one of the command function's two executions. */
+/**
+ * Checks the fleets one at a time, so that doctor never uses more than one of the command function's two concurrent
+ * executions.
+ */
 export const runDaily = async (doctors: readonly Named[]): Promise<readonly string[]> => {
   const results: string[] = [];
   for (const doctor of doctors) {

@@ -1,6 +1,6 @@
 /**
- * Checks that the safety rules would allow an eviction now. The permit is evaluated for each member as if it had just
- * failed.
+ * Checks that the safety rules would allow an eviction now. The rules are evaluated for each member as if that member
+ * had just failed.
  */
 import { KEEP_TAG } from '../aws/inventory/kept-tag.ts';
 import { DEPLOYING_TAG } from '../aws/inventory/other-actors.ts';
@@ -25,11 +25,18 @@ type SafetySubject = Pick<CheckContext, 'fleet' | 'own' | 'members'> & {
   readonly group: { readonly name: string };
 };
 
-/** Twice the time after which backups are assumed to be in sync (core/diagnosis/backups.ts). */
+/**
+ * How long after the last membership change a safety rule may still wait for the cluster before doctor reports the
+ * block as permanent. It is twice the time after which backups are assumed to be in sync (core/diagnosis/backups.ts).
+ */
 const SETTLING_MS = 600_000;
 const BETWEEN_EVALUATIONS_MS = 1_000;
 
-/** The pause and shadow mode are lifted, because both have a check of their own. @throws QuorateError */
+/**
+ * Evaluates the safety rules as if the fleet were in act mode and not paused with `quorate pause`, because other checks
+ * report shadow mode and a pause.
+ * @throws QuorateError
+ */
 export const checkSafety = async (context: CheckContext): Promise<readonly Check[]> => {
   const { fleet, deps, members } = context;
   if (members.length === 0) return [];
@@ -37,7 +44,8 @@ export const checkSafety = async (context: CheckContext): Promise<readonly Check
     safetyChecks(context, await evaluateOnce({ ...fleet, deps }, NO_FAILOVER_READS));
   const first = await ask();
   if (first.every(({ status }) => status === 'ok')) return first;
-  // A cold prober or one lost packet is no mistake in the setup.
+  // Evaluate once more before reporting a problem, because a prober's cold start or one lost packet is not a
+  // configuration error.
   await deps.clock.sleep(BETWEEN_EVALUATIONS_MS);
   return await ask();
 };
@@ -48,7 +56,8 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
   const { policy, observation, decision } = evaluation;
   const { inventory, nowMs } = observation;
   if (!inventory.ok) return [unread('safety', inventory.error)];
-  // Suspended processes are reported with their fix, and an instance refresh ends by itself.
+  // Of the ways in which others can be changing the group, only a deployment tag is passed to the safety rules. Another
+  // check reports suspended processes with their fix, and an instance refresh ends by itself.
   const byKind = Map.groupBy(inventory.value.otherActors, ({ kind }) => kind);
   const otherActors: readonly OtherActor[] = byKind.get('deployment') ?? [];
   const situation = withFacts({
@@ -62,7 +71,8 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
   });
   const blocks = subject.members
     .flatMap(({ instanceId }) => blocksAgainst(subject.fleet, situation, instanceId))
-    // The checks of the tags report I11. A block that is over already concerns only this evaluation.
+    // Ignore the opt-in tag rule (I11), because the tag checks report missing tags. Also ignore a block that has
+    // already expired, because it affects only this one evaluation.
     .filter(({ rail, untilMs }) => rail !== 'I11' && (untilMs ?? Infinity) > nowMs);
   const lasting = blocks.filter((block) => !endsByItself(situation, block));
   const problems = [
@@ -82,12 +92,14 @@ export const safetyChecks = (subject: SafetySubject, evaluation: FleetEvaluation
 };
 
 /**
- * Assumes that every prober finds the member unhealthy but that it still responds. Most rules apply to that case,
- * because the member's data is protected.
+ * Returns the safety rule blocks that would prevent killing and replacing this member. Assumes that every prober finds
+ * the member unhealthy but that it still responds. That case is subject to the most rules, because they then protect
+ * the data that the member still holds.
  */
 const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => {
   const failing = { failingProbers: 2, isCutOff: true, isConfirmed: true };
-  // A single round may have no canary reply yet; `detect` checks that the canary is admitted.
+  // Assume that the other members answer the canary's reads, because a single probe round may have no canary reply yet.
+  // The `detect` checks verify that the canary can connect.
   const steady = { isUnstable: false, servesReads: fleet.member.canary !== null };
   const members = new Map(
     [...situation.facts.members].map(([id, facts]) => [id, { ...facts, ...(id === instanceId ? failing : steady) }]),
@@ -100,8 +112,9 @@ const blocksAgainst = (fleet: Fleet, situation: Assessment, instanceId: Instance
 };
 
 /**
- * A block set by an operator is reported even if it expires. Rules that wait for the cluster have no deadline, so
- * `SETTLING_MS` is used.
+ * Whether a block is temporary, and so need not be reported as a failure. A block by the operator control rule (I5) is
+ * always reported, even if it expires. Rules that wait for the cluster to settle have no expiry time, so they count as
+ * temporary for `SETTLING_MS` after the last membership change.
  */
 const endsByItself = (situation: Assessment, { rail, untilMs }: SafetyBlock): boolean => {
   const { facts, state, observation } = situation;

@@ -1,6 +1,7 @@
 /**
- * The probers reach the load balancer. When every host is silent, only that shows that the fault is not in the probers' own network,
- * and without it Quorate takes no action (I2).
+ * Checks that the probers reach the load balancer. When no host responds, reaching the load balancer is the only proof
+ * that the fault is not in the probers' own network. Without that proof, the insufficient evidence rule (I2) blocks
+ * every action.
  */
 import { SELF_TEST_PORTS } from '../config/self-test-ports.ts';
 import type { Prober } from '../controller/ports.ts';
@@ -8,7 +9,7 @@ import { type CheckContext, unread } from './context.ts';
 import { missingRules, REDEPLOY } from './fixes.ts';
 import { type Check, failed } from './report.ts';
 
-/** One lost packet is no mistake in the setup. */
+/** Attempts per prober to reach the load balancer, so that one lost packet is not reported as a configuration error. */
 const TRIES = 3;
 const NO_EXTRA_PROBES = { turn: 0, confirm: {}, isLast: false, crossings: [], safety: false };
 const HTTPS_PORT = 443;
@@ -17,7 +18,8 @@ export const checkSelfTest = async (context: CheckContext): Promise<readonly Che
   const { fleet, inventory, side, deps, signal } = context;
   const { routing, policy } = fleet;
   const { balancerAddresses } = inventory;
-  // The capability `fail over` sends a request to the same port, and reports it.
+  // Skip this check if the `failover` checks send their verification request to one of the self-test's ports, because
+  // they already report a blocked port.
   const isVerified = routing?.kind === 'application' && policy.verifyBy === 'balancer';
   if (isVerified && SELF_TEST_PORTS.includes(routing.port)) return [];
   if (balancerAddresses === null) return [unread('self-test', 'the load balancer could not be read: ask again')];
@@ -27,7 +29,7 @@ export const checkSelfTest = async (context: CheckContext): Promise<readonly Che
   const cannotReachBalancer = async (prober: Prober): Promise<boolean> => {
     for (let tries = 0; tries < TRIES; tries += 1) {
       const round = await prober.look({ ...request, questions: NO_EXTRA_PROBES }, signal);
-      // The check of the probes reports a prober that fails.
+      // A prober that fails altogether is not reported here, because the `probes` check reports it.
       if ('failed' in round || round.sighted) return false;
     }
     return true;

@@ -1,6 +1,6 @@
 /**
- * Keep sessions: from inside the VPC, the replication function reaches its row, a member and the bucket, and finds the
- * named maps.
+ * Doctor's checks for the `sessions` capability: from inside the VPC, the session replication function reaches the
+ * state table, a member and the snapshot bucket, and finds the Hazelcast maps that the fleets file names.
  */
 import { forManualRetry } from '../aws/sdk/failure.ts';
 import { describeMapSize, describeWrongMapNames } from '../core/model/map-sizes.ts';
@@ -53,7 +53,8 @@ const checkMaps = async (context: CheckContext, { member, maps }: ReplicationChe
   if (wrong !== null) return failed('maps', wrong, `set sessions.maps to the maps that hold sessions, ${REDEPLOY}`);
   const named = maps.value.filter(({ isNamed }) => isNamed);
   const sizes = `map ${named.map(describeMapSize).join(', ')}`;
-  // Hazelcast creates a map at its first use, so on an idle cluster a wrong name looks like a right one.
+  // Only a map with entries proves that its name is right. Hazelcast creates a map on first use, so on an idle cluster
+  // a misspelled name looks the same as a correct one.
   return named.some(({ size }) => size !== null && size > 0)
     ? passed('maps', sizes)
     : notChecked('maps', `${sizes}, so the name is unproven: log in once, and run doctor again`);

@@ -1,4 +1,7 @@
-/** Is the stack as it was deployed? Each resource of the template is compared with AWS, and counts for the capability that needs it. */
+/**
+ * Checks that the stack is still as it was deployed. Each resource in the template is compared with its current state
+ * in AWS, and a difference is reported under the capability that needs the resource.
+ */
 
 import { readingOf, slicesOf } from '../aws/sdk/call.ts';
 import { field } from '../config/field.ts';
@@ -12,13 +15,22 @@ export interface StackCheck extends Check {
   readonly capability: CapabilityName;
 }
 
-/** Lambda allows an account 15 such reads a second, and a function takes two. */
+/**
+ * How many resources are read in parallel. Lambda allows an account 15 configuration reads a second, and checking one
+ * function takes two.
+ */
 const AT_ONCE = 4;
 
-/** The logical ids of a channel's rules and connection begin with its name (infra/stack/webhooks.cjs). */
+/**
+ * The notification channels. The logical IDs of a channel's EventBridge rules and connection begin with the channel's
+ * name (infra/stack/webhooks.cjs).
+ */
 const CHANNELS: readonly string[] = ['Slack', 'PagerDuty', 'Webhook'];
 
-/** By type and logical id; the first match counts. Whatever is not listed serves detection. */
+/**
+ * Assigns each stack resource to the capability that needs it. The patterns are matched against the resource's type and
+ * logical ID, and the first match wins. A resource without a match belongs to `detect`.
+ */
 const NEEDED_BY: readonly (readonly [resource: RegExp, capability: CapabilityName])[] = [
   [/::Alarm |::Connection | (People|Events|MailFailed)Rule$/, 'notify'],
   [new RegExp(` (${CHANNELS.join('|')})`), 'notify'],
@@ -61,7 +73,10 @@ export const checkStack = async (doctor: Doctor, signal: AbortSignal): Promise<r
   });
 };
 
-/** CloudFormation changes only what differs between two templates. */
+/**
+ * Deploying again does not repair a manual change, because CloudFormation updates only what differs between the old and
+ * the new template.
+ */
 const NO_DEPLOY = 'a deploy does not undo a change that was made by hand';
 
 /** @throws CallFailed */
@@ -91,7 +106,11 @@ const compare = async (
   return [failed(id, detail, { fix, commands: [...new Set(commands)] })];
 };
 
-/** Additions, such as another target or variable, do no harm. A deployed value that is unknown matches anything. */
+/**
+ * Whether a property's current value still contains everything that was deployed. Additions, such as another rule
+ * target or environment variable, are accepted. A deployed value that could not be resolved (`undefined`) matches
+ * anything.
+ */
 const matchesDeployed = (deployed: unknown, now: unknown): boolean => {
   if (deployed === undefined) return true;
   if (deployed instanceof RegExp) return deployed.test(textOf(now));
@@ -102,11 +121,17 @@ const matchesDeployed = (deployed: unknown, now: unknown): boolean => {
   return textOf(deployed) === textOf(now);
 };
 
-/** A template may have a number as a text, and AWS may leave out an empty value. */
+/**
+ * Converts a value to text for comparison, because a template may give a number as a string, and AWS may omit an empty
+ * value.
+ */
 const textOf = (value: unknown): string =>
   typeof value === 'string' ? value : (JSON.stringify(value ?? undefined) ?? '');
 
-/** Longer values are no help in one line. */
+/**
+ * A deployed value with more characters than this is not shown. The one-line message then says only that the property
+ * changed.
+ */
 const SHOWN_MAX = 40;
 
 const describeChange = ({ name, deployed, now }: LiveProperty): string =>

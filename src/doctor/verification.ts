@@ -11,7 +11,10 @@ import { type Check, failed, notApplicable, notChecked, passed } from './report.
 import type { ExerciseRequest } from './request.ts';
 
 const CALL_DEADLINE_MS = 5_000;
-/** A cold prober may miss the first request. A new listener rule takes seconds to reach the load balancer's nodes. */
+/**
+ * How often the verification request is tried. A prober may miss the first request after a cold start. More tries are
+ * allowed after creating a listener rule, which takes seconds to reach the load balancer's nodes.
+ */
 const TRIES = { withoutRule: 3, withRule: 6 } as const;
 const BETWEEN_TRIES_MS = 1_000;
 const DELETE_TRIES = 3;
@@ -27,7 +30,8 @@ export const exerciseVerification = async (
   if (routing?.ok !== true || balancerAddresses === null)
     return [unread('verification', 'the load balancer could not be read: ask again')];
   const { obstacle, preview } = routing.value;
-  // No failover is in progress during an exercise, so nothing needs a rule that exists now.
+  // A verification rule that already exists is a leftover, because doctor runs this check only while no failover is in
+  // progress.
   if (preview !== null) return await reportLeftover(deployed, preview, removesLeftover === true);
   if (obstacle !== undefined && obstacle.cause !== 'path')
     return [notApplicable('verification', `${DIRECT}: ${obstacle.reason}`)];
@@ -36,7 +40,8 @@ export const exerciseVerification = async (
   if (!changesListener || fleet.policy.mode !== 'act') return [await send(false)];
   const rule = await deps.actuator.perform({ kind: 'preview', side }, side, within(CALL_DEADLINE_MS));
   const request = await send(rule.outcome === 'done');
-  // A creation whose reply was lost may have happened, so the rule is looked for in any case.
+  // Try to delete the rule even if creating it seemed to fail, because AWS may have created it and only the response
+  // was lost.
   const leftover = await deleteRule(deployed, side);
   if (rule.outcome === 'done') return [request, ...leftover];
   const fix = "allow the call to the stack's roles, and keep the listener below its quota of rules";
@@ -104,14 +109,18 @@ const checkOfRequests = (
   if (previews.every(({ answer }) => answer === 'silent'))
     return failed('balancer-port', detail, 'let the probers reach the load balancer');
   const isBehindRule = fleet.routing?.kind === 'application' && /:listener-rule\//.test(fleet.routing.arn);
-  // Without Quorate's own rule, the listener may have sent the request to another application.
+  // The failure is inconclusive if the fleet is behind a listener rule and no verification rule was created, because
+  // the listener may have sent the request to another application.
   if (isBehindRule && !hasRule)
     return notChecked('verification', `${detail}; only doctor run by hand adds the rule for it`);
   const fix = `set routing.verify to a page that answers through the listener, ${REDEPLOY}`;
   return failed('verification', detail, fix);
 };
 
-/** A failover that began meanwhile has pointed the rule to the other group, and deletes it itself. */
+/**
+ * Deletes the verification rule that doctor created. If the rule now points to the other group, it is left in place: a
+ * failover has started in the meantime, and will delete the rule itself.
+ */
 const deleteRule = async ({ deps }: DeployedFleet, side: GroupColor): Promise<readonly Check[]> => {
   let reason = '';
   for (let left = DELETE_TRIES; left > 0; left -= 1) {

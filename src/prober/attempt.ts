@@ -1,6 +1,6 @@
 /**
- * One probe: a fresh connection with one deadline for everything, the handshake included. It ends exactly once,
- * with a closed socket and a result as data.
+ * Runs one probe on a new TCP connection, with one deadline that includes the handshake. A probe ends exactly once: its
+ * socket is closed, and failures are returned as values instead of being thrown.
  */
 import { connect, type Socket } from 'node:net';
 import type { Address } from '../core/model/observed/identity.ts';
@@ -17,7 +17,7 @@ export interface ProbeLimits {
   readonly deadlineMs: number;
   /** The part of the deadline that is allowed for the handshake. */
   readonly connectMs?: number;
-  /** Ends the probe at once. Its result is not used then. */
+  /** Aborting this signal ends the probe at once. The caller must then ignore the probe's result. */
   readonly signal: AbortSignal;
   /** The probe may outlast its round, and must not keep the process alive. */
   readonly isBackground?: boolean;
@@ -53,7 +53,8 @@ export const attempt = <T>(
       resolve({ ...verdict, tookMs: Math.round(performance.now() - startedAtMs) });
     };
     const timeOut = (): void => settle({ answer: 'silent', cause: connected ? 'answerTimeout' : 'connectTimeout' });
-    // A busy process runs late timers before it reads its sockets: read first what has already arrived.
+    // A busy Node.js process runs overdue timers before it reads its sockets. `setImmediate` delays the timeout until
+    // any response that has already arrived has been read.
     const timer = setTimeout(() => setImmediate(timeOut), deadlineMs);
     const connectTimer = setTimeout(() => setImmediate(() => connected || timeOut()), connectMs);
     if (isBackground) for (const handle of [socket, timer, connectTimer]) handle.unref();

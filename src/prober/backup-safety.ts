@@ -1,12 +1,12 @@
 /**
- * `GET /hazelcast/health/cluster-safe` reports whether the backups of this member's partitions are in sync. The request
- * waits for other members and hangs while one is unhealthy, so it gates the next kill but never decides a member's
- * health.
+ * `GET /hazelcast/health/cluster-safe` reports whether the backups of this member's data partitions are in sync. The
+ * request waits for other members and hangs while one is unhealthy. Its result is therefore used only to decide whether
+ * another member may be killed, never to decide a member's health.
  *
  * A hanging request holds one of the member's 16 HTTP threads for 10 s, even after its connection is closed. With one
- * hung member and two probers sending it every second, all healthy members were unresponsive after 8 s (measured on
- * 5.7). Each member therefore has at most one pending request. That request outlasts its round, and the next round
- * reports a late response.
+ * hung member and two probers sending the request every second, all healthy members were unresponsive after 8 s
+ * (measured on 5.7). A prober therefore keeps at most one request pending per member. The request may outlast its probe
+ * round, and the next round then reports the late response.
  */
 import type { HazelcastLine } from '../config/fleet.ts';
 import type { Probe } from '../core/model/observed/probes.ts';
@@ -41,7 +41,10 @@ interface OpenRequest {
 /** The pending requests, by address and port. */
 const requests = new Map<string, OpenRequest>();
 
-/** The result's `tookMs` counts from the request, so it is an upper bound of the response's age. */
+/**
+ * Sends the request, or waits for the one that is already pending. The result's `tookMs` is the time since the request
+ * was sent, possibly in an earlier round, so the response is at most that old.
+ */
 const requestOnceAtATime = async (endpoint: Endpoint, deadlineMs: number): Promise<Probe<boolean>> => {
   for (const [each, { askedAtMs }] of requests) {
     if (performance.now() - askedAtMs > OPEN_MS) requests.delete(each);

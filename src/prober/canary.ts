@@ -1,10 +1,11 @@
 /**
- * The partition canary of 4.x and 5.x: reads that the member's own partition threads must serve (ADR 0005).
+ * The canary of Hazelcast 4.x and 5.x detects stuck partition threads. It sends map reads for data partitions that the
+ * member owns, which only the member's own partition threads can serve (ADR 0005).
  *
- * A member does not report how many partition threads it has, so the canary assumes nothing about them. Each round
- * samples a few of the member's partitions, and many more when none of those replies. A partition with an unanswered
- * read is skipped, so the sample moves to the threads that still run, and a member never holds more than one read per
- * partition and connection.
+ * A member does not report how many partition threads it has, so the canary assumes nothing about them. Each probe
+ * round reads a few of the member's partitions, and many more when none of those replies. A partition with an
+ * unanswered read is skipped. The sample therefore moves to the threads that still run, and at most one read per
+ * partition and connection is queued on the member.
  */
 
 import type { InstanceRef } from '../core/model/observed/identity.ts';
@@ -36,13 +37,25 @@ export type CanaryProbe = (target: InstanceRef, questions: CanaryOptions, bounds
 
 /** Partitions that are sampled in every round. */
 const SAMPLE = 4;
-/** Further partitions, sampled when none of the first replies. With one of two threads stuck, all 36 stall by a chance of 2^-36. */
+/**
+ * How many more partitions are read when none of the first sample replies. If one of two partition threads is stuck,
+ * the chance that all 36 partitions belong to that thread is 2^-36.
+ */
 const WIDE_SAMPLE = 32;
-/** Healthy members reply within 10 ms (measured). This is well below PATIENCE_MS, so the wide sample precedes any report of a stall. */
+/**
+ * How long to wait for a reply to the first sample before reading more partitions. Healthy members reply within 10 ms
+ * (measured). The wait is well below `PATIENCE_MS`, so the wider sample is always sent before a stall is reported.
+ */
 const WIDEN_AFTER_MS = 100;
-/** The core forgets a slow member after this long without a slow reply. */
+/**
+ * After a slow reply, the same partition is read again in every round for this long. The decision code (src/core) stops
+ * treating a member as slow after the same time without a slow reply.
+ */
 const RESAMPLE_SLOW_MS = 10_000;
-/** Each new connection may leave more reads queued on the member. */
+/**
+ * The minimum time between two replacements of a silent connection. Reconnecting is limited because each new connection
+ * may leave more unanswered reads queued on the member.
+ */
 const RECONNECT_EVERY_MS = 30_000;
 /** The state of a member that is no longer probed is dropped after this long. */
 const FORGET_MS = 600_000;
@@ -75,7 +88,8 @@ export const createCanary = (pool: ConnectionPool): CanaryProbe => {
   };
   return async (target, questions, bounds) => {
     const member = canaryStateOf(target);
-    // A member that fails its health probe is not read: a hung one would only have one more connection in its queue (ADR 0001).
+    // No canary read is sent to a member that failed its health probe. If the member is hung, connecting would only add
+    // one more connection to its accept queue (ADR 0001).
     const absence = bounds.isAnswering ? await probe(pool, member, { target, questions, bounds }) : null;
     const canary = member.reads.report() ?? { answer: 'none', why: absence ?? 'notConnected' };
     member.isMute = canary.answer === 'silent' && canary.fastestMs === undefined;
@@ -118,7 +132,8 @@ const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRou
   const hasReplied = sent.length > 0 && (await within(Promise.race(sent), Math.min(WIDEN_AFTER_MS, remainingMs() / 2)));
   if (hasReplied !== true) {
     for (const partition of more) void reads.send(connection, partition);
-    // No partition thread takes part in this request, so a response shows that the connection works.
+    // The cluster state request needs no partition thread. A response to it shows that the connection works, even if
+    // all the reads hang.
     void connection.state();
   }
   await within(reads.allEnded(), remainingMs());
@@ -126,7 +141,8 @@ const probe = async (pool: ConnectionPool, member: CanaryState, round: CanaryRou
 };
 
 /**
- * Samples first a partition that another prober found stalled and a partition that was slow, then the next in rotation.
+ * Chooses the partitions to read in this round. `first` holds any partition that another prober found stalled or that
+ * recently replied slowly, followed by the next few in rotation. `more` is read only if none of `first` replies.
  */
 const sampleOf = (
   { reads, slow }: CanaryState,
@@ -144,7 +160,10 @@ const sampleOf = (
   return { first: order.slice(0, count), more: order.slice(count, count + WIDE_SAMPLE) };
 };
 
-/** A connection on which nothing at all is answered may be broken, and is replaced if the member accepts another one. */
+/**
+ * Returns the pooled connection to the member. If neither the canary reads nor the cluster state request get a response
+ * on it, the connection itself may be broken, so it is replaced if the member accepts a new one.
+ */
 const connect = async (
   pool: ConnectionPool,
   member: CanaryState,
@@ -163,8 +182,8 @@ const connect = async (
 };
 
 /**
- * A response on the new connection shows that the old connection was broken, so the next broken one is replaced without
- * a delay.
+ * Cancels the reconnect delay if the member responds on the new connection. Such a response shows that the old
+ * connection was at fault and not the member, so the next broken connection may be replaced at once.
  */
 const allowReconnectOnAnswer = async (member: CanaryState, connection: MemberConnection): Promise<void> => {
   if ((await connection.state()).says !== 'lost') member.reconnectAfterMs = 0;

@@ -17,12 +17,16 @@ export interface ClientProbeResult {
 }
 
 const TIMED_OUT: ProbeFailure = { answer: 'silent', cause: 'answerTimeout' };
-/** A stale connection can itself cause a timeout, so a new connection is tried after this long without a response. */
+/**
+ * If the pooled connection has left a request unanswered for this long, the probe uses a new connection, because the
+ * old connection itself may be what causes the timeout.
+ */
 const RENEW_MS = 1_000;
 
 /**
- * Never rejects, and takes little longer than the deadline. The member list is pushed and may be stale, so it counts
- * only if the member also responded on the same connection in this round.
+ * Reads the member's state and member list. Never rejects, and takes little longer than the deadline. The member pushes
+ * its list, so the last one received may be stale. The list is therefore used only if the member also answered a
+ * request on the same connection in this round.
  */
 export const probeAsClient = async (
   pool: ConnectionPool,
@@ -52,9 +56,10 @@ export const probeAsClient = async (
   if (reply === 'late') return failed(TIMED_OUT);
   if (reply.says === 'lost') {
     const why = connection.failure();
-    // The limit on list size is Quorate's own.
+    // The connection was closed because a message exceeded Quorate's own size limit, so a retry would fail too.
     if (why?.answer === 'wrong' && why.cause === 'tooLarge') return failed(why);
-    // Members disconnect clients that were frozen for a long time.
+    // Members disconnect a client that has been idle for long, as a prober is while Lambda freezes it. The probe is
+    // therefore retried once on a new connection.
     return isRetry
       ? failed(wrong('closed', 'the member hung up'))
       : await probeAsClient(pool, { address, port }, Math.max(0, deadlineMs - tookMs()), true);
@@ -93,7 +98,10 @@ const REMEDIES: Readonly<Record<string, string>> = {
 const NO_CLIENT =
   'answers no client either: set member.port in the fleets file to its port for clients, if it wants no certificate';
 
-/** A member that responds to a client has joined the cluster, unless its error shows otherwise. */
+/**
+ * Derives the node state and cluster state from the reply. A member that responds to a client has joined the cluster,
+ * so it is `ACTIVE` unless its error says that it is out of memory or not active.
+ */
 const statesOf = (reply: Exclude<StateReply, { says: 'lost' }>): Omit<MemberHealth, 'clusterSize'> => {
   if (reply.says === 'state') return { nodeState: 'ACTIVE', clusterState: reply.clusterState };
   const nodeState =
@@ -106,8 +114,9 @@ const statesOf = (reply: Exclude<StateReply, { says: 'lost' }>): Omit<MemberHeal
 };
 
 /**
- * Reports whether backups are in sync. The oldest member holds the queue of pending migrations; the others have none. A
- * member measures the queue every 5 s, and `tookMs` counts from that measurement. Never rejects.
+ * Reports whether backups are in sync, which is the case when no partition migration is pending. Only the oldest member
+ * holds the migration queue; the others have none. A member measures its queue every 5 s, and `tookMs` in a successful
+ * result is the age of that measurement. Never rejects.
  */
 export const probeBackupsAsClient = async (
   pool: ConnectionPool,

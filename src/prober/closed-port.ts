@@ -1,10 +1,10 @@
 /**
- * Detects ports that may be closed to the probers only. A security group that allows only the configured port drops
- * packets to a member that had to take the next port, and a group that omits the port drops packets to all members.
- * Other evidence then shows that the member is running: its peers list it, with its port, or its application responds.
+ * Detects members that are running but whose port may be blocked for the probers only. This happens when a security
+ * group omits the configured port, or allows only that port while a member had to take the next free one. Such a member
+ * is recognised by other evidence: its peers list it, with its port, or its application responds.
  *
- * If member lists use other addresses than EC2 reports, a member is matched by the address under which its last process
- * listed itself.
+ * If member lists use other addresses than EC2 reports, a member is looked up by the address under which its last
+ * process listed itself.
  */
 import type { Fleet } from '../config/fleet.ts';
 import type { InstanceId, InstanceRef } from '../core/model/observed/identity.ts';
@@ -24,7 +24,8 @@ export const withClosedPorts = (
   if (Object.values(responsesByMember).every(isAnswering)) return responsesByMember;
   const lists = Object.values(responsesByMember).flatMap((responses) => listedPortsIn(responses, configuredPort) ?? []);
   const listedPortsAt = (name: string) => lists.flatMap((list) => list.get(name) ?? []);
-  // A name that two members claim counts for neither.
+  // Groups the instances by the host name under which each last listed itself. A name that two instances share
+  // identifies neither, and is not used below.
   const names = Map.groupBy(nodes, ({ instanceId }) => known[instanceId]?.listedAs ?? '');
   const closedPortOf = (responses: ProbeResponses, { instanceId, address }: InstanceRef): ProbeResponses['shut'] => {
     if (isAnswering(responses)) return undefined;
@@ -34,7 +35,7 @@ export const withClosedPorts = (
     const byName = names.get(name)?.length === 1 ? listedPortsAt(name) : [];
     const others = [...byAddress, ...byName].filter(({ port }) => port !== probedPort);
     const [other] = others;
-    // A single list may be stale or wrong.
+    // At least half of the member lists must show another port, because a single list may be stale or wrong.
     if (other !== undefined && 2 * others.length >= lists.length) return { ...other, by: 'peers' };
     return application !== null && cannotConnect(responses) && isApplicationResponding(responses)
       ? { port: probedPort, by: 'application' }

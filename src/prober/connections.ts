@@ -18,7 +18,9 @@ export interface FleetConnections {
   readonly canary: (target: InstanceRef, questions: ExtraProbes, bounds: CanaryBounds) => Promise<Canary>;
   /** Returns `null` if the prober has no client for this Hazelcast version, or the fleets file disables the client. */
   readonly client: (target: InstanceRef, questions: Pick<ExtraProbes, 'isLast'>) => ClientProbes | null;
-  /** Pending canary reads are delaying some other requests to this member. */
+  /**
+   * Whether unanswered canary reads are queued on this member, which can delay other REST requests to it (2.x only).
+   */
   readonly isClogged: (target: InstanceRef) => boolean;
   /** Never rejects, and takes no longer than the deadline. */
   readonly crossing: (
@@ -45,7 +47,7 @@ const now = (): number => performance.now();
 
 const createFleetConnections = ({ member, sessions }: Fleet): FleetConnections => {
   const { version, cluster, canary: map } = member;
-  // In 3.x no response identifies a stuck member (ADR 0004).
+  // Hazelcast 3.x gets no canary, because none of its responses shows which member is stuck (ADR 0004).
   if (map === null || version === '3.x') return NONE;
   if (version === '2.x') {
     const { ask, isClogged } = createRestCanary(map, now);
@@ -75,7 +77,7 @@ const createFleetConnections = ({ member, sessions }: Fleet): FleetConnections =
 
 const connectionsByFleet = new WeakMap<Fleet, FleetConnections>();
 
-/** Returns the fleet's single instance, which lasts for the life of the process. */
+/** Returns the fleet's connections. They are created on first use and shared for the life of the process. */
 export const connectionsOf = (fleet: Fleet): FleetConnections => {
   const connections = connectionsByFleet.get(fleet) ?? createFleetConnections(fleet);
   connectionsByFleet.set(fleet, connections);

@@ -16,7 +16,8 @@ export const evaluatedRound = async (
 ): Promise<ProbeReply | ReturnType<typeof packedReply>> => {
   const reply = await probeRound(fleet, request, signal);
   if ('failed' in reply) return reply;
-  // An older controller ignores the `judges` flag. A newer one requests evaluated results from the next round on.
+  // Without the probe history, the reply holds raw responses, and `judges` announces that this prober can evaluate
+  // them. An older controller ignores the flag. A newer one requests evaluated results from the next round on.
   if (request.known === undefined) return { ...reply, judges: true };
   const { sights, ...rest } = reply;
   return packedReply({

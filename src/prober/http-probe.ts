@@ -1,6 +1,6 @@
 /**
- * One HTTP exchange as a probe: no keep-alive, no redirects, bounded in time and size, and nothing in the response is
- * followed.
+ * Runs one HTTP request as a probe, with limits on time and size. It uses no keep-alive, and never follows a redirect
+ * or any other address in the response.
  */
 import { type IncomingHttpHeaders, type IncomingMessage, request } from 'node:http';
 import { connect as secure } from 'node:tls';
@@ -30,7 +30,10 @@ export interface HttpProbeResponse {
   readonly body: string;
 }
 
-/** A member's health headers need 200 bytes; Node's own default limit is the same. */
+/**
+ * The limit on the size of the response headers, equal to the default of Node.js. A member's health headers need only
+ * 200 bytes.
+ */
 const HEADER_BYTES_MAX = 16 * 1024;
 
 /** @param onConnect is called when the handshake is complete. */
@@ -56,7 +59,8 @@ export const probeHttp = <T>(
     httpRequest.on('response', (response) => readResponse(response, spec, settle));
     httpRequest.on('information', ({ statusCode }) => settle(wrong('status', `HTTP ${statusCode}`)));
     httpRequest.on('upgrade', () => settle(wrong('status', 'HTTP 101')));
-    // Before the handshake the socket's own handler is first, and only the first verdict counts.
+    // This handler can assume a completed handshake. An earlier error reaches the socket's own handler first, and only
+    // the first call of `settle` has an effect.
     httpRequest.on('error', (error) => settle(failureOf(error, true)));
     httpRequest.end();
   });

@@ -51,8 +51,8 @@ export const probeWithLoginBackoff = async <T>(
 };
 
 /**
- * The backoff equals the time for which the path has required a login, so a brief redirect delays the next successful
- * probe only briefly.
+ * The time of the next request to a path that requires a login. The wait equals the time for which the path has
+ * required a login so far, within `WAIT_MS`. A brief redirect therefore delays the next successful probe only briefly.
  */
 const nextRequestAtMs = ({ sinceMs, askedAtMs }: Backoff): number =>
   askedAtMs + Math.min(WAIT_MS.max, Math.max(WAIT_MS.min, askedAtMs - sinceMs));

@@ -14,7 +14,7 @@ import { type HttpProbeRequest, probeHttp } from './http-probe.ts';
 import { readNames, readView, withPorts } from './view.ts';
 import { readTextView, type TextView } from './view-text.ts';
 
-/** 1,000 members, the most that is read, are about 140 KB. */
+/** The size limit for a member list. The longest list that Quorate accepts, 1,000 members, takes about 140 KB. */
 const VIEW_BYTES_MAX = 256 * 1024;
 
 const HEALTH: HttpProbeRequest<MemberHealth> = {
@@ -45,13 +45,13 @@ const textView = (endpoint: Endpoint): HttpProbeRequest<TextView> => ({
 export type HealthResponses = Pick<ProbeResponses, 'tcp' | 'health'> & { readonly view: Probe<View> | null };
 
 /**
- * Never rejects.
+ * Probes the member's health over REST. Never rejects.
  *
- * - A hung process accepts no connections, and its kernel drops new ones once 101 are waiting (Hazelcast's backlog is
- * 100). A response timeout would then look like an unreachable host. An unresponsive member therefore gets no second
- * request, and `view` reports the same timeout as `health`.
- * - The TCP probe is the handshake of the health probe, because a connection without a request would add two lines to
- * the member's log each time.
+ * - A member that times out gets no request for its member list, and `view` reports the same timeout as `health`. The
+ * reason: a hung process accepts no connections, and its kernel drops new ones once 101 are waiting (Hazelcast's
+ * backlog is 100). The hung member would then look like an unreachable host.
+ * - The TCP result is taken from the handshake of the health request, because a separate connection without a request
+ * would add two lines to the member's log each time.
  * - 2.x has no health endpoint. Its member list is used instead, and a member that lists itself is active.
  */
 export const probeHealth = async (
@@ -90,7 +90,10 @@ export const probeMemberList = async (
   return names === null ? { view } : { view, names };
 };
 
-/** A list without IPv4 addresses can be matched only by UUID, if at all. */
+/**
+ * Converts a parsed text list into probe results. A list without any IPv4 address is reported as unreadable in `view`.
+ * Its members can then be matched only by the UUIDs in `names`, if it has any.
+ */
 const listIn = (view: Probe<TextView>): Pick<ProbeResponses, 'view' | 'names'> => {
   if (view.answer !== 'ok') return { view };
   const { hasSelf, names, ...list } = view.value;

@@ -5,7 +5,7 @@ import type { Address } from '../core/model/observed/identity.ts';
 
 type MayReach = (address: Address) => boolean;
 
-/** For members: the fleet's networks. */
+/** Allows a member's address only if it is inside the fleet's configured networks. */
 export const networksOf = ({ networks }: Fleet): MayReach => within(networks);
 
 /** The address ranges of VPCs: RFC 1918 and the shared range of RFC 6598. */

@@ -1,5 +1,11 @@
-/** A request with this header set to the fleet's name is routed to the group under verification, while there is one. */
+/**
+ * While a failover verifies the new group, the load balancer routes a request to that group if this header is set to
+ * the fleet's name.
+ */
 export const PREVIEW_HEADER = 'x-quorate-preview';
 
-/** This header carries the random value of one verification rule, because anybody can guess the fleet's name. */
+/**
+ * This header carries a random token that the load balancer's verification rule requires. The fleet's name alone would
+ * not protect the new group, because anybody can guess it.
+ */
 export const TOKEN_HEADER = 'x-quorate-token';

@@ -11,7 +11,10 @@ import type { PreviewReply, TokenRequest } from './protocol.ts';
 import { clampDeadline } from './round.ts';
 import { verificationRequestOf } from './verification-request.ts';
 
-/** An Application Load Balancer has one address per zone, and each address applies all rules. */
+/**
+ * The most load balancer addresses that are tried. An Application Load Balancer has one address per zone, and each
+ * applies all listener rules, so a few are enough.
+ */
 const ADDRESSES_MAX = 3;
 
 /**

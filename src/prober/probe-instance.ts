@@ -8,7 +8,10 @@ import { probeWithLoginBackoff } from './login-backoff.ts';
 import { probeMemory } from './memory/memory.ts';
 import { type MemberProbeOptions, NO_EXTRAS, probeMember } from './probe-member.ts';
 
-/** A health check response is small. A larger one still counts as a response, with the cause `tooLarge`. */
+/**
+ * The size limit for the body of the application check, which is normally small. A larger body is reported as a wrong
+ * response with the cause `tooLarge`, not as a timeout.
+ */
 const APPLICATION_BYTES_MAX = 64 * 1024;
 
 export const applicationRequest = (path: string): HttpProbeRequest<null> => ({

@@ -37,7 +37,10 @@ export interface MemberProbeOptions {
   readonly isClogged: boolean;
   /** The port on which the process last responded, if known. */
   readonly port?: number;
-  /** The port under which its peers listed the member in the last round, while another process held the probed port. */
+  /**
+   * A port to try first. It is set if, in the last round, the member's peers listed it on this port while some other
+   * program accepted connections on the port that was probed.
+   */
   readonly listedPort?: number | undefined;
 }
 
@@ -116,8 +119,8 @@ export const probeMember = async (
 };
 
 /**
- * Returns `null` if no member responds on the listed port. Half of the time is reserved for the port that is probed
- * otherwise.
+ * Probes the port on which the member's peers list it. Returns `null` if there is no such port, or no member responds
+ * there. Only half of the remaining time is used, so that the usual port can still be probed afterwards.
  */
 const probeListedPort = async (
   target: ProbeTarget,
@@ -133,12 +136,15 @@ const probeListedPort = async (
 };
 
 /**
- * Healthy members respond in 1 to 4 ms. Slower ones are also probed over REST, where a refusal or a timeout shows what
- * is wrong.
+ * How long to wait for the client probe when the REST probe is skipped. Healthy members respond in 1 to 4 ms. A member
+ * that misses this deadline is probed over REST as well, where a refusal or a timeout shows what is wrong.
  */
 const CLIENT_ONLY_DEADLINE_MS = 100;
 
-/** Used when the REST API is off. Returns `null` if the response was not immediate, or came from another process. */
+/**
+ * Probes a member over the client protocol alone, if its REST API is known to be off. Returns `null` if the response is
+ * not immediate, or if its UUID shows that the member has restarted since REST was last tried.
+ */
 const probeClientOnly = async (
   { endpoint, left }: ProbeTarget,
   client: ClientProbes | null,
@@ -195,8 +201,8 @@ const probeList = async (
 };
 
 /**
- * An open port accepts within a few ms. A security group that allows only the configured port drops packets to the
- * others.
+ * The connect timeout when looking for a member on other ports. An open port accepts within a few ms. The timeout is
+ * short because a security group that allows only the configured port silently drops packets to the others.
  */
 const CONNECT_MS = 100;
 
@@ -219,8 +225,9 @@ const findOnOtherPort = async (
 };
 
 /**
- * Two probers, each with a second process during a handover, can each leave a read hanging in a separate queue
- * (rest-canary.ts).
+ * How many health requests are sent at once to a 2.x member with hanging canary reads. Each such read blocks one of the
+ * member's request queues (rest-canary.ts). Two probers, each with a second process during a handover, can block four
+ * queues, so a fifth request is needed.
  */
 const ATTEMPTS = 5;
 

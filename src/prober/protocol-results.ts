@@ -51,7 +51,10 @@ const isSame = (one: readonly ViewMember[], other: readonly ViewMember[]): boole
       other[at]?.address === address && other[at].uuid === uuid && other[at].hasNeighbour === hasNeighbour,
   );
 
-/** Sentences, which may contain a detail of up to 300 characters. */
+/**
+ * Text for operators. The length limit leaves room for a sentence that quotes a probe's `detail` of up to 300
+ * characters.
+ */
 const SentenceText = v.pipe(v.string(), v.regex(/^[\x20-\x7e]*$/), v.maxLength(800));
 
 const VerdictSchema = v.variant('says', [

@@ -24,7 +24,10 @@ import {
  * descriptors.
  */
 export const SLICE_MEMBERS_MAX = 50;
-/** More addresses than a load balancer in three zones has, unless it is very large. The self-test needs only one. */
+/**
+ * The most load balancer addresses in one request. Only a very large load balancer in three zones has more, and the
+ * prober's connectivity self-test needs only one.
+ */
 export const BALANCER_ADDRESSES_MAX = 16;
 
 export type ProbeReply =
@@ -47,13 +50,16 @@ export type ProbeReply =
 export type PreviewReply = Pick<Preview, 'answer' | 'detail' | 'status'>;
 
 export const Instance = v.pipe(v.string(), v.regex(/^i-[0-9A-Za-z]{1,40}$/));
-/** Enough to check a few suspects through each of their peers. A round must not become a full mesh. */
+/**
+ * The most peer checks in one request. This is enough to check a few suspect members through each of their peers, but
+ * prevents checking every pair of members.
+ */
 export const PEER_CHECKS_MAX = 24;
 
 const InstanceRefSchema = v.strictObject({
   instanceId: Instance,
-  // An instance that is launching or terminating may have no address. Only that instance is refused, not the whole
-  // request.
+  // The address is not validated here, because an instance that is launching or terminating may have none. The prober
+  // then skips that instance instead of rejecting the whole request.
   address: v.pipe(v.string(), v.maxLength(64)),
 });
 const Fleet = v.pipe(v.string(), v.regex(/^[a-z][a-z0-9-]{0,31}$/));
@@ -68,7 +74,8 @@ export const Answered = v.object({
 
 const Request = v.strictObject({
   fleet: Fleet,
-  // During a deployment, an older controller that does not know blue/green groups asks about the only group there is.
+  // During a Quorate deployment, an older controller may send no `side` because it does not know blue/green groups. Its
+  // only group is treated as blue.
   side: v.optional(v.picklist(['blue', 'green']), 'blue'),
   nodes: v.pipe(v.array(InstanceRefSchema), v.maxLength(SLICE_MEMBERS_MAX)),
   balancerAddresses: BalancerAddresses,
@@ -97,7 +104,7 @@ const Request = v.strictObject({
   ),
 });
 
-/** The shape of a verification rule's random value. */
+/** The format of the random token that the load balancer's verification rule requires in a request header. */
 export const TOKEN = /^[0-9a-f]{32}$/;
 
 const PreviewRequestSchema = v.strictObject({
@@ -150,7 +157,10 @@ const PreviewSchema = v.object({
  */
 export const REFUSED = 'it refused the request';
 
-/** The token is absent while there is no verification rule, and for the rule of an older version. */
+/**
+ * A verification request with the token that the load balancer's verification rule requires. The token is absent if
+ * there is no such rule, or if an older Quorate version created the rule.
+ */
 export interface TokenRequest extends PreviewRequest {
   readonly token?: string;
 }
@@ -163,7 +173,7 @@ export const readRequest = (value: unknown): Fallible<ProberRequest> =>
 export const readPreview = (value: unknown): Fallible<PreviewReply> => read(PreviewSchema, value);
 export const readReply = (value: unknown): Fallible<ProbeReply> => read(ReplySchema, value);
 
-/** Decided before the check, so that a reported problem is about the right kind of request. */
+/** Tells the kind of request before validation, so that a validation error refers to the right schema. */
 const isPreview = (value: unknown): boolean => typeof value === 'object' && value !== null && 'preview' in value;
 
 /** Reports the first problem by its path, and never includes the offending value. */

@@ -1,22 +1,26 @@
 /**
- * The canary of 2.x: map reads through the member's own REST API. The key's owner is unknown, so one hanging read does
- * not identify the unhealthy member, which may be any owner. The design follows from measurements on 2.6.10 (ADR 0004):
+ * The canary of Hazelcast 2.x, which detects a stuck member by sending map reads through each member's REST API. The
+ * owner of a key is unknown, so one hanging read does not show which member is stuck. The design follows from
+ * measurements on 2.6.10 (ADR 0004):
  *
- * - Through a member whose only worker thread is stuck, *every* read hangs. Through other members, only reads of the
- * stuck member's keys hang. A member is therefore reported when two reads hang on it whose keys another member has
- * since answered.
+ * - If a member's only worker thread is stuck, *every* read sent through it hangs. Through other members, only reads of
+ * the stuck member's keys hang. A member is therefore reported as stuck when two reads hang on it and another member
+ * has since answered both keys.
  * - Once 16 reads hang on a member, it answers no REST request, not even for its member list. After a read hangs, the
- * next keys are therefore ones that another member has since answered, which a healthy member answers at once. After
- * three hanging reads only such keys are sent, and the stuck member gets five at most.
- * - Each member is sent a different key, so that healthy members do not use up their three reads on the same keys of
- * the stuck member. With equal keys for three members, in one case of nine no member was left to answer two.
- * - Each hanging read delays every 16th request, which waits behind it in one of 16 queues. Measured with a host that
- * was gone: one hanging read per prober delayed both probers at the same time, every 16 requests, on healthy members.
- * No canary is therefore sent while any member is completely unresponsive: its keys would hang everywhere, and it is
- * detected without them. If a read already hangs, a request is sent several times, into different queues.
+ * canary therefore prefers keys that another member has since answered, because a healthy member answers those at once.
+ * After three hanging reads only such keys are sent, and a stuck member gets five reads at most.
+ * - Each member is sent a different key, so that the healthy members do not all reach their limit of three on the same
+ * keys of the stuck member. When three members were sent the same keys, in one case of nine no member was left to
+ * answer the two keys that are needed.
+ * - A member has 16 request queues, so each hanging read delays every 16th request. With a host that was gone, one
+ * hanging read per prober delayed both probers at the same time, every 16 requests, on healthy members. No canary read
+ * is therefore sent while any member is completely unresponsive: reads of its keys would hang everywhere, and the
+ * health probe detects it anyway. If a read already hangs, the health request is sent several times, so that it enters
+ * different queues.
  *
- * With two members, the healthy one may have three reads hanging before it has answered two, and then gets no more
- * reads. A broken link to the owners of all keys looks like a stuck member.
+ * There are two limitations. With two members, the healthy one may have three reads hanging before it has answered two,
+ * and then gets no more reads. And a member with a broken network link to the owners of all keys looks like a stuck
+ * member.
  */
 import { connect } from 'node:net';
 import type { InstanceRef } from '../core/model/observed/identity.ts';
@@ -28,8 +32,8 @@ import type { Canary } from './evaluate/responses.ts';
 import { within } from './within.ts';
 
 /**
- * The keys' hashes spread them over the partitions. This canary reports the key's number where others report a
- * partition.
+ * The number of different keys that are read. Their hashes spread them over the data partitions. The partition of a key
+ * is unknown, so the result's `partition` field holds the key's number instead.
  */
 const KEYS = 16;
 /**
@@ -37,13 +41,22 @@ const KEYS = 16;
  * keys.
  */
 const STRIDE = 5;
-/** The limits on hanging reads: `before` for any key, `after` for keys that other members have answered. */
+/**
+ * The most reads that may hang on one member. Until `before` reads hang, any key may be sent. From then on, up to
+ * `after`, only keys that another member has answered are sent.
+ */
 const HANGING_MAX = { before: 3, after: 5 };
 /** A member is reported once this many reads hang on it although another member has since answered their keys. */
 const STALL_PROOFS_MIN = 2;
-/** A late reply may be another owner's fault, whereas a slow member delays every read: so its fastest reply is taken from this many. */
+/**
+ * A member's latency is the fastest of this many recent replies. One slow reply may be the fault of another member that
+ * owns the key, whereas a slow member delays every read.
+ */
 const RECENT_REPLIES = 8;
-/** How long a member counts as unresponsive after a timeout. Rounds are at most 2.5 s apart. */
+/**
+ * How long after a member's health probe timed out no canary reads are sent to any member. Rounds are at most 2.5 s
+ * apart, so the time spans the gap until the next probe.
+ */
 const SILENCE_MS = 5_000;
 /** The reads of members that are gone are dropped after this long. */
 const FORGET_MS = 600_000;
@@ -105,8 +118,9 @@ export const createRestCanary = (map: string, nowMs: () => number): RestCanary =
     return [...new Set(answers.map(([key]) => key))];
   };
   /**
-   * Prefers a key that can prove a stall on this member, then a key that no other member gets in this round, then an
-   * answered key.
+   * Chooses the key to read through this member, or `null` for none. The first choice is a key that another member has
+   * answered, because a hang on it is evidence that this member is stuck. The second is the member's own key in the
+   * rotation, and the last is any key that was answered elsewhere.
    */
   const chooseKey = (member: RestCanaryState, { turn, isLast }: Parameters<RestCanaryProbe>[1]): number | null => {
     const here = keysOf(member);

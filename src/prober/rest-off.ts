@@ -6,7 +6,10 @@
 import type { HealthResponses } from './member.ts';
 
 export interface RestOff {
-  /** Returns the last REST response if it can be reused while the same process responds. */
+  /**
+   * Returns the cached REST response of a member whose REST API is off, or `null` if REST must be probed. The response
+   * is valid only while the process with the returned UUID is running.
+   */
   readonly of: (member: string) => { readonly uuid: string; readonly told: HealthResponses } | null;
   /**
    * Call after each REST probe.
@@ -17,7 +20,10 @@ export interface RestOff {
 
 interface RestProbeHistory {
   readonly uuid: string | null;
-  /** Consecutive requests without a response. A single one may have been lost in the network. */
+  /**
+   * The number of consecutive REST probes without a valid response. One is not enough to conclude that REST is off,
+   * because it may have been lost in the network.
+   */
   readonly unanswered: number;
   readonly hasAnswered: boolean;
   readonly askedAtMs: number;
@@ -26,7 +32,7 @@ interface RestProbeHistory {
 
 const UNANSWERED_TO_CONFIRM = 2;
 const RETRY_REST_MS = 600_000;
-/** Far more members than one prober process probes. */
+/** The cache is cleared when it reaches this size, which is far more members than one prober process probes. */
 const MEMBERS_MAX = 2_000;
 
 export const createRestOff = (nowMs: () => number): RestOff => {

@@ -18,13 +18,16 @@ import { balancersOf, networksOf } from './networks.ts';
 import { type InstanceProbeOptions, probeInstance } from './probe-instance.ts';
 import type { ProbeReply } from './protocol.ts';
 
-/** The minimum allows for a network round trip with one retransmitted SYN. The maximum is the deadline of a recheck. */
+/**
+ * The limits for the probe deadline that a caller requests. The minimum allows for a network round trip with one
+ * retransmitted SYN. The maximum is the longer deadline with which the controller rechecks members that respond late.
+ */
 const DEADLINE_MS = { min: 100, max: RECHECK_DEADLINE_MS };
 /**
- * How many members are probed concurrently. A member that has to queue and then hangs makes the round exceed its
- * deadline. Each member uses at most four sockets, and up to 400 connections are pooled for canaries. A Lambda
- * function, with 1,024 file descriptors, gets 50 members per request. Elsewhere Node.js takes the host's hard limit,
- * which is 4,096 or more.
+ * How many members are probed concurrently. The limit is high, because a member that waits for its turn and then hangs
+ * makes the round exceed its deadline. It still fits the available file descriptors: each member uses at most four
+ * sockets, and up to 400 more are pooled for canaries. In Lambda, which allows 1,024 descriptors, a request has at most
+ * 50 members. Elsewhere Node.js uses the host's hard limit, which is 4,096 or more.
  */
 const MAX_CONCURRENT_MEMBERS = 250;
 /**
@@ -85,7 +88,8 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
       failed: `it stood still for ${stalledMs} ms itself, so its time-outs say nothing about the nodes`,
     };
   }
-  // A final check or a recheck probes only some members, so the others would seem to be outside the group.
+  // The check for unserved data is skipped in a final check or a recheck. Those rounds probe only some members, so the
+  // others would be mistaken for data owners outside the group.
   const unserved = questions.isLast ? undefined : await connections.unserved({ ...request, nodes, sights });
   const probed = new Set(nodes);
   const refused = request.nodes.flatMap((instance) => (probed.has(instance) ? [] : [instance.instanceId]));
@@ -96,15 +100,18 @@ export const probeRound = async (fleet: Fleet, request: ProbeRequest, signal: Ab
 export const clampDeadline = (wantedMs: number): number =>
   Math.min(DEADLINE_MS.max, Math.max(DEADLINE_MS.min, wantedMs));
 
-/** Reports a mistake in the fleets file, which must not look like a cluster outage. */
+/**
+ * Fails the whole round when every instance is outside the fleet's networks. That is a mistake in the fleets file, and
+ * must not look like a cluster outage.
+ */
 const allRefused = (fleet: Fleet, [first]: readonly InstanceRef[]): ProbeReply => ({
   failed: `every node is outside the networks of fleet ${fleet.name} (${fleet.networks[0]}), for example ${first?.address}`,
 });
 
 /**
- * If a port refuses connections, the next ports are tried at once. A port that accepts but gives no valid response may
- * belong to an unhealthy member, so another port is tried only if the peers list it, which is known once the round is
- * over.
+ * The port to try first in the next round, by instance. When a port refuses connections, the next ports are tried in
+ * the same round. But a port that accepts and gives no valid response may belong to an unhealthy member, so another
+ * port is tried only if the member's peers list it there. Their lists are known only when the round is over.
  */
 const listedPorts = new Map<InstanceId, number>();
 

@@ -86,15 +86,17 @@ const ListedEndpoints = v.object({
 });
 
 /**
- * Returns the members on another port than the listing member. Hazelcast takes the next free port if its own is in use.
- * Ports are relative to the probed port, because members may know each other by a different one.
+ * Returns the members whose port differs from that of the member that returned the list. Hazelcast takes the next free
+ * port if its own is in use. Each result is the probed port plus that difference, because members may list each other
+ * under other port numbers than the probers use.
  */
 const movedIn = (memberList: unknown, probedPort: number): NonNullable<MemberUuids['moved']> => {
   const endpoints = v.safeParse(ListedEndpoints, memberList, { abortEarly: true });
   const listed = endpoints.success ? endpoints.output.members : [];
   const own = listed.find(({ localMember }) => localMember)?.address.port;
   if (own === undefined || listed.every(({ address }) => address.port === own)) return [];
-  // If a host has two members, the one on the configured port is probed.
+  // If a host has two members and one of them uses the usual port, that one is probed, and the other is left out of the
+  // result.
   const usual = new Set(listed.flatMap(({ address }) => (address.port === own ? address.host : [])));
   return listed.flatMap(({ address: { host, port }, uuid }) => {
     const there = probedPort + port - own;

@@ -53,8 +53,8 @@ const SET_COMMANDS = `INSERT INTO fleets (fleet, version, orders) VALUES (:fleet
   WHERE version = :expectedVersion`;
 
 /**
- * A separate table from the one that earlier versions know. Created on first use, because most callers need only
- * `fleets`.
+ * The incident history has its own table, so that the `fleets` table stays as earlier versions know it. It is created
+ * on first use, because most callers need only `fleets`.
  */
 const CREATE_HISTORY = `CREATE TABLE IF NOT EXISTS history (
   fleet TEXT NOT NULL,
@@ -84,7 +84,10 @@ const WRITE_NOTE = `INSERT INTO notes (fleet, topic, text) VALUES (:fleet, :topi
 
 const READ_NOTE = 'SELECT text FROM notes WHERE fleet = :fleet AND topic = :topic';
 
-/** Other processes write once a second at most. */
+/**
+ * How often adding a command is tried after write conflicts. A few attempts are enough, because other processes write
+ * at most once a second.
+ */
 const ADD_COMMAND_ATTEMPTS = 5;
 
 export interface FileStore extends StateStore {

@@ -11,7 +11,7 @@ export const createRecordingFolder = (root: string): SegmentWriter & SegmentRead
   put: async (name, bytes) => {
     const path = join(root, name);
     const created = await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    // A reader never sees half a segment.
+    // The file is written under a temporary name and then renamed, so that a reader never sees half a segment.
     await writeFile(`${path}.part`, bytes, { mode: 0o600 });
     await rename(`${path}.part`, path);
     if (created !== undefined) await expireBefore(dirname(path));

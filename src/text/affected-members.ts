@@ -1,9 +1,12 @@
 /** Describes a member affected by an incident, for `history` and reports. */
 import type { Affected } from '../core/model/stored/history.ts';
 
-/** A member that is killed or restarted within its tolerance is still `Healthy` to the controller. */
+/**
+ * The condition to show for an affected member. One that was killed or restarted before its failure tolerance ended is
+ * still recorded as `Healthy`, so it is shown as `Suspect`, unless an operator asked for the action.
+ */
 export const conditionOf = ({ condition, askedBy }: Affected): string =>
   condition === 'Healthy' && askedBy === undefined ? 'Suspect' : condition;
 
-/** A member that was started again did not recover by itself. */
+/** Whether the member recovered because Quorate restarted it, and not by itself. */
 export const isOnlyRestarted = ({ fate, restart }: Affected): boolean => fate === 'recovered' && restart === 'rejoined';

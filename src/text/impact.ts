@@ -18,7 +18,7 @@ export const IMPACT_TEXTS: Readonly<Record<ImpactKind, string>> = {
   slow: 'members are responding slowly',
 };
 
-/** A kind that a later version wrote is shown by its name. */
+/** Describes a kind of impact. An unknown kind, stored by a newer Quorate version, is shown by its name. */
 export const describeImpact = (kind: string): string =>
   Object.entries(IMPACT_TEXTS).find(([known]) => known === kind)?.[1] ?? kind;
 
@@ -29,7 +29,7 @@ export const lossHeadline = ({ extent }: DataLoss): string => {
 
 export const describeLoss = (loss: DataLoss): string => `${lossHeadline(loss)}: ${loss.detail}`;
 
-/** "No loss" is reported only when it is known. */
+/** Describes an incident's session loss. It says that no loss is expected only if that was checked. */
 export const describeData = ({ loss, data }: Pick<Incident, 'loss' | 'data'>): string => {
   if (loss !== undefined) return describeLoss(loss);
   if (data === 'kept') return 'no session loss expected';
@@ -40,14 +40,17 @@ export const describeData = ({ loss, data }: Pick<Incident, 'loss' | 'data'>): s
 
 export const UNROUTED_TEXT = 'requests fail, or reach instances that Quorate does not protect';
 
-/** What the probes show of the users' requests; `null`: none fails, or Quorate cannot see them. */
+/**
+ * Describes how many of the users' requests fail, as estimated from the probes. Returns `null` if none fails, or if
+ * Quorate cannot tell.
+ */
 export const describeOutage = (summary: Summary | undefined): string | null => {
   const { outage, impacts = [], atMs = 0 } = summary ?? {};
   if (impacts.some(({ kind }) => kind === 'unrouted')) return UNROUTED_TEXT;
   const { failing, isRecurring } = outage ?? {};
   if (failing === undefined || atMs - failing.atMs >= GAP_MS || !impacts.some(isOutage)) return null;
   const isNow = failing.atMs === atMs;
-  // A finer figure would claim more than the estimate knows.
+  // The share is rounded to steps of 5 %, because the estimate is no more precise than that.
   const percent = Math.max(5, 5 * Math.round((isNow ? failing.share : failing.peak) * 20));
   const share = percent === 100 ? 'all' : `${isNow ? 'about' : 'up to'} ${percent} % of`;
   if (isNow) return `${share} requests fail or hang${isRecurring ? ', on and off' : ''}`;
@@ -66,7 +69,10 @@ export const describeUnserved = (summary: Summary | undefined): string | null =>
   return cause === undefined ? null : (texts[cause] ?? 'the cluster cannot serve all of its data');
 };
 
-/** Describes graceful departures whose handover cannot be verified. `null`: there are none. */
+/**
+ * Describes the case that two or more members have left and the backups have not been confirmed as in sync since.
+ * Returns `null` otherwise.
+ */
 export const describeDepartures = (summary: Summary | undefined): string | null => {
   const gone = (summary?.holders ?? []).filter(({ goneAtMs }) => goneAtMs !== undefined);
   return gone.length < 2 ? null : `not checked: ${gone.length} members have left, and backups are not confirmed since`;

@@ -39,12 +39,16 @@ export const describeFailover = (
   const { fence, to, because, phase } = failover;
   const why = reasonToUndo(failover) ?? because;
   const courier = carried?.job === fence ? `; ${describeReplication(carried)}` : describeSilence(failover, nowMs);
-  // A rollback names the problem as its reason.
+  // During a rollback the problem with the session copy is not appended, because the rollback's reason already names
+  // it.
   const problem = failover.copyProblem === undefined || phase === 'undo' ? '' : `; ${failover.copyProblem}`;
   return `failover ${fence}: ${failoverActivity(failover)} (${why}): ${FAILOVER_PHASES[phase]}${countOf(failover, sides[to])}${courier}${problem}`;
 };
 
-/** A cold start in a VPC takes seconds. */
+/**
+ * How long session replication may go without a first report before the text points that out. A Lambda cold start in a
+ * VPC takes only seconds.
+ */
 const REPLICATION_SILENCE_MS = 30_000;
 const REPLICATING_PHASES: readonly FailoverPhase[] = ['copy', 'level', 'restore'];
 
@@ -56,7 +60,7 @@ const describeSilence = ({ courier, phase, phaseSinceMs }: Failover, nowMs: numb
     : '';
 };
 
-/** The progress of the target group. */
+/** How many of the new group's members have launched or joined, as text to append; empty in the other phases. */
 const countOf = ({ path, phase, size }: Failover, group: GroupState): string => {
   if (path === 'rebuild' || group.lastTickMs === 0) return '';
   if (phase === 'launch') return `, ${Object.keys(group.nodes).length} of ${size} launched`;
@@ -104,7 +108,10 @@ export const describeTick = (facts: TickFacts): string => {
   return `${[...parts.filter((each) => each !== null), describePlan(facts)].join('; ')}.`;
 };
 
-/** The fields of the log line and `explain` have every member and every block. */
+/**
+ * The most unhealthy members that the sentence names. The log line's fields and `quorate explain` list every member and
+ * every block.
+ */
 const NAMED_MAX = 2;
 
 const describeMainBlock = ({ plan, state, nowMs }: TickFacts): string | undefined => {
@@ -112,7 +119,10 @@ const describeMainBlock = ({ plan, state, nowMs }: TickFacts): string | undefine
   return block && `blocked by ${describeBlockWithOverride(block, nowMs)}`;
 };
 
-/** A member outside the group may be the one that hangs, and it is not probed. */
+/**
+ * Names the cluster members that are not instances of the group. Quorate does not probe them, so one of them may be the
+ * member that hangs.
+ */
 export const describeOutsiders = (state: State): readonly string[] => {
   const outsiders = outsidersOf(activeGroupState(state));
   return outsiders.length === 0
@@ -133,8 +143,8 @@ const describeMember = ({ instanceId, address, condition, suspicion, because }: 
 };
 
 /**
- * Describes the suspicion about a member that keeps its condition until its tolerance ends. `null`: no tolerance is
- * running.
+ * Describes a member that is failing but still within its tolerance, during which its condition does not change.
+ * Returns `null` if no tolerance is running.
  */
 export const describeSuspicion = (member: Pick<Diagnosis, 'suspicion' | 'condition'>, nowMs: number): string | null => {
   const suspicion = toleratedSuspicion(member, nowMs);
@@ -195,7 +205,10 @@ const SERVICE_STATE_TEXTS: Readonly<Record<string, string>> = {
 };
 const SERVICE_STATE_UNKNOWN = 'its host has not reported the state of the service';
 
-/** Evictions and restarts can run beside another operation, so the caller lists those. */
+/**
+ * Describes the operation in progress, or says "watching" if there is none. Evictions and restarts can run beside
+ * another operation, so the caller lists those separately.
+ */
 const describeWatching = ({ state, carried, inventory, nowMs }: TickFacts): string => {
   const operation = operationsOf(state).find(({ kind }) => kind !== 'eviction' && kind !== 'restart');
   if (operation?.kind === 'failover') return describeFailover(operation.record, state.sides, { carried, nowMs });
@@ -239,7 +252,10 @@ type DescribableBlock = Pick<StoredBlock, 'rail' | 'reason' | 'instanceId' | 'un
   readonly override?: { readonly name: string; readonly cause: string };
 };
 
-/** The override command comes last, so that it is easy to copy. */
+/**
+ * Describes a block, followed by the command that overrides it, if there is one. The command comes last, so that it is
+ * easy to copy.
+ */
 export const describeBlockWithOverride = (block: DescribableBlock, nowMs: number): string => {
   const { override, instanceId } = block;
   const command = override && `: npx --no-install quorate ${overrideCommand(override.name, instanceId)}`;

@@ -81,7 +81,10 @@ export const RETIRE: SuggestedCommand = {
   why: 'terminates the old group and its sessions',
 };
 
-/** A command that the decision code would refuse is never advised. */
+/**
+ * Whether the controller would accept the command, according to the last tick. A command that it would refuse is never
+ * suggested.
+ */
 const isAccepted = ({ summary }: State, { command }: SuggestedCommand): boolean => {
   const accepted = summary?.accepted;
   const [name, instanceId = ''] = command.split(' ');
@@ -90,7 +93,10 @@ const isAccepted = ({ summary }: State, { command }: SuggestedCommand): boolean 
   return name !== 'failover' || accepted.failover;
 };
 
-/** When several members are slow, replacing one of them does not help. */
+/**
+ * Suggests replacing the slow member if there is exactly one, and otherwise suggests investigating. When several
+ * members are slow, replacing one of them does not help.
+ */
 export const replaceSlow = (state: State): SuggestedCommand => {
   const [only, ...others] = impactOf(state.summary, 'slow')?.instanceIds ?? [];
   const replace = { command: `replace ${only} --reason "..."`, why: 'replaces it gracefully' };
@@ -98,7 +104,10 @@ export const replaceSlow = (state: State): SuggestedCommand => {
   return isUseful && isAccepted(state, replace) ? replace : INVESTIGATE;
 };
 
-/** Even a few failing requests need investigation after this long. A normal eviction has finished by then. */
+/**
+ * Once requests have been failing for this long, the operator is asked to investigate, even if only a few fail. A
+ * normal eviction has finished by then.
+ */
 const UNHANDLED_MS = 16_000;
 
 /** An impact that Quorate is not handling, or has not mitigated in time, always requires operator action. */
@@ -151,7 +160,10 @@ const failoverOf = ({ failover }: State): Advisory | null =>
       : { command: 'abort --reason "..."', why: 'only if you want to roll it back' },
   };
 
-/** A pause also suspends operations in progress. */
+/**
+ * The advice while an operator has paused the fleet with `quorate pause`. It takes precedence over other advice,
+ * because a pause also halts operations in progress.
+ */
 const pausedOf = ({ pause }: FleetStatus): Advisory | null =>
   pause === null
     ? null
@@ -163,15 +175,18 @@ const pausedOf = ({ pause }: FleetStatus): Advisory | null =>
 const replacingOf = (state: State): Advisory | null => {
   const { retirement, evictions, summary } = state;
   const { seats, nodes } = activeGroupState(state);
-  // A draining instance is not reported while another action is blocked.
+  // An eviction that only waits for its instance to drain is reported only if no action is blocked, so that it does not
+  // hide the block.
   const eviction = inFlightOf(state) ?? ((summary?.holds ?? []).length === 0 ? evictions.at(-1) : null);
   const { kept = [], holds = [] } = summary ?? {};
   if (holds.some(protectsData)) return null;
-  // The eviction of a protected (`kept`) instance makes no progress.
+  // An eviction is not reported if an operator has protected its instance with `quorate keep`, because it then makes no
+  // progress.
   if (eviction != null && kept.every(({ instanceId }) => instanceId !== eviction.instanceId)) {
     const { instanceId, evictedAtMs } = eviction;
     if (evictedAtMs === null) return { now: `evicting ${instanceId}`, you: null };
-    // Auto Scaling drains the instance for minutes after the recovery notification has been sent.
+    // Auto Scaling keeps draining the old instance for minutes after the recovery notification. The text therefore says
+    // "has replaced" as soon as all expected members are healthy.
     const isFilled = seats.every((slot) => nodes[slot.instanceId ?? '']?.condition === 'Healthy');
     const now = isFilled ? `has replaced ${instanceId}, which is shutting down` : `replacing ${instanceId}`;
     return { now, you: null };
@@ -225,7 +240,8 @@ const quorumLossOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   const { summary } = state;
   const { cluster } = activeGroupState(state);
   if (cluster !== 'QuorumLost' && cluster !== 'Down') return null;
-  // A failover or a rebuild would discard data that the members still hold.
+  // No failover or rebuild is suggested for a stalled cluster, because it would discard data that the members still
+  // hold.
   if (summary?.isStalled === true) {
     const you = { command: 'explain', why: 'then look at what the members are waiting for' };
     return { now: 'the cluster is stalled: members respond, but are waiting', you };
@@ -235,7 +251,7 @@ const quorumLossOf = ({ state, nowMs }: WatchedStatus): Advisory | null => {
   if (summary?.mode === 'shadow') return inShadow(activeGroupState(state));
   const suggestion = { command: 'failover --reason "..."', why: 'asks you first' };
   const isAutomatic = summary?.failover === 'act';
-  // Blocks on individual members apply only to evictions.
+  // Only fleet-wide blocks can delay a failover. Blocks on individual members apply only to evictions.
   const leftMs = remainingBlockMs(
     summary?.holds.filter(({ instanceId }) => instanceId === null),
     nowMs,

@@ -16,11 +16,16 @@ export const BlockJson = v.object({
   reason: v.string(),
   /** When the block expires. `null`: it lasts until something changes. */
   untilMs: v.nullable(v.number()),
-  /** The command that overrides the rule, and the reason without it. */
+  /**
+   * `name` is the command that overrides the rule. `cause` is the text of `reason` without the mention of that command.
+   */
   override: v.exactOptional(v.object({ name: v.string(), cause: v.string() })),
 });
 
-/** For a member that is already being removed, returns the blocks on its next step. */
+/**
+ * Returns the safety rules that would block evicting and replacing the member. If the member is already being removed,
+ * returns the blocks on the next step of that removal.
+ */
 export const blocksAgainstMember = (
   { policy, before, observation, decision }: FleetEvaluation,
   instanceId: InstanceId,

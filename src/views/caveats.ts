@@ -1,4 +1,7 @@
-/** The limitations of a single observation. Every report that is based on one lists them. */
+/**
+ * Warnings about what one observation of the fleet could not see or check. Every report that is based on a single
+ * observation lists them.
+ */
 
 import type { FleetEvaluation } from '../controller/evaluate-once.ts';
 import { isLive } from '../controller/lease.ts';
@@ -88,11 +91,21 @@ const gapsIn = (
   return isRead ? ofHeap : ['classes', ...ofHeap];
 };
 
-/** Hosts are queried after five minutes (core/remediation/host-queries.ts), and may need to be queried again. */
+/**
+ * How long a member must have been healthy before missing memory metrics are reported, and how old a reading may be.
+ * Hosts are first queried after five minutes (core/remediation/host-queries.ts), and the time allows for repeated
+ * queries.
+ */
 const METRICS_EXPECTED_AFTER_MS = 900_000;
 
-/** A canary that could not connect tries again within 30 s (prober/client/pool.ts). */
+/**
+ * How long the canary must have been unable to connect before a warning is shown. It retries a failed connection within
+ * 30 s (prober/client/pool.ts).
+ */
 const CONNECTING_MS = 30_000;
 
-/** As in core/safety/certainty.ts: observing is one probe deadline plus the calls around it. */
+/**
+ * An observation is too old to act on if it took longer than `lateAfterMs` plus this many probe deadlines. That allows
+ * one deadline for the probes and the rest for the calls around them, as in core/safety/certainty.ts.
+ */
 const SLOW_PROBES = 3;

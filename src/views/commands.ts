@@ -31,7 +31,7 @@ const EvictionView = v.object({
   fence: v.number(),
   instanceId: v.string(),
   startedAtMs: v.number(),
-  /** No member of the majority partition lists the victim any more. */
+  /** The evicted member is out of the cluster: no member of the majority partition lists it any more. */
   isOut: v.boolean(),
   rungs: list(v.object({ rung: v.string(), outcome: v.string(), detail: v.string() })),
 });
@@ -105,7 +105,10 @@ export const commandsReportOf = (fleet: string, { state, orders }: Row): Command
   };
 };
 
-/** A restart is stored as a replacement (`RESTART_MEMBER`). */
+/**
+ * Returns the command as the operator typed it. Only `restart` differs: it is stored as a `replace` of the placeholder
+ * `RESTART_MEMBER`, with the real instance in `member`.
+ */
 export const asTyped = ({
   kind,
   instanceId,

@@ -27,7 +27,9 @@ export const stepWithCommand = (
   return step(policy, before, { ...observation, orders: [command] });
 };
 
-/** @param undecided why a command of this kind may have to wait */
+/**
+ * @param undecided the reason to show if the command was neither accepted nor refused, because it would have to wait
+ */
 export const dryRunResultOf = ({ state }: StepResult, undecided: string): DryRunResult => {
   const record = state.orders.find(({ id }) => id === DRY_RUN_ID);
   if (record === undefined) return { status: 'unknown', detail: `not decided: ${undecided}` };

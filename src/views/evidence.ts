@@ -18,8 +18,9 @@ export const ProberEvidence = v.object({
 export type ProberEvidence = v.InferOutput<typeof ProberEvidence>;
 
 /**
- * Covers every prober, including those without results: a prober's own failure is no evidence against a member.
- * @param as which process the results are attributed to, where that matters
+ * Returns what each prober found out about the member. A prober without results is listed as `blind`, because its own
+ * failure is no evidence against the member.
+ * @param as `ifNew` evaluates the responses as those of a newly started process, which has passed no probe before
  */
 export const evidenceOf = (
   instanceId: InstanceId,

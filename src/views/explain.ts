@@ -29,7 +29,10 @@ const Streak = v.object({
   observer: v.string(),
   evidence: v.string(),
   sinceMs: v.number(),
-  /** The time until this prober's tolerance ends; 0 once it has ended. */
+  /**
+   * How much longer this prober must see the member fail before the failure is no longer tolerated. It is 0 once that
+   * time is over.
+   */
   leftMs: v.number(),
   /** The prober reached the host at least once. */
   reached: v.boolean(),
@@ -43,7 +46,10 @@ const MemberExplanation = v.object({
   condition: v.string(),
   meaning: v.string(),
   because: v.string(),
-  /** While the member's tolerance runs: the suspected fault, and its duration. */
+  /**
+   * The suspected fault and how long it has lasted. Present only while the member is failing but is still given time to
+   * recover (its tolerance).
+   */
   suspected: v.optional(v.string()),
   sinceMs: v.nullable(v.number()),
   evidence: list(ProberEvidence),
@@ -54,7 +60,10 @@ const MemberExplanation = v.object({
   aws: list(v.string()),
   /** The safety rules that would block the member's eviction now. */
   holds: list(BlockJson),
-  /** The expected loss if the member is evicted. Absent: the deployed functions are of an earlier version. */
+  /**
+   * The data that would be lost if the member were evicted. Absent if the deployed Lambda functions are of an earlier
+   * Quorate version.
+   */
   expectedLoss: v.optional(v.string()),
   next: v.string(),
 });
@@ -127,7 +136,10 @@ const memberReport = (evaluation: FleetEvaluation, member: Diagnosis): MemberRep
   };
 };
 
-/** Computes each prober's tolerance separately. The member's tolerance ends with the last of them. */
+/**
+ * Returns each prober's run of failed probes, with how much longer that failure is tolerated. The member's own
+ * tolerance ends only when that of every prober has ended.
+ */
 const streaksOf = (policy: Policy, memberState: MemberState, nowMs: number): readonly v.InferOutput<typeof Streak>[] =>
   Object.entries(memberState.streaks).flatMap(([observer, streak]) => {
     const { sinceMs, reached, quietSinceMs } = streak;

@@ -73,7 +73,8 @@ export const failoverReport = (
     activeGroupState(diagnosed.state).loss === null ? null : chooseRecoveryPath(diagnosed, 'loss');
   const path = recovery.path === 'move' ? 'move' : 'rebuild';
   const forecast = check === null ? NO_FORECAST : forecastSessions(check, allowsEmptyMaps);
-  // A rebuild replicates nothing, and without a readable member the loss is already known.
+  // The session forecast applies only if sessions would be copied. A rebuild copies none, and if no member is readable
+  // the loss is already known.
   const isCopying = path === 'move' && readableMembersOf(decision.state, before.active).length > 0;
   const { expected, obstacle } = isCopying ? forecast : NO_FORECAST;
   const answer = withObstacle(dryRunCommand(evaluation, kind), kind === 'move' ? obstacle : null);
@@ -118,7 +119,10 @@ export const failoverReport = (
   };
 };
 
-/** Without a verification rule the request reaches the active group, so it predicts a failover only while that is healthy. */
+/**
+ * Predicts whether the verification request of a failover would pass. A dry run creates no listener rule, so the
+ * request reaches the active group. A failure is therefore ignored (`null`) unless that group is healthy.
+ */
 const predictVerification = (evaluation: FleetEvaluation): BalancerCheck | null => {
   const { routing, previews = [] } = evaluation.observation.move ?? {};
   if (evaluation.policy.verifyBy === 'nodes' || routing?.ok !== true) return null;

@@ -22,7 +22,7 @@ export const ManualPlan = v.object({
   summary: v.string(),
   /** The steps for a single `bash -e` script, in order. Empty: the summary explains what to do. */
   steps: list(ManualStep),
-  /** The first step fails after this time, and hosts refuse the kill. */
+  /** When the plan expires. After this time the script's first step fails, and hosts refuse the kill command. */
   validUntilMs: v.number(),
   /** What to do when the steps have had their effect. */
   afterwards: list(ManualStep),
@@ -30,7 +30,10 @@ export const ManualPlan = v.object({
 });
 export type ManualPlan = v.InferOutput<typeof ManualPlan>;
 
-/** Allows time to read and paste. No final check precedes a manual kill, so an older diagnosis must not be acted on. */
+/**
+ * How long a manual plan stays valid. The time is enough to read and paste the commands. It is limited because, unlike
+ * an automatic kill, a manual one does not probe the member again first.
+ */
 const VALID_MS = 300_000;
 /** The deadline for reading the target groups and their health. */
 const DEADLINE_MS = 4_000;
@@ -80,9 +83,10 @@ export const manualPlanOf = async (
 };
 
 /**
- * Only two restrictions are ignored: shadow mode, and the approval for `failover: tell`, which the operator gives by
- * running the commands. Every other safety rule applies, including a pause. The lighter remediations are omitted: each
- * needs a second step at the right moment, which nobody would take.
+ * Computes what Quorate would do in mode `act`. Only two restrictions are lifted: shadow mode, and the approval that
+ * `failover: tell` requires, which the operator gives by running the commands. Every other safety rule applies, and so
+ * does `quorate pause`. The lighter remediations, such as early deregistration or a restart on the host, are switched
+ * off: each needs a second step at the right moment, which nobody would take by hand.
  */
 const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
   const { deregisterAfterMs: _drain, restart: _restart, witnessedToleranceMs: _witness, ...rest } = evaluation.policy;
@@ -103,17 +107,21 @@ const decide = (evaluation: FleetEvaluation): ManualDecision | null => {
     return eviction(decision, acts, first.target, blocks);
   }
   if (state.retirement !== null) return { summary: graceful(state.retirement) };
-  // A plan does not list the restart grace as a block.
+  // Adds the blocks for members that are being given time to restart, because the plan itself does not list that wait
+  // as a block.
   const waits = state.aside.flatMap(({ instanceId }) => blocksDestruction(assessment, instanceId));
   const blocks = [...new Set([...blocksOf(plan), ...waits].map(describeCause))];
   return blocks.length === 0 ? null : { summary: `no commands: blocked by ${blocks.join('; ')}` };
 };
 
-/** Leaves out the command that overrides the block, which shadow mode refuses. */
+/** Describes a block without naming the command that overrides it, because shadow mode refuses that command. */
 const describeCause = (block: SafetyBlock): string =>
   describeBlock({ ...block, reason: block.override?.cause ?? block.reason });
 
-/** A rebuild replaces members only after it sees the processes suspended, which the first command does. */
+/**
+ * Pretends that the Auto Scaling processes are already suspended. A rebuild plans its replacements only after it sees
+ * them suspended, and the first manual command will suspend them.
+ */
 const withSuspendedProcesses = (observation: Observation): Observation => {
   if (!observation.inventory.ok) return observation;
   const { value } = observation.inventory;
@@ -121,7 +129,10 @@ const withSuspendedProcesses = (observation: Observation): Observation => {
   return { ...observation, inventory: { ok: true, value: { ...value, suspended } } };
 };
 
-/** The script stops at an unconfirmed kill, so it omits the kill for a host that cannot run commands. */
+/**
+ * Whether the action belongs in the script. A kill is left out if the host cannot run commands, because the script
+ * would stop at a kill that the host does not confirm.
+ */
 const isFeasible = ({ nodes }: StepResult, action: Action): boolean =>
   action.kind !== 'kill' || nodes.find(isSame(action.target))?.hostSilent !== true;
 
@@ -155,7 +166,8 @@ const rebuild = (
   planned: readonly Action[],
 ): ManualDecision => {
   const { active: side, failover } = decision.state;
-  // Processes that others have suspended must stay suspended.
+  // Auto Scaling processes that somebody else has already suspended are left out, so that the script does not resume
+  // them afterwards.
   const suspended = inventory.ok ? inventory.value.suspended : [];
   const processes = FAILOVER_PROCESSES.filter((each) => !suspended.includes(each));
   const ofGroup = (kind: 'suspend' | 'unsuspend'): readonly Action[] =>
@@ -168,7 +180,10 @@ const rebuild = (
   };
 };
 
-/** In mode `act` the host would report a service that was stopped on purpose, and that would block the action (I5). */
+/**
+ * Warns that a dead member may have been stopped on purpose. In mode `act` its host would report that, and the operator
+ * control rule (I5) would block the action. The manual plan makes no such check.
+ */
 const stoppedNote = (member: Diagnosis, acts: readonly Action[]): readonly string[] =>
   member.condition === 'Dead' && acts.some((action) => 'target' in action && isSame(member)(action.target))
     ? [`Not checked: whether somebody stopped ${member.instanceId} on purpose. If so, start it.`]

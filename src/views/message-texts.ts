@@ -27,14 +27,17 @@ export interface MessageText {
   readonly title: string;
   readonly section: Section;
   readonly why: readonly string[];
-  /** What users notice. While the probes show failing requests, their estimate is shown instead. */
+  /**
+   * What users notice. While the probes show failing requests, the probes' estimate of the outage is shown instead of
+   * this text.
+   */
   readonly users: string;
   /** Any additional impact on users. */
   readonly besides?: string;
   readonly quorate: string;
-  /** Absent: the advice that `status` gives. */
+  /** The command that the operator should run. If absent, the message suggests the same command as `quorate status`. */
   readonly you?: SuggestedCommand;
-  /** Alternative commands of the AWS CLI, in place of `you`. */
+  /** Two AWS CLI commands for the operator to choose from, shown instead of `you`. */
   readonly aws?: readonly [string, string];
 }
 
@@ -435,7 +438,8 @@ const describeResponse = ({ atMs, nodes }: MessageInput, { state, holds }: Messa
   if (restarts.length > 0 && holds.every(({ rail }) => rail === 'I15' || rail === 'I2'))
     return `is restarting ${restarts.join(', ')}`;
   const eviction = evictionsOf(state).findLast(({ evictedAtMs }) => evictedAtMs === null);
-  // An eviction continues while its actions back off.
+  // If the only blocks come from the back-off rule (I16), the eviction is waiting to retry a step, so it is described
+  // as in progress and not as blocked.
   const isRetrying = eviction !== undefined && holds.every(({ rail }) => rail === 'I16');
   if (holds.length > 0 && !isRetrying) return describeBlocked(holds, state, atMs);
   if (eviction !== undefined) {
@@ -465,7 +469,10 @@ const verb = ({ mode }: MessageInput, does: string, would: string): string => (m
 const describeUnhealthy = (ids: readonly string[]): string =>
   ids.length === 1 ? `unhealthy member ${ids[0]}` : `${ids.length} unhealthy members`;
 
-/** `explain` shows the other blocks. The command that overrides the main block has its own line. */
+/**
+ * Describes only the main block; `quorate explain` shows the others. The command that overrides the block is left out
+ * here, because it has its own line in the message.
+ */
 const describeBlocked = (holds: Message['holds'], state: State, nowMs: number): string => {
   const block = mainBlock(holds, state);
   return block === undefined ? 'takes no action' : `is blocked by ${describeCause(block, nowMs)}`;
@@ -490,7 +497,8 @@ const describeUserImpact = ({ nodes, symptoms }: MessageInput, ids: readonly str
   const harm = USER_IMPACTS.find(([worst]) => harmful.some(({ condition }) => condition === worst));
   if (harmful.some(({ isLeftToPeople }) => isLeftToPeople)) return REQUESTS_HANG;
   const others = nodes.filter(({ condition }) => condition === 'Healthy');
-  // A path that was always wrong in the fleets file is no evidence of user impact.
+  // `usersFail` is absent if the application check has never succeeded. Its path in the fleets file is then probably
+  // wrong, so its failures are not taken to mean that users are affected.
   const areServed =
     activeGroupState(state).usersFail === undefined || others.some(({ instanceId }) => !symptoms.includes(instanceId));
   return harm?.[1] ?? (areServed ? 'are served by the other members' : 'requests fail');

@@ -28,7 +28,10 @@ export interface RenderedMessage {
 }
 
 const SUBJECT_MAX = 99;
-/** Three lines on a phone in landscape orientation. Commands and links are never truncated. */
+/**
+ * The most characters in one line of a message, which wraps to three lines on a phone in landscape orientation.
+ * Commands and links are never truncated.
+ */
 const LINE_MAX = 220;
 
 /** @param flags the CLI flags that select this fleet */
@@ -121,7 +124,10 @@ const linesOf = (input: MessageInput, message: Message, messageText: MessageText
   ];
 };
 
-/** A failover to the standby may still restore the sessions, and states its own expected loss. */
+/**
+ * The line about lost data in a quorum-loss message. It is omitted during a failover to the standby group, which may
+ * still restore the sessions and states its own expected loss.
+ */
 const lossLines = ({ topic, state: { incident, failover } }: Message): readonly string[] =>
   topic === 'lost' && incident?.loss !== undefined && failover?.path !== 'move'
     ? [`Data: ${describeLoss(incident.loss)}.`]
@@ -167,7 +173,7 @@ const recoveryLines = (input: MessageInput, message: Message, flags: string): re
   const check = { command: 'failover --dry-run', why: 'the next failover may fail as well' };
   const you = state.retained === undefined ? (failure === undefined ? null : check) : RETIRE;
   const left = nodes.filter(({ condition }) => condition !== 'Healthy');
-  // Members that a failover left running were not replaced.
+  // If a failover left the old group running, its members are not reported below as replaced.
   const isOldGroupRunning = state.retained !== undefined && state.retained.sinceMs >= sinceMs;
   return [
     `${isScaledToZero ? 'The group was scaled to 0' : cluster.because}. It took ${seconds(Math.round((atMs - sinceMs) / 1_000) * 1_000)}.`,
@@ -178,7 +184,8 @@ const recoveryLines = (input: MessageInput, message: Message, flags: string): re
         ? `${id} ${(restartOf(state, id)?.startedAtMs ?? 0) >= sinceMs ? 'was restarted' : 'has recovered'}.`
         : `${id} was replaced by a new instance.`,
     ),
-    // The status is `Degraded` until these have ended as well, which may take minutes.
+    // Lists the members that are still not healthy, because the status stays `Degraded` until they are gone or have
+    // recovered, which may take minutes.
     ...left.map(({ instanceId }) => `Still: ${describeMemberStatus(input, instanceId)}.`),
     ...suspensionLines(state),
     `You: ${toDo(you === null ? null : describeAdvice({ you }, flags), true)}`,

@@ -16,7 +16,8 @@ import { asTyped } from './commands.ts';
 export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, blocks: readonly SafetyBlock[]): string => {
   const { before, observation, decision } = evaluation;
   const { instanceId } = member;
-  // A kill that the host has decided on becomes an eviction without an action.
+  // While a host is deciding whether to kill its member (`witnessedKill`), the eviction is looked up in the new state.
+  // If the host has killed it, an eviction begins without any action in the plan.
   const eviction = evictionsOf(before.witnessedKill ? decision.state : before).find(isSame(member));
   // Follow-up actions on a member that has left the cluster, such as keeping its peers from readmitting it, are not
   // reported.
@@ -27,11 +28,13 @@ export const whatIsNext = (evaluation: FleetEvaluation, member: Diagnosis, block
       decision.state.summary?.restarting?.includes(instanceId) === true ? '; then it is restarted on its host' : '';
     return `${describeOperation({ kind: 'eviction', record: eviction })}${then}${blockedSuffix(blocks, observation.nowMs)}`;
   }
-  // A replacement that only this evaluation would begin is not in progress yet.
+  // The graceful replacement is taken from the stored state, because one that this evaluation would only begin is not
+  // in progress yet.
   const operation = operationsOf({ ...decision.state, retirement: before.retirement }).find(
     (each) => each.kind !== 'eviction' && each.instanceId === instanceId,
   );
-  // Only a graceful replacement waits for the blocks against the member's removal.
+  // The blocks against removing the member are shown only for a graceful replacement, because no other operation here
+  // waits for them.
   if (operation !== undefined)
     return `${describeOperation(operation)}${blockedSuffix(operation.kind === 'replacement' ? blocks : [], observation.nowMs)}`;
   if (before.failover !== null) {

@@ -29,12 +29,15 @@ const PlannedStep = v.object({
       instanceId: v.nullable(v.string()),
       address: v.nullable(v.string()),
       side: v.nullable(v.string()),
-      /** For a kill that the host decides on: the time of that decision. */
+      /**
+       * Present for a conditional kill: the host waits until this time, and kills the member only if it is still
+       * unresponsive.
+       */
       ifSilentAtMs: v.optional(v.number()),
     }),
   ),
   reason: v.string(),
-  /** The victim is first probed once more, and is not evicted if it has recovered. */
+  /** The member to be evicted is first probed once more, and is not evicted if it has recovered. */
   lastLook: v.boolean(),
   holds: list(BlockJson),
 });
@@ -45,9 +48,15 @@ const MemberProblem = v.object({
   address: v.string(),
   condition: v.string(),
   because: v.string(),
-  /** While the member's tolerance runs: the suspected fault, and its duration. */
+  /**
+   * The suspected fault and how long it has lasted. Present only while the member is failing but is still given time to
+   * recover (its tolerance).
+   */
   suspected: v.optional(v.string()),
-  /** The remaining tolerance. `null` if no tolerance is running, 0 if it has ended. */
+  /**
+   * How much longer the member is given to recover before it may be evicted. It is 0 if that time is over, and `null`
+   * if no fault is suspected.
+   */
   leftMs: v.nullable(v.number()),
   holds: list(BlockJson),
 });
@@ -59,7 +68,10 @@ export const PlanReport = v.object({
   verdict: ReportVerdict,
   cluster: v.object({ condition: v.string(), meaning: v.string(), because: v.string() }),
   next: PlannedStep,
-  /** What would be done if the fleet were in mode `act` and not paused. `null`: that is already the case. */
+  /**
+   * What would be done if the fleet were in mode `act` and not paused. It is `null` if the fleet is in mode `act` and
+   * not paused, because `next` then shows the same.
+   */
   unheld: v.nullable(PlannedStep),
   /** In shadow mode, what an operator can do instead; `null`: nothing. */
   manual: v.optional(v.nullable(ManualPlan), null),

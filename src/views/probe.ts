@@ -12,7 +12,10 @@ import { ReportVerdict, worstOf } from './verdict.ts';
 const ProbedMember = v.object({
   instanceId: v.string(),
   address: v.string(),
-  /** The result of this round alone. A diagnosis requires failures for a whole tolerance, not one failed round. */
+  /**
+   * The result of this probe round alone. It is not a diagnosis: a member is diagnosed as unhealthy only after it has
+   * kept failing for its whole tolerance period.
+   */
   round: v.picklist(['works', 'fails', 'unseen']),
   evidence: list(ProberEvidence),
 });
@@ -27,7 +30,10 @@ export const ProbeReport = v.object({
 });
 export type ProbeReport = v.InferOutput<typeof ProbeReport>;
 
-/** A single round has no history to compare with, so an unreadable member may be healthy. */
+/**
+ * Returns the member's result in this round. An unreadable response is reported as `unseen` and not as a failure,
+ * because without a history it is unknown whether the member ever responded differently.
+ */
 const roundOf = (instanceId: InstanceId, rounds: Observation['rounds']) => {
   const { verdict } = roundVerdict(instanceId, rounds, 'ifNew');
   return verdict === 'unreadable' ? 'unseen' : verdict;

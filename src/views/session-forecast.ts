@@ -7,7 +7,10 @@ import type { ReplicationCheck } from '../core/model/replication-check.ts';
 export interface SessionForecast {
   /** `null`: the maps could not be listed. */
   readonly maps: readonly MapSize[] | null;
-  /** The expected loss, where the check contradicts or cannot confirm the plan. */
+  /**
+   * The expected session loss, if the replication check found a problem or could not be completed. It is `null` if the
+   * failover plan's own estimate stands.
+   */
   readonly expected: string | null;
   /** Why a planned switchover would be rolled back. */
   readonly obstacle: string | null;

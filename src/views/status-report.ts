@@ -10,7 +10,10 @@ import { canaryCaveat, describeProtectedInstances } from './caveats.ts';
 import { type FleetStatus, isStale } from './status.ts';
 import { type ReportVerdict, verdictOfCluster } from './verdict.ts';
 
-/** An open impact or remediation makes the verdict `unhealthy`, whatever the members report. */
+/**
+ * The verdict of `status`. It is `unhealthy` while a confirmed problem (an impact) persists or a remediation is in
+ * progress, even if every member is healthy.
+ */
 export const statusVerdict = (status: FleetStatus): ReportVerdict => {
   if (status.state === null || isStale(status)) return 'unknown';
   const { state, nowMs } = status;
@@ -38,7 +41,7 @@ const isOnlyDraining = (state: State): boolean => {
   );
 };
 
-/** The limitations of the last tick. */
+/** Warnings about what Quorate could not detect or act on at the last tick. */
 export const statusCaveats = ({
   state,
   nowMs,
@@ -56,7 +59,8 @@ export const statusCaveats = ({
 const failoverOf = (state: State | null) => {
   if (state === null || state.failover === null) return null;
   const other = state.sides[oppositeGroup(state.active)];
-  // Scripts read these three fields in every phase; the state has them only during a rollback.
+  // The JSON report always has these three fields, because scripts read them in every phase. The stored failover has
+  // them only during a rollback, so these are the defaults.
   const always = {
     undoneFor: null,
     abortedFor: null,

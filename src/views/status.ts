@@ -1,4 +1,7 @@
-/** `status`: the state at the last tick. The report needs only the row, so it works while everything else is down. */
+/**
+ * `status`: the state at the last tick. The report needs only the fleet's row in the state table, so it works even
+ * while the controller and the probers are down.
+ */
 
 import { isLive } from '../controller/lease.ts';
 import { withMemoryTrends } from '../controller/memory-trends.ts';
@@ -7,7 +10,10 @@ import { activeGroupState, type State } from '../core/model/state.ts';
 import { memoryCaveats } from './caveats.ts';
 import { type CommandView, commandsReportOf } from './commands.ts';
 
-/** An invocation starts every minute and watches for two, so after this long at least two invocations were lost. */
+/**
+ * The status is stale if the last tick is older than this limit. A controller invocation starts every minute and runs
+ * for two, so by then at least two invocations have been missed.
+ */
 const STALE_AFTER_MS = 150_000;
 
 export interface FleetStatus {
@@ -18,7 +24,10 @@ export interface FleetStatus {
   readonly pause: Row['pause'];
   readonly lease: Row['lease'];
   readonly orders: readonly CommandView[];
-  /** The memory pools that are not monitored, and why. Absent: not requested. */
+  /**
+   * Warnings about the JVM memory pools that are not monitored, each with the reason. Absent if the caller did not ask
+   * for them (`withMemoryCaveats`).
+   */
   readonly unwatched?: readonly string[];
 }
 

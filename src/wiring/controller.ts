@@ -47,7 +47,10 @@ interface Overrides {
   readonly log?: Log;
   readonly store?: StateStore;
   readonly clock?: Clock;
-  /** The function name used for the session replication check. The query and doctor roles may invoke only its alias. */
+  /**
+   * The name under which the replication function is invoked for its read-only check. The IAM roles of the query and
+   * doctor functions may invoke it only through its `checks` alias.
+   */
   readonly checkedCourier?: string;
 }
 
@@ -87,7 +90,8 @@ export const composeDeps = (
     ...(settings.recordings !== undefined && {
       recorder: composeRecorder(fleet, clients, log, {
         writer: createSegmentWriter(settings.recordings, clients),
-        // A write a minute would add a quarter to the cost of a fleet that ticks once a minute.
+        // A low-cost fleet records healthy ticks only if a suspect member or an incident follows them. It ticks once a
+        // minute, and storing every tick would add a quarter to its cost.
         calmTicks: isLowCost(fleet) ? 'lead-up' : 'all',
       }),
     }),

@@ -6,9 +6,14 @@ import { isChecksAlias } from '../config/checks-alias.ts';
 import type { FunctionLog } from '../system/log.ts';
 import { printable, printableIn } from '../text/printable.ts';
 
-/** Characters of an event that are logged. This is longer than any valid request: a reason has 200. */
+/**
+ * How many characters of an event are logged. No valid request is longer: the `reason` of a command has at most 200.
+ */
 const EVENT_MAX = 1_000;
-/** Time to write one log line before Lambda ends the process, with a tenth of a CPU. */
+/**
+ * How long before Lambda's timeout the warning is logged. The time is enough to write one log line, even with a tenth
+ * of a CPU.
+ */
 const TIMEOUT_WARNING_MS = 200;
 
 /** A parsed event, or the answer that the caller gets instead. */
@@ -19,13 +24,20 @@ type HandlerLog = Pick<FunctionLog, 'begin' | 'info' | 'error'>;
 type Middleware = MiddlewareObj<unknown, unknown, Error, Context, { rawEvent?: unknown }>;
 
 interface MiddlewareOptions<Event, Answer> {
-  /** @throws where no caller waits for an answer, so that Lambda puts the event into the dead-letter queue */
+  /**
+   * Parses the event.
+   * @throws for an invalid event if no caller waits for an answer, so that Lambda puts the event into the dead-letter
+   * queue
+   */
   readonly read: (event: unknown) => ParsedEvent<Event, Answer>;
   /** The probers have no log: they are invoked every second, and only Quorate reads their answers. */
   readonly log?: HandlerLog;
   /** The log message for each answer. Without it, answers are not logged. */
   readonly told?: string;
-  /** Which events the function answers through its alias `checks`. Without it, none. */
+  /**
+   * Tells which events the function accepts when it is invoked through its Lambda alias `checks`. If this option is
+   * omitted, every event sent to the alias is refused.
+   */
   readonly isCheck?: (event: unknown) => boolean;
 }
 
@@ -35,7 +47,10 @@ const ONLY_CHECKS = {
   message: 'the alias checks answers only checks: invoke the function without it',
 } as const;
 
-/** For handlers whose work parses the event itself, because the command line calls it too. */
+/**
+ * A `read` option that passes the event on unchanged. It is for handlers that validate the event in their own code,
+ * because the CLI also calls that code directly.
+ */
 export const unparsed = (event: unknown): { readonly event: unknown } => ({ event });
 
 export const withMiddleware = <Event, Answer>(
@@ -54,7 +69,10 @@ export const withMiddleware = <Event, Answer>(
   });
 };
 
-/** A refusal is passed on as the event, not as an early response, which would skip `logAnswer`. */
+/**
+ * Replaces the raw event with the parsed one. A refusal also travels on in place of the event, because returning it as
+ * an early response would make middy skip `logAnswer`.
+ */
 const parseEvent = (read: (event: unknown) => unknown, isCheck: (event: unknown) => boolean): Middleware => ({
   before: (request) => {
     request.internal.rawEvent = request.event;

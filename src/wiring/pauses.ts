@@ -1,6 +1,6 @@
 /**
- * Wires up pausing, which needs only the state table. Separate from `controller.ts`, which imports everything that acts
- * on AWS.
+ * Wires up `quorate pause`, which needs only the state table. It is separate from `controller.ts` to avoid importing
+ * all the code that acts on AWS.
  */
 import { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import { handlePauseRequest, type PauseReply } from '../api/pauses.ts';
@@ -9,7 +9,10 @@ import { bundledFleets } from '../config/bundled-fleets.ts';
 import { readTable } from '../config/settings.ts';
 import { systemClock } from '../system/clock.ts';
 
-/** The CLI waits for this function for 3 s (cli/operate/pause-client.ts): two tries of a second each. */
+/**
+ * DynamoDB gets two attempts of one second each, because the CLI waits only 3 s for this function
+ * (cli/operate/pause-client.ts).
+ */
 const DYNAMO = {
   maxAttempts: 2,
   requestHandler: { connectionTimeout: 500, requestTimeout: 1_000, throwOnRequestTimeout: true },
@@ -20,7 +23,10 @@ export const composePauses = (): ((event: unknown) => Promise<PauseReply>) => {
   const dynamo = new DynamoDBClient(DYNAMO);
   const clients = { once: { dynamo }, retried: { dynamo } };
   const store = createDynamoStore({ table: readTable(), clients });
-  /** A deployed fleet that the controller has never watched cannot be paused. */
+  /**
+   * Lists the fleets that can be paused: those that the controller has watched at least once, and that therefore have a
+   * row in the state table.
+   */
   const watched = async (): Promise<readonly string[]> => {
     const rows = await Promise.all(bundledFleets.map(async ({ name }) => ({ name, row: await store.load(name) })));
     return rows.filter(({ row }) => row.version > 0).map(({ name }) => name);

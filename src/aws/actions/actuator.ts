@@ -1,6 +1,7 @@
 /**
- * Performs actions, with one attempt each. AWS knows nothing of our lease or fencing token, so every call is
- * idempotent: it names one instance and a target state, never an increment.
+ * Performs actions in AWS, with one attempt each. AWS cannot reject a late or duplicate call, because it knows nothing
+ * of the controller's lease or fencing token. Every call is therefore idempotent: it names one instance and a target
+ * state, never an increment.
  */
 import {
   EnterStandbyCommand,
@@ -32,7 +33,8 @@ import { deregister, register } from './registration.ts';
 import { changeProcesses } from './resumer.ts';
 
 /**
- * Deadline for one action, including its own reads. Well under the 12 s lease; the caller's signal may abort sooner.
+ * Deadline for one action, including the AWS reads that the action makes first. It is well under the 12 s for which a
+ * controller invocation holds its lease. The caller's signal may abort the action sooner.
  */
 const ACTION_DEADLINE_MS = 4_000;
 
@@ -144,8 +146,8 @@ const performMemberAction = async (
 };
 
 /**
- * An instance in Standby is neither counted nor sent traffic, so Auto Scaling launches a replacement. The desired
- * capacity is unchanged.
+ * Moves an instance to the Auto Scaling state `Standby`, in which it receives no traffic and does not count toward the
+ * group's capacity. The desired capacity is unchanged, so Auto Scaling launches a replacement.
  */
 const enterStandby = async (
   { clients, fleet }: ActuatorParts,
@@ -161,7 +163,8 @@ const enterStandby = async (
     const answer = await clients.once.autoScaling.send(command, { abortSignal });
     return done(answer.Activities?.[0]?.Description ?? 'Auto Scaling lets it stand by');
   });
-  // AWS returns this error for an instance in any other state. The next inventory shows which state.
+  // AWS returns this error if the instance is in any state other than `InService`. That counts as success, and the next
+  // inventory read shows the actual state.
   return doneIfAlready(result, 'ValidationError', /not in InService/i, 'out of service already');
 };
 
@@ -200,9 +203,9 @@ const resize = async (
 };
 
 /**
- * Without `shrink` the desired capacity is unchanged, so Auto Scaling launches a replacement. Auto Scaling first waits
- * for deregistration and lifecycle hooks. A repeated call with `shrink` finds the instance terminating and does not
- * lower the capacity again.
+ * Terminates an instance through Auto Scaling, which first waits for deregistration and lifecycle hooks. Without
+ * `shrink` the desired capacity is unchanged, so Auto Scaling launches a replacement. With `shrink` the capacity is
+ * lowered only once, because a repeated call finds the instance already terminating.
  */
 const replace = async (
   { clients }: ActuatorParts,

@@ -94,8 +94,9 @@ const deregister = async (
 };
 
 /**
- * A host refuses to kill a process that has restarted in the meantime. The script then prints the host's response and
- * terminates nothing.
+ * Writes the shell commands that send the kill command to the host and wait for the result. The host refuses if the
+ * member's process has restarted in the meantime. The script then prints the host's response and exits, without
+ * terminating the instance.
  */
 const kill = (parts: FleetParts, aws: Aws, act: Extract<Action, { kind: 'kill' }>): readonly string[] => {
   const input = hostCommandOf(parts, act);

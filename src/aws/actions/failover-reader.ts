@@ -1,5 +1,6 @@
 /**
- * Reads what a failover needs from AWS besides the two groups: the current routing and the session replication report.
+ * Reads what a failover needs from AWS besides the blue and green Auto Scaling groups: which group receives traffic,
+ * and the progress that the session replication function has reported.
  */
 import type { Clock, FailoverReader } from '../../controller/ports.ts';
 import { createRouter } from '../routing/router.ts';
@@ -8,16 +9,19 @@ import type { FleetParts } from '../sdk/clients.ts';
 import { readReplicationReport } from '../store/replication-report.ts';
 import { readSnapshotReport } from '../store/snapshot-row.ts';
 
-/** Same as the deadline of the inventory, which is read in parallel. */
+/**
+ * Deadline for reading the routing. It equals the deadline for reading the inventory, because the two reads run in
+ * parallel.
+ */
 const ROUTING_DEADLINE_MS = 4_000;
-/** Reading one item takes 5-10 ms. */
+/** Deadline for reading the session replication or snapshot report. Each is one DynamoDB item, which takes 5-10 ms. */
 const REPORT_DEADLINE_MS = 2_000;
 
 interface FailoverReaderParts extends FleetParts {
   readonly clock: Pick<Clock, 'nowMs'>;
 }
 
-/** `null`: the fleet has no routing to change. */
+/** Returns `null` if the fleets file configures no `routing` for the fleet. */
 export const createFailoverReader = (parts: FailoverReaderParts): FailoverReader | null => {
   const { fleet, settings, clients } = parts;
   const router = createRouter(parts);

@@ -36,7 +36,8 @@ export const changeGroup = async (
       });
     }
     case 'unsuspend': {
-      // Without names Auto Scaling would resume all processes, including those that others suspended.
+      // Skip the call if the list is empty. `ResumeProcesses` without process names would resume all processes,
+      // including those that someone else suspended.
       if (act.processes.length === 0) return done('nothing was suspended');
       const input = { AutoScalingGroupName, ScalingProcesses: [...act.processes] };
       return await mutate('autoscaling:ResumeProcesses', abortSignal, async () => {

@@ -20,7 +20,10 @@ import { changeGroup } from './group-actions.ts';
 
 type SuspensionAction = Extract<GroupAction, { kind: 'suspend' | 'unsuspend' }>;
 
-/** EventBridge Scheduler responds in 100 ms. The next tick must not wait for an unreachable service. */
+/**
+ * Deadline for creating or deleting the resume schedule. EventBridge Scheduler normally responds in 100 ms. The
+ * deadline is short so that an unreachable service does not delay the next tick.
+ */
 const SCHEDULE_DEADLINE_MS = 1_000;
 
 /** @param there the fleet as configured for the group that the action targets */
@@ -32,8 +35,8 @@ export const changeProcesses = async (
 ): Promise<Result> => {
   const name = scheduleName(parts.settings.documents, there.name, act.side);
   const scheduleDeadline = within(SCHEDULE_DEADLINE_MS, signal);
-  // Suspend even if scheduling fails. The next controller invocation then has to resume the processes, which is better
-  // than having healthy members replaced.
+  // Suspend the processes even if the schedule that resumes them cannot be created. The next controller invocation then
+  // has to resume them itself, which is better than letting Auto Scaling replace healthy members.
   const scheduled =
     act.kind === 'suspend' && act.untilMs !== undefined
       ? await schedule(parts, { name, group: there.group, ...act, untilMs: act.untilMs }, scheduleDeadline)
@@ -42,7 +45,8 @@ export const changeProcesses = async (
   if (changed.outcome !== 'done') return changed;
   if (scheduled !== null && scheduled.outcome !== 'done') {
     const result = done(`${changed.detail}; only Quorate will resume them: ${scheduled.detail}`);
-    // A refusal would only be repeated; a timeout or throttling is worth another try.
+    // Ask for another attempt at the schedule only after a timeout or throttling. If AWS refused the call, it would
+    // refuse it again.
     return scheduled.outcome === 'failed' ? result : { ...result, needsSchedule: true };
   }
   if (act.kind === 'suspend' || act.isScheduled !== true) return changed;
@@ -51,10 +55,16 @@ export const changeProcesses = async (
   return ended.outcome === 'done' ? changed : done(`${changed.detail}; ${ended.detail}`);
 };
 
-/** A trial schedule that is left behind fires after this long, and then deletes itself. */
+/**
+ * Time from the creation of doctor's trial schedule until it fires. If doctor fails to delete the schedule, it deletes
+ * itself after firing.
+ */
 const TRIAL_MS = 300_000;
 
-/** Creates a schedule and deletes it again, for doctor. It names no existing group, so it could resume nothing. */
+/**
+ * Creates a trial schedule and deletes it again, so that `quorate doctor` can prove that both calls work. The schedule
+ * names an Auto Scaling group that does not exist, so it would change nothing if it fired.
+ */
 export const trySchedule = async (parts: FleetParts, nowMs: number, deadlineMs: number): Promise<Result> => {
   const name = scheduleName(parts.settings.documents, parts.fleet.name, 'trial');
   const trial = { name, group: name, processes: ['HealthCheck'], untilMs: nowMs + TRIAL_MS };

@@ -1,6 +1,6 @@
 /**
- * Finds the hosts whose SSM agent has reported recently. Optional: a command to a host without an agent fails with a
- * clear error.
+ * Finds the hosts whose SSM agent has reported to AWS recently. Quorate can work without this information, because a
+ * command to a host without an agent fails with a clear error.
  */
 import { paginateDescribeInstanceInformation, type SSMClient } from '@aws-sdk/client-ssm';
 import type { InstanceId } from '../../core/model/observed/identity.ts';

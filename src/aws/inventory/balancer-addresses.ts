@@ -1,10 +1,12 @@
 /**
- * Reads the load balancer's type and its private addresses, which probers connect to in their self-test.
+ * Reads the load balancer's type and its private addresses. A prober connects to these addresses in its self-test,
+ * which checks that the prober's own network works.
  *
  * The addresses change only when the load balancer scales or loses a zone, so they are cached for five minutes. If a
- * refresh fails, the cached addresses are used for up to an hour: a stale address costs the self-test one more
- * connection and can never make a disconnected prober pass. With an empty cache the addresses are unknown, which
- * differs from "none". Only the self-test and requests through the load balancer depend on them.
+ * refresh fails, the cached addresses are used for up to an hour. That is safe: a stale address costs the self-test one
+ * more connection attempt, and can never make a disconnected prober pass. If a read fails and nothing is cached, the
+ * addresses are unknown (`null`), which differs from an empty list. Only the self-test and requests through the load
+ * balancer depend on the addresses.
  */
 import { type EC2Client, paginateDescribeNetworkInterfaces } from '@aws-sdk/client-ec2';
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -26,7 +28,10 @@ interface Balancers {
   readonly hasNetworkBalancer: boolean;
 }
 
-/** `null`: unknown in this tick. @throws CallFailed when AWS refuses the call, which a retry would not fix */
+/**
+ * Resolves to `null` if the read failed temporarily and no cached result is usable.
+ * @throws CallFailed when AWS refuses the call, which a retry would not fix
+ */
 export type BalancerAddresses = (
   targetGroupArns: readonly string[],
   abortSignal: AbortSignal,

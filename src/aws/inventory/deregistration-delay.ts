@@ -27,7 +27,8 @@ export const createDeregistrationDelay = (client: ElasticLoadBalancingV2Client, 
   return async ({ members, targetGroupArns }, abortSignal) => {
     if (!members.some(({ lifecycle }) => lifecycle.startsWith('Terminating'))) return {};
     const delays = await readingOf(read(targetGroupArns, abortSignal));
-    // Without a target group the maximum is not finite: a Classic Load Balancer may drain the instance, for an unknown time.
+    // Without a target group the maximum is not finite, and no delay is returned. The delay is then unknown rather than
+    // 0, because a Classic Load Balancer may still drain the instance.
     const longestS = delays.ok ? Math.max(...delays.value) : Number.NaN;
     return Number.isFinite(longestS) ? { deregistrationDelayMs: longestS * 1_000 } : {};
   };

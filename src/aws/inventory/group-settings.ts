@@ -1,6 +1,7 @@
 /**
- * The settings of an Auto Scaling group, as doctor, audit and init read them. Unlike `readGroup`, which feeds the
- * decisions, this accepts any group: these commands exist to report what is wrong with one.
+ * Reads the settings of an Auto Scaling group for the commands `doctor`, `audit` and `init`. The controller's
+ * `readGroup` rejects a group that Quorate cannot manage. This reader accepts any group, because these commands exist
+ * to report what is wrong with it.
  */
 import type { AutoScalingClient, AutoScalingGroup, LaunchTemplateSpecification } from '@aws-sdk/client-auto-scaling';
 import type { Fleet } from '../../config/fleet.ts';
@@ -28,7 +29,7 @@ export interface GroupSettings {
   readonly classicBalancers: readonly string[];
   readonly launchTemplates: readonly TemplateUse[];
   readonly launchConfiguration: string | null;
-  /** AWS's own description, from which init copies a standby group. */
+  /** The group exactly as AWS returned it. `quorate init` copies it to create the standby group for failovers. */
   readonly description: AutoScalingGroup;
 }
 
@@ -42,7 +43,10 @@ interface GroupInstance {
 
 interface TemplateUse {
   readonly template: LaunchTemplateSpecification;
-  /** The overrides' instance types. Absent: the template's own type applies. */
+  /**
+   * The instance types that the mixed instances policy sets for this template. If the field is absent, the template's
+   * own instance type applies.
+   */
   readonly instanceTypes?: readonly string[];
 }
 
@@ -88,8 +92,9 @@ export const groupSettingsOf = (group: AutoScalingGroup): GroupSettings => ({
 });
 
 /**
- * Returns each template once. The group's own template is used only if there are no overrides, or by overrides without
- * a template.
+ * Lists each launch template that the group can launch from, once. An override in a mixed instances policy may name its
+ * own template. The group's base template is listed only if there are no overrides, or if some override names no
+ * template.
  */
 const templatesOf = (group: AutoScalingGroup): readonly TemplateUse[] => {
   const { LaunchTemplateSpecification, Overrides = [] } = group.MixedInstancesPolicy?.LaunchTemplate ?? {};

@@ -13,7 +13,10 @@ import type { OtherActor } from '../../core/model/observed/inventory.ts';
 import { pagesOf } from '../sdk/call.ts';
 import { suspendedProcesses } from './other-actors.ts';
 
-/** Opt-in tag of groups and instances (I11). */
+/**
+ * The tag that opts a group or instance in to Quorate. Its value is the fleet's name. The opt-in tag rule (I11) blocks
+ * actions on resources without it.
+ */
 export const FLEET_TAG = 'quorate:fleet';
 
 /** AWS responded, but the response is unusable. The message is written for operators. */
@@ -47,9 +50,12 @@ export interface Group {
   /** Suspended processes, regardless of who suspended them. */
   readonly suspended: readonly string[];
   readonly isCheckedByBalancer: boolean;
-  /** The warm-up that an instance refresh uses if it specifies none. */
+  /** The instance warm-up, in seconds, that an instance refresh uses if the refresh does not specify its own. */
   readonly warmupS: number;
-  /** Suspensions that indicate that another actor is changing the group. Quorate must not interfere. */
+  /**
+   * One entry for each of `Launch` and `Terminate` that is suspended. Such a suspension indicates that a person or
+   * another program is changing the group, so Quorate must not interfere.
+   */
   readonly suspendedBy: readonly OtherActor[];
   readonly tags: readonly TagDescription[];
 }
@@ -89,7 +95,7 @@ export const describeGroup = async (
 
 const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
   if (found.Status !== undefined) {
-    // Set only while the group is being deleted.
+    // AWS sets `Status` only while the group is being deleted.
     throw new GroupBeingDeleted(
       `Auto Scaling group "${fleet.group}" reports "${found.Status}": remove fleet "${fleet.name}" from the fleets file if that is meant`,
     );
@@ -130,7 +136,10 @@ const groupOf = (found: AutoScalingGroup, fleet: Fleet): Group => {
   };
 };
 
-/** A default instance warm-up of -1 means that it was removed. */
+/**
+ * Returns the group's default instance warm-up, or its health check grace period if it has none. AWS reports -1 for a
+ * default warm-up that was removed.
+ */
 const warmupOf = ({ DefaultInstanceWarmup = -1, HealthCheckGracePeriod = 0 }: AutoScalingGroup): number =>
   DefaultInstanceWarmup >= 0 ? DefaultInstanceWarmup : HealthCheckGracePeriod;
 
@@ -145,7 +154,10 @@ const hasWeightedCapacity = ({
   return DesiredCapacityType !== 'units' || weights.some((weight) => weight !== '1');
 };
 
-/** Target groups can be attached through two APIs, and appear in that API's list or in both lists. */
+/**
+ * Merges `TargetGroupARNs` and `TrafficSources`. A target group can be attached through either of two APIs, and AWS may
+ * report it in only one of the lists or in both.
+ */
 export const targetGroupArnsOf = (found: AutoScalingGroup): readonly string[] => {
   const sources = (found.TrafficSources ?? [])
     .filter((source) => source.Type === undefined || source.Type === 'elbv2')

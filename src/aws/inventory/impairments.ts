@@ -2,8 +2,8 @@
  * Reads the problems that AWS reports for the fleet's instances: failed status checks, scheduled events and Spot
  * interruption notices.
  *
- * Optional: this only lets Quorate act before a failure. A call that fails or times out is not evidence against an
- * instance.
+ * Quorate can work without this information, which only lets it act before a member fails. A call that fails or times
+ * out is not evidence that an instance is unhealthy.
  */
 import {
   type EC2Client,
@@ -66,11 +66,17 @@ const impairmentsOf = (status: InstanceStatus): readonly Impairment[] => [
   ),
 ];
 
-/** `initializing` and `insufficient-data` mean that AWS does not know. Statuses that AWS may add later are ignored. */
+/**
+ * Only the status `impaired` is a problem. `initializing` and `insufficient-data` mean that AWS does not know, and
+ * statuses that AWS may add later are ignored.
+ */
 const check = (kind: 'systemStatus' | 'instanceStatus', checkStatus: string | undefined): readonly Impairment[] =>
   checkStatus === 'impaired' ? [{ kind, code: checkStatus, atMs: null }] : [];
 
-/** Finished events stay listed for a week, with a prefix in their description. */
+/**
+ * EC2 keeps listing a scheduled event for a week after it has ended, and prefixes its description with `[Completed]` or
+ * `[Canceled]`.
+ */
 const isUpcoming = ({ Description = '' }: InstanceStatusEvent): boolean =>
   !/^\[(completed|cancell?ed)\]/i.test(Description.trim());
 
@@ -80,7 +86,10 @@ const spotRequestsOf = (instances: readonly Instance[]): readonly string[] =>
     .map((instance) => instance.SpotInstanceRequestId ?? '')
     .filter((id) => id !== '');
 
-/** `marked-for-termination` or `marked-for-stop`: issued at most two minutes before the interruption. */
+/**
+ * Matches the Spot request statuses `marked-for-termination` and `marked-for-stop`, which EC2 sets at most two minutes
+ * before it interrupts the instance.
+ */
 const NOTICE = /^marked-for-/;
 const NOTICE_MS = 120_000;
 

@@ -1,11 +1,14 @@
-/** Describes EC2 instances. Uses filters only, because one ID that EC2 no longer knows would fail the whole request. */
+/**
+ * Describes EC2 instances. Selects them with filters instead of `InstanceIds`, where one ID that EC2 no longer knows
+ * would fail the whole request.
+ */
 import { type EC2Client, type Filter, type Instance, paginateDescribeInstances } from '@aws-sdk/client-ec2';
 import type { InstanceId } from '../../core/model/observed/identity.ts';
 import { pagesOf, slicesOf } from '../sdk/call.ts';
 
 export type InstancesById = ReadonlyMap<InstanceId, Instance>;
 
-/** EC2's limit for one filter. */
+/** The maximum number of values that EC2 accepts in one filter. */
 const FILTER_VALUES_MAX = 200;
 
 /** Omits instances that Auto Scaling still lists but EC2 no longer knows. @throws CallFailed */

@@ -1,10 +1,11 @@
 /**
  * Reads the fleet's inventory from AWS in two round trips: first the group and its instances, then their status in the
- * load balancer, EC2 and SSM. The read is on the critical path and is repeated before each action.
+ * load balancer, EC2 and SSM. The read must be fast, because it is repeated before each action.
  *
- * A failed listing is an error, never an empty or shorter list. An unusable entry affects only that entry: an instance
- * is listed in `unread`, and a target's state is `unknown`. Agents, impairments, instance refreshes and load balancer
- * addresses can also be unknown, and do not delay the read.
+ * If the group or its instances cannot be listed, the result is an error, never an empty or shorter list. Unusable data
+ * about one instance affects only that instance: its ID is listed in `unread`, or its target state is `unknown`. SSM
+ * agents, EC2 impairments, instance refreshes and load balancer addresses are optional: if they cannot be read in time,
+ * the inventory is returned without them.
  */
 import type { Instance, InstanceStateName } from '@aws-sdk/client-ec2';
 import { BY_TAG, describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
@@ -72,7 +73,11 @@ type InventorySources = Pick<InventoryParts, 'fleet' | 'clients'> & {
   readonly known: readonly InstanceId[];
 };
 
-/** Reads the followed group, unless the fleet may leave it for the one that receives traffic, or it was deleted. */
+/**
+ * Reads the inventory of a fleet that finds its Auto Scaling group by tag. Stays with the group that was used so far
+ * (`followed`), except in two cases, in which it reads the tagged group that receives traffic: no action is in progress
+ * (`mayLeave`), or the followed group was deleted.
+ */
 const readFollowed = async (
   sources: InventorySources,
   followed: Followed | undefined,
@@ -80,7 +85,8 @@ const readFollowed = async (
 ): Promise<Inventory> => {
   const traffic = await readTrafficGroup(sources, followed, signal);
   const read = async (group: string): Promise<Inventory> => {
-    // The instances of the previous group must not be taken for detached ones of this group.
+    // After a change of group, forget the known instance IDs. They belong to the previous group, and would be mistaken
+    // for instances that were detached from the new one.
     const known = group === (followed?.group ?? group) ? sources.known : [];
     const fleet = { ...sources.fleet, group };
     const inventory = await readAll({ ...sources, fleet, known }, signal);
@@ -107,15 +113,16 @@ const readAll = async (
     // Filtering by Auto Scaling's own tag needs no list of IDs, so this call runs in parallel with `readGroup`.
     describeInstances(ec2, { Name: `tag:${GROUP_TAG}`, Values: [fleet.group] }, signal),
     readRefreshes(autoScaling, fleet, within(OPTIONAL_DEADLINE_MS, signal)),
-    // Without a region the calls above fail with a message that explains what to set.
+    // A missing region is ignored here, because the calls above then fail with a message that explains what to set.
     autoScaling.config.region().catch(() => ''),
   ]);
   const ids = group.members.map((member) => member.instanceId);
   const listed = ids.flatMap((id) => described.get(id) ?? []);
   const missing = known.filter((id) => !ids.includes(id));
   const optionalDeadline = within(OPTIONAL_DEADLINE_MS, signal);
-  // A terminated instance soon loses its tags (EC2 User Guide, "Terminate your instance"), but Auto Scaling keeps
-  // listing it while a lifecycle hook waits, or indefinitely in Standby. EC2 finds it by ID for about an hour.
+  // Look up by ID the instances that the search by tag did not find. A terminated instance soon loses its tags (EC2
+  // User Guide, "Terminate your instance"), but Auto Scaling keeps listing it while a lifecycle hook waits, or
+  // indefinitely in the `Standby` state. EC2 still finds it by ID for about an hour.
   const undescribedIds = [...ids, ...missing].filter((id) => id !== '' && !described.has(id));
   const [targets, balancers, agents, impairments, byId, draining] = await Promise.all([
     readTargets(balancing, group.targetGroupArns, optionalDeadline),
@@ -127,7 +134,8 @@ const readAll = async (
   ]);
   const untagged = byId.ok ? byId.value : null;
   const all = new Map([...described, ...(untagged ?? [])]);
-  // A leaving instance that EC2 no longer knows was terminated more than an hour ago.
+  // If Auto Scaling lists an instance as leaving the group and EC2 no longer knows its ID, the instance was terminated
+  // more than an hour ago.
   const isLongTerminated = ({ instanceId, lifecycle }: GroupMember): boolean =>
     untagged !== null && !all.has(instanceId) && isLeaving({ lifecycle, ec2State: 'unknown' });
   const running = missing.filter((id) => RUNNING.includes(all.get(id)?.State?.Name));
@@ -163,7 +171,10 @@ const readAll = async (
 /** EC2 states in which the instance's member may be running. */
 const RUNNING: readonly (InstanceStateName | undefined)[] = ['pending', 'running'];
 
-/** The instance belongs to no group but still has the fleet's tag, so an operator can have it evicted (I11). */
+/**
+ * Whether the instance belongs to no Auto Scaling group but still has the fleet's tag. The opt-in tag rule (I11) then
+ * still lets an operator have it evicted.
+ */
 const isDetachedFromFleet = (fleet: Fleet, instance: Instance | undefined): boolean =>
   isTagged(fleet, instance) && instance?.Tags?.some(({ Key }) => Key === GROUP_TAG) === false;
 
@@ -173,10 +184,16 @@ const isTagged = ({ name }: Fleet, instance: Instance | undefined): boolean =>
 /** Auto Scaling adds this tag to each of its instances, and removes it on detaching one. */
 const GROUP_TAG = 'aws:autoscaling:groupName';
 
-/** Named after Auto Scaling's preceding lifecycle state, `Detaching`. */
+/**
+ * Placeholder values for an instance that was detached from its group. `Detached` is Quorate's name for the state that
+ * follows Auto Scaling's `Detaching`.
+ */
 const DETACHED = { zone: '', lifecycle: 'Detached', isMarkedUnhealthy: false } as const;
 
-/** EC2 lists a terminated instance for about an hour, whereas Auto Scaling drops it once it is gone. */
+/**
+ * Returns the terminated instances that Auto Scaling no longer lists. They can still be found because EC2 lists a
+ * terminated instance for about an hour.
+ */
 const departedOf = (ids: readonly InstanceId[], described: ReadonlyMap<InstanceId, Instance>): readonly InstanceId[] =>
   [...described]
     .filter(([id, instance]) => instance.State?.Name === 'terminated' && !ids.includes(id))
@@ -226,7 +243,8 @@ const instanceOf = (
   }
   const ec2State = instance.State?.Name ?? 'unknown';
   const address = instance.PrivateIpAddress ?? '';
-  // The address is empty only after EC2 has released it.
+  // An empty address is normal only for an instance that is shutting down or terminated, because EC2 has then released
+  // the address.
   if (address === '' && ec2State !== 'terminated' && ec2State !== 'shutting-down') {
     return instance.Ipv6Address === undefined
       ? `EC2 gives no private address for ${instanceId} (${ec2State})`
@@ -252,8 +270,9 @@ const instanceOf = (
 };
 
 /**
- * Limit on additional addresses. Peers may know a member by any of them, but hosts that run pods have hundreds that
- * belong to no member.
+ * The maximum number of IP addresses that are kept for an instance besides its primary one. Other members may know the
+ * member by any of its addresses. The limit is needed because a host that runs pods has hundreds of addresses that no
+ * member uses.
  */
 const OTHER_ADDRESSES_MAX = 16;
 

@@ -1,9 +1,10 @@
 /**
- * Detects other actors that are changing the group (I5): an instance refresh, a suspended Launch or Terminate process,
- * or a deployment announced by a tag.
+ * Detects that a person or another program is changing the group, in which case the operator control rule (I5) blocks
+ * Quorate's actions. The signs are an instance refresh, a suspended Launch or Terminate process, and a deployment
+ * announced by a tag.
  *
- * If the instance refreshes cannot be read, one is assumed to be in progress. Two programs that replace instances at
- * once may remove more members than the cluster can spare, whereas waiting for the next read costs seconds.
+ * If the instance refreshes cannot be read, a refresh is assumed to be in progress. Two programs that replace instances
+ * at once may remove more members than the cluster can spare, whereas waiting for the next read costs seconds.
  */
 import {
   type AutoScalingClient,
@@ -27,7 +28,10 @@ const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'InProgress', 'Cancellin
 
 type Refreshes = Fallible<readonly InstanceRefresh[]>;
 
-/** AWS lists the newest refreshes first, and only one can be active. */
+/**
+ * How many instance refreshes are requested. A few are enough, because AWS lists the newest first and only one can be
+ * active.
+ */
 const REFRESHES_MAX = 5;
 
 /** Returns the active refreshes. Never rejects because of an AWS error. */
@@ -60,7 +64,7 @@ export const refreshing = (refreshes: Refreshes): readonly OtherActor[] => {
 interface RefreshContext {
   readonly group: string;
   readonly region: string;
-  /** The group's own warm-up. */
+  /** The group's instance warm-up in seconds, which applies if the instance refresh specifies none. */
   readonly warmupS: number;
   readonly readAtMs: number;
 }
@@ -95,7 +99,10 @@ export const suspendedProcesses = (group: AutoScalingGroup): readonly OtherActor
       detail: `${ProcessName ?? ''} is suspended in the Auto Scaling group (${quoted(SuspensionReason ?? 'no reason given')})`,
     }));
 
-/** An unparsable value counts as a deployment, because the tag was set to keep other actors away. */
+/**
+ * Reports a deployment while the group has an unexpired `DEPLOYING_TAG`. A value that is not a timestamp also counts as
+ * a deployment, because whoever set the tag wanted Quorate to take no action.
+ */
 export const deployment = (tags: readonly Tag[], nowMs: number): readonly OtherActor[] => {
   const tag = untilTag(tags, DEPLOYING_TAG, 'group', nowMs);
   return tag === null ? [] : [{ kind: 'deployment', detail: tag.says }];

@@ -5,6 +5,9 @@ import { untilTag } from './until-tag.ts';
 
 export const REHEARSED_TAG = 'quorate:rehearsing-until';
 
-/** A value that is not a timestamp is ignored, because it would label every later failure as a rehearsal. */
+/**
+ * Marks the instance as part of a rehearsal until the time in its tag. A value that is not a timestamp is ignored: it
+ * would never expire, so every later failure would be labeled as a rehearsal.
+ */
 export const rehearsedBy = (tags: readonly Tag[], nowMs: number): Pick<Instance, 'isRehearsed'> =>
   untilTag(tags, REHEARSED_TAG, 'instance', nowMs)?.untilMs == null ? {} : { isRehearsed: true };

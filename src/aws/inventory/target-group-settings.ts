@@ -8,14 +8,17 @@ export interface TargetGroupSettings {
   readonly name: string;
   /** The ARNs of its load balancers. */
   readonly balancers: readonly string[];
-  /** Where requests go; `null`: the targets are Lambda functions. */
+  /** The protocol and port to which requests are forwarded, or `null` if the targets are Lambda functions. */
   readonly traffic: TargetEndpoint | null;
-  /** Where the health check goes. */
+  /** The protocol and port of the health check, or `null` if the targets are Lambda functions. */
   readonly checked: TargetEndpoint | null;
-  /** `null`: the health check requests no path. */
+  /** The path that the health check requests, or `null` if it has none. */
   readonly path: string | null;
   readonly check: TargetHealthCheck;
-  /** AWS's own description, from which init copies a standby's target group. */
+  /**
+   * The target group exactly as AWS returned it. `quorate init` copies it to create a target group for the standby Auto
+   * Scaling group.
+   */
   readonly description: TargetGroup;
 }
 
@@ -32,8 +35,8 @@ export interface TargetHealthCheck {
   /** Failures in a row until a target is unhealthy. */
   readonly failures: number;
   /**
-   * Consecutive successes until an unhealthy target receives traffic. A booting instance is unhealthy by the time its
-   * member starts.
+   * The number of consecutive successful checks after which an unhealthy target receives traffic again. This also
+   * delays a new instance, because it has already been marked unhealthy by the time its member starts.
    */
   readonly successes: number;
 }

@@ -16,7 +16,10 @@ export interface TargetEntry {
   readonly isIdle?: true;
 }
 
-/** Worst first: with several target groups an instance is as good as its worst entry. */
+/**
+ * Target states from worst to best. An instance that is registered in several target groups gets the worst of its
+ * states.
+ */
 const WORST_FIRST: readonly TargetState[] = [
   'unhealthy',
   'draining',
@@ -27,7 +30,7 @@ const WORST_FIRST: readonly TargetState[] = [
   'healthy',
 ];
 
-/** Entries of one target group, in no order; the listing has no pages. @throws CallFailed */
+/** Returns the targets of one target group, in no particular order. The API is not paginated. @throws CallFailed */
 export const readTargetHealth = async (
   client: ElasticLoadBalancingV2Client,
   targetGroupArn: string,
@@ -48,8 +51,8 @@ export const readTargetHealth = async (
 };
 
 /**
- * Returns the entries of each target group. A deleted target group that is still attached to the Auto Scaling group
- * provides no target health, and neither does one whose read fails temporarily.
+ * Returns one list of targets for each target group. A target group that was deleted, but is still attached to the Auto
+ * Scaling group, is left out. A target group that temporarily cannot be read gets an empty list.
  *
  * @throws CallFailed when AWS refuses the call, which a retry would not fix
  */
@@ -64,13 +67,16 @@ export const readTargets = async (
     return entries === null ? [] : [entries];
   });
   const all = (await Promise.all(groups)).flat();
-  // Ignore unused target groups if another is in use. An example is the admin port's target group while a new group is
-  // verified.
+  // Ignore target groups that no load balancer forwards to, unless that applies to all of them. For example, the target
+  // group for an admin port is unused while a failover verifies the new Auto Scaling group.
   const used = all.filter((entries) => entries.length === 0 || entries.some(({ isIdle }) => !isIdle));
   return used.length > 0 ? used : all;
 };
 
-/** @param groups one list of entries for each target group; no groups: `unknown`. */
+/**
+ * Returns the instance's worst state in any target group, or `unknown` if there are no target groups.
+ * @param groups one list of targets for each target group
+ */
 export const worstStateOf = (instanceId: InstanceId, groups: readonly (readonly TargetEntry[])[]): TargetState => {
   const states = groups.flatMap((entries): readonly TargetState[] => {
     const own = entries.filter((entry) => entry.instanceId === instanceId);

@@ -13,7 +13,11 @@ import { readTargetHealth } from './target-health.ts';
 
 type Clients = Pick<AwsClients, 'retried'>;
 
-/** A group whose targets all fail or still start has not been replaced. `draining` and `unused` targets get no new requests. */
+/**
+ * The target states in which an Auto Scaling group counts as receiving traffic. Unhealthy and starting targets are
+ * included, because they do not mean that a deployment has replaced the group. `draining` and `unused` targets get no
+ * new requests.
+ */
 const RECEIVING: readonly TargetState[] = ['healthy', 'unhealthy', 'initial', 'unavailable'];
 
 /** Groups that are being deleted are left out. @throws CallFailed */
@@ -44,7 +48,8 @@ export const readTrafficGroup = async (
   const current = tagged.filter((each) => nameOf(each) === followed?.group);
   const rebuilt = followed?.isRebuilding === true ? current : [];
   const filled = tagged.filter((each) => !isEmpty(each) || rebuilt.includes(each));
-  // A fleet that is scaled to zero overnight stays with its group.
+  // If every tagged group is empty, for example because the fleet is scaled to zero overnight, keep the group that was
+  // used so far.
   const candidates = [filled, current].find(({ length }) => length > 0) ?? tagged;
   const served = await readServingInstances(clients, tagged, signal);
   const isServing = ({ Instances = [] }: AutoScalingGroup): boolean =>
@@ -65,7 +70,11 @@ export const readTrafficGroup = async (
   return { ok: false, error };
 };
 
-/** CodeDeploy registers a new group's instances itself, so they are looked for in the target groups of every group. */
+/**
+ * Returns the IDs of the instances that receive traffic in a target group of any of the given Auto Scaling groups.
+ * CodeDeploy registers a new group's instances itself, so they may be in a target group that is attached to another
+ * group.
+ */
 const readServingInstances = async (
   { retried }: Clients,
   groups: readonly AutoScalingGroup[],
@@ -78,7 +87,11 @@ const readServingInstances = async (
   return new Set(targets.filter(({ state }) => RECEIVING.includes(state)).map(({ instanceId }) => instanceId));
 };
 
-/** The fleet with its group's real name, for commands that have no state. @throws CallFailed, UnusableResponse */
+/**
+ * If the fleet finds its Auto Scaling group by tag, returns the fleet with the name of the group that receives traffic.
+ * This is for commands that do not read the controller's stored state.
+ * @throws CallFailed, UnusableResponse
+ */
 export const withNamedGroup = async (fleet: Fleet, clients: Clients, signal: AbortSignal): Promise<Fleet> => {
   if (fleet.group !== BY_TAG) return fleet;
   const chosen = await readTrafficGroup({ fleet, clients }, undefined, signal);

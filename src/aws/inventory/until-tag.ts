@@ -10,7 +10,10 @@ interface Tag {
 }
 
 export interface UntilTag {
-  /** `null`: the value is not a timestamp. The tag still applies, because it was set to keep other actors away. */
+  /**
+   * When the tag expires, or `null` if its value is not a timestamp. Such a tag applies without an end, because whoever
+   * set it wanted Quorate to take no action.
+   */
   readonly untilMs: number | null;
   /** Description for operators. */
   readonly says: string;
@@ -18,7 +21,10 @@ export interface UntilTag {
 
 /** The UTC offset is required, because a local time would be ambiguous. */
 const ISO_8601 = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:?\d\d)$/;
-/** Seconds since 1970, as `date +%s` prints them, or ms: 10 digits last until the year 2286. */
+/**
+ * Matches Unix time in seconds (10 digits, as `date +%s` prints it) or in milliseconds (13 digits). These lengths are
+ * enough until the year 2286.
+ */
 const UNIX = /^\d{10}(\d{3})?$/;
 
 /**

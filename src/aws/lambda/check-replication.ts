@@ -9,9 +9,15 @@ import { printableIn, quoted } from '../../text/printable.ts';
 import { call, readingOf, within } from '../sdk/call.ts';
 import type { FleetParts } from '../sdk/clients.ts';
 
-/** The slowest check, of an unreachable bucket, takes 10 s; the rest is for a cold start. */
+/**
+ * Deadline for the function's response. Its slowest check takes 10 s, when the snapshot bucket is unreachable. The
+ * remaining time allows for a cold start.
+ */
 const DEADLINE_MS = 14_000;
-/** One member is enough to list the maps; the others are tried in case it does not answer. */
+/**
+ * The maximum number of members that are passed to the function. One member is enough to list the Hazelcast maps, and
+ * the others are tried if it does not answer.
+ */
 const MEMBERS_MAX = 5;
 
 export const createReplicationChecker =

@@ -3,7 +3,7 @@ import { GetFunctionConcurrencyCommand, LambdaClient } from '@aws-sdk/client-lam
 import { CallFailed, call, isAbsent, within } from '../sdk/call.ts';
 import { createConnections } from '../sdk/connections.ts';
 
-/** `null`: nothing is reserved. @throws CallFailed */
+/** Returns the function's reserved concurrency, or `null` if it has none. @throws CallFailed */
 export const readConcurrency = async (
   client: LambdaClient,
   FunctionName: string,
@@ -13,10 +13,16 @@ export const readConcurrency = async (
   return (await call('lambda:GetFunctionConcurrency', response)).ReservedConcurrentExecutions ?? null;
 };
 
-/** Short, because the result only improves a message and an operator is waiting. */
+/**
+ * Deadline for `readFunctionState`. It is short, because an operator is waiting and the result only adds detail to a
+ * CLI message.
+ */
 const DEADLINE_MS = 2_000;
 
-/** For the CLI. `unknown`: the caller may not read the function, or Lambda did not answer. */
+/**
+ * Tells the CLI whether a function can run. `disabled` means that its reserved concurrency is 0. `unknown` means that
+ * the caller lacks the permission to read it, or that Lambda did not answer.
+ */
 export const readFunctionState = async (name: string): Promise<'enabled' | 'disabled' | 'absent' | 'unknown'> => {
   const { options, destroy } = createConnections();
   try {

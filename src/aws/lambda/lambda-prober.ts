@@ -27,17 +27,22 @@ import { slicesOf, within } from '../sdk/call.ts';
 import { describeAwsFailure, failureOf } from '../sdk/failure.ts';
 
 /**
- * Time allowed for a response in addition to the probe deadline. A warm invocation takes tens of ms, and 1.5 s keeps
- * the whole round within one and a half tick intervals while a member is suspect. A slower prober is left out of this
- * tick's vote, because a late tick takes no action (I2).
+ * How much longer than the probe deadline the controller waits for a prober's response. Invoking a warm function takes
+ * tens of ms. With 1.5 s, a probe round stays within one and a half tick intervals even at the faster rate that is used
+ * while a member is suspect. A slower prober's results are left out of this tick, because waiting would make the tick
+ * late, and the insufficient evidence rule (I2) blocks actions in a late tick.
  */
 const WARM_MARGIN_MS = 1_500;
 /**
- * Applies only to this process's first call, when the prober may start cold (about 0.5 s for a small bundle in a VPC,
- * seconds at worst) and no member is suspect yet. A call that times out still warms the function for the next.
+ * Replaces `WARM_MARGIN_MS` in the first call that this controller process makes to a prober. The prober may then have
+ * a cold start (about 0.5 s for a small bundle in a VPC, seconds at worst), and no member is suspect yet. A call that
+ * times out still warms the function for the next call.
  */
 const COLD_MARGIN_MS = 3_000;
-/** Lambda's limit for a synchronous response. 50 members that each list 1,000 members need 4 MB. */
+/**
+ * Lambda's size limit for a synchronous response. For comparison, the response about 50 members needs 4 MB if each
+ * returns a member list of 1,000 entries.
+ */
 const REPLY_BYTES_MAX = 6 * 1024 * 1024;
 
 interface ProberFunction {
@@ -51,8 +56,8 @@ interface ProberFunction {
  */
 export const lambdaProber = (functionName: string, client: LambdaClient): Prober => {
   let isFirst = true;
-  // Whether the prober evaluates its own probes. Updated from each response, because a deploy or rollback can change
-  // the function at any time.
+  // Whether the prober can evaluate the members' responses itself, instead of returning them raw as older versions do.
+  // This is updated from each response, because a deploy or rollback can change the function at any time.
   let judges = false;
   return {
     name: functionName,
@@ -94,9 +99,10 @@ export const lambdaProber = (functionName: string, client: LambdaClient): Prober
 };
 
 /**
- * An older prober rejects the token. Without the token the request would miss the rule, and the old group's response
- * would be mistaken for the new group's. The request therefore counts as forbidden, which makes a failover verify the
- * members directly.
+ * The result that is reported when an older prober rejects a verification request because it has a `token` field. The
+ * request is not repeated without the token: it would not match the load balancer's verification rule, and the old
+ * group's response would be mistaken for the new group's. Reporting 403 makes the failover verify the members directly
+ * instead.
  */
 const WITHOUT_TOKEN = {
   answer: 'wrong',
@@ -109,10 +115,14 @@ const isRefusal = (answer: unknown): boolean => {
   return reply.ok && 'failed' in reply.value && reply.value.failed.startsWith(REFUSED);
 };
 
-/** Returns at least one request, so that the prober's self-test also runs for an empty fleet. */
+/**
+ * Splits a request into slices of members, one for each invocation of the prober. Returns at least one slice, so that
+ * the prober's self-test also runs for an empty fleet.
+ */
 const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
   const { length } = request.nodes;
-  // Slices are about equal in size, because a member is compared with the peers in its slice.
+  // Make the slices about equal in size. The prober compares a member only with the others in its slice, so no slice
+  // should be very small.
   const size = Math.ceil(length / Math.ceil(length / SLICE_MEMBERS_MAX));
   const slices = length === 0 ? [[]] : slicesOf(request.nodes, size);
   return slices.map((nodes, index) => ({
@@ -126,7 +136,10 @@ const sliceRequest = (request: ProbeRequest): readonly ProbeRequest[] => {
   }));
 };
 
-/** Each slice confirms its own members. Only the first slice runs the peer probes (`crossings`). */
+/**
+ * Selects the extra probes for one slice of a request. Each slice repeats the unanswered requests (`confirm`) of its
+ * own members. Only the first slice asks members whether they reach other members (`crossings`).
+ */
 const extraProbesFor = (
   { turn, confirm, isLast, crossings, safety }: ExtraProbes,
   nodes: readonly InstanceRef[],
@@ -141,7 +154,7 @@ const extraProbesFor = (
   safety,
 });
 
-/** Selects the entries of `nodes`, in that order. */
+/** Returns the entries of `all` that belong to the instances in `nodes`, in the order of `nodes`. */
 const pickMembers = <T>(
   all: Readonly<Record<InstanceId, T>>,
   nodes: readonly InstanceRef[],
@@ -192,7 +205,8 @@ const invokeRaw = async (
     Payload: new TextEncoder().encode(JSON.stringify(question)),
   });
   try {
-    // The SDK observes the signal only during the request to Lambda, not while it resolves credentials.
+    // Race the call against the abort signal, because the SDK observes the signal only during the request to Lambda,
+    // not while it resolves credentials.
     const output = await Promise.race([client.send(command, { abortSignal }), rejectOnAbort(abortSignal)]);
     return replyOf(output);
   } catch (error) {
@@ -219,7 +233,8 @@ const replyOf = ({ FunctionError, Payload }: InvokeCommandOutput): Fallible<unkn
 const isEvaluated = (value: unknown): boolean => typeof value === 'object' && value !== null && 'findings' in value;
 
 /**
- * Drops results for instances that were not requested. An instance that the prober omits counts as missing, not failed.
+ * Drops results for instances that the request did not name. If the prober omits a requested instance, that instance
+ * has no result, which does not count as a failed probe.
  */
 const onlyRequested = ({ nodes, questions }: ProbeRequest, reply: ProberResponse): ProberResponse => {
   if ('failed' in reply) return reply;
@@ -231,7 +246,11 @@ const onlyRequested = ({ nodes, questions }: ProbeRequest, reply: ProberResponse
     : { ...reply, findings: pickMembers(reply.findings, nodes), crossings };
 };
 
-/** A slice takes the members of other slices for outsiders, so an owner is outside the group only if every slice names it. */
+/**
+ * Combines the slices' reports of data that the cluster does not serve, and returns the one with the largest share. A
+ * prober knows only the members in its own slice, so it may report a data owner in another slice as being outside the
+ * Auto Scaling group. An owner therefore counts as outside only if every slice reports it.
+ */
 const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData | undefined =>
   slices
     .flatMap((unserved) => {
@@ -243,8 +262,9 @@ const unservedIn = (slices: readonly (UnservedData | undefined)[]): UnservedData
     .toSorted((a, b) => b.share - a.share)[0];
 
 /**
- * Each slice runs in its own execution environment, so a slice that fails its self-test removes only its own members
- * from the vote.
+ * Merges the responses for all slices of a request into one probe round. Each slice runs in its own Lambda execution
+ * environment. If one slice fails its network self-test and others pass, only the results for that slice's members are
+ * dropped.
  */
 const merge = (
   observer: string,

@@ -11,7 +11,10 @@ import type { FleetParts } from '../sdk/clients.ts';
 
 type ReplicationAction = Extract<GroupAction, { kind: 'carry' | 'restore' | 'keep' }>;
 
-/** The invocation is asynchronous, because the function runs for minutes. It reports progress in its own row. */
+/**
+ * Invokes the function asynchronously, because it runs for minutes. The function reports its progress in its own item
+ * of the state table.
+ */
 export const invokeReplication = async (
   { fleet, settings, clients }: FleetParts,
   act: ReplicationAction,

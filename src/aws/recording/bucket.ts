@@ -1,4 +1,4 @@
-/** The recordings bucket as the command line uses it: find, read, delete. No function does any of this. */
+/** Finds, reads and deletes the recordings bucket for the CLI. No Lambda function uses this module. */
 import { DescribeTableCommand, DynamoDBClient, ListTagsOfResourceCommand } from '@aws-sdk/client-dynamodb';
 import {
   DeleteBucketCommand,
@@ -14,18 +14,22 @@ import { createConnections } from '../sdk/connections.ts';
 import { ofTable } from '../store/table-call.ts';
 
 /**
- * CloudFormation names the bucket, so that a retained one never blocks the next deploy. This tag on the state table holds the name,
- * because the table is retained and deleted together with the bucket.
+ * The tag on the state table that holds the name of the recordings bucket. CloudFormation generates that name, so that
+ * a bucket retained from a removed stack never conflicts with the next deploy. The tag is on the table because the
+ * table and the bucket are always retained or deleted together.
  */
 const BUCKET_TAG = 'quorate:recordings';
 const ATTEMPTS = 3;
-/** Allows for an operator's computer on a VPN. */
+/** Timeout for one S3 request. It is long because the operator's computer may be on a VPN. */
 const REQUEST_TIMEOUT_MS = 20_000;
 /** The limit of one `DeleteObjects` request. */
 const DELETE_MAX = 1_000;
 
 export interface Buckets {
-  /** @returns `null` for a deployment of a version without a recorder. @throws StoreUnavailable */
+  /**
+   * @returns the bucket's name, or `null` if the deployed version is too old to make recordings
+   * @throws StoreUnavailable
+   */
   find(table: string): Promise<string | null>;
   reader(bucket: string): SegmentReader;
   /** Deletes the bucket with all recordings. Succeeds when it is already gone. @throws QuorateError */

@@ -1,4 +1,7 @@
-/** Reads the whole output of a kill command. `ListCommandInvocations`, which the loop uses, returns only its first 2,500 characters. */
+/**
+ * Reads the output of an SSM command with `GetCommandInvocation`. The controller polls with `ListCommandInvocations`,
+ * which returns only the first 2,500 characters, too few for the whole output of a kill command.
+ */
 import { GetCommandInvocationCommand, type SSMClient } from '@aws-sdk/client-ssm';
 import type { ReadOutput } from '../../incidents/recording/evidence-collector.ts';
 import { call, readingOf, within } from '../sdk/call.ts';

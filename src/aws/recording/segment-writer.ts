@@ -5,7 +5,10 @@ import { call, within } from '../sdk/call.ts';
 import type { AwsClients } from '../sdk/clients.ts';
 import { RETRIED_ATTEMPTS } from '../sdk/connections.ts';
 
-/** A segment has some KB and takes about 50 ms. One that is late stays in the backlog for the next attempt. */
+/**
+ * Deadline for uploading one recording segment, which has a few KB and normally takes about 50 ms. A segment that
+ * misses the deadline stays queued for the next attempt.
+ */
 const PUT_DEADLINE_MS = 4_000;
 
 export const createSegmentWriter = (bucket: string, clients: Pick<AwsClients, 'options'>): SegmentWriter => {

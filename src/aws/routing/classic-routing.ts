@@ -1,9 +1,10 @@
 /**
- * Reads and changes which of a fleet's groups a Classic Load Balancer is attached to. That group receives all traffic.
- * Experimental: tested against the wire protocol, never with a real load balancer.
+ * Reads and changes which of a fleet's two Auto Scaling groups a Classic Load Balancer is attached to. That group
+ * receives all traffic. Experimental: tested against the wire protocol, never with a real load balancer.
  *
- * The load balancer cannot switch groups atomically, so it is detached first. Requests get a 503 for some seconds,
- * until the new targets pass the health check. In return, no user alternates between two clusters.
+ * The load balancer cannot switch groups atomically, so it is detached from the old group before it is attached to the
+ * new one. Requests get a 503 for some seconds, until the new targets pass the health check. In return, no user
+ * alternates between two clusters.
  */
 import {
   AttachLoadBalancersCommand,
@@ -27,7 +28,10 @@ export const readClassicRouting = async (parts: RoutedBy<'classic'>, signal: Abo
   return { side: blue && green ? null : blue ? 'blue' : 'green', preview: null };
 };
 
-/** Detaches the other group, then attaches this one. A repeated call resumes an interrupted switch. */
+/**
+ * Detaches the load balancer from the other group, then attaches it to the group `side`. A repeated call resumes an
+ * interrupted switch.
+ */
 export const switchClassic = async (
   parts: RoutedBy<'classic'>,
   side: GroupColor,
@@ -55,7 +59,10 @@ const readAttached = async (
   return { blue, green };
 };
 
-/** The remaining states, `Removing` and `Removed`, receive no new requests. */
+/**
+ * The attachment states in which a group counts as attached to the load balancer. In the other states, `Removing` and
+ * `Removed`, the group receives no new requests.
+ */
 const ATTACHED: readonly string[] = ['Adding', 'Added', 'InService'];
 
 const readStates = async (

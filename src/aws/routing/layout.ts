@@ -1,6 +1,7 @@
 /**
  * Reads a load balancer's target groups and listeners, and which rules and listeners have the fleet's tag. Quorate
- * changes none of these, so they are cached for a minute. The rules' targets are read every time.
+ * changes none of this information, so it is cached for a minute. Where a rule forwards to is not part of the layout,
+ * and is never cached.
  */
 import {
   DescribeTagsCommand,
@@ -44,8 +45,8 @@ export const createLayout = (
 });
 
 /**
- * Returns no listeners for an older role that lacks this IAM permission, so only the fleet's own listener is
- * considered.
+ * Returns an empty list if AWS refuses the call, as it does for the role of an older deployment that lacks the
+ * permission. Quorate then considers only the listener that the fleets file names.
  */
 const readListeners = async (
   client: ElasticLoadBalancingV2Client,
@@ -59,7 +60,10 @@ const readListeners = async (
   return (await recover(pages, isRefused, [])).flatMap(({ Listeners = [] }) => Listeners);
 };
 
-/** A deploy tool deletes rules and listeners at any time. */
+/**
+ * Whether the error means that a listener or rule no longer exists. This is expected, because the team's deployment
+ * tool may delete them at any time.
+ */
 export const isGoneRule = hasCode(/^(Rule|Listener)NotFound(Exception)?$/);
 
 const readTagged = async (

@@ -1,4 +1,8 @@
-/** Finds what keeps the verification request from passing an Application Load Balancer. Quorate changes none of it. */
+/**
+ * Finds settings of an Application Load Balancer that would keep the verification request from reaching the new group.
+ * A failover sends that request to test the new group before it switches traffic. Quorate only reports these settings
+ * and never changes them.
+ */
 import type { Rule } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { balancerOf } from '../../config/balancer-arn.ts';
 import type { VerificationObstacle } from '../../core/model/observed/failover.ts';
@@ -14,15 +18,15 @@ interface RulesAndTargets {
   readonly targets: TargetsByGroup;
 }
 
-/** ELBv2's highest priority. */
+/** The largest priority number that a listener rule can have. Rules with larger numbers are evaluated later. */
 const PRIORITY_MAX = 50_000;
 
 const priorityOf = ({ IsDefault, Priority }: Rule): number =>
   IsDefault === true ? PRIORITY_MAX + 1 : Number(Priority);
 
 /**
- * The priority for the verification rule, or why there must be no such rule. It is the first free one, because rules are
- * evaluated in that order.
+ * Returns the priority for the verification rule, or the reason why the rule must not be created. The lowest free
+ * priority number is chosen, because the listener evaluates rules from the lowest number up.
  */
 export const priorityForRule = (
   { rules: { all, users, previews }, targets }: RulesAndTargets,
@@ -32,7 +36,8 @@ export const priorityForRule = (
     return {
       refusal: 'a rule cannot be limited to the path to verify: set routing.verify.path to letters, digits and /_-.~',
     };
-  // Which rule protects the verification request's path cannot always be predicted, so any rule that authenticates counts.
+  // The verification rule must not bypass authentication. Quorate cannot always predict which rule protects the path to
+  // verify, so it refuses if any rule authenticates users and forwards to one of the fleet's groups.
   const ours = [...targets.blue, ...targets.green];
   const isProtected = (rule: Rule): boolean =>
     authenticates(rule) && forwardedTo(rule).some((arn) => ours.includes(arn));
@@ -65,7 +70,10 @@ export const findObstacle = async (
   return otherPort === null ? null : { cause: 'path', reason: otherPort };
 };
 
-/** An earlier rule may forward the request to the old group, whose response would then pass for the new group's. */
+/**
+ * Finds reasons why the verification request would not reach the verification rule. For example, a rule with an earlier
+ * priority may forward it to the old group, whose response would be mistaken for the new group's.
+ */
 const findInterception = async (
   { fleet, routing, layout, probers }: AlbRoutingParts,
   { all, previews, listener }: ListenerRules,
@@ -86,7 +94,8 @@ const findInterception = async (
   const earlier = matching.find((each) => !onlyRefuses(each)) ?? matching[0];
   if (earlier !== undefined) {
     const reason = `the rule with priority ${earlier.Priority} may match the verification request first: free a priority before it, or change routing.verify`;
-    // A refusal explains a 3xx or 4xx, as a wrong path does. Any other response still comes from the new group.
+    // An earlier rule that only redirects or returns 4xx is treated like a wrong path: it explains a 3xx or 4xx
+    // response, and any other response can be trusted to come from the new group.
     return { cause: onlyRefuses(earlier) ? 'path' : 'request', reason };
   }
   if (!routing.isSecure) return null;
@@ -102,7 +111,10 @@ const onlyRefuses = ({ Actions = [] }: Rule): boolean =>
     ({ Type, FixedResponseConfig }) => Type === 'redirect' || FixedResponseConfig?.StatusCode?.startsWith('4') === true,
   );
 
-/** The default path of the request is `application.path`, which may exist only on a management port. */
+/**
+ * Detects that the verification request would go to a port that may not serve its path. The path defaults to
+ * `application.path`, which may exist only on a management port that the load balancer does not forward to.
+ */
 const findOtherPort = async (
   { fleet: { application }, routing, layout }: AlbRoutingParts,
   { users }: ListenerRules,
@@ -110,7 +122,8 @@ const findOtherPort = async (
 ): Promise<string | null> => {
   if (application === null || routing.verify?.path !== undefined) return null;
   const groups = await readingOf(layout.targetGroups(forwardedTo(users), signal));
-  // The port only explains a response. Without it the request is judged as usual, and the routing is still known.
+  // Ignore a failed read. The port mismatch would only help to explain a failed verification request, so it is not
+  // worth failing the whole routing read.
   if (!groups.ok) return null;
   const other = groups.value.find(({ Port = application.port }) => Port !== application.port);
   return other === undefined

@@ -1,7 +1,8 @@
 /**
- * Finds other rules and listeners that forward to the blue or green group: `/api/*`, another host name, port 80 next to
- * 443, or an internal load balancer for an admin port. After a failover they would route traffic to an empty group.
- * Rules with the fleet's tag are switched too, and any other blocks the failover.
+ * Finds rules and listeners, besides the fleet's main rule, that forward to the blue or green group. Examples are a
+ * rule for `/api/*` or another host name, port 80 next to 443, and an internal load balancer for an admin port. If left
+ * unchanged, they would route traffic to an empty group after a failover. A failover therefore also switches those that
+ * have the fleet's tag, and is blocked by any that lack it.
  */
 import {
   type Action,
@@ -27,7 +28,10 @@ export interface OtherRule {
 interface OtherRulesQuery {
   readonly rules: ListenerRules;
   readonly targets: TargetsByGroup;
-  /** ARNs of the load balancers that forward to the target groups, if those were described. */
+  /**
+   * ARNs of the load balancers that forward to the fleet's target groups. Empty if each Auto Scaling group has at most
+   * one target group, because the target groups are then not described.
+   */
   readonly balancers: readonly string[];
 }
 

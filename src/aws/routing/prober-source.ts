@@ -4,15 +4,26 @@ import { GetFunctionConfigurationCommand } from '@aws-sdk/client-lambda';
 import { call, readingOf, within } from '../sdk/call.ts';
 import type { AlbRoutingParts } from './routing.ts';
 
-/** The rule must still be created within the deadline of its action. */
+/**
+ * Deadline for finding the probers' address block. It is short, because the same action must still create the
+ * verification rule before its own deadline.
+ */
 const DEADLINE_MS = 2_000;
 const ADDRESS_BITS = 32;
-/** A wider block joins unrelated address ranges, and would limit nothing. */
+/**
+ * The shortest CIDR prefix that is accepted as the probers' address block. A block wider than /8 would span unrelated
+ * address ranges, and would not restrict access to the verification rule.
+ */
 const PREFIX_BITS_MIN = 8;
 
 /**
- * A request from outside the block would miss the rule and reach the old group, so any doubt gives `null`: a controller that
- * probes by itself, a read that fails, or probers in another VPC, whose addresses may be translated on the way.
+ * Returns the CIDR block of the probers, to which the verification rule is restricted. A verification request from
+ * outside the block would miss the rule and reach the old group, so the result is `null` whenever the block is
+ * uncertain:
+ *
+ * - the controller probes by itself, without prober functions;
+ * - an AWS read fails; or
+ * - the probers are in another VPC, so their addresses may be translated on the way.
  */
 export const findProberSource = async (
   parts: AlbRoutingParts,
@@ -46,7 +57,10 @@ const readSource = async (
   return blocks.length === SubnetIds.length ? enclosingBlock(blocks) : null;
 };
 
-/** The smallest IPv4 block that contains all of these, because the rule has room for only one. */
+/**
+ * Returns the smallest IPv4 CIDR block that contains all the given blocks, or `null` if it would be too wide. The
+ * verification rule has room for only one source block.
+ */
 export const enclosingBlock = (blocks: readonly string[]): string | null => {
   const [first = '', ...others] = blocks.map(prefixBitsOf);
   const differsAt = first.split('').findIndex((bit, at) => others.some((each) => each[at] !== bit));

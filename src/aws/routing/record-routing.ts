@@ -21,7 +21,10 @@ const loadRoute53 = async () => await import('./route-53.ts');
 
 type WeightedRecords = Readonly<Record<GroupColor, ResourceRecordSet>>;
 
-/** Route 53's largest page. No fleet has so many weighted records for one name. */
+/**
+ * The largest page of records that Route 53 returns. One page is enough, because no fleet has that many weighted
+ * records for one name.
+ */
 const RECORDS_MAX = 300;
 const POLL_INTERVAL_MS = 1_000;
 
@@ -66,7 +69,10 @@ const clientOf = async ({ options }: Pick<AwsClients, 'options'>, maxAttempts: n
   return new Route53Client(options(maxAttempts));
 };
 
-/** Any error returns `false` instead of throwing, because the change itself has succeeded. */
+/**
+ * Waits until Route 53 reports the change as `INSYNC`. Any error returns `false` instead of throwing, because the
+ * change itself has already succeeded.
+ */
 const isInSync = async (clients: Pick<AwsClients, 'options'>, Id: string, signal: AbortSignal): Promise<boolean> => {
   try {
     const { GetChangeCommand } = await loadRoute53();
@@ -105,7 +111,8 @@ const readRecords = async (
     'route53:ListResourceRecordSets',
     client.send(command, { abortSignal }),
   );
-  // The listing continues with the names that follow the requested one.
+  // Filter by name and type, because Route 53 starts the listing at the requested name and continues with the names
+  // after it.
   const all = ResourceRecordSets.filter((each) => each.Name === `${name}.` && each.Type === type);
   const blue = all.find(({ SetIdentifier }) => SetIdentifier === 'blue');
   const green = all.find(({ SetIdentifier }) => SetIdentifier === 'green');

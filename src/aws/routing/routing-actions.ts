@@ -27,15 +27,19 @@ import { onlyPathOf } from './rule-match.ts';
 type RuleChangeParts = AlbRoutingParts;
 
 interface RoutingChange extends RoutingConfig {
-  /** The target groups to route to: the counterparts, in the action's group, of those now in use. */
+  /**
+   * The target groups that the main rule should forward to. For each target group that it uses now, this has the
+   * matching one of the Auto Scaling group that the action names.
+   */
   readonly wanted: readonly string[];
 }
 
 /** Maximum target groups per forward action. */
 const GROUPS_MAX = 5;
 /**
- * AWS refuses a forward to several target groups without group stickiness if one of them is sticky (ALB guide, "Forward
- * actions"). The probers keep no cookies, so the setting has no other effect. 1 s is the minimum.
+ * Turns on target group stickiness for a verification rule that forwards to several target groups. AWS refuses such a
+ * rule without this setting if one of the target groups has sticky sessions (ALB guide, "Forward actions"). The probers
+ * keep no cookies, so the setting has no other effect. 1 s is the minimum duration.
  */
 const STICKY: Action = {
   Type: 'forward',
@@ -54,7 +58,8 @@ export const switchTo = async (parts: RuleChangeParts, side: GroupColor, signal:
       .map((rule) => ({ rule, to: counterparts(rule, side, pairs) }))
       .filter(({ rule, to }) => !isSame(forwardedTo(rule), to))
       .map(async ({ rule, to }) => {
-        // A refusal ends the failover, and a rule that a deploy tool has just deleted must not.
+        // Treat a rule that no longer exists as switched. The team's deployment tool may have just deleted it, and
+        // reporting that as a failure would end the failover.
         const code = rule.isDefault ? 'ListenerNotFound' : 'RuleNotFound';
         return doneIfGone(await modifyForward(parts, rule, to, signal), code, /./);
       });
@@ -112,8 +117,8 @@ const create = async (
 ): Promise<Result> => {
   const { fleet, clients, routing } = parts;
   const source = await findProberSource(parts, wanted, abortSignal);
-  // Include the tagged rules' target groups so that their health checks also start now. AWS rejects target groups of
-  // another load balancer.
+  // Also add the new group's target groups for the other tagged rules, with weight 0, so that their health checks start
+  // now. Only rules of the same load balancer qualify, because AWS rejects target groups of another one.
   const idle = others
     .filter(({ isTagged, arn }) => isTagged && balancerOf(arn) === balancerOf(rules.listener))
     .flatMap((rule) => counterparts(rule, side, pairs))

@@ -37,9 +37,9 @@ export interface ListenerRules {
   readonly listener: string;
   /** The rule that routes user traffic. */
   readonly users: Rule;
-  /** Rules that route requests with the verification header. One is enough. */
+  /** The fleet's verification rules, which route requests that have the verification header. Quorate needs only one. */
   readonly previews: readonly Rule[];
-  /** Every rule of the listener, those above included. */
+  /** Every rule of the listener, including `users` and `previews`. */
   readonly all: readonly Rule[];
 }
 
@@ -100,7 +100,9 @@ export const readGroupTargets = async (
   return { blue, green };
 };
 
-/** `null`: the rule does not send all requests to a single group. */
+/**
+ * Returns the group (blue or green) to which the rule sends all requests, or `null` if there is no single such group.
+ */
 export const routedGroupOf = (rule: Pick<Rule, 'Actions'>, targets: TargetsByGroup): GroupColor | null => {
   const used = forwardedTo(rule);
   if (used.length === 0) return null;
@@ -124,8 +126,8 @@ export const authenticates = ({ Actions = [] }: Rule): boolean =>
   Actions.some(({ Type }) => Type?.startsWith('authenticate-') === true || Type === 'jwt-validation');
 
 /**
- * Builds one forward action with equal weights for `arns`, preserving stickiness. `idle` target groups get health
- * checks but no requests.
+ * Builds a forward action with equal weights for the target groups in `arns`, and keeps the stickiness setting of the
+ * action `before`. The target groups in `idle` get weight 0, so they receive health checks but no requests.
  */
 export const forwardTo = (arns: readonly string[], before?: Action, idle: readonly string[] = []): Action => {
   const stickiness = before?.ForwardConfig?.TargetGroupStickinessConfig;

@@ -1,6 +1,8 @@
 /**
- * The conditions that keep other clients out of the verification rule, which comes before the team's own rules. ELBv2 allows a rule
- * five values: the fleet's name, by which every version finds the rule, the path, and the three here.
+ * Builds the conditions that keep clients other than the probers from matching the verification rule, which is
+ * evaluated before the team's own rules. ELBv2 allows five condition values per rule. Two are taken by the path and by
+ * the fleet's name, which every Quorate version uses to find the rule. The other three are set here: a random token,
+ * the method and the source address.
  */
 import { randomBytes } from 'node:crypto';
 import type { Rule, RuleCondition } from '@aws-sdk/client-elastic-load-balancing-v2';
@@ -9,7 +11,9 @@ import { TOKEN } from '../../prober/protocol.ts';
 
 const TOKEN_BYTES = 16;
 
-/** @param source the probers' address block; `null`: it is not known */
+/**
+ * @param source the probers' CIDR block, or `null` if it is unknown, in which case the source address is not restricted
+ */
 export const newGuards = (source: string | null): readonly RuleCondition[] => [
   {
     Field: 'http-header',
@@ -22,7 +26,10 @@ export const newGuards = (source: string | null): readonly RuleCondition[] => [
   ...(source === null ? [] : [{ Field: 'source-ip', SourceIpConfig: { Values: [source] } }]),
 ];
 
-/** The rule itself is the only store of its token, so every invocation of the controller finds the same one. */
+/**
+ * Reads the random token from the verification rule's header condition. The token is stored nowhere else, so every
+ * controller invocation finds the same one.
+ */
 export const tokenOf = (rule: Rule | undefined): string | undefined =>
   rule?.Conditions?.find(
     ({ HttpHeaderConfig }) => HttpHeaderConfig?.HttpHeaderName?.toLowerCase() === TOKEN_HEADER,

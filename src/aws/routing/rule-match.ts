@@ -3,8 +3,9 @@ import type { Rule, RuleCondition } from '@aws-sdk/client-elastic-load-balancing
 import type { VerificationRequest } from '../../prober/verification-request.ts';
 
 /**
- * The condition that limits the verification rule to the request's path. That rule comes before the team's own, so without
- * it the header would open pages that those rules block, or allow for some clients only. Empty: the path cannot be matched safely.
+ * Builds the condition that limits the verification rule to the path of the verification request. The rule is evaluated
+ * before the team's own rules. Without this condition, the verification header would give access to pages that those
+ * rules block or allow only for some clients. Returns an empty list if the path cannot be matched safely.
  */
 export const onlyPathOf = ({ path }: VerificationRequest): readonly RuleCondition[] => {
   const [pathname = ''] = path.split('?');
@@ -13,12 +14,18 @@ export const onlyPathOf = ({ path }: VerificationRequest): readonly RuleConditio
     : [];
 };
 
-/** The load balancer normalizes other paths before it matches them, and a request that misses the rule reaches the old group. */
+/**
+ * Matches paths that the load balancer leaves unchanged. It normalizes other paths before it evaluates rules, so the
+ * verification request could miss its rule and reach the old group.
+ */
 const PLAIN_PATH = /^(\/(?!\.\.?(\/|$))[\w.~-]+)*\/?$/;
-/** ELBv2's limit for a path pattern. */
+/** ELBv2's limit for the length of a path pattern, in characters. */
 const PATTERN_LENGTH_MAX = 128;
 
-/** A condition that cannot be evaluated here, such as a source address or a regular expression, counts as a match. */
+/**
+ * Whether the rule may match the verification request. A condition that cannot be evaluated here, such as a source
+ * address or a regular expression, is assumed to match.
+ */
 export const mayMatch = ({ Conditions = [] }: Rule, request: VerificationRequest): boolean =>
   Conditions.every((condition) => mayHold(condition, request));
 
@@ -43,7 +50,10 @@ const mayHold = (condition: RuleCondition, { path, headers }: VerificationReques
   }
 };
 
-/** Stands for the load balancer's address. A host pattern ends in letters or a wildcard, so it treats all addresses alike. */
+/**
+ * A placeholder for the `Host` header of a request that is sent to the load balancer's IP address. Any address will do:
+ * a host pattern ends in letters or a wildcard, so it treats all IP addresses alike.
+ */
 const ANY_ADDRESS = '10.0.0.1';
 
 const mayBeAmong = (

@@ -1,7 +1,7 @@
 /**
- * Pairs each target group in use with its counterpart in the other group. An Auto Scaling group may have several target
- * groups, for an admin port or an internal load balancer, so routing to all of them equally would send some requests to
- * the wrong port.
+ * Pairs each target group of the blue Auto Scaling group with its counterpart in the green one. A group may have
+ * several target groups, for example for an admin port or an internal load balancer. Without the pairs, a failover
+ * would forward to all of them equally and send some requests to the wrong port.
  */
 import type { TargetGroup } from '@aws-sdk/client-elastic-load-balancing-v2';
 import type { Fleet } from '../../config/fleet.ts';
@@ -18,7 +18,10 @@ export type TargetGroupPairs = ReadonlyMap<string, Readonly<Record<GroupColor, s
 interface DescribedTargets {
   /** Excludes deleted target groups, which Auto Scaling groups keep listing. */
   readonly targets: TargetsByGroup;
-  /** Empty if each group has at most one target group, because the pairing is then obvious. */
+  /**
+   * AWS's descriptions of the target groups. They are not read, and the list is empty, if each Auto Scaling group has
+   * at most one target group, because the pairing is then obvious.
+   */
   readonly described: readonly TargetGroup[];
 }
 

@@ -12,7 +12,8 @@ export const withToken = (observer: Prober, { fleet, clients }: RoutingParts): P
     ...observer,
     preview: async (request, signal) => {
       const rules = await readingOf(readRules({ fleet, clients, routing }, signal));
-      // A request without the token would be answered by the old group, so none is sent.
+      // If the rule's token cannot be read, send no verification request. Without the token it would miss the rule, and
+      // the old group would answer it.
       if (!rules.ok) return { observer: observer.name, answer: 'silent', detail: rules.error, isUnsent: true };
       const token = tokenOf(rules.value.previews[0]);
       const tokenRequest: TokenRequest = token === undefined ? request : { ...request, token };

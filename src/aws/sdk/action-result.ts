@@ -41,7 +41,10 @@ export const mutate = async (action: string, signal: AbortSignal, send: () => Pr
   }
 };
 
-/** Runs an action that depends on a fresh read. If the read fails for any reason, nothing is done. */
+/**
+ * Waits for the AWS read `reading`, then runs `act` with its result. If the read fails for any reason, `act` is not
+ * run.
+ */
 export const afterReading = async <T>(reading: Promise<T>, act: (known: T) => Promise<Result>): Promise<Result> => {
   let known: T;
   try {
@@ -66,7 +69,10 @@ export const doneIfAlready = (result: Result, code: string, message: RegExp, is:
   return done(`${is} (${refusal.code}: ${refusal.message})`);
 };
 
-/** Replaces an error's text when AWS's message does not name the cause and the fix. */
+/**
+ * Replaces the result's `detail` if AWS refused the call with the error `code`. Use it where AWS's own message does not
+ * name the cause and the fix.
+ */
 export const withExplanation = (result: Result, code: string, detail: string): Result =>
   result.refusal?.code === code ? { ...result, detail } : result;
 

@@ -1,6 +1,7 @@
 /**
- * The one place that turns an SDK error into a result. `call` wraps it in a `CallFailed` that names the action, the
- * cause and the fix. `readingOf` makes that a `Fallible`, and `recover` a value that the caller chooses.
+ * Handles SDK errors in one place. `call` wraps an SDK error in a `CallFailed`, whose message names the action, the
+ * cause and the fix. `readingOf` turns a `CallFailed` into a `Fallible` result, and `recover` replaces an expected one
+ * with a fallback value.
  */
 
 import { QuorateError } from '../../controller/errors.ts';

@@ -1,9 +1,10 @@
 /**
- * The SDK clients, made once per process. Region, endpoint and credentials come from the SDK's own environment.
+ * The SDK clients, created once per process. Region, endpoint and credentials come from the SDK's own environment.
  *
- * Two of each where it matters. `retried` is for calls that may be sent twice: reads and idempotent writes. `once` is for other
- * mutating calls: a retry may arrive after another invocation has taken the lease, and a repeated conditional write would take its own
- * first try for a lost race.
+ * Most services have two clients. The `retried` client is for calls that are safe to send twice: reads and idempotent
+ * writes. The `once` client never retries, and is for all other mutating calls. A retry of such a call could arrive
+ * after another controller invocation has taken the lease. A retried conditional write could also fail because its
+ * first attempt succeeded, which would look like a conflict with another writer.
  */
 import { AutoScalingClient } from '@aws-sdk/client-auto-scaling';
 import { CloudWatchClient } from '@aws-sdk/client-cloudwatch';
@@ -17,7 +18,10 @@ import { SSMClient } from '@aws-sdk/client-ssm';
 import type { Fleet, RuntimeSettings } from '../../config/fleet.ts';
 import { type ClientOptions, createConnections, RETRIED_ATTEMPTS } from './connections.ts';
 
-/** A probe round lasts as long as its probes. The prober's caller sets the real deadline. */
+/**
+ * The SDK's timeout for a Lambda invocation. It is only an upper bound: a prober runs as long as its probes take, and
+ * the code that invokes it sets the real deadline.
+ */
 const INVOKE_TIMEOUT_MS = 15_000;
 
 interface ServiceClients {

@@ -6,11 +6,21 @@ import { missingProfile } from '../../config/settings.ts';
 import { call, readingOf } from './call.ts';
 import { NO_PROFILE } from './failure.ts';
 
-/** A regional endpoint accepts in a few ms, or tens of ms with TLS. A full second indicates a network fault. */
+/**
+ * Timeout for opening a connection. A regional AWS endpoint accepts one in a few ms, or tens of ms with TLS, so a full
+ * second indicates a network fault.
+ */
 const CONNECT_TIMEOUT_MS = 1_000;
-/** Per attempt. Describe calls take 50-300 ms; callers set a tighter deadline for the whole call. */
+/**
+ * Timeout for each attempt of a request. Describe calls take 50-300 ms. Callers set a tighter deadline for the whole
+ * call.
+ */
 const REQUEST_TIMEOUT_MS = 3_000;
-/** The first wait is at most 0.5 s after throttling; a second one could be 1 s, and a tick must not be 2 s late (I2). */
+/**
+ * Attempts per call for clients that retry. After throttling, the SDK waits up to 0.5 s before the first retry and up
+ * to 1 s before a second. Only one retry is allowed, because the insufficient evidence rule (I2) blocks actions in a
+ * tick that is 2 s late.
+ */
 export const RETRIED_ATTEMPTS = 2;
 
 type Signing = Pick<DynamoDBClientConfig, 'region' | 'credentials'>;
@@ -45,8 +55,9 @@ interface Connections {
 }
 
 export const createConnections = (): Connections => {
-  // The agents are shared so that a mutating call reuses the connection of a recent read. A connection that died while
-  // the function was frozen would needlessly make the action's outcome unknown.
+  // All clients share the HTTP agents, so that a mutating call reuses a connection that a recent read has shown to
+  // work. A connection of its own might have died while Lambda had frozen the function, and the action's outcome would
+  // then be unknown.
   const httpAgent = new Agent({ keepAlive: true, maxSockets: 50 });
   const httpsAgent = new TlsAgent({ keepAlive: true, maxSockets: 50 });
   const signed = signing();
@@ -82,8 +93,9 @@ export const createTableClients = () => {
 type OwnedTableClients = ReturnType<typeof createTableClients>;
 
 /**
- * Early check for commands that would otherwise fail repeatedly, or only after minutes. @returns `null` if region and
- * credentials are available
+ * Checks that a region and credentials are available. Commands call this first if they would otherwise fail repeatedly,
+ * or only after minutes.
+ * @returns an error message, or `null` if both are available
  */
 export const findCredentialsProblem = async ({ once }: Pick<OwnedTableClients, 'once'>): Promise<string | null> => {
   const { region, credentials } = once.dynamo.config;

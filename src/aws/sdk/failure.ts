@@ -26,14 +26,17 @@ const THROTTLED = new Set([
   'EC2ThrottledException',
 ]);
 
-/** "Try again later" codes, documented as having no effect. They occur with and without a suffix. */
+/**
+ * Error codes that mean "try again later", and for which AWS documents that the call had no effect. AWS sends them with
+ * or without the suffix `Exception` or `Fault`.
+ */
 const BUSY = new Set([
   'ScalingActivityInProgress',
   'ResourceContention',
   'ResourceInUse',
   // Another listener rule has just taken the priority.
   'PriorityInUse',
-  // The Lambda function has not been invoked for weeks.
+  // Lambda returns the next two codes while it reactivates a function that has not been invoked for weeks.
   'CodeArtifactUserPending',
   'ResourceNotReady',
   // The function's network interface in the VPC is not ready or cannot be created.
@@ -49,7 +52,7 @@ const INACTIVE_FUNCTION_HINT = 'it was not called for weeks, and Lambda makes it
 /** The environment names a profile that does not exist. The error's message is the profile name. */
 export const NO_PROFILE = 'NoProfile';
 
-/** The request never left this machine. */
+/** Error codes that mean that the request never left this machine. */
 const UNSENT = new Set([
   NO_PROFILE,
   'ECONNREFUSED',
@@ -80,7 +83,10 @@ const CREDENTIALS_MESSAGES: Readonly<Record<string, string>> = {
   RequestExpired: EXPIRED,
 };
 
-/** `null`: the call reached AWS with valid credentials. */
+/**
+ * Returns a message for the operator if the failure is due to a missing region or to missing or expired credentials,
+ * and `null` for any other failure.
+ */
 export const credentialsMessageOf = ({ code, message }: AwsFailure): string | null => {
   if (code === NO_PROFILE) {
     return `there is no AWS profile ${message}; \`aws configure list-profiles\` lists those that there are`;
@@ -113,10 +119,16 @@ const DENIED = new Set(['AccessDenied', 'AccessDeniedException', 'UnauthorizedOp
 /** AWS's message for a denial by a resource-based policy, which no IAM permission of the caller can override. */
 const BY_RESOURCE = /explicit deny in a resource-based policy/;
 
-/** Names that the SDK gives to answers it could not understand, whatever their status. */
+/**
+ * Generic error names that the SDK uses for a response that it could not parse. Such an error does not count as a
+ * refusal by AWS, even with a 4xx status.
+ */
 const MEANINGLESS = new Set(['', 'Error', 'Unknown', 'UnknownError', 'SyntaxError', 'TypeError']);
 
-/** The few fields that SDK errors, socket errors and aborts have between them. */
+/**
+ * The fields that are read from SDK errors, socket errors and aborts. Each has a fallback, because not every kind of
+ * error has all of them.
+ */
 const ErrorShape = v.object({
   name: v.fallback(v.string(), ''),
   code: v.fallback(v.string(), ''),

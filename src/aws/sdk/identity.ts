@@ -6,11 +6,14 @@ import { createConnections, RETRIED_ATTEMPTS } from './connections.ts';
 export interface Identity {
   readonly account: string | null;
   readonly region: string | null;
-  /** Why STS did not name the account. Absent without region or credentials too, because then no other call succeeds either. */
+  /**
+   * Why STS did not return the account ID. It is also absent if the region or credentials are missing, because every
+   * other AWS call then fails too.
+   */
   readonly error?: string;
 }
 
-/** Needs no IAM permission. What cannot be determined is `null`. */
+/** Needs no IAM permission. The account or the region is `null` if it cannot be determined. */
 export const readIdentity = async (deadlineMs: number): Promise<Identity> => {
   const { options, destroy } = createConnections();
   const sts = new STSClient(options(RETRIED_ATTEMPTS));

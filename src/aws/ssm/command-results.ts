@@ -1,4 +1,7 @@
-/** The result of a command that SSM accepted: each host's own last line, or SSM's reason why there is none. */
+/**
+ * Reads the result of an SSM command on each host: the last line that the host's script printed, or SSM's status if it
+ * printed nothing.
+ */
 import { type CommandInvocation, paginateListCommandInvocations, type SSMClient } from '@aws-sdk/client-ssm';
 import type { AskedHosts } from '../../controller/ports.ts';
 import type { CommandResult, CommandStatus } from '../../core/model/observed/commands.ts';
@@ -83,10 +86,13 @@ const exitCodeOf = ({ CommandPlugins }: CommandInvocation): { readonly exitCode?
   return exitCode === undefined ? {} : { exitCode };
 };
 
-/** The agent puts what the script wrote to stderr behind this line. */
+/** The SSM agent appends a script's stderr to its output after this marker line. */
 const ERROR_MARK = '----------ERROR-------';
 
-/** The documents print their result as the last line on stdout. The kill command prints it before its evidence too. */
+/**
+ * Extracts the result, which Quorate's SSM documents print as the last line on stdout. The kill command appends
+ * diagnostic evidence, but also prints its result just before that, so everything from `EVIDENCE_MARK` on is ignored.
+ */
 const lastLineOf = ({ CommandPlugins, StatusDetails, Status }: CommandInvocation): string => {
   const lines = (CommandPlugins ?? [])
     .flatMap(({ Output }) => (Output ?? '').split(ERROR_MARK)[0]?.split(EVIDENCE_MARK)[0]?.split('\n') ?? [])

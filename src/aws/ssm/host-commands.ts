@@ -1,6 +1,7 @@
 /**
- * Sends commands to hosts, only through Quorate's own SSM documents. Each command names its target, expiry time and
- * fencing token, and the host rejects a command that does not match. A late or duplicate command is therefore harmless.
+ * Sends commands to hosts, only through Quorate's own SSM documents. Each command names its target, an expiry time and
+ * a fencing token (a number that rises with each eviction or failover). The host rejects a command that is for another
+ * target, has expired or has an outdated token. A late or duplicate command is therefore harmless.
  */
 import { SendCommandCommand, type SendCommandCommandInput } from '@aws-sdk/client-ssm';
 import type { Fleet } from '../../config/fleet.ts';
@@ -10,14 +11,20 @@ import { done, mutate, type Result, withExplanation } from '../sdk/action-result
 import type { FleetParts } from '../sdk/clients.ts';
 import { reachedMemberParameters } from './member-parameters.ts';
 
-/** SSM's smallest allowed delivery deadline. The document's own `NotAfter` is the one that counts. */
+/**
+ * The shortest delivery timeout that SSM allows. The effective deadline is the command's `NotAfter` parameter, which
+ * the script checks on the host.
+ */
 const DELIVERY_TIMEOUT_S = 30;
 
 type HostAction = Extract<Action, { kind: 'kill' | 'fence' | 'lift' | 'stop' | 'start' }>;
 
 type LabeledHostCommand = HostCommandSpec & { readonly words: readonly string[] };
 
-/** The call that `sendHostCommand` makes for a kill. `plan` prints it in shadow mode. */
+/**
+ * Builds the `SendCommand` input for a kill, as `sendHostCommand` sends it. In shadow mode, `quorate plan` prints it
+ * for the operator to run.
+ */
 export const hostCommandOf = (parts: FleetParts, act: HostAction): SendCommandCommandInput =>
   inputOf(parts, fencedCommandOf(parts.fleet, act));
 
@@ -61,7 +68,11 @@ export const askHost = async (
   return await sendCompatibly(parts, hostCommand, ['Port', 'Reached'], abortSignal);
 };
 
-/** @param newer parameters that the document of an older version lacks, so that SSM refuses the command as a whole */
+/**
+ * Sends a command. SSM rejects the whole command if the deployed document is too old to know one of the parameters, so
+ * the command is then sent again without the newer parameters.
+ * @param newer the names of the parameters that an older document may lack
+ */
 const sendCompatibly = async (
   parts: FleetParts,
   hostCommand: LabeledHostCommand,
@@ -83,7 +94,8 @@ const inputOf = (
   DocumentName: `${settings.documents}-${document}`,
   InstanceIds: [...hosts],
   TimeoutSeconds: DELIVERY_TIMEOUT_S,
-  // By default SSM stops sending after one host fails, which would leave the fence incomplete.
+  // By default SSM stops sending a command after it fails on one host. The remaining hosts would then not block the
+  // fenced member's traffic.
   MaxErrors: '100%',
   Comment: ['quorate', fleet.name, ...words].join(' ').slice(0, 100),
   Parameters: Object.fromEntries(Object.entries(parameters).map(([name, value]) => [name, [`${value}`]])),
@@ -117,7 +129,9 @@ const commandSpecOf = (fleet: Fleet, act: HostAction): HostCommandSpec => {
           InstanceId: act.target.instanceId,
           StartedBefore: Math.floor(act.startedBeforeMs),
           CaptureMs: Math.floor(fleet.policy.captureMs),
-          // A document that lacks this parameter refuses the command, which must never be repeated without it.
+          // `IfSilentAt` makes the host kill the process only if it is unresponsive at that time. An older document
+          // rejects the parameter. The command must then never be resent without it, because the kill would be
+          // unconditional.
           ...(act.ifSilentAtMs !== undefined && { IfSilentAt: Math.ceil(act.ifSilentAtMs) }),
         },
       };

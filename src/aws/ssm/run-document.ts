@@ -21,10 +21,13 @@ export interface DocumentRun {
   readonly signal?: AbortSignal;
 }
 
-/** SSM's smallest delivery deadline. */
+/** The shortest delivery timeout that SSM allows, in seconds. */
 export const DELIVERY_S = 30;
 const POLL_MS = 1_000;
-/** Covers delivery, execution on the host, and reporting. */
+/**
+ * How long to wait for the results after sending the command. This covers its delivery, its execution on the host, and
+ * the agent's response to SSM.
+ */
 const WAIT_TIMEOUT_MS = 45_000;
 
 /** @returns each host's status, once all have finished or the wait has ended. @throws CallFailed, UnusableResponse */

@@ -27,10 +27,16 @@ import { createNotes } from './notes-items.ts';
 import { packed, unpacked } from './packed-text.ts';
 import { ofTable } from './table-call.ts';
 
-/** A write takes 5-10 ms. A tick that waits longer than this for its row should take no action. */
+/**
+ * Deadline for one read or write of the fleet's state row. A write normally takes 5-10 ms, and a tick that has waited
+ * longer than this deadline should take no action.
+ */
 const STORE_DEADLINE_MS = 2_000;
 
-/** The lease holder writes at most once a second, so a second attempt almost always succeeds. */
+/**
+ * How often to try adding an operator's command when the row changes between the read and the conditional write. The
+ * controller writes the row at most once a second, so a second attempt almost always succeeds.
+ */
 const ADD_COMMAND_ATTEMPTS = 5;
 
 interface StoreParts {
@@ -45,7 +51,11 @@ export const createDynamoStore = ({ table, clients: { once, retried } }: StorePa
     const item = await ofTable(table, read);
     return item === null ? EMPTY_ROW : rowOf(fleet, columnsOf(item));
   };
-  /** @returns whether the condition held. @throws StoreUnavailable when that is not known. */
+  /**
+   * Makes a conditional write.
+   * @returns whether the condition held, and so whether the row was changed
+   * @throws StoreUnavailable when the outcome is unknown
+   */
   const update = async (
     { dynamo }: TableClients['once'],
     fleet: string,
@@ -109,7 +119,10 @@ const REGISTER = {
   update: 'SET #watcherId = :id, #watcherSinceMs = :sinceMs ADD #version :one',
 };
 
-/** Must touch no other attributes, because the IAM permission to pause covers only these (docs/security.md). */
+/**
+ * Builds the update for `quorate pause` and `quorate resume`. It must write only `pause` and `version`, because the IAM
+ * permission to pause covers no other attributes (docs/security.md).
+ */
 const pauseOf = (pause: Pause | null, expectedVersion: number | undefined): StateRowUpdate => ({
   ...(expectedVersion !== undefined && { onlyIf: '#version = :expected' }),
   update: `${pause === null ? 'REMOVE #pause' : 'SET #pause = :pause'} ADD #version :one`,

@@ -1,4 +1,4 @@
-/** Items of the state table, one request each. */
+/** Reads and updates single items of the DynamoDB state table, with one request each. */
 import {
   type AttributeValue,
   ConditionalCheckFailedException,
@@ -28,7 +28,10 @@ interface ItemUpdate {
   readonly update: string;
   /** Values that neither expression uses are not sent, because DynamoDB would reject them. */
   readonly values: Readonly<Record<string, AttributeValue | string | number | undefined>>;
-  /** Return the updated item. The IAM permission to pause does not allow this (infra/stack/roles.yml). */
+  /**
+   * Makes DynamoDB return the updated item. The restricted IAM permission for `quorate pause` does not allow this
+   * (infra/stack/roles.yml).
+   */
   readonly isTold?: true;
 }
 
@@ -45,7 +48,10 @@ export const readItem = async (
   return Item;
 };
 
-/** @returns `refused`: the condition does not hold. @throws CallFailed */
+/**
+ * @returns `refused` if the `onlyIf` condition does not hold
+ * @throws CallFailed
+ */
 export const changeItem = async (
   dynamo: Pick<DynamoDBClient, 'send'>,
   itemKey: ItemKey,

@@ -1,6 +1,7 @@
 /**
- * Notes: one item per fleet and topic. The keys share the history's prefix, so that the same read permission covers
- * both. DynamoDB deletes an item by its `ttl` 90 days after the last write.
+ * Stores notes: data that is safe to lose, such as the last doctor result, in one item per fleet and topic. The keys
+ * have the same prefix as the incident history, so that one IAM read permission covers both. DynamoDB deletes an item
+ * by its `ttl` 90 days after the last write.
  */
 import type { DynamoDBClient } from '@aws-sdk/client-dynamodb';
 import type { Notes, Topic } from '../../controller/ports.ts';

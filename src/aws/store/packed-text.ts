@@ -6,16 +6,17 @@ import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { AttributeValue } from '@aws-sdk/client-dynamodb';
 
 /**
- * Each member's state lists all members. For 1,000 members that is 27 MB, or 0.3 MB compressed, of the 0.4 MB item
- * limit. Anything larger was not written by Quorate.
+ * The maximum size of a text after decompression. The largest state is that of 1,000 members, each with a list of all
+ * members: 27 MB, which compresses to 0.3 MB and just fits DynamoDB's 0.4 MB item limit. Anything larger was not
+ * written by Quorate.
  */
 const LENGTH_MAX = 32 * 1024 * 1024;
 
 export const packed = (text: string): AttributeValue => ({ B: deflateRawSync(text) });
 
 /**
- * @returns the text. Any other value is returned unchanged, so that validation rejects it instead of treating it as
- * absent.
+ * @returns the decompressed text. A value that is neither text nor valid compressed data is returned unchanged, so that
+ * validation rejects it instead of treating it as absent.
  */
 export const unpacked = (value: AttributeValue): unknown => {
   if (value.B === undefined) return value.S ?? value;

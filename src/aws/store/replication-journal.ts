@@ -5,14 +5,14 @@ import { call, readingOf, within } from '../sdk/call.ts';
 import { readItem } from './items.ts';
 import type { ReplicationTable } from './replication-row.ts';
 
-/** 380 KB take 50 ms. */
+/** Deadline for reading or writing one journal item. An item of 380 KB takes 50 ms. */
 const ITEM_DEADLINE_MS = 3_000;
-/** No failover takes a day. */
+/** Journal items expire one day after they are written, which is longer than any failover takes. */
 const RETENTION_S = 86_400;
 
 /**
- * Journal keys share the replication row's prefix, so that one condition in the replication function's role covers
- * both.
+ * Journal keys begin with `courier#`, like the key of the session replication item, so that one IAM condition in the
+ * replication function's role covers both.
  */
 export const createReplicationJournal = (
   { table, fleet, clients }: ReplicationTable,

@@ -19,7 +19,10 @@ export const readReplicationReport = async (
   return await readReport(parts, `courier#${parts.fleet}`, kind, signal);
 };
 
-/** Tells jobs up to `job` to end. It can be repeated, and never lowers the number. */
+/**
+ * Tells all session replication jobs with a number up to `job` to end. The call is idempotent, and never lowers the
+ * stored `endJob`.
+ */
 export const endJob = async (
   { table, fleet, clients }: ReplicationTable,
   job: number,

@@ -15,7 +15,8 @@ import { changeItem, type Item, readItem, type TableClients } from './items.ts';
 import { packed, unpacked } from './packed-text.ts';
 
 /**
- * A write takes 5-10 ms. An invocation that waits longer than `HELD_MS` for its row writes nothing to the new group.
+ * Deadline for one read or write of the session replication item. A write normally takes 5-10 ms. An invocation that
+ * cannot write the item for `WRITE_LEASE_MS` (sessions/replication/claim.ts) stops copying sessions to the new group.
  */
 export const ROW_DEADLINE_MS = 2_000;
 

@@ -13,7 +13,10 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { ObjectReadResult, SnapshotBucket, SnapshotObject } from '../../sessions/replication/ports.ts';
 import { CallFailed, call, pagesOf, readingOf, slicesOf, within } from '../sdk/call.ts';
 
-/** A 4 MB object takes some 100 ms through a gateway endpoint. The deadline covers three attempts with backoff. */
+/**
+ * Deadline for reading or writing one S3 object, long enough for three attempts with backoff. A 4 MB object normally
+ * takes some 100 ms through a gateway endpoint.
+ */
 const OBJECT_DEADLINE_MS = 20_000;
 const LIST_DEADLINE_MS = 10_000;
 const ATTEMPTS = 3;
@@ -73,7 +76,8 @@ const get = async (client: S3Client, command: GetObjectCommand, key: string): Pr
   };
   try {
     const { bytes, SSEKMSKeyId } = await call('s3:GetObject', read());
-    // Without this check, write access to the bucket would be enough to create sessions.
+    // Accept only objects that are encrypted with the configured KMS key. Otherwise anyone with write access to the
+    // bucket could plant a snapshot with forged sessions.
     return SSEKMSKeyId === key
       ? { ok: true, value: Buffer.from(bytes) }
       : { ok: false, error: 'it is not encrypted with the key of the fleets file' };

@@ -1,6 +1,6 @@
 /**
- * The state table item that holds the snapshot report. Its key shares the replication row's prefix, so that one
- * condition in the replication function's role covers both.
+ * The state table item that holds the status of the fleet's session snapshots. Its key begins with `courier#`, like the
+ * key of the session replication item, so that one IAM condition in the replication function's role covers both.
  */
 
 import { SnapshotReport } from '../../core/model/observed/failover.ts';
@@ -22,7 +22,8 @@ export const readSnapshotReport = async (
 ): Promise<Fallible<SnapshotReport | null>> => await readReport(parts, keyOf(parts.fleet), SNAPSHOT_REPORT, signal);
 
 export const createSnapshotRow = ({ table, fleet, clients }: ReplicationTable): SnapshotRow => {
-  // One attempt only: a retry would mistake its own first write for another invocation's.
+  // Use the client without retries. If the first write succeeded but its response was lost, a retry would fail its
+  // condition as if another invocation had claimed the item.
   const write = async (change: Parameters<typeof changeItem>[2]) =>
     await readingOf(changeItem(clients.once.dynamo, { table, pk: keyOf(fleet) }, change, within(ROW_DEADLINE_MS)));
   return {

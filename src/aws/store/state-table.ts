@@ -4,7 +4,7 @@ import { call, isAbsent, pagesOf, recover, within } from '../sdk/call.ts';
 import { ofTable } from './table-call.ts';
 
 const PREFIX = 'fleet#';
-/** The table is small: one row per fleet, and a few for session replication. */
+/** Deadline for scanning the whole table. The table is small: one row per fleet, and a few for session replication. */
 const DEADLINE_MS = 3_000;
 
 /** Lists the fleets that have a row, so that all can be paused while Lambda is down. @throws StoreUnavailable */

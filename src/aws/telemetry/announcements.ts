@@ -1,4 +1,7 @@
-/** Announces that users are about to be moved to another cluster, and that they were: for client programs and support staff. */
+/**
+ * Builds the events that announce a failover's traffic switch, one before it and one after it. They are meant for
+ * client programs and support staff.
+ */
 
 import type { TickReport } from '../../controller/ports.ts';
 import { doubtAboutCopy } from '../../core/failover/copy-problems.ts';
@@ -7,7 +10,11 @@ import type { ReplicationReport } from '../../core/model/observed/failover.ts';
 import type { Failover } from '../../core/model/stored/failover.ts';
 import type { EventDetail, QuorateEvent } from './event-schemas.ts';
 
-/** The switch is requested one tick after it is decided, and `drain` begins when the load balancer shows the change. */
+/**
+ * The event that is sent when each failover phase begins. `UsersMoving` precedes the traffic switch, because the switch
+ * is requested one tick after the `switch` phase begins. The `drain` phase begins once the load balancer shows the new
+ * routing.
+ */
 const EVENT_BY_PHASE = { switch: 'UsersMoving', drain: 'UsersMoved' } as const;
 
 export const announcements = (report: TickReport): readonly QuorateEvent[] => {
@@ -23,7 +30,8 @@ const detailOf = ({ fleet, atMs, mode, carried }: TickReport, failover: Failover
   const { fence, from, to } = failover;
   const replication = sessionsOf(carried, fence);
   const loggedOut = loggedOutBy(replication, isRestoring(failover));
-  // After a loss of quorum even a complete copy lacks the sessions that only the failed members held, and nothing counts those.
+  // After a loss of quorum, even a completed session replication lacks the sessions that only the failed members held.
+  // Their number is unknown, so the event must not claim that nobody is logged out.
   const isUncertain =
     doubtAboutCopy(failover, replication) !== null || (loggedOut === 'nobody' && failover.begunBy === 'loss');
   return {
@@ -38,13 +46,14 @@ const detailOf = ({ fleet, atMs, mode, carried }: TickReport, failover: Failover
   };
 };
 
-/** Returns the replication report only if it belongs to this job. */
+/** Returns the session replication report only if it belongs to the failover with the number `fence`. */
 export const sessionsOf = (carried: ReplicationReport | null, fence: number): ReplicationReport | null =>
   carried?.job === fence ? carried : null;
 
 /**
- * Considers users whose session is stored in the cluster, except for sessions that were about to expire. Users who
- * logged in after the latest snapshot are logged out, even if the whole snapshot was restored.
+ * Determines who is logged out by the failover: nobody, some users or everybody. Only sessions that are stored in the
+ * cluster and not about to expire are considered. A restore from a snapshot never gives `nobody`, because users who
+ * logged in after the snapshot lose their sessions.
  */
 const loggedOutBy = (
   replication: ReplicationReport | null,

@@ -62,7 +62,10 @@ const readSources = async (
   );
 };
 
-/** Two statistics of one metric are billed as one metric. `HTTPCode_ELB_5XX_Count` has no dimension `TargetGroup`. */
+/**
+ * The CloudWatch metric and statistic of each series. `TargetResponseTime` is read with two statistics, which are
+ * billed as one metric. `HTTPCode_ELB_5XX_Count` exists only per load balancer, not per target group.
+ */
 const SERIES = {
   requests: ['RequestCount', 'Sum'],
   targetErrors: ['HTTPCode_Target_5XX_Count', 'Sum'],
@@ -100,7 +103,7 @@ const readCounts = async (
     'cloudwatch:GetMetricData',
     clients.retried.cloudWatch.send(command, { abortSignal }),
   );
-  // A series that failed looks like one without errors.
+  // Reject a partial response, because an error series that CloudWatch failed to return would look like zero errors.
   if (results.filter(({ StatusCode }) => StatusCode === 'Complete').length < queries.length) {
     throw new UnusableResponse('CloudWatch returned only part of the metrics');
   }
@@ -117,14 +120,16 @@ const readCounts = async (
     for (const { series, value } of points.filter((point) => point.fromMs === fromMs)) {
       sums.set(series, (sums.get(series) ?? 0) + value);
     }
-    // CloudWatch omits a count of 0 errors. Only the request count shows that the minute was reported at all.
+    // Skip a minute that has no request count, because CloudWatch has no data for it. A missing error count does not
+    // show that, since CloudWatch also omits a count of 0 errors.
     return sums.has('requests') ? [countsOf(fromMs, (series) => sums.get(series) ?? 0)] : [];
   });
 };
 
 const countsOf = (fromMs: number, sum: (series: keyof typeof SERIES) => number): BalancerCounts => {
   const [requests, responses] = [sum('requests'), sum('responses')];
-  // Other services may share the load balancer. Its own errors count only as far as this group left requests unanswered.
+  // The load balancer's own 5xx responses may belong to other services that share it. Attribute to this group at most
+  // as many as the group has requests without a response.
   const unanswered = Math.min(sum('balancerErrors'), Math.max(0, requests - responses));
   return {
     fromMs,

@@ -32,7 +32,10 @@ const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   return [{ name: 'FailoverStarted', detail }];
 };
 
-/** Each phase is announced when it begins: `switch` before users move, `drain` after that. */
+/**
+ * Emits `FailoverStepped` when a failover phase begins. The event for `switch` precedes the traffic switch, and the
+ * event for `drain` follows it.
+ */
 const phaseEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { failover, failoverBefore } = report;
   if (failover === null) return [];
@@ -54,7 +57,7 @@ const phaseEvents = (report: TickReport): readonly QuorateEvent[] => {
   ];
 };
 
-/** `null`: the action is not part of a failover. */
+/** Builds the event for one action of a failover, or returns `null` if no failover is in progress. */
 export const failoverActionEvent = (
   report: TickReport,
   act: Action,

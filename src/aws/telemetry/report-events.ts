@@ -12,7 +12,7 @@ import { postsOf } from '../../views/posts.ts';
 import type { QuorateEvent } from './event-schemas.ts';
 import { failoverActionEvent, failoverEvents } from './failover-events.ts';
 
-/** @param reportedBlocks keys of the blocks that were already reported */
+/** @param reportedBlocks keys of the safety rule blocks for which an `ActHeld` event was already sent */
 export const eventsOf = (report: TickReport, reportedBlocks: readonly string[]): readonly QuorateEvent[] => [
   ...report.changes.map((change) => changeEvent(report, change)),
   ...startEvents(report),
@@ -27,7 +27,10 @@ export const eventsOf = (report: TickReport, reportedBlocks: readonly string[]):
 
 export const blockKeysOf = (report: TickReport): readonly string[] => blocksOf(report.plan).map(keyOf);
 
-/** Keys of the blocks that another invocation reported, according to the state row. */
+/**
+ * Keys of the safety rule blocks that the stored state had before this tick. An earlier controller invocation has
+ * already sent their events.
+ */
 export const reportedBlockKeysOf = ({ heldBefore = [] }: TickReport): readonly string[] => heldBefore.map(keyOf);
 
 const commonFieldsOf = ({ fleet, atMs, mode }: TickReport) => ({ fleet, atMs, mode });
@@ -53,7 +56,8 @@ const changeEvent = (report: TickReport, change: Change): QuorateEvent => {
 };
 
 /**
- * `EvictionStarted` and `MemberEvicted` are detected by comparing a stored time with the tick's, so they need no state.
+ * Emits `EvictionStarted` in the tick whose time equals the eviction's stored start time, so no record of sent events
+ * is needed. `MemberEvicted` is detected in the same way.
  */
 const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   const { inFlight, plan } = report;
@@ -68,7 +72,10 @@ const startEvents = (report: TickReport): readonly QuorateEvent[] => {
   return [{ name: 'EvictionStarted', detail }];
 };
 
-/** An eviction that ends in a restart ends in the tick that finds its member gone. */
+/**
+ * Emits `MemberEvicted` in the tick that finds the member gone from the cluster. If the member is to be restarted, its
+ * eviction ends in that same tick, so the evictions that have just ended are searched too.
+ */
 const evictedEvents = (report: TickReport): readonly QuorateEvent[] =>
   [
     ...evictionsFrom(report).filter(({ evictedAtMs }) => evictedAtMs === report.atMs),
@@ -92,7 +99,8 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
   if (plan.kind !== 'act' || outcome?.kind !== 'acted') return [];
   return outcome.outcomes.flatMap((one, index): QuorateEvent[] => {
     const act = plan.acts[index];
-    // A kill that the host decides on is not yet a step. If the host performs it, an eviction starts.
+    // A conditional kill (`ifSilentAtMs`), which the host performs only if the process is still unresponsive, is not an
+    // eviction step. An eviction starts only if the host does kill the process.
     if (act === undefined || act.kind === 'ask' || 'ifSilentAtMs' in act) return [];
     const ofFailover = evictions.length === 0 ? failoverActionEvent(report, act, one) : null;
     if (ofFailover !== null) return [ofFailover];
@@ -113,7 +121,8 @@ const stepEvents = (report: TickReport): readonly QuorateEvent[] => {
 };
 
 const endedIn = (report: TickReport): readonly Eviction[] => {
-  // An eviction that was cancelled in the tick that decided it was never in flight.
+  // Compare with the evictions from before this tick. An eviction that was decided and cancelled within this tick is
+  // not among them, and so gets no end event.
   const { inFlightBefore: inFlight, finishingBefore: finishing } = report;
   const before = evictionsFrom({ inFlight, finishing });
   const left = evictionsFrom(report);
@@ -195,7 +204,7 @@ const SEVERITIES = {
   advice: 'info',
 } as const;
 
-/** Emitted once per member, when the shortage is forecast. */
+/** Emits `MemoryRunsOut` once per member, in the tick that first predicts that the member will run out of memory. */
 const memoryEvents = (report: TickReport): readonly QuorateEvent[] =>
   report.nodes.flatMap(({ instanceId, address, shortage, because }): QuorateEvent[] =>
     shortage !== undefined && report.changes.some((change) => change.instanceId === instanceId)
@@ -223,7 +232,8 @@ const blockEvents = (report: TickReport, told: readonly string[]): readonly Quor
     }));
 
 /**
- * The key omits the reason, which may contain a count of seconds. Each block thus produces one event, not one per tick.
+ * Identifies a safety rule block by its rule and instance. The reason is left out because it may contain a number of
+ * seconds that changes, which would cause a new event in every tick.
  */
 const keyOf = ({ rail, instanceId }: { rail: string; instanceId: string | null }): string =>
   `${rail} ${instanceId ?? ''}`;

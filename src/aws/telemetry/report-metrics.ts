@@ -17,9 +17,15 @@ export interface MetricsTally {
   readonly holds: number;
   /** At least one tick evaluated the fleet's health. */
   readonly hasSeen: boolean;
-  /** One for each tick, the newest last; PutMetricData takes 150 values of one metric. */
+  /**
+   * The duration of each tick, the newest last. At most 150 are kept, which is PutMetricData's limit for the values of
+   * one metric.
+   */
   readonly tickMs: readonly number[];
-  /** The longest time from a tick's due time to its observation; 0 if no tick closely followed another. */
+  /**
+   * The longest delay from the time a tick was due until it observed the fleet. Delays of `GAP_MS` or more are ignored,
+   * and the value is 0 if there was no other.
+   */
   readonly delayMs: number;
   /** When the next tick is due. Not reset when metrics are sent. */
   readonly dueAtMs: number | null;
@@ -28,7 +34,10 @@ export interface MetricsTally {
 const NOTHING = { actsStarted: 0, holds: 0, hasSeen: false, tickMs: [], delayMs: 0 };
 export const EMPTY_TALLY: MetricsTally = { ...NOTHING, dueAtMs: null };
 const TICKS_MAX = 150;
-/** A longer delay is a gap between invocations, and does not count as a late tick. */
+/**
+ * A tick that starts at least this long after it was due is not counted as late. Such a delay is a gap between two
+ * controller invocations.
+ */
 const GAP_MS = 30_000;
 
 export const tallied = (tally: MetricsTally, report: TickReport): MetricsTally => {
@@ -46,7 +55,10 @@ export const tallied = (tally: MetricsTally, report: TickReport): MetricsTally =
 /** Resets the tally after its metrics were sent. */
 export const emptied = ({ dueAtMs }: MetricsTally): MetricsTally => ({ ...NOTHING, dueAtMs });
 
-/** Counts the calls that were made, whatever their outcome. Snapshots are excluded because they change nothing. */
+/**
+ * Counts the actions that the tick sent to AWS, whether or not they succeeded. Taking a session snapshot is not
+ * counted, because it does not change the fleet.
+ */
 export const actionsStartedIn = ({ outcome }: TickReport): number =>
   outcome?.kind === 'acted'
     ? outcome.outcomes.filter(({ kind, outcome: how }) => kind !== 'keep' && how !== 'skipped' && how !== 'deferred')
@@ -54,16 +66,17 @@ export const actionsStartedIn = ({ outcome }: TickReport): number =>
     : 0;
 
 /**
- * Without its table (I6) Quorate can neither act nor notify, so the `blind` alarm must fire. An empty group needs no
- * evaluation.
+ * Whether this tick counts for the `Heartbeat` metric, which the `blind` alarm watches. It does not count if the
+ * cluster's health is unknown, unless the group is scaled to zero and so has nothing to evaluate. It never counts while
+ * the state store rule (I6) blocks actions, because without its table Quorate can neither act nor notify.
  */
 const canEvaluate = ({ cluster, plan, isScaledToZero }: TickReport): boolean =>
   blocksOf(plan).every(({ rail }) => rail !== 'I6') &&
   (isScaledToZero === true || (cluster.condition !== 'Blind' && cluster.condition !== 'Unknown'));
 
 /**
- * Quorum is lost, or one more failure would lose it. A complete fleet is excluded, because a fleet of two is always one
- * failure away.
+ * Whether quorum is lost, or one more member failure would lose it. A fleet with all its expected members never counts
+ * as at risk, because otherwise a fleet of two always would.
  */
 const isAtRisk = ({ cluster: { condition, core }, seats }: TickReport): boolean =>
   condition !== 'Blind' && core.length < seats && core.length <= quorumOf(seats);

@@ -24,21 +24,39 @@ import {
 } from './report-events.ts';
 import { actionsStartedIn, EMPTY_TALLY, emptied, type MetricsTally, metricsOf, tallied } from './report-metrics.ts';
 
-/** Short, because the next tick waits for these parallel calls. */
+/**
+ * Deadline for sending a tick's events, metrics and incident record, which are sent in parallel. It is short because
+ * the next tick waits for them.
+ */
 const SEND_DEADLINE_MS = 1_000;
-/** Custom metrics are also billed per call, and alarms evaluate whole minutes. */
+/**
+ * How often metrics are sent while nothing changes. Sending them more often would cost more, because each call is
+ * billed, and alarms evaluate only whole minutes.
+ */
 const METRICS_EVERY_MS = 60_000;
-/** For a fleet that ticks once a minute. Its missing-heartbeat alarm also waits longer (infra/stack/alarms.cjs). */
+/**
+ * How often metrics are sent for a fleet in low-cost mode, which ticks once a minute. The missing-heartbeat alarm of
+ * such a fleet waits correspondingly longer (infra/stack/alarms.cjs).
+ */
 const FRUGAL_METRICS_EVERY_MS = 300_000;
-/** An invocation may begin a moment before its minute. */
+/**
+ * Subtracted from the metrics interval in low-cost mode. A scheduled invocation may start slightly early, and would
+ * otherwise leave the metrics to the next one, a minute later.
+ */
 const EARLY_MS = 5_000;
 /** Maximum entries per PutEvents request. */
 const EVENTS_PER_CALL = 10;
-/** Unsent events are queued for later ticks. On overflow the oldest are dropped. */
+/** The maximum number of unsent events that are queued for later ticks. On overflow the oldest are dropped. */
 const UNSENT_MAX = 200;
-/** A failed channel is skipped for this long, so that it does not slow down every tick. */
+/**
+ * After sending events, messages, metrics or incident records has failed, that kind is not sent for this long, so that
+ * the failure does not slow down every tick.
+ */
 const BACKOFF_MS = 10_000;
-/** After this long a block is reported again, because another invocation may have cleared it in the meantime. */
+/**
+ * How long after its last tick this process trusts its own memory of which safety rule blocks were reported. After a
+ * longer gap it uses the stored state instead, because another invocation may have run ticks in the meantime.
+ */
 const REPORTED_BLOCKS_TTL_MS = 30_000;
 
 interface AwsReporterParts {
@@ -93,7 +111,8 @@ const createEvents = (parts: AwsReporterParts): SendTickReport => {
     const events = eventsOf(report, isRecent ? (lastReported?.holds ?? []) : reportedBlockKeysOf(report));
     lastReported = { atMs: report.atMs, holds: blockKeysOf(report) };
     await Promise.all([
-      // A message's lines are printable already, and must stay separate lines.
+      // Messages do not go through `printableIn`, which would remove their line breaks. Their lines are already free of
+      // control characters.
       sendMessages(messageEvents(report, sender), signal),
       sendEvents(events.map(printableIn), signal),
     ]);
@@ -129,7 +148,10 @@ const entryOf = (
   Detail: JSON.stringify(detail),
 });
 
-/** An operator waits for the result, and retries on failure. */
+/**
+ * Deadline for sending a single test or advice message. An operator waits for the result of a test, and repeats it on
+ * failure.
+ */
 const TEST_DEADLINE_MS = 5_000;
 
 const sendOne = async (
@@ -145,7 +167,10 @@ const sendOne = async (
   throwIfRefused((await call('events:PutEvents', sent)).Entries ?? []);
 };
 
-/** With stage, region and account, a command reaches this deployment or none, whatever the folder and the credentials. */
+/**
+ * Builds the CLI flags for the commands that a notification suggests. They name the stage, region and account, so that
+ * a pasted command reaches this deployment or fails, whatever the operator's working directory and credentials.
+ */
 const senderOf = (fleet: string, { target, eventBus }: RuntimeSettings): Sender => {
   // The bus is named after its stage (infra/stack/notifications.yml).
   const stage = target?.stage ?? /^quorate-(.+)$/.exec(eventBus)?.[1] ?? 'prod';

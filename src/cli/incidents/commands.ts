@@ -20,7 +20,10 @@ const withSourceOptions = (command: Command): Command =>
     .option('--to <time>', 'end of the period')
     .option('--recordings <where>', "a folder or s3://BUCKET (default: the deployment's)");
 
-/** A recording file needs no AWS, and neither does a local store unless its recordings are in a bucket. */
+/**
+ * Resolves the global options, and checks the AWS credentials only if the command will call AWS. It will not when it
+ * reads a recording file, or when both the state store and the recordings are on this machine.
+ */
 const optionsFor = async (
   { optionsOf, offlineOptionsOf }: Run,
   subject: string | undefined,
@@ -57,7 +60,8 @@ export const addIncidentCommands = (program: Command, run: Run): void => {
       if (profile !== tolerances && existsSync(subject)) {
         throw new WrongUsage(`--profile is ${PROFILE_NAMES.join(', ')}, not ${profile}`);
       }
-      // For every other command, and with any other name, `--profile` is an AWS profile.
+      // `--profile` normally names an AWS profile. Here it named a Quorate policy profile, so the global option is
+      // cleared to keep it from the AWS SDK.
       if (tolerances !== undefined) program.setOptionValue('profile', undefined);
       const { replay } = await import('./replay.ts');
       setExit(await replay({ ...(await optionsFor(run, subject, own)), ...own, subject, tolerances }, terminal));

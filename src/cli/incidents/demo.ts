@@ -49,7 +49,8 @@ export const demo = async (options: DemoOptions, terminal: Terminal): Promise<Ex
 };
 
 /**
- * The HTML report lists every event. The terminal output omits booting replacements, failover phases and housekeeping.
+ * Whether the terminal output shows an event. It omits members that the incident did not affect (such as booting
+ * replacements), failover phases and Auto Scaling housekeeping. The HTML report lists every event.
  */
 const isNotable = ({ type, name, instanceId }: TimelineEvent, report: IncidentReport): boolean => {
   if (type === 'member') {
@@ -58,7 +59,10 @@ const isNotable = ({ type, name, instanceId }: TimelineEvent, report: IncidentRe
   return type !== 'failover' && !['suspend', 'unsuspend', 'markHealthy'].includes(name);
 };
 
-/** Some actions repeat: a fence, for example, is sent again for every new member. */
+/**
+ * Whether the same action was already taken for the same instance. For example, the command that fences a member
+ * (blocks its traffic on its peers) is sent again whenever a new member joins.
+ */
 const isRepeated = (event: TimelineEvent, earlier: readonly TimelineEvent[]): boolean =>
   event.type === 'action' &&
   earlier.some(({ name, instanceId }) => name === event.name && instanceId === event.instanceId);
@@ -68,7 +72,8 @@ const timelineLines = (report: IncidentReport, terminal: Terminal): readonly str
     .filter((event) => isNotable(event, report))
     .filter((event, index, all) => !isRepeated(event, all.slice(0, index)))
     .flatMap(({ atMs, type, instanceId, text }) => {
-      // Action details contain command ids and ARNs, which only the HTML report has room for.
+      // Removes the details in parentheses from an action's text. They contain command ids and ARNs, which only the
+      // HTML report has room for.
       const brief = type === 'action' ? text.replace(/ \(.*\)\.$/, '.') : text;
       const what = instanceId === null ? brief : `${instanceId} ${brief}`;
       const lines = labelled(offset(atMs, report.summary.startedAtMs), what, 13);

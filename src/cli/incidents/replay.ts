@@ -12,7 +12,7 @@ import { EXIT, type Exit, paint, type Terminal } from '../shared/terminal.ts';
 import { openRecording, type SourceOptions } from './sources.ts';
 
 export interface ReplayOptions extends SourceOptions {
-  /** If undefined, the recorded policy is used. */
+  /** The policy profile to replay with. If undefined, the replay uses the policy that is stored in the recording. */
   readonly tolerances: ProfileName | undefined;
 }
 

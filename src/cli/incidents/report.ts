@@ -43,7 +43,8 @@ export const report = async (options: ReportOptions, terminal: Terminal): Promis
     throw new WrongUsage(`${path} is the recording itself: choose another file with --out`);
   }
   const file = await save(path, await contentOf(data, segments, format));
-  // Only JSON output includes the whole report, and sanitising all of its text takes time.
+  // `printResult` sanitises all text that it is given, which is slow for a whole report. The report is therefore passed
+  // only with `--json`, which prints it.
   printResult(terminal.isJson === true ? { ...data, file } : {}, terminal, () => [
     ...summaryLines(data, terminal),
     `${(format === 'recording' ? 'recording' : 'report').padEnd(11)}${file}`,
@@ -61,7 +62,8 @@ const contentOf = async (
 };
 
 export const renderHtmlReport = async (data: IncidentReport): Promise<string> => {
-  // Browsers normalise line endings before they hash a script, and a checkout on Windows may have changed them.
+  // Line endings are converted to LF, because a checkout on Windows may have CRLF. Browsers hash a script with LF
+  // endings, and that hash must match the one in the page's content security policy.
   const asset = async (name: string): Promise<string> =>
     (await readFile(join(HOME, 'assets/report', name), 'utf8')).replaceAll('\r\n', '\n');
   const styles = await Promise.all(['page.css', 'timeline.css', 'media.css'].map(asset));

@@ -30,9 +30,12 @@ export interface SourceOptions extends GlobalOptions {
   readonly recordings?: string;
 }
 
-/** A report shows this much before the start of an incident and after its recovery. */
+/** By default, a report begins this long before the incident starts, and ends this long after the fleet recovers. */
 const MARGIN_MS = 60_000;
-/** An incident stays open this long after recovery, so a time within this period still selects it. */
+/**
+ * An incident stays open for this long after the fleet has recovered. A time given on the command line still selects
+ * the incident if it falls within that period.
+ */
 const INCIDENT_QUIET_PERIOD_MS = 300_000;
 
 /** @throws WrongUsage, StoreUnavailable, RecordingRefused; reading the source throws the same. */
@@ -99,7 +102,8 @@ const findIncident = async (options: SourceOptions, fleet: string, nowMs: number
   const atMs = subject === 'latest' ? nowMs : parseTime('INCIDENT', subject);
   const { store, close } = await openStore(options.store, false);
   try {
-    // A time given without seconds may fall just before the intended incident.
+    // The search begins a minute after the given time, because a time typed without seconds may fall just before the
+    // start of the intended incident.
     const found = await lastStartedBefore(store, fleet, Math.min(nowMs, atMs + MARGIN_MS));
     const isMatch =
       found !== undefined && (subject === 'latest' || atMs <= (endOf(found) ?? nowMs) + INCIDENT_QUIET_PERIOD_MS);
@@ -115,13 +119,13 @@ const findIncident = async (options: SourceOptions, fleet: string, nowMs: number
 };
 
 /**
- * The history has one item per day, and each read has a deadline of a few seconds, so the search goes backwards a few
- * days at a time.
+ * How much of the incident history one store request covers while searching backwards. The history has one item per day
+ * and each request times out after a few seconds, so the whole history is not requested at once.
  */
 const SEARCH_STEP_MS = 3 * DAY_MS;
 
 const lastStartedBefore = async (store: StateStore, fleet: string, atMs: number): Promise<Incident | undefined> => {
-  // The state holds a newer version of the ongoing incident than the history does.
+  // The fleet's state is checked first, because it holds a newer version of the ongoing incident than the history does.
   const current = (await store.load(fleet)).state?.incident;
   if (current !== undefined && current.sinceMs <= atMs) return current;
   for (let toMs = atMs; toMs > atMs - RETENTION_DAYS * DAY_MS; toMs -= SEARCH_STEP_MS) {
@@ -132,8 +136,9 @@ const lastStartedBefore = async (store: StateStore, fleet: string, atMs: number)
 };
 
 /**
- * Yields the stored segments of a period, followed by the scope. An incident without segments still produces a report,
- * from the history alone.
+ * Yields the stored recording segments of a period, and then a final segment with the `scope` line, which names the
+ * period and its incident. An incident without stored segments still produces a report, from the incident history
+ * alone.
  */
 async function* storedSegments(options: SourceOptions, fleet: string, scope: Scope): AsyncGenerator<Uint8Array> {
   const { readers, close } = await openReaders(options);
@@ -154,13 +159,17 @@ async function* storedSegments(options: SourceOptions, fleet: string, scope: Sco
   }
 }
 
-/** The request counts for a period's last minutes are recorded in the ticks after that period. */
+/**
+ * Collects the load balancer's request counts from the ticks that follow a period. CloudWatch delivers the counts
+ * minutes late, so those for the period's last minutes are recorded only after the period has ended.
+ */
 const lateCounts = async (
   readers: readonly SegmentReader[],
   fleet: string,
   { toMs }: Scope,
 ): Promise<readonly Counts[]> => {
-  // Allows for the period's last minute to end, and for a failed read, which is retried a minute later.
+  // The three extra minutes allow for the period's last minute to end, and for a failed CloudWatch request, which is
+  // retried a minute later.
   const later = { fromMs: toMs, toMs: toMs + COUNTS_LAG_MS + 3 * MINUTE_MS };
   const source: Uint8Array[] = [Buffer.from(textOf(headerOf(fleet)))];
   for await (const segment of segmentsIn(readers, fleet, later)) source.push(segment);
@@ -186,7 +195,7 @@ const openReaders = async (
     }
     return { readers: local, close: () => undefined };
   }
-  // The SDK takes longer to load than a report from a file takes to write.
+  // Imported lazily: loading the AWS SDK takes longer than writing a whole report from a local file.
   const { openBuckets } = await import('../../aws/recording/bucket.ts');
   const buckets = openBuckets();
   try {

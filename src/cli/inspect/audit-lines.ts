@@ -1,6 +1,6 @@
 /**
- * Formats the audit report: each finding with its cost and remediation, highest benefit first, then a table of worst
- * cases.
+ * Formats the audit report: each finding with its cost and remediation, starting with the most valuable fix, and then a
+ * table of worst-case recovery times for each kind of fault.
  */
 import { type AuditReport, describeCost } from '../../doctor/audit/audit.ts';
 import type { AuditFinding, Case } from '../../doctor/audit/evaluate.ts';
@@ -9,7 +9,8 @@ import { type Colour, paint, type Terminal } from '../shared/terminal.ts';
 
 export const auditLines = (report: AuditReport, terminal: Terminal): readonly string[] => {
   const { fleet, verdict, cases, unread, isGroupRead: isKnown } = report;
-  // If the group could not be read, the cost of the few remaining findings is unknown, so they are omitted.
+  // If the Auto Scaling group could not be read from AWS, the few findings that remain have an unknown cost, so none is
+  // shown.
   const findings = isKnown ? report.findings : [];
   const [first] = findings;
   const count = findings.length === 1 ? '1 finding' : `${findings.length} findings`;
@@ -41,7 +42,10 @@ const rowOf = (fault: string, ...times: readonly string[]): string =>
 
 const formatSeconds = (seconds: number | null): string => (seconds === null ? 'never' : span(seconds * 1000));
 
-/** Reports the longest stage of the fault that takes longest to mitigate. */
+/**
+ * Formats the `weakest` line. It picks the fault that takes longest to mitigate, and names the step that takes up most
+ * of that time.
+ */
 const weakestLines = (cases: readonly Case[]): readonly string[] => {
   const unmitigated = cases.find(({ relievedS }) => relievedS === null);
   if (unmitigated !== undefined) {
@@ -54,7 +58,8 @@ const weakestLines = (cases: readonly Case[]): readonly string[] => {
 };
 
 /**
- * A finding's name is its stable id in JSON. These titles are displayed instead of names that are unclear to a reader.
+ * Display titles for findings whose names are unclear to a reader. The names themselves cannot change, because they are
+ * stable ids in the JSON output.
  */
 const TITLES: Readonly<Record<string, string>> = {
   'heart-beat time-out': 'long heartbeat timeout',

@@ -26,6 +26,9 @@ const COLOURS: Readonly<Record<NodeCondition | ClusterCondition, Colour>> = {
 
 const isKnown = (conditionName: string): conditionName is keyof typeof COLOURS => conditionName in COLOURS;
 
-/** @param condition left uncoloured if it comes from another version and is unknown to this one */
+/**
+ * Returns the condition's name in its colour. A condition that only another version of Quorate knows is left
+ * uncoloured.
+ */
 export const paintCondition = (terminal: Terminal, condition: string): string =>
   isKnown(condition) ? paint(terminal, COLOURS[condition], condition) : condition;

@@ -13,7 +13,9 @@ const DoctorConfigurationResponse = v.object({ configuration: Configuration });
 /** @param reply the doctor function's response */
 export const checkFile = (options: GlobalOptions, fleet: string, reply: unknown): Check => {
   const { fleets: file, isOfFile, isPinned } = options;
-  // With `--stage` alone, one file serves several stages.
+  // The comparison is skipped if there is no local fleets file, or if both `--stage` and `--region` were given and
+  // select a deployment that the file does not describe. With `--stage` alone the file is still compared, because one
+  // file may serve several stages.
   if (!isOfFile && (isPinned || !existsSync(file)))
     return notApplicable(ID, 'there is no fleets file of this deployment here to compare it with');
   const deploy = commandLine('deploy', options);

@@ -50,7 +50,10 @@ export const resultLines = (result: DoctorResult, terminal: Terminal): readonly 
 
 const COMMAND = /^ {2}\S/;
 
-/** Two capabilities may need the same command, and AWS refuses a security group rule that exists already. */
+/**
+ * Replaces a fix command that was already printed with a comment. Two capabilities may need the same command, and
+ * running it twice can fail: AWS refuses to add a security group rule that already exists.
+ */
 const withoutRepeats = (line: string, index: number, lines: readonly string[]): string =>
   COMMAND.test(line) && lines.indexOf(line) < index ? '  # the same command as above' : line;
 
@@ -88,7 +91,7 @@ const fixLines = ({ fix, commands = [] }: Check): readonly string[] => [
   ...commands.map((command) => `  ${command}`),
 ];
 
-/** Summarises the most recent result in one sentence, for `status`. */
+/** Summarises the most recent doctor run in one sentence, for `quorate status`. */
 export const lastDoctorLines = (last: DoctorReport, nowMs: number, flags: string): readonly string[] => {
   const command = `npx --no-install quorate doctor ${flags}`;
   const parts = (['failed', 'not-checked', 'ok'] as const).flatMap((status) => {

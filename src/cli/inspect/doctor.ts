@@ -1,6 +1,6 @@
 /**
- * `quorate doctor`: checks whether each capability would work in an emergency now. The deployed doctor function runs
- * the checks.
+ * `quorate doctor`: checks whether everything that Quorate needs in an emergency would work now. The deployed doctor
+ * Lambda function runs the checks.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { refusal } from '../../api/reply.ts';
@@ -18,7 +18,10 @@ import { type Exit, exitOf, type Session, type Terminal } from '../shared/termin
 import { checkFile } from './doctor-file.ts';
 import { type DoctorResult, doctorLines } from './doctor-lines.ts';
 
-/** Covers the function's 25 s limit for its checks, plus a cold start. */
+/**
+ * How long the CLI waits for the doctor function's response: the function's 25 s limit for its checks, plus a cold
+ * start.
+ */
 const RESPONSE_TIMEOUT_MS = 40_000;
 /** The function allows one invocation at a time, so a second caller retries for up to a minute. */
 const BUSY_TRIES = 30;
@@ -40,7 +43,10 @@ export const doctor = async (options: GlobalOptions, terminal: Session): Promise
   return exitOf(verdict);
 };
 
-/** AWS errors are returned as results, never as a rejection. */
+/**
+ * Runs doctor's checks for each fleet in turn. An AWS error becomes that fleet's result, so it never rejects the
+ * promise.
+ */
 export const examineFleets = async (
   options: GlobalOptions,
   fleets: readonly string[],
@@ -55,7 +61,10 @@ export const examineFleets = async (
   return results;
 };
 
-/** AWS errors are returned as a result, never as a rejection. */
+/**
+ * Invokes the doctor function for one fleet. An AWS error becomes a result with the verdict `unknown`, so it never
+ * rejects the promise.
+ */
 export const askDoctor = async (
   options: GlobalOptions,
   request: DoctorRequest,

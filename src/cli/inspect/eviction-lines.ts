@@ -6,7 +6,10 @@ import { labelled } from '../shared/layout.ts';
 import { paint, type Terminal } from '../shared/terminal.ts';
 import { headLines, safetyBlockLines } from './report-lines.ts';
 
-/** The exit code is 1 if a safety rule would block the eviction, as with `failover --dry-run`. */
+/**
+ * An `explain` report without the safety blocks that an operator's `evict` or `replace` command overrides. If any block
+ * remains, the verdict is `unhealthy`, so the exit code is 1, as with `failover --dry-run`.
+ */
 export const EvictionReport = v.pipe(
   ExplainReport,
   v.transform((report) => {

@@ -6,7 +6,10 @@ import { paint, type Terminal } from '../shared/terminal.ts';
 import { paintCondition } from './colours.ts';
 import { caveatLines, headLines, NEVER_EVICTED, safetyBlockLines } from './report-lines.ts';
 
-/** Without quorum, no action on a single member helps. */
+/**
+ * The cluster conditions without quorum. In these, evicting a single member does not help, so the output suggests a
+ * failover.
+ */
 const NO_QUORUM_CONDITIONS: readonly string[] = ['QuorumLost', 'Down'];
 
 /** @param flags the flags that make a printed command target this fleet */

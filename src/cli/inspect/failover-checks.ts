@@ -1,4 +1,4 @@
-/** Adds doctor's checks of the standby and of session replication to `failover --dry-run`. */
+/** Adds doctor's checks of the standby Auto Scaling group and of session replication to `failover --dry-run`. */
 import type { FailoverReport } from '../../views/failover.ts';
 import type { BackendOptions } from '../shared/backend.ts';
 import { withProgress } from '../shared/progress.ts';
@@ -9,7 +9,10 @@ import { failoverLines } from './failover-lines.ts';
 
 type CheckedReport = FailoverReport & { readonly doctor?: DoctorResult };
 
-/** A failed check makes the verdict unhealthy. In an emergency the operator is not kept waiting for the checks. */
+/**
+ * Adds doctor's checks to the dry-run report. A failed check makes the report's verdict `unhealthy`. The checks are
+ * skipped unless the cluster is healthy (`Quorate`), so that an operator in an emergency does not wait for them.
+ */
 export const withChecks = async (
   report: FailoverReport,
   options: BackendOptions,

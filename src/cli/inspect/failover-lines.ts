@@ -25,7 +25,9 @@ const describeAcceptance = ({ kind, answer }: FailoverReport, terminal: Terminal
   }
 };
 
-/** `--json` lists every map. */
+/**
+ * The text output lists at most this many of the Hazelcast maps that a failover does not copy. `--json` lists them all.
+ */
 const OTHER_MAPS_MAX = 10;
 
 const mapLines = (maps: readonly MapSize[]): readonly string[] => {
@@ -46,7 +48,7 @@ export const failoverLines = (report: FailoverReport, terminal: Terminal, flags:
     ...labelled('command', describeAcceptance(report, terminal, flags)),
     '',
     ...labelled('way', PATHS[path]),
-    // A failover or rebuild requested by an operator needs no reason.
+    // The `because` line is omitted for a failover or rebuild, which needs no reason when an operator requests it.
     ...(path === 'move' || path === 'rebuild' ? [] : labelled('because', because)),
     ...(against.length === 0 ? [] : safetyBlockLines('no standby', against, atMs)),
     ...listed('would do', steps),

@@ -51,7 +51,8 @@ const incidentLines = (
       : `lasted ${span(endMs - sinceMs)}`;
   const { members, failover, failoverFailure, loss, impacts = [] } = incident;
   const isQuorumLost = NO_QUORUM_CONDITIONS.includes(cluster);
-  // Members and a confirmed loss of quorum have lines of their own.
+  // Two kinds of impact are left out here, because they are printed on their own lines below: unhealthy members, and a
+  // confirmed loss of quorum.
   const others = impacts.filter((kind) => kind !== 'member' && !(kind === 'quorum' && isQuorumLost));
   const line = (text: string): readonly string[] => labelled('', text, INDENT);
   return [

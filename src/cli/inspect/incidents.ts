@@ -23,7 +23,10 @@ export const readIncidents = async (
   return [...others, ...(last === undefined ? [] : [last])].filter(({ endedMs }) => (endedMs ?? nowMs) >= sinceMs);
 };
 
-/** The outcomes of members that would have been evicted if the fleet had not been in shadow mode. */
+/**
+ * Counts the members that Quorate would have evicted if the fleet had not been in shadow mode (which takes no action),
+ * by what happened to them instead.
+ */
 export interface ShadowScore {
   readonly recovered: number;
   readonly stayedSick: number;
@@ -34,15 +37,18 @@ export interface ShadowScore {
 
 /** A status with the shadow mode score and the last doctor result. */
 export interface DetailedStatus extends FleetStatus {
-  /** The score for the last 30 days, or the reason why there is none. Absent unless the fleet is in shadow mode. */
+  /**
+   * What happened to the members that shadow mode did not evict in the last 30 days, or the error text if the history
+   * could not be read. Absent unless the fleet is in shadow mode.
+   */
   readonly shadow?: ShadowScore | string;
   /** The last doctor result. Absent if there is none or it cannot be read. */
   readonly doctor?: DoctorReport;
 }
 
 /**
- * A member that takes longer than this to recover counts as having stayed unhealthy: its users were affected
- * throughout.
+ * In the shadow mode score, a member counts as recovered only if it recovered within this time after its eviction would
+ * have been due. A slower member counts as having stayed unhealthy, because its users were affected all that time.
  */
 const RECOVERY_WINDOW_MS = 600_000;
 

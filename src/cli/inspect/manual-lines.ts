@@ -1,6 +1,6 @@
 /**
- * Formats the manual remediation commands of shadow mode as one block to paste. The block is not indented, because a
- * here-document must end in column 1.
+ * In shadow mode Quorate takes no action, and prints the commands with which an operator can remediate manually. This
+ * file formats them as one block to paste. The block is not indented, because a here-document must end in column 1.
  */
 import type { ManualPlan } from '../../views/manual.ts';
 import { labelled, listed, span } from '../shared/layout.ts';
@@ -26,7 +26,9 @@ export const manualLines = (manual: ManualPlan | null, nowMs: number): readonly 
   ];
 };
 
-/** Leaves room for the backslash in 80 columns. */
+/**
+ * The longest line of a wrapped command. It leaves room for a space and the continuation backslash within 80 columns.
+ */
 const WIDTH = 78;
 /** Matches a shell word including its quoted parts, which must never be split. */
 const SHELL_WORD = /(?:'[^']*'|"[^"]*"|\\.|\S)+/g;

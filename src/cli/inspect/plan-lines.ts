@@ -21,7 +21,10 @@ export const planLines = (report: PlanReport, terminal: Terminal): readonly stri
   ];
 };
 
-/** Omits blocks that were already printed for the next step. */
+/**
+ * Formats one unhealthy member with the safety rules that block its eviction. Rules that were already printed under the
+ * plan's next step are not repeated.
+ */
 const unhealthyMemberLines = (
   { instanceId, address, condition, because, suspected, holds }: PlanReport['troubles'][number],
   { next, atMs }: PlanReport,
@@ -55,8 +58,8 @@ const describeAction = ({ kind, instanceId, address, side, ifSilentAtMs }: Plann
 };
 
 /**
- * Shows the plan as it would be in act mode or without the pause. New fleets run in shadow mode so that operators can
- * compare.
+ * Shows what Quorate would do if the fleet were not in shadow mode, or not paused by an operator. New fleets start in
+ * shadow mode, so that operators can compare Quorate's decisions with their own.
  */
 const hypotheticalPlanLines = (
   { acts, holds }: PlannedStep,

@@ -22,7 +22,10 @@ export const probeLines = ({ fleet, nodes, blind }: ProbeReport, terminal: Termi
   ...(blind.length === 0 ? [] : ['', ...labelled('note', `${blind.join(' and ')} saw nothing`)]),
 ];
 
-/** A member whose response could not be parsed was still reached, so it is not labelled `unseen`. */
+/**
+ * The verdict `unseen` also covers a member that responded with something that could not be parsed. Such a member was
+ * reached, so it is labelled "cannot be read" instead.
+ */
 const verdictLabel = (round: RoundVerdict, evidence: readonly ProberEvidence[]): string =>
   round === 'unseen' && evidence.some(({ answers }) => answers.length > 0) ? UNREADABLE_LABEL : round;
 

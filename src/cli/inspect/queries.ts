@@ -29,7 +29,9 @@ export const explain = async (options: BackendOptions, terminal: Terminal, insta
 export const probe = async (options: BackendOptions, terminal: Terminal, instanceId?: string): Promise<Exit> =>
   await queryAndPrint(options, terminal, { kind: 'probe', instanceId }, [ProbeReport, probeLines]);
 
-/** Dry run: shows what a failover would do, with doctor's checks of it. */
+/**
+ * `failover --dry-run`: shows what a failover would do, and the results of doctor's checks of whether it would work.
+ */
 export const failover = async (
   options: BackendOptions & { readonly allowEmptyMaps?: true },
   terminal: Terminal,

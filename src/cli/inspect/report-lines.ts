@@ -22,14 +22,14 @@ export const NEVER_EVICTED: readonly string[] = ['Starting', 'Unreachable', 'Unk
 
 type DisplayedBlock = Pick<SafetyBlock, 'reason' | 'untilMs'> & { readonly rail: string };
 
-/** Lists the blocks one below the other, with the label beside the first. */
+/** Lists the safety rules that block an action, one below the other, with the label beside the first. */
 export const safetyBlockLines = (label: string, holds: readonly DisplayedBlock[], nowMs: number): readonly string[] => {
   const descriptions = holds.map(({ rail, reason, untilMs }) => {
     const left = untilMs !== null && untilMs > nowMs ? `, ${span(untilMs - nowMs)} more` : '';
     return `${ruleName(rail)}: ${reason}${left}`;
   });
   if (descriptions.length === 0) return labelled(label, 'no safety rule');
-  // A block that applies to several members in the same way is printed once.
+  // Identical descriptions are printed once: a rule may block several members for the same reason.
   return listed(label, [...new Set(descriptions)]);
 };
 

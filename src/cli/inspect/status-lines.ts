@@ -109,7 +109,10 @@ const optional = (label: string, text: string | null): readonly string[] =>
 const describeDataLoss = ({ incident, summary }: State): string | null =>
   incident?.loss === undefined ? describeDepartures(summary) : describeLoss(incident.loss);
 
-/** No duration is shown if the condition has never changed, because it began before the first tick. */
+/**
+ * Formats how long the cluster has been in its current condition. The result is empty if the condition has never
+ * changed: it then began before monitoring did, so its duration is unknown.
+ */
 const conditionDuration = ({ state, nowMs }: FleetStatus): string =>
   state !== null && activeGroupState(state).clusterSinceMs > 0
     ? ` for ${span(nowMs - activeGroupState(state).clusterSinceMs)}`
@@ -244,7 +247,10 @@ const snapshotLines = ({ vault }: State, nowMs: number): readonly string[] => {
   return info === null ? [] : labelled('snapshot', info);
 };
 
-/** Shows whether the evictions that shadow mode withheld would have been justified. */
+/**
+ * Shows how many members Quorate would have evicted outside shadow mode, and what happened to them instead. Operators
+ * can judge from this whether the evictions would have been justified.
+ */
 const shadowLines = (score: DetailedStatus['shadow']): readonly string[] => {
   if (score === undefined) return [];
   if (typeof score === 'string') return labelled('shadow', score);
@@ -256,7 +262,10 @@ const shadowLines = (score: DetailedStatus['shadow']): readonly string[] => {
   return labelled('shadow', `in 30 days it would have evicted ${members}: ${outcomes}`);
 };
 
-/** A fence is applied on other hosts and must be removed from them later. */
+/**
+ * Formats a fence (a packet filter with which peers block a member), with its status on each peer. The peers are listed
+ * because the fence is installed on their hosts, and must later be removed from each of them.
+ */
 const fenceLines = ({ fence, instanceId, hosts }: Fence): readonly string[] => {
   const hostsText = hosts.map((host) => `${host.instanceId} ${host.wanted} ${host.status}`).join(', ');
   return labelled('fenced', `${instanceId} by number ${fence}: ${hostsText || 'no peer yet'}`);

@@ -65,7 +65,10 @@ const withShadowScore = async (info: FleetStatus, store: OpenStore['store']): Pr
   }
 };
 
-/** The JSON report includes the advisory, so that paging integrations can show what an operator would read first. */
+/**
+ * Builds the JSON output. Its `situation` field holds what Quorate is doing and what the operator should do, so that
+ * paging integrations can show the same advice that the text output begins with.
+ */
 const reportOf = (info: DetailedStatus) => ({
   ...statusReport(info),
   situation: advisoryOf(info),
@@ -93,7 +96,10 @@ const printFleetOverview = async (
   return exitOf(verdict);
 };
 
-/** An unreadable doctor result is omitted, because the status itself matters more. */
+/**
+ * Adds the last stored doctor result to a status. If that result cannot be loaded, the status is returned without it,
+ * because the status matters more.
+ */
 const withDoctor = async (info: DetailedStatus, store: OpenStore['store']): Promise<DetailedStatus> => {
   try {
     const record = await readRecord(store, info.fleet);
@@ -110,7 +116,8 @@ const verdictOf = (info: FleetStatus | UnreadableFleet): ReportVerdict =>
 const rankOf = (info: FleetStatus | UnreadableFleet): number => severityOf('error' in info ? null : info);
 
 /**
- * The state table outlives its stack, and would otherwise keep describing a controller that no longer exists.
+ * Fails if the CloudFormation stack has been deleted. The state table outlives the stack, so without this check
+ * `status` would keep describing a controller that no longer exists.
  * @throws StoreUnavailable
  */
 const assertDeployed = async (

@@ -1,6 +1,6 @@
 /**
- * Estimates what `evict`, `restart` or `failover` would lose. These commands can override the gate, so the operator
- * sees the estimate before confirming.
+ * Estimates the data that `evict`, `restart` or `failover` would lose. These commands override the safety rules that
+ * protect data (core/safety/gate.ts), so the operator sees the estimate before confirming.
  */
 
 import { printable } from '../../text/printable.ts';
@@ -14,7 +14,10 @@ interface LossEstimateRequest {
   readonly instanceId: string | null;
 }
 
-/** @returns `null` for commands that do not override the gate. A failed query never stops the command. */
+/**
+ * @returns the estimate as text, or `null` for a command that does not override the safety rules that protect data. If
+ * the query fails, the text says "unknown" and the operator can still go on.
+ */
 export const expectedLoss = async (
   { kind, instanceId }: LossEstimateRequest,
   options: BackendOptions & { readonly fleet: string },

@@ -23,9 +23,15 @@ export type CommandCompletion =
   | ApiRefusal;
 
 const POLL_MS = 2_000;
-/** One minute of failed polls, in which three invocations would have responded. */
+/**
+ * The CLI gives up after this many failed polls in a row. They take a minute, which is long enough for three Lambda
+ * invocations to have responded.
+ */
 const FAILURES_MAX = 30;
-/** After this long, two scheduled invocations have been missed, so no function is executing the command. */
+/**
+ * If the controller's last tick is older than this, two scheduled invocations have been missed. No function is then
+ * executing the command, so the CLI stops waiting.
+ */
 const STALE_MS = 150_000;
 
 export const follow = async (
@@ -49,7 +55,10 @@ export const follow = async (
   return refusal('unknown', 'stopped waiting: the action continues, see npx --no-install quorate status');
 };
 
-/** A function of an earlier version reports only the newest eviction. */
+/**
+ * The evictions in progress. A deployed function of an earlier version sends no list, only the newest eviction in
+ * `inFlight`.
+ */
 const evictionsIn = ({ inFlight, evictions }: CommandsReport): readonly EvictionView[] =>
   evictions.length > 0 || inFlight === null ? evictions : [inFlight];
 

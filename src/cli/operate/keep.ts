@@ -32,7 +32,10 @@ export interface KeepOptions extends GlobalOptions {
   readonly end?: boolean;
 }
 
-/** The duration is capped, because an unhealthy member harms the others for as long as it is protected. */
+/**
+ * The largest value of `--for`. There is a limit because an unhealthy member harms the other members for as long as it
+ * is protected from eviction.
+ */
 const MAX_DURATION = '168h';
 
 interface ProtectionRequest {
@@ -65,7 +68,10 @@ export const keep = async (instanceId: string, options: KeepOptions, terminal: T
   }
 };
 
-/** The outcome is printed first and in capitals, because operators rely on the protection. */
+/**
+ * Prints a failure, starting with `NOT KEPT` or `STILL KEPT` in capitals, so that an operator cannot miss that the
+ * protection was not changed.
+ */
 const refuse = (reply: ApiRefusal, errorPrefix: string, terminal: Terminal): Exit =>
   printRefusal({ ...reply, message: `${errorPrefix}: ${reply.message}` }, terminal, '');
 

@@ -13,7 +13,9 @@ import { printRefusal } from '../shared/refusal.ts';
 import { EXIT, type Exit, type Terminal } from '../shared/terminal.ts';
 import { LOCAL, type Run } from './action-commands.ts';
 
-/** Matches the time that the deployed function has to respond. */
+/**
+ * The deadline for sending the test notification with `--local`. The deployed function has the same time to respond.
+ */
 const RESPONSE_TIMEOUT_MS = 25_000;
 
 const TROUBLESHOOTING_HINT = 'Nothing came? docs/troubleshooting.md, "Notifications", lists what to check.';

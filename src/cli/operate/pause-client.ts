@@ -1,6 +1,7 @@
 /**
- * Sends pause requests to the deployment's pause function, which has no other permissions. The state row is written
- * directly if the function does not respond, or if another store is specified. Both paths handle the same requests.
+ * Sends the requests of `quorate pause` and `resume` to the deployment's pause function, a Lambda function that is
+ * permitted to do nothing else. If the function does not respond, or `--store` names another store, the CLI writes the
+ * fleet's state row itself. Both paths handle the same requests.
  */
 import { randomUUID } from 'node:crypto';
 import * as v from 'valibot';
@@ -20,7 +21,10 @@ import { GroupColor } from '../../core/model/observed/identity.ts';
 import { type GlobalOptions, openStore } from '../shared/options.ts';
 import type { Terminal } from '../shared/terminal.ts';
 
-/** A cold start takes a second; after a longer wait the row is written directly. */
+/**
+ * Timeouts for calling the pause function. They are short, because its cold start takes only a second. After a timeout,
+ * the CLI writes the pause to the state table itself.
+ */
 const FUNCTION_TIMEOUTS = { connectMs: 1_500, answerMs: 3_000 };
 
 const PauseReplySchema: v.GenericSchema<unknown, PauseReply> = v.union([
@@ -39,8 +43,8 @@ export interface PauseClient {
   readonly change: (request: PauseChangeRequest) => Promise<Paused | ApiRefusal>;
   readonly fleets: () => Promise<Fleets | ApiRefusal>;
   /**
-   * A one-line reason why the function was bypassed. `null` if the function handled the request or was not meant to be
-   * called.
+   * Returns, in one line, why the CLI fell back from the pause function to the state table. Returns `null` if there was
+   * no fallback: the function handled the request, or another store was specified.
    */
   readonly detour: () => string | null;
 }
@@ -75,7 +79,10 @@ export const createPauseClient = (options: GlobalOptions, terminal: Terminal): P
 
 const UNEXPECTED_RESPONSE = refusal('unknown', 'unexpected response from the function');
 
-/** @returns a `detour` with its reason if the function failed and the row may be written directly instead */
+/**
+ * @returns the function's reply; or, if the call failed and the caller should write to the state table instead, an
+ * object whose `detour` says why
+ */
 const invokePauseFunction = async (
   name: string,
   event: PauseEvent,
@@ -89,7 +96,7 @@ const invokePauseFunction = async (
     return !reply.ok && reply.why === 'unknown' ? { detour: reply.message } : reply;
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    // Without credentials the table is inaccessible too.
+    // There is no fallback after a credentials error, because writing to the state table would fail in the same way.
     if (isCredentialsError(error)) return refusal('unknown', error.message);
     return { detour: isAbsent(error) ? `there is no function ${name}` : error.message };
   } finally {

@@ -9,7 +9,10 @@ import { type ResumeOptions, resume } from './resume.ts';
 
 const ALL = ['--all', 'every fleet; needs no fleets file'] as const;
 
-/** Usage errors get the same prefix as other failures, because a misspelt option also means that nothing was done. */
+/**
+ * Makes Commander start its usage errors with `prefix`, such as `NOT PAUSED`. The command's other failures have the
+ * same prefix, and a misspelt option also means that nothing was done.
+ */
 const withErrorPrefix = (prefix: string): OutputConfiguration => ({
   outputError: (text, write) => write(`${prefix}: ${text.replace(/^error: /, '')}`),
 });

@@ -1,11 +1,14 @@
-/** A pause stops Quorate, not Auto Scaling. An operator who then stops a service would lose its instance without this warning. */
+/**
+ * Warns that `quorate pause` stops only Quorate, not Auto Scaling. If the group has ELB health checks and an operator
+ * stops a member's service while Quorate is paused, Auto Scaling terminates that instance.
+ */
 import { BY_TAG } from '../../config/fleet.ts';
 import { ConfigInvalid } from '../../controller/errors.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
 import { wrapped } from '../shared/layout.ts';
 import { chooseFleet, type GlobalOptions, WrongUsage } from '../shared/options.ts';
 
-/** Commands stay on one line each, so that they can be copied. */
+/** Returns the lines of the warning. Its AWS CLI commands are not wrapped, so that they can be copied. */
 export const elbWarning = (fleet: string, color: GroupColor, options: GlobalOptions): readonly string[] => {
   const flags = `--auto-scaling-group-name ${groupOf(fleet, color, options)} --scaling-processes HealthCheck ReplaceUnhealthy`;
   return [
@@ -19,7 +22,8 @@ export const elbWarning = (fleet: string, color: GroupColor, options: GlobalOpti
 };
 
 /**
- * Falls back to a placeholder: a pause works without a readable fleets file, and only that file has the group's name.
+ * Returns the Auto Scaling group's name from the fleets file, or the placeholder `GROUP` if the file does not supply
+ * it. An unreadable file is not an error here, because `quorate pause` must work without it.
  */
 const groupOf = (fleet: string, color: GroupColor, options: GlobalOptions): string => {
   try {

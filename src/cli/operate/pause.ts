@@ -33,7 +33,10 @@ export interface PauseOptions extends FleetSelection {
 
 type RequestedPause = Pick<Pause, 'by' | 'reason' | 'untilMs'>;
 
-/** @param optionsOf is called here, so that an invalid fleets file is also reported as NOT PAUSED */
+/**
+ * @param optionsOf resolves the global options. It is called inside this function's error handling, so that an invalid
+ * fleets file is also reported as NOT PAUSED.
+ */
 export const pause = async (
   optionsOf: Run['optionsOf'],
   own: Omit<PauseOptions, keyof GlobalOptions>,
@@ -79,7 +82,10 @@ const parseRequestedPause = ({ reason: given, for: text }: PauseOptions, termina
   };
 };
 
-/** Converts any error, because the operator must always learn that the fleet is not paused. */
+/**
+ * Converts any error, even an unexpected one, to a refusal, because the operator must always learn that the fleet is
+ * not paused.
+ */
 const refusalOf = (error: unknown): ApiRefusal =>
   error instanceof WrongUsage
     ? refusal('wrong', error.message)
@@ -99,10 +105,16 @@ const reportInvalidFile = (error: ConfigInvalid, terminal: Terminal): Exit => {
   return EXIT.usage;
 };
 
-/** The fallback for when neither the function nor the store responds. */
+/**
+ * Printed when neither the pause function nor the state store responds. It tells the operator how to pause Quorate
+ * manually.
+ */
 const MANUAL_PAUSE_HINT = 'Without this command: docs/runbook.md, "Pause with the AWS CLI"';
 
-/** The outcome is printed first and in capitals, because operators rely on the pause. */
+/**
+ * Prints a failure, starting with `NOT PAUSED` in capitals, so that an operator cannot miss that Quorate may still take
+ * actions.
+ */
 const notPaused = (reply: ApiRefusal, terminal: Terminal): Exit => {
   const message = `NOT PAUSED: ${reply.message}`;
   if (terminal.isJson === true) return printRefusal({ ...reply, message }, terminal, '');

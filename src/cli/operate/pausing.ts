@@ -18,7 +18,8 @@ export interface FleetSelection extends GlobalOptions {
 }
 
 /**
- * A fleet given by `--fleet` needs no fleets file, because an error in that file must not prevent a pause.
+ * Returns the fleets to pause or resume. With `--fleet` or `--all` the fleets file is not read here, because an error
+ * in that file must not prevent an operator from pausing Quorate.
  * @throws WrongUsage, ConfigInvalid
  */
 export const fleetsOf = async (options: FleetSelection, client: PauseClient): Promise<Fleets | ApiRefusal> => {
@@ -39,13 +40,19 @@ export const refusedFor = (reply: ApiRefusal, fleet: string, { all }: FleetSelec
 export const worstExitCode = (exits: readonly Exit[]): Exit =>
   exits.reduce((one, other) => (other > one ? other : one), EXIT.fine);
 
-/** A reason never prevents a pause: an empty one is replaced, and a long one is shortened. */
+/**
+ * Makes the text of `--reason` valid: an empty text is replaced by a default, and a long one is shortened. A bad reason
+ * must never make `quorate pause` fail.
+ */
 export const reasonOf = (given: string): string => {
   const reason = printable(given).trim();
   return [reason, printable(reason, REASON_MAX)].find((each) => v.is(Reason, each)) ?? NO_REASON;
 };
 
-/** The caller's name in a pause request. CI jobs run on changing hosts, so their pauses are marked as CI pauses. */
+/**
+ * The name that is stored as the owner of a `quorate pause`. In a CI job it gets a suffix that marks it as CI. The name
+ * includes the host, which changes between jobs, so a later job could not otherwise recognise the pause and lift it.
+ */
 export const pauseOwner = ({ isCi }: Terminal): string =>
   isCi === true ? `${printable(caller(), BY_MAX - CI_SUFFIX.length)}${CI_SUFFIX}` : caller();
 

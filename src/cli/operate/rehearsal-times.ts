@@ -1,6 +1,6 @@
 /**
- * The timings that a rehearsal measures in this account, compared with the lab's assumptions for production
- * (lab/run/conditions.ts).
+ * The timings that `quorate rehearse` measures in the user's AWS account. They are printed beside the timings that
+ * Quorate's test lab assumes for production (lab/run/conditions.ts).
  */
 import type { ElasticLoadBalancingV2Client } from '@aws-sdk/client-elastic-load-balancing-v2';
 import { readTargetHealth } from '../../aws/inventory/target-health.ts';
@@ -25,7 +25,10 @@ export interface RehearsalTimings {
   readonly bootMs: number | null;
 }
 
-/** test/integration/commands/rehearse.test.ts compares these with the lab's. */
+/**
+ * The timings that the test lab assumes. test/integration/commands/rehearse.test.ts checks that this copy matches the
+ * lab's values.
+ */
 export const LAB_TIMES = {
   ssmMs: 3_000,
   deregistrationMs: 5_000,
@@ -44,7 +47,10 @@ interface StopwatchOptions {
 }
 
 export interface Stopwatch {
-  /** AWS errors never cause a rejection. */
+  /**
+   * Takes measurements from the latest fleet state, and polls the load balancer for the deregistration. An AWS error
+   * never rejects the promise.
+   */
   readonly note: (state: State) => Promise<void>;
   readonly times: () => RehearsalTimings;
 }

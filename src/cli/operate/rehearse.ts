@@ -39,14 +39,20 @@ export interface RehearseOptions extends GlobalOptions {
 }
 
 /**
- * A staging fleet has this tag on its group and on each instance. An operator who rehearses needs IAM permissions only
- * on those resources (docs/security.md).
+ * Marks a fleet as a staging fleet, whose members may be hung on purpose. The tag is on the Auto Scaling group and on
+ * each instance, so that the IAM permissions for rehearsals can be limited to those resources (docs/security.md).
  */
 const REHEARSAL_OPT_IN_TAG = 'quorate:rehearsal';
-/** The host enforces the same limit (infra/host/hang-member.sh). */
+/**
+ * The longest time for which a member may be hung. The script on the host enforces the same limit
+ * (infra/host/hang-member.sh).
+ */
 const MAX_HANG_MS = 600_000;
 const POLL_INTERVAL_MS = 1_000;
-/** Allows for slow boots: by then the replacement has joined, or the group has a problem. */
+/**
+ * How long the command waits for the fleet to recover after it has hung the member. Even a slowly booting replacement
+ * has joined by then, unless the Auto Scaling group has a problem.
+ */
 const RECOVERY_TIMEOUT_MS = 1_200_000;
 const READ_TIMEOUT_MS = 15_000;
 
@@ -78,7 +84,7 @@ interface RehearsalResult {
   readonly ok: true;
   readonly fleet: string;
   readonly instanceId: InstanceId;
-  /** Measured from when the probers detected the hang. */
+  /** The time from when the probers detected the hang until Quorate evicted the member. */
   readonly evictedAfterMs: number;
   readonly wholeAfterMs: number;
   /** The member restarted on its host. Absent if its instance was replaced. */
@@ -146,11 +152,17 @@ const runRehearsal = async (context: RehearsalContext, seconds: number): Promise
   }
 };
 
-/** A member is restarted at most once an hour. */
+/**
+ * Predicts how Quorate will remediate the hung member. A member is restarted at most once an hour, so one with a recent
+ * restart is replaced instead.
+ */
 const remedyFor = ({ policy }: Fleet, { state }: FleetStatus, victim: InstanceId): string =>
   policy.restart === true && restartOf(state ?? {}, victim) === undefined ? 'restart' : 'replace';
 
-/** The tag only labels the incident, so the rehearsal continues if the caller is not permitted to set it. */
+/**
+ * Tags the instance, so that the incident is labelled as a rehearsal. The tag has no other effect, so the rehearsal
+ * continues if the caller is not permitted to set it.
+ */
 const markRehearsed = async (ec2: EC2Client, victim: InstanceId, seconds: number, terminal: Session): Promise<void> => {
   const Value = new Date(terminal.nowMs() + (DELIVERY_S + seconds) * 1_000).toISOString();
   const command = new CreateTagsCommand({

@@ -45,7 +45,8 @@ const resumeOne = async (
   if (!reply.ok) return notResumed(refusedFor(reply, fleet, options), terminal);
   const matchesReason = ({ reason }: Pause): boolean => (reasonFilter.reason ?? reason) === reason;
   const lifted = [...reply.lifted];
-  // A function of an earlier version does not recognise the caller's own CI pause.
+  // Lifts the pauses that CI jobs set: all of them if this is a CI job, otherwise only the caller's own. The request
+  // above may have missed the caller's own, because a pause function of an earlier version does not recognise it.
   const ciPauses = pausesInForce(reply.pause, terminal.nowMs())
     .filter(matchesReason)
     .filter((each) => each.isCi === true && (terminal.isCi === true || each.by === by));

@@ -28,7 +28,10 @@ export interface ActionOptions extends BackendOptions {
   readonly wait: boolean;
 }
 
-/** Matches the time that the deployed function has to respond. */
+/**
+ * How long a controller that runs on this machine (`--local`) has to decide on the command, unless the CLI waits for
+ * completion. The deployed function has the same time to respond.
+ */
 const DECISION_TIMEOUT_MS = 25_000;
 
 /** The command and its target instance. `instanceId` is `null` if the command applies to the whole fleet. */
@@ -85,7 +88,8 @@ export const sendCommand = async (request: ActionRequest, options: ActionOptions
       ...commandOf(request, { fleet, reason, by: caller(), requestId }),
       ...(allowEmptyMaps && { allowEmptyMaps }),
     };
-    // A local controller runs until the eviction completes, because there may be no deployed function to finish it.
+    // With `--local`, the controller runs in this process. Unless `--no-wait` is given, it gets no deadline, because
+    // there may be no deployed function to finish an eviction that it has begun.
     const runsLocally = options.local === true && options.wait;
     const untilMs = runsLocally ? Number.MAX_SAFE_INTEGER : Date.now() + DECISION_TIMEOUT_MS;
     const reply = parseCommandReply(await backend.order(command, { untilMs, signal: terminal.signal }));

@@ -19,7 +19,7 @@ import { EXIT, type Exit, type Session } from '../shared/terminal.ts';
 interface WatchCommandOptions extends GlobalOptions {
   readonly eventBus: string;
   readonly documents: string;
-  /** The folder of the flight recorder. */
+  /** The folder in which recordings of the controller's ticks are stored, for incident reports. */
   readonly recordings?: string;
 }
 
@@ -38,7 +38,8 @@ export const watch = async (options: WatchCommandOptions, terminal: Session): Pr
   const { store, close } = await openStore(options.store, true);
   try {
     const storeError = await storeReadError({ store }, fleet.name);
-    // These errors are permanent: no later tick would succeed.
+    // The command exits if the credentials are invalid or the table does not exist, because no later tick would succeed
+    // either.
     if (storeError !== null && (isCredentialsError(storeError) || isAbsent(storeError))) {
       return printRefusal(refusal('unknown', storeError.message), terminal, NOT_WATCHING);
     }
@@ -64,7 +65,8 @@ export const watch = async (options: WatchCommandOptions, terminal: Session): Pr
         terminal.error(`another watcher took over fleet ${fleet.name}`);
         return EXIT.unhealthy;
       }
-      // If the tick interval is a minute or longer, the loop returns after each tick.
+      // If the tick interval is a minute or longer, `watchFleet` returns after each tick, so the wait for the next tick
+      // happens here.
       await deps.clock.sleep(fleet.policy.tickEveryMs, signal);
     }
     return EXIT.fine;

@@ -77,7 +77,8 @@ const describeRemediation = ({ deregisterAfterMs, restart }: Policy): string =>
 const PLACEHOLDER = /-0{7}/;
 
 /**
- * Prints nothing if the file has no `deploy` settings: Quorate may run as a process, or be configured with `--param`.
+ * Formats the `deploy` block of the fleets file. A file without that block is valid and prints nothing, because Quorate
+ * may run as a process (`quorate watch`), or be configured with `--param`.
  */
 const deployLines = (deploy: DeployConfig, fleets: readonly Fleet[], terminal: Terminal): readonly string[] => {
   const { region, stage = 'prod', subnets = [], securityGroup, vpc, email = [] } = deploy;
@@ -112,7 +113,10 @@ const sessionAndWebhookLines = ({ standby, sessions, announce }: Fleet): readonl
   ];
 };
 
-/** Describes whether stuck members can be identified, and what that requires. */
+/**
+ * Describes the canary probe, which reads from a map to identify a member whose partition threads are stuck: whether it
+ * is on, its map and its protocol.
+ */
 const describeCanary = ({ canary, version, cluster }: Fleet['member']): string => {
   if (version === '3.x') return 'none: no probe names a stuck member of 3.x';
   if (canary === null) return 'off: stuck members cannot be named';

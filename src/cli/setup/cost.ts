@@ -80,7 +80,10 @@ interface CostEstimate {
   readonly usd: number;
 }
 
-/** Six Describe calls every 15 s are 1.05 million a month. */
+/**
+ * The basis of "about a million": monitoring a fleet makes six AWS Describe calls every 15 s, which is 1.05 million a
+ * month.
+ */
 const CLOUDTRAIL =
   'Not included: a watchful fleet causes about a million CloudTrail management events a month. The first trail is free; GuardDuty and further trails charge for them.';
 

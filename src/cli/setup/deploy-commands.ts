@@ -6,7 +6,7 @@ import type { GlobalOptions } from '../shared/options.ts';
 import { printRefusal, refusalOfError } from '../shared/refusal.ts';
 import type { RemoveOptions } from './deploying.ts';
 
-/** Ignored by git. */
+/** The default output folder for the deployment package. Git ignores it. */
 const FOLDER = '.quorate';
 
 /** The parameters of serverless.yml, each with an example. */
@@ -38,8 +38,9 @@ export const addDeployCommands = (program: Command, run: Run): void => {
   const { terminal, setExit, optionsOf, offlineOptionsOf } = run;
   type DeployOperation = 'packageFleets' | 'deploy' | 'remove';
   /**
-   * An error message starts with what did not happen. Errors in a file are rethrown, because they report their own
-   * location.
+   * Creates the handler of `package`, `deploy` or `remove`. It starts each error message with `errorPrefix`, such as
+   * "nothing was deployed". Errors in a configuration file are rethrown instead, because they are printed with their
+   * file and line.
    */
   const actionFor =
     (operation: DeployOperation, errorPrefix: string) =>

@@ -57,7 +57,11 @@ const argumentsOf = ({ stage, region, param }: PackageOptions): readonly string[
   ...param.map((pair) => `--param=${pair}`),
 ];
 
-/** The subnets and groups of a fleets file exist only in its own region. @throws WrongUsage */
+/**
+ * Rejects a `--region` that differs from the region in the fleets file, because the file's subnets and groups exist
+ * only in that region.
+ * @throws WrongUsage
+ */
 const assertSameRegion = ({ region, fleets }: PackageOptions, deploy: DeployConfig): void => {
   if (region === undefined || region === (deploy.region ?? region)) return;
   throw new WrongUsage(`${fleets} is for region ${deploy.region}, not ${region}: leave out --region`);
@@ -89,7 +93,10 @@ export const packageFleets = async (options: PackageOptions, terminal: Session):
 
 const LABEL_WIDTH = 10;
 
-/** Matches the stack output, which the Serverless Framework prints when it deploys a change, or for `info`. */
+/**
+ * Finds the ARN of the SNS notification topic in the stack outputs. The Serverless Framework prints those when it
+ * deploys a change, and for its `info` command.
+ */
 const TOPIC = /\bPeopleTopic: (arn:\S+)/;
 
 export const deploy = async (options: PackageOptions, terminal: Session): Promise<Exit> => {
@@ -135,9 +142,9 @@ export const deploy = async (options: PackageOptions, terminal: Session): Promis
 };
 
 /**
- * A running controller keeps the previous code and fleets file until a successor takes over, and the schedule starts a
- * successor only once a minute.
- * @returns whether all successors were started now
+ * Starts a new controller invocation for each fleet, so that the deploy takes effect at once. A running invocation
+ * keeps the previous code and fleets file until a new one takes over, and the schedule starts one only once a minute.
+ * @returns whether an invocation was started for every fleet
  */
 const startControllers = async (stage: string, fleets: readonly string[], nowMs: number): Promise<boolean> => {
   const caller = createFunctionCaller({ connectMs: CONNECT_MS, answerMs: START_MS });
@@ -146,7 +153,7 @@ const startControllers = async (stage: string, fleets: readonly string[], nowMs:
   return (await readingOf(Promise.all(started)).finally(caller.close)).ok;
 };
 
-/** Lambda only has to queue the event. */
+/** The timeout for starting a controller. The invocation is asynchronous, so Lambda only has to queue the event. */
 const START_MS = 10_000;
 
 const subscriberLines = ({ email = [] }: DeployConfig, topic: string | null): readonly string[] => {
@@ -157,7 +164,10 @@ const subscriberLines = ({ email = [] }: DeployConfig, topic: string | null): re
   return topic === null ? [] : [`people    set deploy.email, or: ${subscribe}`];
 };
 
-/** Refuses while an action is in progress, because nothing would complete it or roll it back. */
+/**
+ * `quorate remove`: deletes the stack. It refuses while an action such as an eviction is in progress, because nothing
+ * would be left to complete that action or roll it back.
+ */
 export const remove = async (options: RemoveOptions, terminal: Session): Promise<Exit> => {
   const name = `quorate-${options.stage}`;
   assertSameRegion(options, readDeployment(options.fleets));
@@ -169,7 +179,8 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   if (!(await confirm(`remove ${name}${where}`, consequence, { name, options, terminal }))) {
     return printRefusal(refusal('refused', 'not confirmed'), terminal);
   }
-  // The folder may hold the package of another fleets file, for another region.
+  // The package is rebuilt first, because the output folder may still hold the package of another fleets file, for
+  // another region.
   await buildPackage(options, terminal);
   const removing = runFramework(['remove', ...argumentsOf(options)], frameworkOptions(options, terminal));
   try {
@@ -196,7 +207,10 @@ export const remove = async (options: RemoveOptions, terminal: Session): Promise
   return EXIT.fine;
 };
 
-/** The bucket is deleted first, because its name is stored only in the table. */
+/**
+ * Deletes the recordings bucket and the state table. The bucket goes first, because its name is stored only in the
+ * table.
+ */
 const deleteState = async (table: string): Promise<void> => {
   const buckets = openBuckets();
   const { retried, destroy } = createTableClients();

@@ -15,26 +15,27 @@ import { type FleetStatus, isStale } from '../../views/status.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
 
 /**
- * Describes the action to wait for, and how to wait. Returns `null` if no action is in progress that could ever
- * complete.
+ * Returns the message with which `quorate remove` refuses: the action that is in progress, and how to wait for it.
+ * Returns `null` if there is no such action, or if it could never complete, so that waiting would be pointless.
  */
 export const reasonToWait = (status: FleetStatus, options: GlobalOptions): string | null => {
   const { fleet, state, pause } = status;
   const [operation] = state === null ? [] : operationsOf(state);
   if (state === null || operation === undefined) return null;
   if (isStale(status) || state.summary?.mode === 'shadow') return null;
-  // The group may have been deleted already, or replaced by several others.
+  // The action cannot complete if Quorate cannot see the Auto Scaling group, or is unsure which group to monitor. The
+  // group may have been deleted already, or replaced by several others.
   const isBlind = confirmedImpacts(state.summary?.impacts ?? [], status.nowMs)[0]?.kind === 'blind';
   if (isBlind || state.following?.doubt != null) return null;
-  // A pause stops the action, so it would never complete without a resume.
+  // While an operator has paused Quorate, the action makes no progress, so the advice begins with `quorate resume`.
   const resume = pause === null ? '' : `run ${commandLine(`resume --fleet ${fleet}`, options)}, `;
   const wait = `wait until ${commandLine('status', options)} shows none (it names what blocks one), then run ${commandLine('pause --all', options)}`;
   return `${OPERATION_NAMES[operation.kind]} of fleet ${fleet} is under way: ${resume}${wait}`;
 };
 
 /**
- * Lists the changes that remain after the removal. The schedule that resumes Auto Scaling processes cannot undo them
- * either, because its role is deleted with the stack.
+ * Lists Quorate's changes that remain after the removal, for the operator to undo. Suspended Auto Scaling processes are
+ * among them: the schedule that normally resumes them stops working, because its IAM role is deleted with the stack.
  */
 export const leftovers = (fleet: Fleet, state: State | null): readonly string[] => {
   if (state === null) return [];

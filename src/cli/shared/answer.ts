@@ -1,6 +1,6 @@
 /**
- * Prints the result of every command. Results contain text from other sources, which is sanitised here and nowhere
- * else.
+ * Prints the result of every command. Results contain text from outside Quorate, which could hold terminal control
+ * characters. That text is sanitised here, so the individual commands do not have to.
  */
 import { printable, printableIn, printableJson } from '../../text/printable.ts';
 import type { Terminal } from './terminal.ts';
@@ -29,7 +29,8 @@ export const sanitisedTerminal = (terminal: Terminal): Terminal => ({
     const parts = terminal.colours ? line.split(COLOUR_CODE) : [line];
     terminal.out(parts.map((part, index) => (index % 2 === 1 ? part : printable(part))).join(''));
   },
-  // Errors quote external text verbatim, so a colour code in the middle of an error is never Quorate's own.
+  // In an error, only colour codes that enclose the whole line are kept. Errors quote external text verbatim, so a
+  // colour code in the middle of one is never Quorate's own.
   error: (line) => {
     const [, open = '', text = line, close = ''] = COLOURED_LINE.exec(line) ?? [];
     terminal.error(terminal.colours ? `${open}${printable(text)}${close}` : printable(line));

@@ -13,20 +13,25 @@ import { QuorateError } from '../../controller/errors.ts';
 
 export interface Backend {
   readonly ask: (query: Query) => Promise<unknown>;
-  /** @param context used only when this machine executes the command; a function has its own */
+  /**
+   * Sends an operator's command to the controller.
+   * @param context the deadline and abort signal. Only the `--local` backend uses them; a deployed function sets its
+   * own.
+   */
   readonly order: (command: CommandRequest, context: Omit<DecideContext, 'id'>) => Promise<unknown>;
   readonly close: () => void;
 }
 
-/** Allows for a connection from a workstation over a VPN. */
+/** The timeout for connecting to Lambda. It is long enough for a workstation on a VPN. */
 export const CONNECT_MS = 5_000;
 /**
- * A slow probe round takes 13 s. A command takes 25 s plus the action then in progress (serverless.yml). Both may have
- * a cold start.
+ * How long the CLI waits for a function's response, with room for a cold start. `look` is for queries, whose probe
+ * round takes 13 s when it is slow. `order` is for commands, which take up to 25 s plus the time to finish the action
+ * that is then in progress (serverless.yml).
  */
 const RESPONSE_TIMEOUT_MS = { look: 20_000, order: 45_000 } as const;
 
-/** @param stage of `quorate-STAGE-query` and `quorate-STAGE-command` */
+/** @param stage selects the functions to invoke: `quorate-STAGE-query` and `quorate-STAGE-command` */
 export const deployed = async (stage: string): Promise<Backend> => {
   // Imported lazily: loading takes half a second, which would slow down other commands.
   const { createFunctionCaller } = await import('../../aws/lambda/function-call.ts');
@@ -76,8 +81,9 @@ export const isThrottled = (error: unknown): boolean =>
   error instanceof CallFailed && error.failure.code === 'TooManyRequestsException';
 
 /**
- * Lambda throttles a disabled function in the same way as a busy one. Returns `null` unless the function is known to be
- * disabled.
+ * Returns a refusal if the function is disabled (its reserved concurrency is 0), and `null` if it is not known to be.
+ * This needs a separate lookup, because Lambda returns the same throttling error for a disabled function as for a busy
+ * one.
  */
 export const refusalIfDisabled = async (name: string): Promise<ApiRefusal | null> => {
   const { readFunctionState } = await import('../../aws/lambda/concurrency.ts');
@@ -87,7 +93,10 @@ export const refusalIfDisabled = async (name: string): Promise<ApiRefusal | null
 
 const isTimeout = (error: unknown): boolean => error instanceof CallFailed && isLate(error.failure);
 
-/** Describes the outcome of a command that received no response. */
+/**
+ * For a command whose invocation failed, tells the operator whether the command certainly did not run, or may have run
+ * although its response was lost.
+ */
 const withCommandOutcome = (refused: ApiRefusal, error: unknown, command: CommandRequest): ApiRefusal => {
   const { message } = refused;
   const isCertain = error instanceof CallFailed && error.failure.kind !== 'lost';

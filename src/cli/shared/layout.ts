@@ -21,7 +21,7 @@ export const labelled = (label: string, text: string, indent = 11): readonly str
 export const listed = (label: string, texts: readonly string[]): readonly string[] =>
   texts.flatMap((text, index) => labelled(index === 0 ? label : '', text));
 
-/** A number and its unit stay together. */
+/** Matches a space at which a line may be broken: any space except one between a number and its unit. */
 const BETWEEN_WORDS = /(?<!\d) | (?!(?:%|ms|s|min|h|MB|GB)(?:\W|$))/;
 
 const VALUE = String.raw`(?:'[^']*'|"[^"]*"|\S+)`;
@@ -33,8 +33,9 @@ const BEFORE_FLAG = /(?<!^npx) (?=--)/;
 const CONTINUED = ' \\';
 
 /**
- * Lines of at most `width`. A command that needs several lines is continued with a backslash, because its first line alone
- * could reach another deployment.
+ * Wraps text into lines of at most `width` columns. A `quorate` command that needs several lines is continued with a
+ * backslash. Otherwise its first line would run alone when pasted, without flags such as `--stage`, and could reach
+ * another deployment.
  */
 export const wrapped = (text: string, width = COLUMNS): readonly string[] => {
   const lines = wrappedProse(text, width);

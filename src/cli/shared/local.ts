@@ -15,7 +15,10 @@ import type { Backend } from './deployed.ts';
 import { chooseFleet, type GlobalOptions, openStore } from './options.ts';
 import type { Terminal } from './terminal.ts';
 
-/** A human-readable id that is unique to each process that may hold the lease. */
+/**
+ * A human-readable id for this process, unique among all processes. It is stored as the holder of the fleet's lease,
+ * which lets only one controller act at a time.
+ */
 export const watcherId = (): string => `${hostname()}-${process.pid}-${randomUUID().slice(0, 8)}`;
 
 interface LocalParts {
@@ -30,7 +33,11 @@ interface LocalParts {
   readonly target?: DeploymentTarget;
 }
 
-/** Session replication runs in the VPC, even for local commands. A local state store holds no replication rows. */
+/**
+ * Names the deployed resources that a controller on this machine still uses. Session replication always runs in the
+ * deployed function in the VPC. Its progress is read from the deployment's DynamoDB table even with a local state
+ * store, which never holds that progress.
+ */
 export const deployedParts = (options: GlobalOptions): Pick<LocalParts, 'courier' | 'table' | 'target'> => {
   const { stage, store, target } = options;
   return {

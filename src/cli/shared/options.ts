@@ -136,7 +136,9 @@ export const chooseFleetName = (options: GlobalOptions): string =>
     : chooseFleet(options).name;
 
 /**
- * The fleet named by `--fleet`, or all fleets of the file. With `--stage` and `--region` but no valid `--fleets`, all fleets of the store.
+ * Returns the names of the fleets that a command applies to: the one named by `--fleet`, otherwise all fleets in the
+ * fleets file. If both `--stage` and `--region` are given and `--fleets` names no valid file, the names come from the
+ * state store instead.
  * @throws WrongUsage, ConfigInvalid, StoreUnavailable
  */
 export const fleetNames = async (options: GlobalOptions): Promise<readonly string[]> => {

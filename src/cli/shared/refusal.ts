@@ -28,7 +28,10 @@ export const printRefusal = (
   return EXITS[reply.why];
 };
 
-/** An error that leaves the result unknown maps to exit code 3. */
+/**
+ * Converts an error to a refusal. If the state could not be loaded or the AWS account could not be confirmed, the
+ * result is `unknown` (exit code 3). Any other error is `refused` (exit code 1).
+ */
 export const refusalOfError = (error: QuorateError): ApiRefusal =>
   refusal(
     [StoreUnavailable, StateUnreadable, AccountUnconfirmed].some((kind) => error instanceof kind)

@@ -13,19 +13,22 @@ import { DEFAULT_FLEETS, type GivenOptions, type GlobalOptions, WrongUsage } fro
 
 export type { GivenOptions };
 
-/** As the value of `--account`, this skips the check. */
+/** `--account any` skips the check that the credentials belong to the expected AWS account. */
 const ANY_ACCOUNT = 'any';
 
-/** STS did not identify the credentials' account, and the command must target a specific account. */
+/** The command must run in a specific AWS account, but STS could not say which account the credentials belong to. */
 export class AccountUnconfirmed extends QuorateError {
   override readonly name = 'AccountUnconfirmed';
 }
 
 /** How a command uses AWS. By default, a command is assumed to always call AWS. */
 export interface Access {
-  /** The command calls AWS only for the state store, so not at all with a local one. */
+  /**
+   * The command needs AWS only for the state store. With a local store (`--store file:PATH`), it makes no AWS calls at
+   * all.
+   */
   readonly isStoreOnly?: boolean;
-  /** The command is the emergency stop, which an outage of STS must not prevent. */
+  /** The command is `quorate pause`, the emergency stop. It goes ahead even if STS cannot confirm the account. */
   readonly isPause?: boolean;
 }
 
@@ -52,7 +55,7 @@ export const findFleetsFile = (folder: string = process.cwd()): string => {
 export const resolveOptions = (given: GivenOptions): GlobalOptions => {
   const fleets = given.fleets ?? findFleetsFile();
   const isPinned = given.stage !== undefined && given.region !== undefined;
-  // Throws the usual error for a missing file.
+  // The file named by `--fleets` does not exist. It is read only to throw the usual error for a missing file.
   if (given.fleets !== undefined && !existsSync(fleets)) readFleetsText(fleets);
   const location = readDeployLocation(fleets, isPinned);
   const stage = given.stage ?? location?.stage ?? 'prod';
@@ -80,7 +83,8 @@ const accountIn = ({ account }: GivenOptions): string | undefined => {
 };
 
 /**
- * Returns `null` if there is no file, or if the file is invalid and the command does not depend on it.
+ * Reads the account, region and stage from the fleets file. Returns `null` if there is no file, or if the file is
+ * invalid but `--stage` and `--region` already identify the deployment.
  * @throws ConfigInvalid
  */
 const readDeployLocation = (file: string, isPinned: boolean): DeploymentSelector | null => {
@@ -96,8 +100,9 @@ const readDeployLocation = (file: string, isPinned: boolean): DeploymentSelector
 };
 
 /**
- * STS responds in about 100 ms, but an SSO sign-in or a credential helper runs first. A pause must not wait long for
- * either.
+ * How long to wait for STS to identify the credentials. STS responds in about 100 ms, but an SSO sign-in or a
+ * credential helper may run first and take much longer. `quorate pause` is urgent, so it gets the short timeout, as
+ * does any command that has no account to confirm.
  */
 const IDENTITY_TIMEOUT_MS = { pause: 1_500, other: 10_000 } as const;
 
@@ -131,7 +136,11 @@ export const identifyTarget = async (
   return isLocal ? null : { account, region, stage };
 };
 
-/** For `init`, which has no fleets file yet. @throws WrongUsage, AccountUnconfirmed */
+/**
+ * Checks the credentials against `--account`, if that flag is given. `init` uses this, because it has no fleets file
+ * yet.
+ * @throws WrongUsage, AccountUnconfirmed
+ */
 export const assertAccount = async (given: GivenOptions): Promise<void> => {
   const account = accountIn(given);
   if (account !== undefined) await identifyTarget({ given, account, fleets: DEFAULT_FLEETS, stage: '', store: '' });

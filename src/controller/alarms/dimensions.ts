@@ -12,11 +12,17 @@ export interface Dimensions {
   readonly instanceIds: readonly InstanceId[];
 }
 
-/** An alarm has at most ten metrics with 30 dimensions each, four levels deep. Deeper input is not from CloudWatch. */
+/**
+ * How deep the payload is searched. An alarm has at most ten metrics with 30 dimensions each, four levels deep, so
+ * deeper input is not from CloudWatch.
+ */
 const DEPTH_MAX = 8;
 const NAMES_MAX = 500;
 
-/** `{ Fleet: 'api' }` in an alarm's own format, `{ name: 'Fleet', value: 'api' }` in that of SNS. */
+/**
+ * Collects the dimensions that can identify a fleet. A dimension is written as `{ Fleet: 'api' }` in CloudWatch's own
+ * format, and as `{ name: 'Fleet', value: 'api' }` in an SNS message.
+ */
 export const dimensionsIn = (parts: readonly unknown[]): Dimensions => {
   const found = parts.flatMap((part) => pairsIn(part, DEPTH_MAX)).slice(0, NAMES_MAX);
   const valuesOf = (wanted: string): readonly string[] => [
@@ -64,7 +70,7 @@ const rulesIn = (configuration: unknown): readonly string[] =>
     .filter(([name]) => name.toLowerCase() === 'alarmrule')
     .map(([, rule]) => rule);
 
-/** `ALARM("one") OR ALARM(arn:aws:cloudwatch:...:alarm:two)`. */
+/** The alarm names in a composite alarm's rule, such as `ALARM("one") OR ALARM(arn:aws:cloudwatch:...:alarm:two)`. */
 const alarmsOfRule = (rule: string): readonly string[] =>
   [...rule.matchAll(/\b(?:ALARM|OK|INSUFFICIENT_DATA)\(\s*(?:"([^"]*)"|([^")]*?))\s*\)/g)]
     .map(([, quoted, bare]) => nameOf(quoted ?? bare ?? ''))

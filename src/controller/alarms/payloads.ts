@@ -24,7 +24,7 @@ export interface FleetHints {
 export interface WakeUp {
   /** A human-readable description of the alarm or notification. */
   readonly what: string;
-  /** Why the event does not start the loop. `null`: it does. */
+  /** Why the event does not start the control loop, or `null` if it does. */
   readonly quiet: string | null;
   /** When the event happened, on AWS's clock. */
   readonly atMs: number;
@@ -36,7 +36,7 @@ export interface WakeUp {
 
 const BoundedText = v.pipe(v.string(), v.maxLength(2_048));
 
-/** `2026-11-23T10:01:08.431+0000` or `...Z`: alarms write the offset without a colon. */
+/** Parses a timestamp such as `2026-11-23T10:01:08.431+0000` or `...Z`. Alarms write the UTC offset without a colon. */
 const Time = v.pipe(
   v.string(),
   v.transform((text) => Date.parse(text.replace(/([+-]\d\d)(\d\d)$/, '$1:$2'))),
@@ -173,7 +173,10 @@ const STARTING_STATES: readonly string[] = ['pending', 'running'];
 
 const SnsMessage = v.pipe(v.string(), v.transform(parseJson), v.union([SnsAlarm, EventBridgeAlarm, Ec2Notification]));
 
-/** Lambda receives one SNS record at a time. An alarm only uses topics in its own region. */
+/**
+ * An event delivered through SNS. Lambda receives one record at a time. An alarm can only use topics in its own region,
+ * so the topic's region is added to the event's regions.
+ */
 const SnsEvent = v.pipe(
   v.object({
     Records: v.strictTuple([

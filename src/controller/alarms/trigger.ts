@@ -27,9 +27,12 @@ interface WakeContext {
   readonly prefix: string;
   /** Unique for each invocation. */
   readonly id: string;
-  /** When to stop watching if no successor has registered. */
+  /** When this invocation stops running the control loop, unless a newer invocation has taken over before then. */
   readonly untilMs: number;
-  /** Reports the decision as soon as it is made, because watching takes minutes. */
+  /**
+   * Reports whether the alarm was accepted. It is called as soon as that is known, because the control loop then runs
+   * for minutes before `wake` returns.
+   */
   readonly tell: (sentence: string) => void;
 }
 
@@ -42,13 +45,14 @@ interface WakeResult {
 }
 
 /**
- * An alarm is sent once, on its transition. After two minutes the scheduled invocations have observed the fleet twice.
+ * An alarm whose state change is older than this is ignored. By then the scheduled invocations have already observed
+ * the fleet twice. (CloudWatch sends an alarm only once, when its state changes.)
  */
 const STALE_MS = 120_000;
 
 /**
- * Never rejects because of an alarm's content, since an error would only make Lambda retry. An unrelated alarm is
- * logged.
+ * Starts the control loop for the fleets that an alarm refers to. It never throws because of the alarm's content, since
+ * an error would only make Lambda retry. An unrelated alarm is logged.
  */
 export const wake = async (event: unknown, context: WakeContext): Promise<WakeResult> => {
   const end = (answer: WakeResult['answer'], sentence: string): WakeResult => {
@@ -92,7 +96,8 @@ type FleetMatch = { readonly fleets: readonly AlarmableFleet[] } | { readonly un
 const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<FleetMatch> => {
   const named = fleetsNamed(signs, context.fleets, context.prefix);
   const others = context.fleets.filter((fleet) => !named.includes(fleet));
-  // An alarm that names a fleet must not depend on the rows of the others.
+  // If the alarm already names a fleet, its group names are not looked up in the other fleets' rows. A failure to read
+  // those rows must not block this alarm.
   const hints = named.length > 0 ? { ...signs, groups: [] } : signs;
   const matching = await fleetsMatchingState(hints, others);
   if (!matching.ok) return { unknown: `it cannot be told which fleet it is about: ${matching.error}` };
@@ -104,7 +109,10 @@ const fleetsOf = async ({ signs }: WakeUp, context: WakeContext): Promise<FleetM
   };
 };
 
-/** Searches the state rows, which is cheap: an account may send notifications about hundreds of unrelated instances. */
+/**
+ * Finds the fleets whose stored state contains one of the instances or groups. Only the state rows are read, which is
+ * cheap. That matters because an account may send notifications about hundreds of unrelated instances.
+ */
 const fleetsMatchingState = async (
   { instanceIds, groups }: FleetHints,
   fleets: readonly AlarmableFleet[],
@@ -130,7 +138,8 @@ const watchUnlessWatched = async (
     const { lease } = await loadRow(fleet);
     if (isLive(lease, clock.nowMs())) return `already watching: ${lease.holder}`;
   } catch (error) {
-    // Without the store no action is possible (I6), and a new loop might replace an invocation that is watching.
+    // The loop is not started while the store is unavailable. The state store rule (I6) would block every action, and a
+    // new loop might displace an invocation that is already running one.
     return `not begun: ${storeError(error)}`;
   }
   const { deps, policy, name } = fleet;

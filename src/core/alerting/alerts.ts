@@ -9,15 +9,18 @@ import type { Message } from './message.ts';
 
 /** A reason for a message. */
 export interface Concern extends Pick<Message, 'topic'>, Partial<Pick<Message, 'victims' | 'holds'>> {
-  /** Each key gets one message in an incident. */
+  /** Identifies the concern. At most one message is sent for each key in an incident. */
   readonly key: string;
   /** The keys of other concerns that this message reports as well. */
   readonly covers?: readonly string[];
-  /** The keys that it covers only if it goes out as a page. */
+  /** The keys of other concerns that this message also reports, but only if it is sent as a page. */
   readonly pageCovers?: readonly string[];
-  /** The message is a page. */
+  /** Whether an operator is needed, which makes the message a page. */
   readonly needsPerson: boolean;
-  /** An outage pages once. Worse news pages again, once for each of these keys. */
+  /**
+   * Lets this concern page even if the outage has already paged, which normally happens only once. Each distinct value
+   * can cause one further page in an incident.
+   */
   readonly news?: string;
 }
 
@@ -25,9 +28,9 @@ export interface Concern extends Pick<Message, 'topic'>, Partial<Pick<Message, '
 export const PAGED = 'paged';
 
 interface Alerts {
-  /** These come before a message about what Quorate does. */
+  /** Concerns that take priority over a message about Quorate's own actions. */
   readonly urgent: readonly Concern[];
-  /** These come after such a message, which may cover them. */
+  /** Concerns with lower priority than a message about Quorate's own actions, which may already report them. */
   readonly others: readonly Concern[];
 }
 
@@ -37,7 +40,8 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
   const isLost =
     confirmed.some(({ kind }) => kind === 'quorum') ||
     (failover?.begunBy === 'loss' && impactOf(summary, 'quorum') !== undefined);
-  // The page for a lost quorum stands for every symptom of it.
+  // When quorum is lost, the other impacts are only its symptoms and get no messages of their own. The exception is
+  // `unrouted`.
   const rest = isLost ? confirmed.filter(({ kind }) => kind === 'unrouted') : confirmed;
   const lacksQuorum = impactOf(summary, 'quorum') !== undefined;
   return {
@@ -46,7 +50,8 @@ export const alertsOf = (state: State, told: NotificationState, nowMs: number): 
       ...rollback(state),
       ...unverifiedCopy(state),
       ...departures(state),
-      // The page for a lost quorum is seconds away, and reports the loss too.
+      // While a loss of quorum is still being confirmed, lost sessions are not reported separately. The page about
+      // quorum follows within seconds, and reports them too.
       ...(lacksQuorum && !isLost ? [] : lostSessions(state, told)),
     ],
     others: [
@@ -76,7 +81,8 @@ export const lostQuorum = (state: State): Concern => {
   ];
   const rules = (summary?.holds ?? []).filter(protectsData).map(({ rail }) => rail);
   const covers = [...keys, ...rules, ...(failover === null ? [] : ['failover'])];
-  // The message states the loss, or the loss that the failover expects.
+  // Whether the message states the session loss, either as estimated or as the failover expects it. If so, the page
+  // makes a separate message about sessions unnecessary.
   const statesLoss = failover !== null || (incident?.loss?.extent ?? 'unknown') !== 'unknown';
   return {
     topic: 'lost',
@@ -88,12 +94,16 @@ export const lostQuorum = (state: State): Concern => {
   };
 };
 
-/** The last-copy rule (I13) and the remedy check (I14) leave the decision to a person. */
+/**
+ * Whether a block comes from the last copy rule (I13) or the remedy check (I14). Both protect data, and leave the
+ * decision to an operator.
+ */
 export const protectsData = ({ rail }: { readonly rail: string }): boolean => rail === 'I13' || rail === 'I14';
 
 /**
- * The one block that a message or a status names. Without quorum it is the failover that counts, and not the eviction of single members.
- * Otherwise a rule that protects data comes first, because it does not end by itself.
+ * Chooses the one block that a message or a status shows. A block by the remedy check (I14) comes first. Without
+ * quorum, a fleet-wide block is next, because the failover matters more than evicting single members. Otherwise a rule
+ * that protects data is preferred, because its block does not end by itself.
  */
 export const mainBlock = <Block extends Pick<StoredBlock, 'rail' | 'instanceId'>>(
   blocks: readonly Block[],
@@ -137,10 +147,16 @@ const concernsOf = ({ kind, pageAtMs }: Impact, nowMs: number): readonly Concern
     : [{ topic, key: kind, needsPerson: false }];
 };
 
-/** A kill ends an outage within this time, which is worth waiting for before somebody is woken. */
+/**
+ * How long after an eviction begins its kill should have ended the outage. A page is delayed by this much during a new
+ * eviction, so that nobody is woken needlessly.
+ */
 const KILL_MS = 6_000;
 
-/** An outage has one notification and one page, whatever its forms. Any other message in its time stands for them. */
+/**
+ * The concern for the current outage. An outage gets one notification and one page, even if it shows in several forms
+ * (member, network, requests). The notification is left out if any other message was sent since the outage began.
+ */
 const outageConcerns = (
   state: State,
   told: NotificationState,
@@ -154,18 +170,20 @@ const outageConcerns = (
   const members = forms.flatMap((each) => (each.kind === 'member' ? each.instanceIds : []));
   const suspects = [...members, ...summary.suspects.map(({ instanceId }) => instanceId)];
   const lacksQuorum = impactOf(summary, 'quorum') !== undefined;
-  // Without quorum, a member that looks unhealthy may be the one that has the data.
+  // Without quorum, the message is about failing requests and blames no member, because a member that looks unhealthy
+  // may be the one that has the data.
   const topic = kind === 'member' && lacksQuorum ? 'users' : (TOPICS[kind] ?? 'users');
   const about = { topic, victims: members.length > 0 ? members : suspects };
   const isKilling = evictionsOf(state).some(({ startedAtMs }) => nowMs - startedAtMs < KILL_MS);
   const isDue = seenAtMs === nowMs && nowMs >= (pageAtMs ?? Infinity) + (isKilling ? KILL_MS : 0);
-  // The page for a lost quorum is seconds away while quorum is in doubt.
+  // The outage does not page while quorum is in doubt, because the page about the lost quorum follows within seconds.
   if (isDue && !lacksQuorum) {
     const key = hasOutagePaged(told) ? PAGED : `page ${sinceMs}`;
     return [{ ...about, key, covers: ['users'], needsPerson: true }];
   }
   if ((told.atMs ?? -Infinity) >= sinceMs) return [];
-  // The message says that a sole suspect is evicted unless it recovers, so a clean eviction stays at two messages.
+  // If there is a single suspect that Quorate will evict unless it recovers, this message says so, and the eviction
+  // gets no message of its own. A routine eviction thus causes only two messages: this one and the closing one.
   const isAnnounced =
     new Set(suspects).size === 1 &&
     summary.mode === 'act' &&
@@ -176,7 +194,10 @@ const outageConcerns = (
   return [{ ...about, key: `outage ${sinceMs}`, covers, needsPerson: false }];
 };
 
-/** AWS is about to destroy data, or would if Quorate let it. */
+/**
+ * The concerns about AWS removing members that hold data: a handover that has a problem, or an instance refresh that
+ * Quorate has suspended because its new members fail.
+ */
 const departures = ({ handover, refreshHold }: State): readonly Concern[] => {
   const concerns: readonly (Concern | false)[] = [
     handover?.problem !== undefined && {

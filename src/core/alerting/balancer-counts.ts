@@ -1,4 +1,7 @@
-/** Carries the load balancer's counts from tick to tick. They are read once a minute, and no action depends on them. */
+/**
+ * Keeps the load balancer's request and error counts from one tick to the next. They are read once a minute, and no
+ * action depends on them.
+ */
 import type { Observation } from '../model/observation.ts';
 import type { BalancerCounts, Summary } from '../model/stored/history.ts';
 
@@ -6,9 +9,12 @@ export const MINUTE_MS = 60_000;
 /** CloudWatch may have only part of a minute's data until this long after its end (Netflix/atlas, pull request 1300). */
 export const COUNTS_LAG_MS = 2 * MINUTE_MS;
 export const COUNTED_MINUTES = 3;
-/** A minute is dropped this long after its start: the newest one then outlives three failed reads. */
+/**
+ * A minute's counts are dropped this long after that minute began. That is long enough for the newest counts to survive
+ * three failed reads.
+ */
 const STALE_AFTER_MS = 7 * MINUTE_MS;
-/** Room for a refusal of IAM with its remedy. */
+/** The longest error text that is stored. It fits an IAM denial together with the advice on how to fix it. */
 const ERROR_CHARS_MAX = 300;
 
 export const countsSummaryOf = (
@@ -26,7 +32,10 @@ export const countsSummaryOf = (
 };
 
 const ERROR_SHARE = 0.05;
-/** With fewer errors in a minute, a single client that retries decides the share. */
+/**
+ * The fewest errors in a minute that can count as a high error rate. With fewer, a single client that retries could
+ * cause that rate.
+ */
 const ERRORS_MIN = 10;
 
 /** Over 5 % of the requests got a 5xx in each of the last two minutes. */

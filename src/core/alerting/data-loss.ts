@@ -1,7 +1,7 @@
 /**
- * Estimates the loss of sessions. Quorate never reads them, so the estimate follows the membership: sessions were probably lost when
- * more members than there are backups have gone since backups were last in sync. After a traffic switch it rests on the report of
- * session replication.
+ * Estimates how many sessions were lost. Quorate never reads them, so it infers the loss from cluster membership:
+ * sessions were probably lost if, since the backups were last in sync, more members have left than there are backup
+ * copies. After a traffic switch, the estimate uses the report of session replication instead.
  */
 
 import { ASSUMED_BACKUPS, backupsOf } from '../diagnosis/backups.ts';
@@ -34,11 +34,17 @@ export interface DataAccount {
   readonly isUnchecked: boolean;
 }
 
-/** Bounds the size of the row. Larger clusters get no estimate. */
+/**
+ * The most members whose departures are tracked, which limits the size of the fleet's stored row. Larger clusters get
+ * no loss estimate.
+ */
 const HOLDERS_MAX = 16;
-/** Members that leave within a calm tick of each other cannot have waited for new backups. */
+/**
+ * Members that leave within this time of each other count as leaving together, because no new backups can have been
+ * made in between. It is about the time between two ticks of a healthy fleet.
+ */
 const TOGETHER_MS = 3_000;
-/** A member that was silent for this long before it left did not stop gracefully. */
+/** A member that had been unresponsive for this long before it left is assumed not to have stopped gracefully. */
 const SILENT_MS = 5_000;
 
 export const dataAccountOf = (tick: DataLossContext): DataAccount => {
@@ -79,7 +85,10 @@ const holdersOf = ({ nodes, core }: GroupState): readonly Holder[] => {
   return holders.length > HOLDERS_MAX ? [] : holders;
 };
 
-/** A new process holds data only in a cluster with an earlier holder. */
+/**
+ * Adds newly listed processes to the known holders of data. They are added only if the cluster still has an earlier
+ * holder, because otherwise nobody could have passed them the data.
+ */
 const withJoiners = (known: readonly Holder[], listed: readonly Holder[]): readonly Holder[] => {
   const present = known.filter(({ goneAtMs }) => goneAtMs === undefined);
   const isKnown = (each: Holder): boolean =>
@@ -89,7 +98,7 @@ const withJoiners = (known: readonly Holder[], listed: readonly Holder[]): reado
   return isSameCluster ? [...known, ...joiners].slice(-2 * HOLDERS_MAX) : known;
 };
 
-/** A member is gone when its process has ended, or when a cluster with quorum has dropped it. */
+/** Marks a holder as gone if its process has ended, or if a cluster with quorum has dropped it. */
 const withDeparture = (tick: DataLossContext, holder: Holder, of: number): Holder => {
   const { state, before, cluster, observation } = tick;
   const { nowMs } = observation;
@@ -102,7 +111,8 @@ const withDeparture = (tick: DataLossContext, holder: Holder, of: number): Holde
     node === undefined ||
     node.refusedAtMs !== was?.refusedAtMs ||
     instanceIn(observation, instanceId)?.ec2State === 'terminated';
-  // A merge gives a running process a new uuid too, and keeps its data.
+  // A changed uuid shows a new process, unless the member was separated from the cluster before (`wasApart`). A
+  // split-brain merge also gives a running process a new uuid, and keeps its data.
   const isNewProcess = uuid !== '' && ![uuid, ''].includes(node?.uuid ?? '');
   const wasApart = was?.strayingSinceMs != null || activeGroupState(before).cluster === 'Split';
   if (!hasEnded && !(isNewProcess && !wasApart) && !(hasQuorum && node.listedSinceMs === null))
@@ -117,7 +127,8 @@ const withDeparture = (tick: DataLossContext, holder: Holder, of: number): Holde
     );
   const isUnseen =
     nowMs - activeGroupState(before).lastTickMs > UNWATCHED_MS && !isAbrupt && (node?.failingSinceMs ?? null) === null;
-  // Backups are not made again while a member fails, nor are they while the members say so.
+  // Since when this member's data may have lacked a backup. Hazelcast makes no new backups while a member is failing,
+  // so the risk starts with the failure. If the members already reported their backups as out of sync, it starts at 0.
   const riskSinceMs = before.summary?.isOutOfSync === true ? 0 : (was?.failingSinceMs ?? nowMs);
   return {
     ...holder,
@@ -129,7 +140,9 @@ const withDeparture = (tick: DataLossContext, holder: Holder, of: number): Holde
   };
 };
 
-/** What the members answered about their backups in this tick; `null`: nothing. */
+/**
+ * Whether any member reported in this tick that backups are out of sync; `null` if no member reported on its backups.
+ */
 const saysOutOfSync = ({ cluster, observation }: DataLossContext): boolean | null => {
   const answers = cluster.core
     .flatMap((id) => findingsOf(id, observation.rounds))
@@ -137,7 +150,10 @@ const saysOutOfSync = ({ cluster, observation }: DataLossContext): boolean | nul
   return answers.length === 0 ? null : answers.some(({ areMade }) => !areMade);
 };
 
-/** The members are asked about their backups only once they no longer list a process that has ended. */
+/**
+ * Whether the backups are in sync again after members have left. That cannot be known while the cluster still lists a
+ * process that has ended, because the members are asked about their backups only afterwards.
+ */
 const isInSync = ({ state }: DataLossContext, gone: readonly Holder[]): boolean => {
   const side = activeGroupState(state);
   const isStillListed = ({ instanceId }: Holder): boolean => {
@@ -147,7 +163,10 @@ const isInSync = ({ state }: DataLossContext, gone: readonly Holder[]): boolean 
   return side.resync === null && backupsOf(side).askingSinceMs === null && !gone.some(isStillListed);
 };
 
-/** The chance that a partition's owner and its backup are both among the members that are gone. */
+/**
+ * The expected share of data that is lost, in percent: the chance that both the owner of a data partition and its
+ * backup are among the members that are gone.
+ */
 export const lostPercent = (gone: number, all: number): number =>
   Math.round((100 * gone * (gone - 1)) / (all * (all - 1)));
 
@@ -177,9 +196,15 @@ const lossAmong = (holders: readonly Holder[]): Estimate | null => {
   return { extent: 'some', detail };
 };
 
-/** A member restarts and gets its backups within this time at best. */
+/**
+ * If two ticks are further apart than this, a member may have left unobserved: in the best case, it can restart and get
+ * its backups within this time.
+ */
 const UNWATCHED_MS = 15_000;
-/** Where nothing says otherwise, members that leave this far apart are not taken for one loss: re-replication takes 7 to 20 s a GB. */
+/**
+ * The time that the cluster is assumed to need for new backups, unless there is other evidence. Members that leave
+ * further apart than this are not counted as one loss. Re-replication takes 7 to 20 s per GB.
+ */
 const NEW_BACKUPS_MS = 60_000;
 
 const ownerlessData = (tick: DataLossContext): Estimate | null =>

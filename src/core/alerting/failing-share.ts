@@ -1,6 +1,7 @@
 /**
- * Estimates the share of the users' requests that fail in this tick, from the probes alone: no tolerance and no diagnosis delays it.
- * A request fails at the target that receives it, or at the member that owns its session. Each member owns an equal part.
+ * Estimates the share of the users' requests that fail in this tick. It uses only the probe results, so it does not
+ * wait for a tolerance or a diagnosis. A request can fail at the load balancer target that receives it, or at the
+ * member that owns its session. Each member is assumed to own an equal share of the sessions.
  */
 
 import { peerVerdict } from '../diagnosis/peers.ts';
@@ -16,15 +17,25 @@ import { hasRecentFailures } from '../model/stored/group.ts';
 
 /** A user is assumed to give up on a request after this long. */
 const PATIENCE_MS = 2_000;
-/** One stalled partition thread of four, the number on a host with four cores. */
+/**
+ * The share of a member's requests that are assumed to fail when it is partly stalled: one of four Hazelcast partition
+ * threads, the number on a host with four cores.
+ */
 const PARTIAL_STALL_SHARE = 0.25;
-/** An application may fail its check on purpose before it stops. The load balancer gets this long to route around it. */
+/**
+ * How long a member must have failed its application check before its requests count as failing. An application may
+ * fail the check on purpose before it stops, and the load balancer needs this time to route around it.
+ */
 const REROUTE_MS = 15_000;
 
 const mean = (values: readonly number[]): number =>
   values.reduce((sum, each) => sum + each, 0) / Math.max(1, values.length);
 
-/** The largest amount of data that a prober found unserved. To a prober, a ghost looks like a member outside the group. */
+/**
+ * The largest share of data that any prober found the cluster unable to serve. A finding that blames only addresses of
+ * known members is ignored: to a prober, a `Ghost` (a terminated member that is still listed) looks like a member
+ * outside the group.
+ */
 export const unservedIn = ({ observation, nodes }: Assessment): UnservedData | undefined =>
   observation.rounds
     .filter(passedSelfTest)
@@ -46,7 +57,8 @@ export const failingShareOf = (situation: Assessment, inventory: Inventory): num
   const targets = routedTargets(situation, inventory);
   if (targets.length === 0) return 1;
   const members = new Map(situation.nodes.map((node) => [node.address, node.instanceId]));
-  // No request waits for a member that every target has dropped.
+  // Only members that some target still lists can own sessions. A member that every target has dropped delays no
+  // request.
   const owners = new Set(targets.flatMap(({ instanceId }) => ownersOf(situation, instanceId)));
   const waiting = new Map(
     [...members].filter(([at]) => owners.has(at)).map(([at, id]) => [at, ownerShare(situation, id)]),
@@ -66,7 +78,8 @@ export const failingShareOf = (situation: Assessment, inventory: Inventory): num
         }),
       );
       const atData = Math.min(1, atOwners + unserved);
-      // One waiting owner can fail a deep check on every member, although most requests succeed.
+      // If a single unresponsive data owner or a cut link explains the failures, failed application checks are not
+      // counted. One such owner can fail a deep health check on every member, although most requests succeed.
       const isBroken = !isOneWaiting && isApplicationBroken(situation, instanceId, applications);
       const atTarget = isBroken ? 1 : targetShare(situation, instanceId);
       return atTarget + (1 - atTarget) * atData;
@@ -74,7 +87,11 @@ export const failingShareOf = (situation: Assessment, inventory: Inventory): num
   );
 };
 
-/** A load balancer without a healthy target sends requests to all of them. Where target health is unknown, clients are assumed to avoid stopped members. */
+/**
+ * The instances that receive requests. These are the healthy targets, or all unhealthy ones if there is no healthy
+ * target, because the load balancer then fails open. Where target health is unknown, clients are assumed to avoid
+ * stopped members.
+ */
 const routedTargets = (situation: Assessment, { instances }: Inventory): readonly Instance[] => {
   const { aside, evictions } = situation.state;
   const isOut = ({ instanceId }: Instance): boolean =>
@@ -87,7 +104,11 @@ const routedTargets = (situation: Assessment, { instances }: Inventory): readonl
   return present.filter((each) => !isLeaving(each) && targetShare(situation, each.instanceId) < 1);
 };
 
-/** The mean over the probers that reach the host, because one that does not may have a broken path. If none does, its peers decide. */
+/**
+ * Averages `shareOf` over the probers that reach the member's host. A prober that does not reach it is left out,
+ * because its own network path may be broken. If no prober reaches it, the result is 0 if the member's peers reach it,
+ * and otherwise 1.
+ */
 const byProbers = (
   { observation, nodes, cluster }: Assessment,
   instanceId: InstanceId,
@@ -101,7 +122,10 @@ const byProbers = (
   return peerVerdict(instanceId, observation.rounds, cluster.core) === 'reached' ? 0 : 1;
 };
 
-/** An island answers from a cluster of its own, which does not have its users' sessions. */
+/**
+ * The share of the requests sent to this target that fail there. All of them count as failed on an island, a member
+ * that runs as a cluster of its own, because it does not have its users' sessions.
+ */
 const targetShare = (situation: Assessment, instanceId: InstanceId): number => {
   const { nodes, core } = activeGroupState(situation.state);
   const { lastView = null, listedSinceMs = null, coreUuid = null } = nodes[instanceId] ?? {};
@@ -113,19 +137,25 @@ const targetShare = (situation: Assessment, instanceId: InstanceId): number => {
       );
 };
 
-/** The peers of a process that has ended drop it before any request times out. */
+/**
+ * The share of the requests for this member's data that fail or hang. It is 0 if the member's process has ended,
+ * because its peers drop it before any request times out.
+ */
 const ownerShare = (situation: Assessment, instanceId: InstanceId): number =>
   byProbers(situation, instanceId, ({ judgement, latency }) => {
     if (judgement.says !== 'fails') return (latency?.fastestMs ?? 0) > PATIENCE_MS ? 1 : 0;
     const { late } = activeGroupState(situation.state).nodes[instanceId] ?? {};
     if (judgement.isRefused) return 0;
-    // A slow member looks stalled until each late reply arrives.
+    // A slow member looks stalled until each late reply arrives, so it is judged by how long its last late reply took.
     if (judgement.evidence === 'stuck' && late !== undefined && late.tookMs > PATIENCE_MS) return 1;
     if (judgement.isPartial) return PARTIAL_STALL_SHARE;
     return judgement.evidence === 'stuck' && late !== undefined ? 0 : 1;
   });
 
-/** Where no member list can be read, every instance that has served is taken for a member. */
+/**
+ * The addresses of the members that this target sends data requests to, taken from its member list. If that list cannot
+ * be read, every instance that has served requests is assumed to be a member.
+ */
 const ownersOf = ({ state, observation }: Assessment, instanceId: InstanceId): readonly Address[] => {
   const { nodes } = activeGroupState(state);
   return (
@@ -137,7 +167,10 @@ const ownersOf = ({ state, observation }: Assessment, instanceId: InstanceId): r
   );
 };
 
-/** A member that has just paused has missed peer checks too. */
+/**
+ * Whether the network link between two members is cut. Failed peer checks do not show that if either member has
+ * recently failed its probes, because a member that was frozen (by a GC pause, for example) misses peer checks too.
+ */
 const isLinkCut = ({ state }: Assessment, ends: readonly InstanceId[]): boolean => {
   const { cuts, nodes } = activeGroupState(state);
   return (
@@ -146,7 +179,10 @@ const isLinkCut = ({ state }: Assessment, ends: readonly InstanceId[]): boolean 
   );
 };
 
-/** A check that has never passed may have a wrong path in the fleets file, and says nothing about users. */
+/**
+ * Whether the application fails on this member. A check that has never passed is ignored: its path in the fleets file
+ * may be wrong, so it says nothing about users.
+ */
 const isApplicationBroken = (
   { state, observation }: Assessment,
   instanceId: InstanceId,

@@ -33,33 +33,45 @@ interface Delays {
 
 const pageAfter = (ms: number): Delays => ({ notifyMs: ms, pageMs: ms });
 
-/** Every impact that a prober sees is reported within 30 s, which leaves 10 s for the ticks before and after this delay. */
+/**
+ * How long an impact must last before it is reported. The goal is to report every impact that a prober sees within 30
+ * s, which leaves 10 s for the ticks before and after this delay.
+ */
 const CONFIRM_MS = 20_000;
 
-/** The kinds that are no outage, and have delays of their own. */
+/** The notification and page delays for each kind of impact that is not an outage. Outages are timed by outage.ts. */
 const DELAYS = {
   /** The inventory cannot be read, or no prober sees the cluster. The alarm `blind` pages after two minutes. */
   blind: { notifyMs: CONFIRM_MS, pageMs: null },
   /**
-   * A cluster that had quorum lacks it. By default Quorate has decided on a failover after 20 s, and the page reports
-   * that decision.
+   * The cluster has lost quorum. The page waits slightly longer than the 20 s after which Quorate decides on a failover
+   * by default, so that it can report that decision.
    */
   quorum: pageAfter(CONFIRM_MS + 2_000),
   /** No listener forwards to the active group. The inventory that shows this may be 15 s old already. */
   unrouted: pageAfter(8_000),
-  /** The application fails on several members, and the load balancer routes around them. Otherwise it is an outage. */
+  /**
+   * The application fails on several members, but the load balancer routes around them. If it does not, the impact is
+   * an outage and these delays do not apply.
+   */
   requests: { notifyMs: CONFIRM_MS, pageMs: null },
-  /** The load balancer counts errors that the probers do not see. The counts are minutes old already. */
+  /**
+   * The load balancer counts errors that the probers do not see. There is no delay, because those counts are already
+   * minutes old.
+   */
   errors: { notifyMs: 0, pageMs: null },
   /** Members report that backups are not in sync. Re-replication normally takes seconds. */
   backups: pageAfter(270_000),
   /** New instances did not join within their startup grace. */
   launch: { notifyMs: 0, pageMs: null },
-  /** Members answer late. The diagnosis has waited 30 s already. */
+  /** Members respond slowly. There is no delay, because the diagnosis has already waited 30 s. */
   slow: { notifyMs: 0, pageMs: null },
 } as const satisfies Record<string, Delays>;
 
-/** The forms of an outage, which the outage clock times: an unhealthy member, a cut network, or neither. */
+/**
+ * The forms that an outage can take, by cause: an unhealthy member, a network cut, or failing requests with neither
+ * cause. outage.ts decides when they notify and page.
+ */
 const OUTAGE_FORMS = ['member', 'network', 'requests'] as const;
 
 export type ImpactKind = keyof typeof DELAYS | (typeof OUTAGE_FORMS)[number];
@@ -72,9 +84,12 @@ interface ImpactDetails extends Partial<Delays>, Pick<Impact, 'routedTo'> {
   readonly instanceIds: readonly InstanceId[];
 }
 
-/** Bounds the size of the row. */
+/** The most members that are listed in an impact, which limits the size of the fleet's stored row. */
 const MEMBERS_MAX = 8;
-/** A loss of quorum that has lasted this long is no single missed probe, and names the outage that pages. */
+/**
+ * During an outage, the page about lost quorum is brought forward to the time of the outage's page, but only once
+ * quorum has been lost for this long. A shorter loss may be a single missed probe.
+ */
 const QUORUM_DOUBT_MS = 5_000;
 
 /** The part of a tick's summary that alerts and `status` read. */
@@ -89,7 +104,7 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   const found: readonly ImpactDetails[] = isSeen
     ? otherImpacts(situation, before, inventory.value, forms)
     : [{ kind: 'blind', instanceIds: [] }];
-  // An impact that cannot be seen has not ended.
+  // While Quorate cannot observe the fleet, the earlier impacts are kept, because nothing shows that they have ended.
   const unseen = isSeen ? [] : known.filter(({ kind }) => kind !== 'blind');
   const impacts = [...found.map(datedBy(known, outage, nowMs)), ...forms, ...unseen];
   const isNewlyUnrouted = impacts.some(({ kind, sinceMs }) => kind === 'unrouted' && sinceMs === nowMs);
@@ -111,7 +126,10 @@ export const impactSummaryOf = (situation: Assessment, before: State): Partial<S
   };
 };
 
-/** A suspension of Quorate's own does not count, because it ends by itself during a pause. */
+/**
+ * Whether Auto Scaling would replace instances that fail the load balancer's health check while Quorate is paused. A
+ * suspension that Quorate made itself is disregarded, because it expires during `quorate pause`.
+ */
 const hasElbHealthChecks = ({ state, observation: { inventory } }: Assessment): boolean =>
   inventory.ok &&
   inventory.value.isCheckedByBalancer === true &&
@@ -120,7 +138,11 @@ const hasElbHealthChecks = ({ state, observation: { inventory } }: Assessment): 
       ({ side, processes }) => side === state.active && processes.includes('ReplaceUnhealthy'),
     ));
 
-/** @param known the impacts of the previous tick, which date the ones that continue */
+/**
+ * Returns a function that adds to an impact its start time and the times at which it notifies and pages.
+ *
+ * @param known the impacts of the previous tick; an impact that continues keeps its start time
+ */
 const datedBy =
   (known: readonly Impact[], outage: Outage | undefined, nowMs: number) =>
   ({ kind, ...rest }: ImpactDetails): Impact => {
@@ -141,7 +163,10 @@ const datedBy =
     };
   };
 
-/** Advances the outage clock, and names the forms that the outage has in this tick. */
+/**
+ * Updates the record of how long users have been affected (outage.ts), and returns the forms that the outage has in
+ * this tick.
+ */
 const outageOf = (
   situation: Assessment,
   before: State,
@@ -181,7 +206,10 @@ const outageOf = (
   return { outage, forms };
 };
 
-/** While Quorate is blind, the other impacts are only remembered. */
+/**
+ * The impacts that may be reported. While Quorate cannot observe the fleet, that is only `blind`; the others stay
+ * stored but are not reported.
+ */
 const visibleAmong = (impacts: readonly Impact[]): readonly Impact[] => {
   const blind = impacts.filter(({ kind }) => kind === 'blind');
   return blind.length > 0 ? blind : impacts;
@@ -231,13 +259,17 @@ const idsOf = (nodes: readonly { readonly instanceId: InstanceId }[]): readonly 
 const inService = ({ instances }: Inventory): readonly Instance[] =>
   instances.filter((each) => each.ec2State === 'running' && !isLeaving(each));
 
-/** Probers that reach nothing are not blind when there is no cluster to reach. */
+/**
+ * Whether the probers cannot see a cluster that should be there. Reaching nothing is expected if no cluster has formed
+ * or no instance is in service.
+ */
 const isBlind = ({ cluster, state }: Assessment, inventory: Inventory): boolean =>
   cluster.condition === 'Blind' && activeGroupState(state).seats.length > 0 && inService(inventory).length > 0;
 
 /**
- * A fleet of two serves with one member, as during each eviction and each rolling deploy. It has lost quorum if the
- * other member is still running apart from it, because that is a split-brain.
+ * The `quorum` impact, if quorum is lost. A fleet of two members may serve with one, as it does during each eviction
+ * and each rolling deployment. It counts as having lost quorum only if the other member is still running separately,
+ * because that is a split-brain.
  */
 const lostQuorum = (situation: Assessment): readonly ImpactDetails[] => {
   const { cluster, state, nodes } = situation;
@@ -246,7 +278,7 @@ const lostQuorum = (situation: Assessment): readonly ImpactDetails[] => {
     cluster.condition === 'QuorumLost' &&
     nodes.some(({ isResponsive, suspicion }) => isResponsive === true && suspicion !== null);
   const required = expected < 3 && !isRunningApart ? Math.min(expected, 1) : quorumOf(expected);
-  // A new member alone does not stand in for expected members that have all failed.
+  // Quorum also counts as lost if all expected members have failed and only a new member is healthy.
   const isOnlyNew =
     cluster.condition === 'QuorumLost' &&
     expected > 0 &&
@@ -258,9 +290,10 @@ const lostQuorum = (situation: Assessment): readonly ImpactDetails[] => {
 };
 
 /**
- * Enough members for a quorum have reported their lists in this tick, and no quorum of them lists each other. The
- * diagnosis believes a list only at its second reading, which in low-cost mode would delay the page by a minute. A
- * restarted process that lists only itself does not count, because it may not have joined yet.
+ * Whether this tick's member lists show a split-brain: enough members for a quorum have reported their lists, but no
+ * quorum of them lists each other. This is checked here because the diagnosis accepts a list only after reading it
+ * twice, which in low-cost mode would delay the page by a minute. A restarted process that lists only itself is left
+ * out, because it may not have joined yet.
  */
 const listsAreSplit = ({ state, nodes }: Assessment): boolean => {
   const { seats, nodes: memory } = activeGroupState(state);
@@ -281,18 +314,23 @@ const listsAreSplit = ({ state, nodes }: Assessment): boolean => {
 /** The process that runs now has been in the majority partition. */
 const isFormerMember = ({ uuid, coreUuid }: MemberState): boolean => uuid !== '' && uuid === coreUuid;
 
-/** A member that its peers have dropped, such as one that restarts, delays no request. */
+/**
+ * Whether this member's failure affects requests. A member that its peers have dropped, such as one that is restarting,
+ * delays no request.
+ */
 const hurtsCluster = (situation: Assessment, node: Diagnosis): boolean => {
   const { policy, observation, state, cluster } = situation;
   const { instanceId, condition, suspicion } = node;
   const { rounds, nowMs } = observation;
   if (suspicion === null || condition === 'Starting') return false;
-  // A tolerance starts again when the kind of failure changes. That delays an eviction, but must not delay an alert.
+  // The wait is capped at the longest tolerance, measured from the first failure. The member's own tolerance starts
+  // again when the kind of failure changes, which delays an eviction but must not delay an alert.
   const longestMs = Math.max(policy.silenceToleranceMs, policy.partialStallToleranceMs);
   if (nowMs < Math.min(suspicion.ripeAtMs, suspicion.sinceMs + longestMs)) return false;
   if (condition === 'Island' || condition === 'Ghost' || node.isLeftToPeople === true) return true;
   if (activeGroupState(state).nodes[instanceId]?.listedSinceMs == null) return false;
-  // A broken path does not look like a stall.
+  // An `Unreachable` member may only have a broken network path to a prober. That is ruled out if it was seen to stall,
+  // because a broken path does not look like a stall.
   if (condition === 'Unreachable' && suspicion.evidence !== 'stuck') {
     // When a prober or a peer gets answers, only the path from the other prober is broken.
     const answers = findingsOf(instanceId, rounds).some((each) => each.judgement.says === 'works');
@@ -309,9 +347,10 @@ const hurtsCluster = (situation: Assessment, node: Diagnosis): boolean => {
 };
 
 /**
- * In an availability zone that is cut off, members still answer the prober of that zone, and their peers list them
- * until the heartbeat timeout. Peer checks tell this from a fault of one prober. They rotate and pause during a stall,
- * so the impact lasts for as long as members answer only one prober.
+ * The members that are affected by a network cut. In an availability zone that is cut off, members still answer the
+ * prober in that zone, and their peers list them until the heartbeat timeout. Failed peer checks (members probing each
+ * other) distinguish this from a fault of one prober. Those checks rotate among the members and stop during a stall, so
+ * once a cut is detected, it lasts for as long as members answer only one prober.
  */
 const networkCut = ({ nodes, state }: Assessment, known: readonly Impact[]): readonly InstanceId[] => {
   const { cuts, nodes: memory } = activeGroupState(state);
@@ -322,14 +361,18 @@ const networkCut = ({ nodes, state }: Assessment, known: readonly Impact[]): rea
     ({ instanceId, condition }) =>
       condition === 'Unreachable' && apart.includes(instanceId) && cuts.some(({ to }) => to === instanceId),
   );
-  // A member that fails on and off misses peer checks too.
+  // No cut is reported while a member fails intermittently, because such a member misses peer checks too.
   const isFlapping = Object.values(memory).some((node) => node.listedSinceMs !== null && hasRecentFailures(node));
   if (isFlapping) return [];
   const severed = idsOf(nodes.filter(({ condition }) => condition === 'Severed'));
   return [...(isCut || known.some(({ kind }) => kind === 'network') ? apart : []), ...severed];
 };
 
-/** Counts only members that have served before: one that warms up, or a wrong path in the fleets file, is no failure. */
+/**
+ * The impact of the application failing on several members while there is no outage. Only members that have served
+ * requests before are counted: one that is still warming up, or a wrong check path in the fleets file, is not a
+ * failure.
+ */
 const routedAround = ({ state, observation }: Assessment): readonly ImpactDetails[] => {
   const { nodes } = activeGroupState(state);
   const instanceIds = failingApplications(observation.rounds).filter(
@@ -338,7 +381,10 @@ const routedAround = ({ state, observation }: Assessment): readonly ImpactDetail
   return instanceIds.length > 1 ? [{ kind: 'requests', instanceIds }] : [];
 };
 
-/** The counts are minutes late, so they may describe an outage that the probers have seen. */
+/**
+ * The impact of a high 5xx rate in the load balancer's metrics. It is left out if the probers have already seen users
+ * affected in this incident, because the metrics are minutes late and may describe that same outage.
+ */
 const countedErrors = ({ summary, incident }: State): readonly ImpactDetails[] =>
   (incident?.feltMs ?? 0) === 0 && hasManyErrors(summary?.counts ?? []) ? [{ kind: 'errors', instanceIds: [] }] : [];
 
@@ -356,7 +402,7 @@ const missingBackups = (
   return isMissing ? [{ kind: 'backups', instanceIds: [] }] : [];
 };
 
-/** An instance runs within a minute of its launch. */
+/** The time allowed from an instance's launch until it is running. */
 const LAUNCH_MS = 60_000;
 
 const failedLaunches = (
@@ -369,7 +415,8 @@ const failedLaunches = (
   );
   const isStartingFromZero = side.seats.length === 0 && cluster.core.length === 0 && inventory.desired > 0;
   if (!isStartingFromZero) return instanceIds.length > 0 ? [{ kind: 'launch', instanceIds }] : [];
-  // Auto Scaling may launch nothing, or replace each instance before its grace ends.
+  // A group that starts from zero pages after a delay even if no instance has been diagnosed as failed. Auto Scaling
+  // may launch nothing at all, or replace each instance before its startup grace period ends.
   const delayMs = instanceIds.length > 0 ? 0 : graceOf(policy, side.boots) + LAUNCH_MS;
   const isServing = inService(inventory).some(({ target }) => target === 'healthy');
   return isServing ? [] : [{ kind: 'launch', instanceIds, ...pageAfter(delayMs) }];
@@ -391,13 +438,14 @@ const unrouted = (
   const routedTo = routing?.ok === true ? routing.value.side : known.find(({ kind }) => kind === 'unrouted')?.routedTo;
   const standby = oppositeGroup(state.active);
   const isOnStandby = routedTo === standby;
-  // Targets behind a weight of 0 are still checked, and an empty group has none: then only the routing shows the outage.
+  // The routing is checked as well as the target states. Targets behind a listener weight of 0 are not `unused`, and an
+  // empty group has no targets, so in those cases only the routing shows the outage.
   return areAllUnused(inventory) || isOnStandby
     ? [{ kind: 'unrouted', instanceIds: [], ...(isOnStandby && { routedTo: standby }) }]
     : [];
 };
 
-/** The routing costs several calls to AWS. */
+/** The interval between reads of the load balancer's routing. It is long, because each read takes several AWS calls. */
 const ROUTING_EVERY_MS = 60_000;
 
 /** When the routing is to be read next; `undefined`: the fleet has no standby, and so no permission to read it. */
@@ -408,6 +456,6 @@ const routingDueAtMs = (
 ): number | undefined => {
   if (!policy.standby || !inventory.ok) return undefined;
   if (move !== null) return nowMs + ROUTING_EVERY_MS;
-  // Targets that have just become unused are a reason to look at once.
+  // If the targets have just become `unused`, the routing is read at once.
   return isNewlyUnrouted ? nowMs : (known ?? nowMs);
 };

@@ -21,7 +21,10 @@ interface IncidentContext extends Assessment {
   readonly learnt: State;
 }
 
-/** A failure within this time belongs to the same incident. This also limits incidents to 288 a day. */
+/**
+ * An incident ends once the fleet has been healthy for this long; a failure before then belongs to the same incident.
+ * This also limits incidents to 288 a day.
+ */
 const QUIET_MS = 300_000;
 const MEMBERS_MAX = 8;
 const TEXT_MAX = 200;
@@ -42,10 +45,12 @@ export const incidentAfter = (
   if (known === null && !isTrouble && data.loss === null) return null;
   const isFeltNow = outage?.seenAtMs === nowMs || confirmed.some(({ kind }) => kind === 'unrouted');
   const sinceMs = known?.sinceMs ?? beginningOf(tick, [...affected, ...confirmed]);
-  // A new incident also counts the time within the tolerance, because requests were already affected then.
+  // The time to add to `feltMs`, the total for which users were affected. A new incident adds all the time since the
+  // failure began, because requests were already affected during the failure tolerance.
   const tickMs = Math.min(nowMs - activeGroupState(before).lastTickMs, policy.blindGapMs);
   const moreMs = known === null ? nowMs - sinceMs : tickMs;
-  // The outage may be over before the incident opens, as after a kill that the host decided on.
+  // The duration of an outage that was over before the incident opened, as when a host has already killed its
+  // unresponsive member (witnessed-kill.ts).
   const earlierMs = Math.max(0, (outage?.seenAtMs ?? 0) - sinceMs);
   // A draining instance keeps the cluster `Degraded` for minutes, and must not prolong the incident.
   const isCalm = cluster.condition === 'Quorate' || isFullyRecovered(tick, tick.state) || isScaledToZero(observation);
@@ -81,7 +86,8 @@ const withData = (tick: IncidentContext, incident: Incident, { holders, loss, is
   const rank = (each?: Estimate | null): number => LEAST_FIRST.indexOf(each?.extent ?? '');
   const bySplit = lossBySplit(tick, incident);
   const found = loss ?? (rank(bySplit) > rank(incident.loss) ? bySplit : null);
-  // Session replication knows better than the membership what the new group has.
+  // A new loss estimate replaces the recorded one if it is at least as bad. At a traffic switch it always does, because
+  // session replication shows what the new group has better than cluster membership does.
   const isNews = found !== null && (state.active !== before.active || rank(found) >= rank(incident.loss));
   return {
     ...incident,
@@ -92,8 +98,9 @@ const withData = (tick: IncidentContext, incident: Incident, { holders, loss, is
 };
 
 /**
- * Each side of a split lacks the sessions of which it held no copy, and logs their users out. That is reported when the split ends, so that
- * it does not take the place of the page that says how to end it.
+ * The session loss caused by a split-brain. Each side lacks the sessions of which it held no copy, and logs their users
+ * out. That loss is reported only when the split ends, so that its message does not displace the page that says how to
+ * end the split.
  */
 const lossBySplit = (tick: IncidentContext, { cluster, members }: Incident): Estimate | null => {
   const hasEnded = (cluster === 'Split' && clusterHasQuorum(tick.cluster)) || evictsServingIsland(tick);
@@ -103,7 +110,10 @@ const lossBySplit = (tick: IncidentContext, { cluster, members }: Incident): Est
     : null;
 };
 
-/** The eviction of an island is confirmed in this tick. One that was drained early woke up without users. */
+/**
+ * Whether this tick confirms the eviction of an island (a member running apart from the cluster) that may have served
+ * users. An island that was deregistered early is excluded, because it had no users when it resumed.
+ */
 const evictsServingIsland = ({ state, before }: IncidentContext): boolean =>
   evictionsOf(state).some(
     (each) =>
@@ -141,7 +151,10 @@ const rankOf = (condition: string): number =>
 
 export const NO_QUORUM_CONDITIONS: readonly ClusterDiagnosis['condition'][] = ['Down', 'QuorumLost', 'Split'];
 
-/** Without any member slot, no cluster has formed yet, so none can be lost. */
+/**
+ * Whether the cluster has lost quorum. A group without member slots has not formed a cluster yet, so it has nothing to
+ * lose.
+ */
 const isLost = ({ cluster, state }: IncidentContext): boolean =>
   NO_QUORUM_CONDITIONS.includes(cluster.condition) && activeGroupState(state).seats.length > 0;
 
@@ -163,7 +176,8 @@ const beginningOf = (
   return Math.min(
     nowMs,
     usersFail?.sinceMs ?? nowMs,
-    // A group that was empty overnight has had no quorum since the evening.
+    // The start of the quorum loss is ignored for a group without member slots. Otherwise the incident of a group that
+    // was empty overnight would be dated to the previous evening.
     seats.length > 0 ? (loss?.sinceMs ?? nowMs) : nowMs,
     ...signs.map(({ sinceMs }) => sinceMs),
   );
@@ -191,7 +205,10 @@ const affectedIn = (tick: IncidentContext, known: readonly Affected[]): readonly
   return [...known, ...added].map((each) => withMemberOutcome(tick, marked(each)));
 };
 
-/** Nothing but a rehearsed member is affected. A real failure during a rehearsal must not be taken for part of it. */
+/**
+ * Whether the incident is only a rehearsal: every affected member is part of one, and there was no loss of quorum,
+ * failover or session loss. A real failure during a rehearsal must not be mistaken for part of it.
+ */
 export const isRehearsal = ({ members, cluster, failover, loss }: Incident): boolean =>
   members.length > 0 &&
   members.every((member) => member.isRehearsal === true) &&
@@ -235,7 +252,10 @@ const requesterOf = ({ state, observation }: IncidentContext, orderId: string | 
   return by === undefined || why === undefined ? by : `${by}: ${why}`;
 };
 
-/** In shadow mode, records when each member would have been evicted. It runs the real planner, so the two agree. */
+/**
+ * In shadow mode, records when each member would have been evicted. It runs the real planner in act mode, so the result
+ * matches what act mode would do.
+ */
 const withShadowEvictionTimes = (tick: IncidentContext, members: readonly Affected[]): readonly Affected[] => {
   const { policy, learnt, observation } = tick;
   const isNew = members.some(({ fate, dueAtMs }) => fate === 'sick' && dueAtMs === undefined);

@@ -54,6 +54,6 @@ export interface Message {
   /** The state including what `act` mode would have begun. In `act` mode it equals `state`. */
   readonly planned: State;
   readonly pause: Pause | null;
-  /** It needs an operator, but the outage has paged already. */
+  /** Set when the message needs an operator but is not sent as a page, because the outage has already paged. */
   readonly isFollowUp?: true;
 }

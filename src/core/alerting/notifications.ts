@@ -1,9 +1,10 @@
 /**
- * Decides when people get a message, and about what. The state records what was sent, so that no later invocation repeats it. The
- * wording is in message.ts.
+ * Decides when people get a message, and about what. The state records what was sent, so that no later invocation
+ * repeats it. The wording is in views/message.ts.
  *
- * Impact (core/alerting/impact.ts) always produces a message, whatever Quorate does about it. This file adds what Quorate does or is blocked from
- * doing. Alarms report that Quorate is not running (infra/stack/alarms.cjs).
+ * An impact on users or data (core/alerting/impact.ts) always produces a message, whatever Quorate does about it. This
+ * file adds messages about what Quorate does or is blocked from doing. If Quorate itself is not running, CloudWatch
+ * alarms report that (infra/stack/alarms.cjs).
  */
 
 import { isPartlyServed, requestsFailingSince } from '../diagnosis/request-failures.ts';
@@ -23,14 +24,23 @@ import type { Message } from './message.ts';
 import { GAP_MS } from './outage.ts';
 import { remind } from './reminders.ts';
 
-/** A rail may hold for a tick or two, because a call to AWS was throttled or a member missed a probe. */
+/**
+ * How long a safety rule must have blocked an action before an operator is told. Blocks of a tick or two are normal,
+ * when an AWS call was throttled or a member missed a probe.
+ */
 const HELD_MS = 10_000;
-/** What ends by itself within this time needs no person. */
+/**
+ * A block that will expire within this time is not reported. A block that may not need an operator is reported only
+ * after it has lasted this long.
+ */
 const SOON_MS = 60_000;
-/** All must be well for this long until it is called over. */
+/** How long the fleet must have been healthy before the message that closes the incident is sent. */
 const WELL_MS = 10_000;
 const REMIND_MS = 900_000;
-/** Twice the slowest honest boot (policy.ts, startupGraceMs): a replacement should be there. */
+/**
+ * How long a member may be missing before an operator is told. It is twice the slowest normal boot (`startupGraceMs` in
+ * policy.ts), so a replacement should have joined by then.
+ */
 export const SHORT_MS = 600_000;
 const KEPT_MAX = 40;
 
@@ -45,7 +55,12 @@ interface Telling {
   readonly message: Message | null;
 }
 
-/** @param state after the tick's actions. @returns that state with a record of what was sent, and the message to send now */
+/**
+ * Decides which message, if any, to send in this tick.
+ *
+ * @param state the state after the tick's actions
+ * @returns that state with a record of what was sent, and the message to send now
+ */
 export const tellPeople = (tick: NotificationContext, state: State): Telling => {
   const told = tellOfIncident(tick, state);
   return told.message === null ? remind(tick, told.state) : told;
@@ -78,7 +93,8 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
   if (moment === null) return { state: { ...state, told }, message: null };
   const { topic = 'over', holds = [], key = '', covers = [] } = concern ?? {};
   const victims = added(known.victims, concern?.victims ?? []);
-  // The message carries the same name as the incident in the history, which may have begun earlier or later than the first sign.
+  // An incident is identified by its start time. The first message takes that time from the incident's history record
+  // so that the two match, although the record may start earlier or later than the first sign seen here.
   const sinceMs = known.atMs === null ? (state.incident?.sinceMs ?? known.sinceMs) : known.sinceMs;
   const planned = plannedBy(tick, state);
   const blocks = holds.length > 0 ? holds : blocksOf(planned.plan);
@@ -94,7 +110,8 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
     ...(moment === 'begun' && concern?.needsPerson === true && { isFollowUp: true as const }),
   };
   if (isOver) return { state: afterClosing(state), message };
-  // A page that names a block stands for the message that this block would cause later.
+  // If a page already names a safety rule block, that block is recorded as reported, so that it causes no message of
+  // its own later.
   const block = NAMING_A_BLOCK.includes(topic) ? mainBlock(blocks, state) : undefined;
   const named = block === undefined ? [] : [keyOf(block)];
   const paged = [PAGED, ...named, ...(concern?.pageCovers ?? []), ...[concern?.news ?? []].flat()];
@@ -105,7 +122,10 @@ const tellOfIncident = (tick: NotificationContext, { told: before, ...state }: S
 
 const NAMING_A_BLOCK: readonly Message['topic'][] = ['lost', 'member', 'users', 'launch', 'held'];
 
-/** What the closed incident has reported must not open the next one. */
+/**
+ * Clears the outage and the pending session loss when an incident closes, so that they do not start the next incident's
+ * messages.
+ */
 const afterClosing = (state: State): State => {
   const { summary, incident } = state;
   const without = <T extends object, K extends keyof T>(from: T, key: K): Omit<T, K> => {
@@ -127,7 +147,8 @@ const isRecovered = (tick: NotificationContext, state: State, { topics }: Notifi
   if (isScaledToZero(observation)) return true;
   const { usersFail, symptomsSinceMs } = activeGroupState(state);
   const isServed = usersFail === undefined || (usersFail ?? symptomsSinceMs) === null;
-  // After a failed launch, the next instance that boots proves nothing until it has joined.
+  // After a failed launch was reported, the fleet counts as recovered only when it has all its members. An instance
+  // that is merely booting may fail as well.
   const { inventory } = observation;
   const isShort = inventory.ok && decision.cluster.core.length < inventory.value.desired;
   return isServed && isMended(tick, state) && !(isShort && topics.includes('launch'));
@@ -144,7 +165,10 @@ const NOTHING: Omit<NotificationState, 'sinceMs'> = {
 const added = (known: readonly string[], more: readonly string[]): readonly string[] =>
   [...new Set([...known, ...more])].slice(-KEPT_MAX);
 
-/** These describe an outage or its aftermath. Any other concern pages by itself once the outage is over. */
+/**
+ * The topics that describe an outage or its aftermath, and so share the outage's single page. A concern with any other
+ * topic can send its own page once the outage is over.
+ */
 const ABOUT_OUTAGES: readonly Message['topic'][] = ['lost', 'held', 'member', 'users', 'network', 'left'];
 
 const momentOf = (
@@ -165,7 +189,10 @@ const momentOf = (
 
 const isRepeated = ({ needsPerson, topic }: Concern): boolean => needsPerson && !TOLD_ONCE.includes(topic);
 
-/** A member that is missing, or memory that will be full in hours, is no reason to wake a person twice. */
+/**
+ * The topics that get no repeated reminders. A missing member, or memory that will be full in hours, is no reason to
+ * wake an operator twice.
+ */
 export const TOLD_ONCE: readonly Message['topic'][] = [
   'short',
   'memory',
@@ -176,7 +203,7 @@ export const TOLD_ONCE: readonly Message['topic'][] = [
   'departure',
 ];
 
-/** In shadow mode what would be done counts. */
+/** The plan and state that messages describe. In shadow mode, that is what Quorate would have done in act mode. */
 const plannedBy = ({ decision: { plan, unheld } }: NotificationContext, state: State): PlanAndState =>
   unheld ?? { plan, state };
 
@@ -187,9 +214,10 @@ interface Lasted extends Pick<NotificationState, 'sinceMs'> {
 const concernOf = (tick: NotificationContext, state: State, { heldForMs, sinceMs }: Lasted): Concern | null => {
   const { decision } = tick;
   const planned = plannedBy(tick, state);
-  // Without a judgement of the cluster, only its impact and the actions under way are reported.
+  // While the cluster's condition is uncertain, only impacts and the actions in progress are reported.
   if (UNCERTAIN_CONDITIONS.includes(decision.cluster.condition)) return underWay(state, false);
-  // There is no last look in shadow mode: the next tick takes its place.
+  // In shadow mode, an action is reported only if a second tick plans it too. That takes the place of the final check,
+  // which shadow mode does not run.
   const isBegun = decision.unheld === null || heldForMs > 0;
   const filling = fillingOf(decision.nodes);
   return (
@@ -201,14 +229,19 @@ const concernOf = (tick: NotificationContext, state: State, { heldForMs, sinceMs
   );
 };
 
-/** Told once, whatever else there is to tell. */
+/**
+ * The concern that Quorate has left remediation to Auto Scaling. It is reported once, in addition to any other concern.
+ */
 const leftToAutoScaling = ({ still }: State): Concern | null =>
   still !== null && isLeftToAutoScaling(still) ? { topic: 'left', key: 'left', needsPerson: true } : null;
 
 const partlyServed = (state: State): Concern | null =>
   isPartlyServed(activeGroupState(state)) ? { topic: 'short', key: 'partly served', needsPerson: true } : null;
 
-/** Only people can mend a release. */
+/**
+ * The concern about members whose memory is filling. If most members are affected, the cause is taken to be the
+ * application's release, which only people can fix, so the message needs an operator.
+ */
 const fillingOf = (nodes: NotificationContext['decision']['nodes']): Concern | null => {
   const victims = nodes.flatMap(({ instanceId, shortage }) => (shortage === undefined ? [] : [instanceId]));
   const [first] = victims;
@@ -232,26 +265,32 @@ const heldBy = (
     .filter(({ untilMs }) => untilMs === null || untilMs - nowMs > SOON_MS)
     .toSorted((a, b) => Number(protectsData(b)) - Number(protectsData(a)));
   const isLost = NO_QUORUM_CONDITIONS.includes(cluster.condition);
-  // Without a majority it is the failover that counts, and what holds single members is no news.
+  // Without quorum, the blocks on the failover are what matters. If there are any, blocks on single members are left
+  // out unless they protect data.
   const ofFleet = isLost ? lasting.filter(({ instanceId }) => instanceId === null) : [];
   const holds = ofFleet.length > 0 ? lasting.filter((each) => ofFleet.includes(each) || protectsData(each)) : lasting;
   const [first] = holds;
   if (first === undefined) return null;
-  // A member that no other one lists costs users nothing, and may have been stopped for the weekend.
+  // A block needs an operator only if users or data are affected. A member that no other member lists does not affect
+  // users, and may have been stopped on purpose for the weekend.
   const needsPerson =
     isLost ||
     protectsData(first) ||
     // After a traffic switch, only an operator can fail back.
     first.rail === 'I10' ||
     nodes.some(({ condition, isLeftToPeople = false }) => isLeftToPeople || HURTS.includes(condition));
-  // A failover that begins by itself may have to wait until the standby can be read.
+  // A block that certainly needs an operator is reported sooner. Without quorum that is certain only if the failover
+  // needs approval, because an automatic failover may just be waiting until the standby group can be read.
   const isSure = isLost ? policy.failover === 'tell' && ofFleet.length > 0 : needsPerson;
   if (heldForMs < (isSure ? HELD_MS : SOON_MS)) return null;
   if (isLost) return { ...lostQuorum(state), holds };
   return { topic: 'held', key: keyOf(first), needsPerson, holds };
 };
 
-/** The page for a lost quorum may have gone out before such a rule blocked. The rule's reason then needs a message of its own. */
+/**
+ * The concern about blocks that protect data (last copy, I13; remedy check, I14) while quorum is lost. They get a
+ * message of their own, because the page about the lost quorum may have been sent before they applied.
+ */
 const sparedWithoutQuorum = (blocks: readonly SafetyBlock[]): Concern | null => {
   const holds = blocks.filter(protectsData).toSorted((a, b) => b.rail.localeCompare(a.rail));
   const [first] = holds;
@@ -278,13 +317,15 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
       ({ instanceId, condition }) =>
         condition !== 'Dead' || activeGroupState(state).nodes[instanceId]?.hasWorked !== false,
     )
-    // A host may be off before its peers have dropped its member. Fencing that address is part of an ordinary departure.
+    // The eviction of a `Ghost` whose instance was draining is not reported. A host may shut down before its peers have
+    // dropped its member, and fencing its address is then part of an ordinary departure.
     .filter(
       ({ instanceId, condition }) => condition !== 'Ghost' || state.summary?.draining?.includes(instanceId) !== true,
     )
     .map(({ instanceId }) => instanceId);
   if (victims.length > 0) return { topic: 'eviction', key: 'eviction', needsPerson: false, victims };
-  // The message about an eviction has announced its restart.
+  // A restart uses the key `eviction`, because the message about an eviction has already announced the restart that
+  // follows it.
   const restarted = unfinishedRestarts(state).map(({ instanceId }) => instanceId);
   if (restarted.length > 0) return { topic: 'restart', key: 'eviction', needsPerson: false, victims: restarted };
   return retirement === null
@@ -297,17 +338,25 @@ const underWay = (state: State, isShadow: boolean): Concern | null => {
       };
 };
 
-/** A cut between two members is no reason to replace one, and fails calls. */
+/**
+ * Whether the fleet has fully recovered and no member is `Severed`. A network cut between two members is no reason to
+ * replace either, but it still makes requests fail.
+ */
 const isMended = ({ decision }: NotificationContext, state: State): boolean =>
   isFullyRecovered(decision, state) && decision.nodes.every(({ condition }) => condition !== 'Severed');
 
-/** What Quorate can do nothing about. */
+/**
+ * The concern about a problem that Quorate cannot remediate: requests fail with no member identified as the cause, or a
+ * member stays missing.
+ */
 const unmended = (tick: NotificationContext, state: State, sinceMs: number): Concern | null => {
   const { clusterSinceMs } = activeGroupState(state);
   if (requestsFailingSince(activeGroupState(state)) !== null) {
     return { topic: 'users', key: 'users', needsPerson: true };
   }
-  // A member that is silent for a moment is not missing, however long the cluster has been what it is.
+  // The wait is measured from the later of the incident's start and the start of the cluster's condition. So a member
+  // that is briefly unresponsive is not reported as missing, even if the cluster has been in that condition for a long
+  // time.
   const isShort =
     !isMended(tick, state) &&
     tick.decision.cluster.condition !== 'Quorate' &&

@@ -1,39 +1,61 @@
 /**
- * The one outage clock. It adds up the time in which users were affected during the last three minutes, whatever form the outage
- * takes. A second counts in full once a cause is confirmed, and until then by the share of the requests that fail.
+ * Decides when an outage notifies and pages. It adds up the time in which users were affected during the last three
+ * minutes, whatever form the outage takes. Once a cause is confirmed, each second counts in full. Until then, each
+ * second is weighted by the share of the requests that fail.
  */
 
 import type { Outage } from '../model/stored/history.ts';
 import type { Policy } from '../policy.ts';
 
 const WINDOW_MS = 180_000;
-/** Bounds the size of the row. */
+/**
+ * The affected time is stored as one sum per interval of this length, which limits the size of the fleet's stored row.
+ */
 const SLICE_MS = 10_000;
-/** 5 % of the window is 9 s. The rest is for the delay of the probes. */
+/**
+ * A notification is sent once the affected time in the window reaches this total. It stands for 5 % of the window (9
+ * s), less an allowance for the delay of the probes.
+ */
 const NOTIFY_MS = 7_500;
-/** An eviction ends an outage before this. Half of the requests failing reach it within a minute. */
+/**
+ * A page is sent once the affected time in the window reaches this total. An eviction ends an outage sooner than that.
+ * If half of the requests fail, the total is reached within a minute.
+ */
 const PAGE_MS = 26_000;
-/** A failure is seen up to a calm tick after it began. */
+/**
+ * The most time that is counted for a failure before the tick that first sees it. The failure may have begun at any
+ * point since the previous tick, which in a healthy fleet is about this long ago.
+ */
 const ONSET_MS = 2_500;
-/** Failures after this long without any are a new outage. */
+/** A failure starts a new outage if no failure was seen for this long before it. */
 export const GAP_MS = 60_000;
-/** A failing member may answer several probes in a row, so a shorter break does not end an outage. */
+/**
+ * An outage ends once no failure was seen for this long. A shorter break does not end it, because a failing member may
+ * answer several probes in a row.
+ */
 const BREAK_MS = 10_000;
-/** An outage that returns after a longer break comes in waves. */
+/** An outage is marked as recurring if failures return after a break of more than this length. */
 const WAVE_MS = 5_000;
 
 interface OutageSample {
   readonly nowMs: number;
   readonly sinceLastTickMs: number;
   readonly share: number;
-  /** What fails now is not what failed in the last tick, so nothing is known of the time between. */
+  /**
+   * Set when the current failures all began after the last tick, so the time since that tick cannot be assumed to have
+   * been affected.
+   */
   readonly isNewFault: boolean;
-  /** A cause is confirmed now, and was in the last tick. */
+  /** Whether a cause of the outage is confirmed in this tick. `wasConfirmed` says the same of the previous tick. */
   readonly isConfirmed: boolean;
   readonly wasConfirmed: boolean;
 }
 
-/** @returns `undefined` once the window is empty */
+/**
+ * Updates the outage record with this tick's sample.
+ *
+ * @returns `undefined` once no failure has been seen for the whole three-minute window
+ */
 export const outageAfter = (
   { blindGapMs }: Policy,
   known: Outage | undefined,
@@ -45,7 +67,8 @@ export const outageAfter = (
   const wasFailing = breakMs <= sinceLastTickMs;
   const same = wasFailing || breakMs < GAP_MS ? known : undefined;
   const passedMs = Math.max(0, Math.min(sinceLastTickMs, wasFailing && !isNewFault ? blindGapMs : ONSET_MS));
-  // An outage that has paged must not make the next one page at once.
+  // A new outage starts its total from zero if the previous one has paged. Otherwise the time left in the window would
+  // make it page at once.
   const earlier = same === undefined && known?.pageAtMs !== undefined ? [] : known?.affected;
   const affected = withTime(earlier ?? [], nowMs, Math.round(weight * passedMs));
   const rounded = Math.ceil(share * 100) / 100;
@@ -86,6 +109,9 @@ export const dueTimesOf = (
   };
 };
 
-/** An outage that comes in waves has not ended between them. */
+/**
+ * Whether the outage is still going on. A recurring outage is allowed longer breaks, so that it does not end between
+ * its waves.
+ */
 export const isOngoing = ({ seenAtMs, isRecurring }: Outage, nowMs: number): boolean =>
   nowMs - seenAtMs < (isRecurring ? GAP_MS : BREAK_MS);

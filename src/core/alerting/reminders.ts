@@ -23,7 +23,8 @@ interface Reminder {
 
 const REMINDERS: readonly Reminder[] = [
   {
-    // A pause with an end cannot be forgotten, and a pause in shadow mode prevents nothing.
+    // Reminds of a `quorate pause` without an expiry, in act mode only. A pause that expires cannot be forgotten, and
+    // in shadow mode a pause prevents nothing.
     topic: 'paused',
     firstMs: 30 * MINUTE_MS,
     everyMs: 4 * HOUR_MS,
@@ -33,19 +34,22 @@ const REMINDERS: readonly Reminder[] = [
     topic: 'retained',
     firstMs: 15 * MINUTE_MS,
     everyMs: 4 * HOUR_MS,
-    // While the traffic does not reach the active group, the retained one may have it.
+    // There is no reminder while traffic does not reach the active group, because the retained old group may then be
+    // serving it.
     applies: (_, { retained, summary }) =>
       retained !== undefined && retained.retiring === undefined && impactOf(summary, 'unrouted') === undefined,
   },
   {
-    // Each message of an incident mentions the suspension. This reminder covers a suspension that outlasts them.
+    // Reminds that Auto Scaling's health checks are still suspended. Each message of an incident mentions that too, so
+    // this is for a suspension that outlasts those messages.
     topic: 'suspended',
     firstMs: HOUR_MS,
     everyMs: 4 * HOUR_MS,
     applies: (_, { still }) => still !== null && still.processes.length > 0,
   },
   {
-    // Every blue/green deployment is ambiguous for some minutes, but one that is left half done leaves the fleet unprotected.
+    // Reminds that it is unclear which group receives the traffic. That is normal for some minutes of every blue/green
+    // deployment, but one that is left half done leaves the fleet unprotected.
     topic: 'deployment',
     firstMs: 15 * MINUTE_MS,
     everyMs: 4 * HOUR_MS,

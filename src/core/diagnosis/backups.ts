@@ -1,9 +1,10 @@
 /**
- * Whether the cluster's backups are in sync, and which members that statement covers.
+ * Tracks whether Hazelcast's backup copies are in sync, and which members were in the cluster when they last were.
  *
- * Members are asked at startup and after each membership change until they confirm it, and not in between: the question makes each
- * member check all its partitions. Two records result. `backups` tells the gate whose data has a second copy (I13). `resync` makes the
- * next kill wait after a loss (I4).
+ * Members are asked at startup and after each membership change, until they confirm that backups are in sync. They are
+ * not asked at other times, because the question makes each member check all its data partitions. Two records result.
+ * `backups` tells the last-copy rule (I13) which members' data has a second copy. `resync` makes the next kill wait
+ * after a member was lost, under the backup-sync rule (I4).
  */
 
 import type { Observation } from '../model/observation.ts';
@@ -13,9 +14,15 @@ import type { Backups, GroupState, MemberState, Resync } from '../model/stored/g
 import type { Policy } from '../policy.ts';
 import { findingsOf } from './round.ts';
 
-/** Hazelcast's default: one synchronous backup. The maps' own counts are not read. */
+/**
+ * The number of backups that every map is assumed to have: Hazelcast's default of one synchronous backup. Quorate does
+ * not read the maps' configured backup counts.
+ */
 export const ASSUMED_BACKUPS = 1;
-/** Two rounds are required, because a single round may fall between two migrations. */
+/**
+ * How many consecutive probe rounds must report backups in sync. One is not enough, because it may fall between two
+ * partition migrations.
+ */
 const SAFE_ROUNDS = 2;
 /**
  * Where members cannot report on backups (2.x, metrics off), backups are assumed in sync after this long without a
@@ -23,7 +30,10 @@ const SAFE_ROUNDS = 2;
  */
 const ASSUMED_IN_SYNC_MS = 300_000;
 
-/** In place of a process's start: it matches no process, so the member counts as lost until backups are confirmed again. */
+/**
+ * A marker stored in place of a process's start time (`sinceMs`). It matches no real process, so the member's copies
+ * count as lost until backups are confirmed in sync again.
+ */
 const UNTRUSTED = -1;
 
 type MemberBackups = Backups['members'][number];
@@ -47,7 +57,7 @@ export const backupsAfter = (
   const isGap = before.cluster === 'Blind' || Math.abs(startedAtMs - before.lastTickMs) > policy.blindGapMs;
   const known = { ...backupsOf(before), ...(isGap && { watchedSinceMs: nowMs }) };
   const resync = resyncAfter(before, now, observation);
-  // Without a healthy member, no member list counts.
+  // Without a healthy member there is no trustworthy member list, so the recorded members stay as they are.
   if (now.core.length === 0) return { backups: known, resync };
   const listed = listedMembers(now);
   const changed = withChanges(known, listed, nowMs, before.nodes);
@@ -66,7 +76,10 @@ const UNKNOWN: Backups = {
 
 export const backupsOf = ({ backups = UNKNOWN }: GroupState): Backups => backups;
 
-/** The node at an address. EC2 reuses addresses, so the newest one counts. */
+/**
+ * Finds the known instance at an address. EC2 reuses addresses, so of several matches the most recently discovered one
+ * is returned.
+ */
 export const nodeAt = (nodes: GroupState['nodes'], address: Address): readonly [InstanceId, MemberState] | undefined =>
   Object.entries(nodes)
     .filter(([, node]) => node.address === address)
@@ -83,7 +96,10 @@ const missingFrom = (listed: readonly MemberBackups[], members: readonly MemberB
   return members.filter(({ address, sinceMs }) => there.get(address) !== sinceMs);
 };
 
-/** A joiner is added at once: a migration never lowers the number of copies. A lost member stays until backups are in sync without it. */
+/**
+ * Applies membership changes to the backup record. A member that joins is added at once, because migrating data to it
+ * never lowers the number of copies. A lost member stays in the record until backups are in sync without it.
+ */
 const withChanges = (
   backups: Backups,
   listed: readonly MemberBackups[],
@@ -92,13 +108,15 @@ const withChanges = (
 ): Backups => {
   const { askingSinceMs } = backups;
   const missing = missingFrom(listed, backups.members);
-  // A member outside the group that returns to its address is another process, and only its absence shows that.
-  // Members that were missing together have missed the writes of the rest, so their copies no longer count either.
+  // Two kinds of missing member are marked as untrusted. One is a member outside the Auto Scaling group (`sinceMs` is
+  // 0): if it returns, it is a new process, and its absence is the only sign of that. The other is a member that is
+  // missing together with others: it has missed the writes of the remaining members, so its copies are stale.
   const members = backups.members.map((each) =>
     (each.sinceMs === 0 || missing.length > 1) && missing.includes(each) ? { ...each, sinceMs: UNTRUSTED } : each,
   );
   const known = new Set(members.map(({ address }) => address));
-  // A partition with none of the known members is another cluster, as when an island is briefly all that answers.
+  // If none of the recorded members is listed, the list describes a different cluster. That happens when an isolated
+  // member is briefly the only one that answers.
   const isSameCluster = missing.length < members.length;
   // A former member may bring back data that no other member has, and merging it takes time.
   const mayBringData = ({ address }: MemberBackups): boolean => {
@@ -136,7 +154,11 @@ const withAnswers = (
   return { ...backups, safeRounds: isSafe ? backups.safeRounds + 1 : 0 };
 };
 
-/** When two members left together, they may have had the only copies of some partitions. The others being in sync does not change that. */
+/**
+ * Updates the record once backups are confirmed in sync. A lost member is added to `covered` (its data survived) only
+ * if it left alone. Two members that left together may have held the only copies of some data partitions, even though
+ * the remaining members are now in sync.
+ */
 const confirmed = (backups: Backups, listed: readonly MemberBackups[], nodes: GroupState['nodes']): Backups => {
   const [lost, ...more] = missingFrom(listed, backups.members);
   const isAlone = lost !== undefined && lost.sinceMs !== UNTRUSTED && more.length === 0;
@@ -164,8 +186,9 @@ const resyncAfter = (
 };
 
 /**
- * Whether every healthy member reports its backups in sync; `null`: no member was asked.
- * @param maxAgeMs an older measurement was taken before the change
+ * Whether every healthy member reports its backups in sync. Returns `null` if no member was asked.
+ * @param maxAgeMs the time since the last membership change. An older measurement predates that change and does not
+ * count as in sync.
  */
 const areBackupsInSync = (core: readonly InstanceId[], rounds: readonly Round[], maxAgeMs: number): boolean | null => {
   const answers = core.map((id) => {

@@ -39,7 +39,7 @@ interface ClusterInputs {
   readonly core: readonly InstanceId[];
   readonly seats: readonly MemberSlot[];
   readonly loss: Loss | null;
-  /** How long to wait for starting members to form a quorum. */
+  /** How long after quorum was lost the members that are still starting may count towards a future quorum. */
   readonly patienceMs: number;
 }
 
@@ -73,7 +73,8 @@ const diagnoseWithoutQuorum = (parts: ClusterInputs, healthyCount: number, count
   const needed = quorumOf(seats.length);
   const slotMembers = seats.map(({ instanceId }) => nodes.find((node) => node.instanceId === instanceId));
   const isWithinGrace = loss === null || nowMs - loss.sinceMs < patienceMs;
-  // Members that have joined but are not stable yet also count: Auto Scaling may have replaced all others at once.
+  // Members that have joined but have no member slot yet are counted as starting, because Auto Scaling may have
+  // replaced all earlier members at once.
   const joined = core.filter((id) => seats.every(({ instanceId }) => instanceId !== id));
   const booting = nodes.filter(({ condition }) => condition === 'Starting');
   const starting = isWithinGrace ? booting.length + joined.length : 0;
@@ -81,7 +82,8 @@ const diagnoseWithoutQuorum = (parts: ClusterInputs, healthyCount: number, count
   const doubtful = seats.filter(
     ({ instanceId }, at) => instanceId !== null && !core.includes(instanceId) && mayRecover(slotMembers[at], nowMs),
   ).length;
-  // While a member is healthy, its list shows who else is there.
+  // Instances that run outside the Auto Scaling group are not probed. They count as unclear only if no member is
+  // healthy, because a healthy member's list would show whether they are in the cluster.
   const unprobed =
     core.length === 0 && observation.inventory.ok
       ? unprobedMembers(parts.known, observation.inventory.value).filter(
@@ -133,8 +135,8 @@ const stalledMembers = ({ nodes, known, core, seats }: ClusterInputs): number =>
 };
 
 /**
- * Adds members outside the Auto Scaling group to the reason. Quorate does not manage them, and their operator may not
- * know that the cluster still depends on them.
+ * Appends a warning to the diagnosis text (`because`) for each cluster member that is outside the Auto Scaling group.
+ * Quorate does not manage such members, and their operator may not know that the cluster still depends on them.
  */
 export const withOutsiders = (
   cluster: ClusterDiagnosis,
@@ -164,8 +166,8 @@ const undiagnosedNewMembers = (
   );
 
 /**
- * The member is not evictable (for example, the probers disagree), is within its tolerance, or is briefly missing from
- * the inventory.
+ * Whether the member in a slot may still recover: its condition does not allow eviction (for example, because the
+ * probers disagree), its failure is still within the tolerance, or it is briefly missing from the inventory.
  */
 const mayRecover = (holder: Diagnosis | undefined, nowMs: number): boolean =>
   holder === undefined ||
@@ -204,13 +206,15 @@ export const memberSlotsAfter = (
       return listedSinceMs !== null && listedSinceMs <= stableBeforeMs;
     })
     .sort();
-  // Until it has stopped, an instance in Standby is a member in addition to the desired capacity.
+  // An instance that Quorate put in Auto Scaling's Standby state is not part of the desired capacity, but it keeps its
+  // slot until its member has stopped.
   const standing = inventory.instances.filter((instance) => isInOwnStandby(instance) && !isStopped(instance)).length;
   return withoutSurplusSlots(joiners.reduce(assignSlot, kept), inventory.desired + standing);
 };
 
 /**
- * The instance is missing from the inventory, perhaps only because the reading is stale. A `Ghost` is known to be gone.
+ * Whether the instance has been missing from the inventory so briefly that AWS's response may only be stale. This
+ * excludes a `Ghost`, whose instance is known to be gone.
  */
 const isMissing = (node: MemberState | undefined, { readAtMs }: Inventory): boolean =>
   node !== undefined &&
@@ -277,7 +281,8 @@ export const quorumLossAfter = (
     case 'Unknown':
     case 'Forming':
     case 'Split': {
-      // Time in an uncertain condition reduces `lostMs`. Uncertainty right after a certain loss resets it.
+      // While the loss of quorum is uncertain, the elapsed time is subtracted from `lostMs`. If the loss was certain in
+      // the previous tick, `lostMs` is reset to 0 instead.
       const isDoubted = (loss?.sureSinceMs ?? null) !== null;
       const leftMs = isDoubted ? 0 : Math.max(0, lostMs - passedMs);
       return { loss: { ...loss, sinceMs, sureSinceMs: null }, lostMs: leftMs };

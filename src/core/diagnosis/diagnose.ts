@@ -50,7 +50,9 @@ export const diagnose = (policy: Policy, state: State, observation: Observation)
   };
 };
 
-/** The same rules apply to the active and the standby group. */
+/**
+ * Diagnoses one Auto Scaling group and its members. The same rules apply to the active group and to the standby group.
+ */
 const diagnoseGroup = (
   given: Policy,
   state: GroupState,
@@ -76,9 +78,10 @@ const diagnoseGroup = (
       ...memoryUsageOf(state.nodes[each.instance.instanceId], each, operations, observation),
     },
   }));
-  // A peer check waits for partition threads, so it also fails on an intact link to a slow or stalled member.
+  // Broken links of slow or stalled members are ignored. A peer check needs the target's partition threads, so it fails
+  // for such a member even if the network link is intact.
   const busy = judged.filter(isSlowOrStalled).map(({ instance }) => instance.instanceId);
-  // A member that has just joined again has new links.
+  // A member that has just rejoined has new connections, so its earlier broken links are forgotten.
   const joined = Object.entries(state.nodes)
     .filter(([, { address, listedSinceMs }]) => listedSinceMs === null && listed.has(address))
     .map(([id]) => id);
@@ -120,7 +123,10 @@ const diagnoseGroup = (
   };
 };
 
-/** Restarted members that have not found a survivor are an empty cluster of their own, however many they are. Their lists do not count. */
+/**
+ * Discards the member lists of restarted members that have not yet joined a surviving member. They form an empty
+ * cluster of their own, which must not be taken for the majority partition, however large it is.
+ */
 const withoutNewCluster = (seen: readonly ProbedNode[], operations: Operations): readonly ProbedNode[] => {
   const isNew = ({ instance }: ProbedNode): boolean => isRestarting(operations, instance.instanceId);
   const survivors = seen.filter(
@@ -260,7 +266,8 @@ const judgeInstance = (policy: Policy, state: GroupState, observation: Observati
     ...before,
     instanceId,
   });
-  // The late answers of a process that has ended say nothing about the one that is starting.
+  // The results of rechecks (probes with a long deadline) are discarded when the process changes, because they say
+  // nothing about the new process.
   const ofProcess = process.uuidSinceMs === observation.nowMs ? undefined : asked;
   const rechecks = rechecksAfter(policy, ofProcess, instanceId, observation);
   const [listedAs] = findingsOf(instanceId, observation.rounds).flatMap((finding) => finding.listedAs ?? []);

@@ -16,9 +16,12 @@ import { isAskingForBackups } from './backups.ts';
 
 /** What a tick must read in addition to the active group. */
 export interface RequiredFailoverReads {
-  /** The standby group's inventory and members, the routing, and the session replication report. */
+  /**
+   * Whether to read the standby group's inventory and members, the load balancer's routing, and the session replication
+   * report.
+   */
   readonly move: boolean;
-  /** One test request through the load balancer to the group that is being verified. */
+  /** Whether to send one test request through the load balancer to the group that is being verified. */
   readonly preview: boolean;
 }
 
@@ -46,8 +49,8 @@ const isPendingFailoverCommand = ({ id, instanceId }: OperatorCommand, decided: 
   instanceId === null && decided.every((each) => each.id !== id);
 
 /**
- * The rotation of checks advances once a second, the shortest usual tick interval. All probers of one round get the
- * same turn.
+ * Checks that rotate through samples advance by one step (`turn`) in this time, which is the shortest usual tick
+ * interval. All probers of one round get the same `turn`.
  */
 const TURN_MS = 1_000;
 /** Two peers are asked about a suspect member, because one of them may be unhealthy itself. */
@@ -57,7 +60,8 @@ const LINKS_AT_ONCE = 3;
 /** The number of links checked in one round while a link is broken, or requests fail although all members are healthy. */
 const LINKS_MAX = 20;
 /**
- * In larger fleets, links are checked only on suspicion, because each check needs a dedicated connection to one member.
+ * The largest cluster in which links between members are checked routinely. In larger ones they are checked only when a
+ * broken link is suspected, because each check needs a dedicated connection to one member.
  */
 const WATCHED_LINKS_MEMBERS_MAX = 6;
 
@@ -126,7 +130,10 @@ const peerChecksFor = (core: readonly InstanceRef[], to: InstanceRef): ExtraProb
     .slice(0, PEERS_ASKED_MAX)
     .map((via) => ({ via, to }));
 
-/** A broken link between two members makes requests fail, and no other probe detects it. */
+/**
+ * Chooses which links between members to check in this round, in rotation. A broken link makes requests fail, and no
+ * other probe detects it.
+ */
 const rotatingLinkChecks = (
   { symptomsSinceMs, cuts }: GroupState,
   core: readonly InstanceRef[],

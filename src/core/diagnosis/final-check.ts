@@ -9,8 +9,8 @@ import { peerVerdict } from './peers.ts';
 import { addressesOf, findingsOf, observersOf, unreadableListReason, verdictOf } from './round.ts';
 
 /**
- * Only a clear failure lets the eviction proceed. The result is unclear if one prober gets a good answer and another
- * does not.
+ * Evaluates the final probe of a member that is about to be evicted. Only `fails` lets the eviction proceed. The result
+ * is `unclear` if one prober gets a good answer and another does not.
  */
 export const finalCheckVerdict = (
   { nodes, core }: Pick<GroupState, 'nodes' | 'core'>,
@@ -39,7 +39,7 @@ export const finalCheckVerdict = (
   return verdict === 'fails' && observersOf(byObserver, 'works').length === 0 ? 'fails' : 'unclear';
 };
 
-/** Whether any prober saw the member list one of these addresses. */
+/** Whether the member's own member list, as read by any prober, contains one of these addresses. */
 const listsOneOf = (instanceId: InstanceId, rounds: readonly Round[], addresses: readonly string[]): boolean =>
   findingsOf(instanceId, rounds).some(
     ({ members }) => members !== null && addressesOf(members).some((each) => addresses.includes(each)),

@@ -58,14 +58,18 @@ export const diagnoseGhost = (policy: Policy, { instanceId, memory }: Ghost, now
   };
 };
 
-/** Members whose instance EC2 runs, but that the group does not list. They are not probed, and may be healthy. */
+/**
+ * Formerly healthy members whose instance is still running, but is no longer listed by the Auto Scaling group. They are
+ * not probed, and may still be healthy.
+ */
 export const unprobedMembers = (nodes: GroupState['nodes'], { outside = [] }: Inventory): readonly InstanceId[] =>
   outside.filter((id) => nodes[id]?.hasWorked === true);
 
 /**
- * The instances that are missing from the inventory but still remembered, with their member slots. A reading may be
- * stale, so an instance is kept until readings `GONE_AFTER_MS` apart agree. An instance is also kept while the
- * inventory reports it as unread, and while it runs outside the group, unless a healthy cluster no longer lists it.
+ * Returns the instances that are missing from the inventory but stay in the state, and so keep their member slots. One
+ * inventory may be stale, so an instance is forgotten only after it has been missing for `GONE_AFTER_MS`. It is also
+ * kept while Auto Scaling lists it but EC2 does not describe it (`unread`), and while it runs outside the group, unless
+ * a healthy cluster no longer lists it.
  */
 export const missingNodes = (
   { nodes }: GroupState,

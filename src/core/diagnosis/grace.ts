@@ -17,7 +17,10 @@ const MIN_BOOTS = 5;
 /** The grace period is twice the 90th percentile of the boot times. */
 const SLOW_BOOT_QUANTILE = 0.9;
 const SLOW_BOOT_FACTOR = 2;
-/** An instance can take up to a minute just to start its operating system. Only the fleets file can set less. */
+/**
+ * The lower limit of the learned grace period, because an instance can take a minute just to start its operating
+ * system. A shorter grace period in the fleets file lowers this limit.
+ */
 const MIN_GRACE_MS = 60_000;
 /** The learned grace period is at most three times the configured one. */
 const MAX_GRACE_FACTOR = 3;
@@ -60,8 +63,9 @@ export const bootsAfter = (
 };
 
 /**
- * The instance was first seen soon after its launch, and before it was healthy. Otherwise the process was restarted, or
- * the instance booted before Quorate observed it.
+ * Whether Quorate observed the instance's boot: it first saw the instance soon after the launch, and before it was
+ * healthy. Otherwise the time since launch is not a boot time, because the process was restarted or the instance booted
+ * before Quorate saw it.
  */
 const wasBootObserved = (
   { startupGraceMs }: Policy,

@@ -1,6 +1,7 @@
 /**
- * One dated record per host: what it last reported about the member's service, and what happened to the member since. A report that
- * is older than the last start, reboot or pause says nothing about now. remediation/host-queries.ts asks; safety/restart-grace.ts decides by it.
+ * Keeps one record per host: what the host last reported about the member's service, and what has happened to the
+ * member since. A report is outdated if it is older than the last service start, reboot or `quorate pause`.
+ * remediation/host-queries.ts sends the queries, and safety/restart-grace.ts uses the records.
  */
 import type { Diagnosed } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
@@ -17,14 +18,17 @@ import { isRefusal } from './process.ts';
 import { findingsOf } from './round.ts';
 import { isOtherProcess } from './timers.ts';
 
-/** SSM dispatches and reports in 3 s; a busy host takes longer. */
+/**
+ * The time allowed for a host to answer a query. SSM needs 3 s to deliver a command and return its result, and a busy
+ * host takes longer.
+ */
 export const HOST_ANSWER_MS = 10_000;
 /** The exit code of a host that refuses a kill because the process is newer than the fault (infra/host/kill-member.sh). */
 export const NEWER_PROCESS = 14;
 /** A failure is detected up to two probe rounds (at the normal interval) after it began. */
 const DETECTION_DELAY_MS = 5_000;
 
-/** Brings the records up to date, before anything is planned. */
+/** Updates the host records from this tick's observation. This runs before any action is planned. */
 export const withHostReports = (situation: Diagnosed): Diagnosed => {
   const { state, nodes, observation } = situation;
   const { asked: known = [] } = state;
@@ -40,14 +44,20 @@ export const withHostReports = (situation: Diagnosed): Diagnosed => {
   return { ...situation, state: { ...state, asked } };
 };
 
-/** A new instance that is still booting has no outage, unless an instance refresh waits for it. */
+/**
+ * Whether the member's failure is tracked as an outage. A new instance that is still booting is not tracked, unless an
+ * instance refresh is waiting for it.
+ */
 const isInOutage = ({ state }: Diagnosed, { instanceId, suspicion, condition }: Diagnosis): boolean =>
   suspicion !== null &&
   (condition === 'Dead' ||
     activeGroupState(state).nodes[instanceId]?.hasWorked === true ||
     isAwaitedByRefresh(state, instanceId));
 
-/** An earlier Quorate version may have recorded in `aside` that an operator stopped the service. */
+/**
+ * Creates a host's record. If an earlier Quorate version noted in `aside` (the deregistered members) that an operator
+ * stopped the service, that note becomes the first report.
+ */
 const newHostRecord = ({ state }: Diagnosed, node: Diagnosis): HostRecord => ({
   ...targetOf(node),
   askedAtMs: 0,
@@ -75,8 +85,8 @@ const withAnswer = (host: HostRecord, results: readonly CommandResult[], nowMs: 
 };
 
 /**
- * A service that was down and runs again gets its grace period from that start. A service in a crash loop gets it only
- * once.
+ * Stores a host's report. If the service was down and now runs again, its grace period restarts from that start. A
+ * service in a crash loop gets the grace period only once.
  */
 const withReport = (host: HostRecord, report: HostReport, nowMs: number): HostRecord => {
   const { outage } = host;
@@ -96,8 +106,8 @@ export const isNewProcess = ({ sinceMs }: HostOutage, report: HostReport | undef
   report?.service === 'starting' || (report?.startedAtMs ?? 0) > sinceMs - DETECTION_DELAY_MS;
 
 /**
- * A host's refusal to kill a newer process also counts as a report: a process is running. Its grace period starts now,
- * unless the host had already reported the new process.
+ * When a host refuses a kill because the process is newer than the failure, this records the refusal as a report that
+ * the service is running. The grace period then starts now, unless the host had already reported the new process.
  */
 const withKillRefusal = ({ state, observation }: Diagnosed, known: HostRecord): HostRecord => {
   const { commands, nowMs } = observation;
@@ -144,7 +154,8 @@ const newOutage = (situation: Diagnosed, node: Diagnosis): HostOutage => {
       sinceMs < (hostOf(state, node.instanceId)?.killDeadlineMs ?? 0) + DETECTION_DELAY_MS ||
       evictionsOf(state).some((each) => isSame(node)(each) && each.rungs.length > 0),
     changedAtMs: sinceMs,
-    // However old the failure is, the host has time for one answer.
+    // However old the failure is, the grace period lasts at least `HOST_ANSWER_MS` from now, so that the host can
+    // answer one query.
     graceFromMs: isNewcomer
       ? memory.firstSeenMs
       : Math.max(sinceMs, nowMs + HOST_ANSWER_MS - restartGraceOf(situation, node)),
@@ -155,15 +166,16 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   const { state, observation } = situation;
   const { nowMs, rounds } = observation;
   const port = portStateOf(situation, node) ?? outage.port;
-  // A start or a reboot invalidates earlier reports. A process exit does not invalidate any report that could allow a
-  // termination.
+  // A change of the port's state suggests a service start or a reboot, and makes earlier host reports outdated. The
+  // exception is a process exit (open to closed), which does not invalidate any report that could allow a termination.
   const isChanged = port !== outage.port && !(outage.port === 'open' && port === 'closed');
-  // No host is queried during a pause, so operators may stop and start the service unobserved.
+  // No host is queried while `quorate pause` is in effect, so operators may stop and start the service unobserved.
   const isUnderOperatorControl = isPaused(observation) || operatorClusterState(rounds) !== null;
-  // An operator may reboot a member that has been unhealthy for minutes. Its grace counts from then.
+  // An operator may reboot a member that has been unhealthy for minutes. The grace period then restarts when its port
+  // stops being open.
   const hasJustGone =
     hostOf(state, node.instanceId)?.outage?.mayRestart === false && outage.port === 'open' && port !== 'open';
-  // The timers restart after a gap in observation.
+  // After a gap in observation, `failingSinceMs` restarts, so host reports from before the gap become outdated.
   const seenSinceMs = activeGroupState(state).nodes[node.instanceId]?.failingSinceMs ?? 0;
   return {
     ...outage,
@@ -176,7 +188,10 @@ const outageAfter = (situation: Diagnosed, outage: HostOutage, node: Diagnosis):
   };
 };
 
-/** Another member, which the majority partition lists first, is suspected or was seen by no prober. */
+/**
+ * Whether the Hazelcast master (the first entry in the member lists) is another member that is suspected of failing, or
+ * that no prober saw.
+ */
 const hasFailingMaster = (situation: Diagnosed, node: Diagnosis): boolean => {
   const { state, cluster, nodes, observation } = situation;
   const masters = cluster.core.map((id) => activeGroupState(state).nodes[id]?.view?.[0]);
@@ -193,7 +208,11 @@ const portStateOf = ({ observation }: Diagnosed, { instanceId }: Diagnosis): str
   return findings.every(({ judgement }) => judgement.says === 'unreached') ? 'unreachable' : 'open';
 };
 
-/** The port is closed, another process is there, or no peer lists a member that does not merely hang. A rebooting host is unreachable. */
+/**
+ * Whether the failed process appears to have ended, so that a new one may be starting. The signs are a closed port or a
+ * different process. For a member that no peer lists, wrong answers or an unreachable host (which may be rebooting) are
+ * signs too, but a mere hang is not.
+ */
 const looksGone = ({ state, cluster }: Diagnosed, node: Diagnosis, port: string): boolean => {
   const memory = activeGroupState(state).nodes[node.instanceId];
   if (port === 'closed' || memory === undefined || isOtherProcess(memory)) return true;
@@ -201,7 +220,11 @@ const looksGone = ({ state, cluster }: Diagnosed, node: Diagnosis, port: string)
   return port === 'unreachable' || (cluster.core.length > 0 && node.suspicion?.evidence === 'fault');
 };
 
-/** Boot times of new instances say little about a service that an operator or a deployment restarts, so they never shorten its grace. */
+/**
+ * The grace period for a member that is starting again. A member that was healthy before gets at least the configured
+ * grace period, even if the one learned from boot times is shorter. Boot times of new instances say little about a
+ * service that an operator or a deployment restarts.
+ */
 export const restartGraceOf = ({ policy, state }: Diagnosed, { instanceId }: Pick<Diagnosis, 'instanceId'>): number => {
   const { boots, nodes } = activeGroupState(state);
   const learntMs = graceOf(policy, boots);
@@ -209,8 +232,8 @@ export const restartGraceOf = ({ policy, state }: Diagnosed, { instanceId }: Pic
 };
 
 /**
- * The earliest time at which a query to the host counts. Within the tolerance, a script may be between stopping the
- * service and starting it.
+ * The time from which a host query gives a current report on this outage. Queries sent within the fault tolerance are
+ * too early, because a script may just be between stopping the service and starting it.
  */
 export const reportCountsFromMs = ({ policy }: Diagnosed, outage: HostOutage): number =>
   Math.max(outage.changedAtMs, outage.sinceMs + policy.faultToleranceMs);

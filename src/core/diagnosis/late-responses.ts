@@ -1,6 +1,8 @@
 /**
- * Late is not silent. A member that is starved of CPU misses every probe deadline and still holds its data. So before a silent member's
- * last copy is destroyed, the loop asks it again in the background with a deadline of several seconds (controller/rechecks.ts).
+ * Tells a very slow member from one that does not answer at all. A member that is starved of CPU misses every probe
+ * deadline but still holds its data. So before a silent member that may hold the only copy of some data is destroyed,
+ * the controller rechecks it: it probes it again in the background, with a deadline of several seconds
+ * (controller/rechecks.ts).
  */
 
 import type { Observation } from '../model/observation.ts';
@@ -10,12 +12,21 @@ import type { MemberState } from '../model/stored/group.ts';
 import type { Policy } from '../policy.ts';
 import { findingsOf } from './round.ts';
 
-/** The first answers arrive within the default tolerance for silence (10 s), so a real outage waits no longer. */
+/**
+ * The timeout of one recheck. It is short enough for the first results to arrive within the default silence tolerance
+ * (10 s), so rechecks do not delay the eviction of a member that is really down.
+ */
 export const RECHECK_DEADLINE_MS = 6_000;
-/** Each recheck leaves a connection in a hung member's backlog (docs/adr/0001), and occupies a prober until its deadline. */
+/**
+ * The interval between rechecks. They are spaced out because each one leaves a connection in a hung member's TCP
+ * backlog (docs/adr/0001), and occupies a prober until its deadline.
+ */
 export const RECHECK_EVERY_MS = 2_000;
 const WINDOW_MS = 30_000;
-/** A fleet that ticks rarely asks once a tick. */
+/**
+ * The minimum number of recheck results kept. There is at most one recheck per tick, so with a long tick interval
+ * `WINDOW_MS` alone would hold too few.
+ */
 const KEPT_MIN = 3;
 
 type RecheckHistory = MemberState['rechecks'];
@@ -37,7 +48,10 @@ export const rechecksAfter = (
   return { seenAtMs: nowMs, answers: [known?.answers ?? '', ...results].join('').slice(-kept) };
 };
 
-/** An `OutOfMemoryError` or a closed connection is a fault, and no answer. The member's health page alone is one. */
+/**
+ * Whether a recheck counts as answered. A reply from the member's health endpoint alone is enough. An
+ * `OutOfMemoryError` or a closed connection is a fault, and does not count.
+ */
 const isAnswer = ({ judgement, cluster }: ProbeResult): boolean =>
   judgement.says === 'fails'
     ? judgement.evidence === 'stuck' || (judgement.evidence === 'silence' && cluster !== undefined)

@@ -1,7 +1,8 @@
 /**
- * Tracks late canary replies. They normally lead only to a notification, because the cause is usually load or a hot
- * key, and both would follow the data to the next member. The exception is a single member that is very slow on all
- * sampled partitions (`crawlingSinceMs`).
+ * Tracks late replies to canary reads, the test reads that probers send to a member's data partitions. Late replies
+ * normally lead only to a notification: the usual cause is load or a hot key, and after an eviction both would move
+ * with the data to another member. The exception is a single member that is very slow on all sampled partitions
+ * (`crawlingSinceMs`), which can be evicted.
  */
 
 import type { Diagnosis, Suspicion } from '../model/diagnosis.ts';
@@ -16,12 +17,21 @@ import { findingsOf, LATE_MS, REPLY_MAX_MS } from './round.ts';
 const SLOW_AFTER_MS = 30_000;
 /** A run of late replies ends after this long without one. */
 const LATE_RUN_TIMEOUT_MS = 10_000;
-/** At this latency on all partitions, requests that need the member time out. */
+/**
+ * A member counts as very slow when even its fastest canary reply takes longer than this. Requests that need the member
+ * then time out.
+ */
 const SEVERE_LATENCY_MS = 2_000;
-/** A burst of load or a long collection is over sooner. */
+/**
+ * How long a member must stay very slow before it counts as stalled. A burst of load or a long garbage collection is
+ * over sooner.
+ */
 const SEVERE_LATENCY_TOLERANCE_MS = 60_000;
 
-/** @param peers the other members that should answer */
+/**
+ * Updates the member's record of late canary replies with this probe round.
+ * @param peers the other members. This member counts as very slow only while they answer in time.
+ */
 export const lateAfter = (
   policy: Policy,
   { late: before, instanceId }: Pick<MemberState, 'late'> & { readonly instanceId: InstanceId },

@@ -107,7 +107,9 @@ const severeLatencySuspicion = (
 const isAnswering = (verdict: Verdict): boolean =>
   verdict.verdict === 'works' || (verdict.verdict === 'fails' && verdict.evidence === 'stuck');
 
-/** The member is silent in this round, but answers those who wait for it. */
+/**
+ * Whether the member missed the probe deadline in this round, but answers the rechecks, which have a longer deadline.
+ */
 const isLate = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { verdict, memory } = judged;
   const isSilent = verdict.verdict === 'fails' && verdict.evidence === 'silence';
@@ -122,7 +124,8 @@ const mayHoldData = (judged: ProbedNode, context: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
   if (isOutOfMemory(judged, context) || isDown(instance)) return false;
   const isGone = isRefused(verdict) && observersOf(verdict.byObserver, 'works').length === 0;
-  // One prober's answer is enough: a member that was stalled when it was first probed has never been seen to work.
+  // An answer to one prober is enough. `hasWorked` alone would miss a member that has been stalled since it was first
+  // probed.
   const answersAnyProber = verdict.byObserver.some(
     (each) => each.says === 'works' || (each.says === 'fails' && each.evidence === 'stuck'),
   );
@@ -130,9 +133,10 @@ const mayHoldData = (judged: ProbedNode, context: ClusterContext): boolean => {
 };
 
 /**
- * The tolerance exists to wait out a pause, which is pointless in two cases. A JVM that is out of memory does not
- * recover. A silent member that its peers have dropped would resume as an island and later merge stale data. A refused
- * connection never shortens the tolerance, because a new process may be starting.
+ * Shortens the failure tolerance in two cases. The tolerance exists to wait out a GC pause, and waiting is pointless
+ * here: a JVM that is out of memory does not recover, and a silent member that its peers have dropped would wake up
+ * outside the cluster and later merge stale data. A refused connection never shortens the tolerance, because a new
+ * process may be starting.
  */
 const withShortenedTolerance = (
   suspicion: Suspicion | null,
@@ -184,7 +188,8 @@ const suspicionOfHealthyMember = ({ instance, memory }: ProbedNode, context: Clu
 };
 
 /**
- * Members without a UUID (Hazelcast 2.x) get longer: a restart cannot be recognised, and rejoining takes several
+ * How long a member may run outside the majority partition before it counts as an `Island`. Members without a UUID
+ * (Hazelcast 2.x) get longer, because their restarts cannot be recognised, and rejoining after a restart takes several
  * seconds.
  */
 const islandToleranceMs = (policy: Policy, { uuid }: MemberState): number =>
@@ -208,7 +213,8 @@ const conditionOf = (judged: ProbedNode, context: ClusterContext): NodeAssessmen
     const leaving = isDetached(instance)
       ? 'is outside the group'
       : `is leaving the group (${instance.lifecycle}, ${instance.ec2State})`;
-    // Quorate does not manage this instance. In Standby it may stay indefinitely while its peers wait for it.
+    // An instance that somebody else detached or put in Auto Scaling's Standby state is not managed by Quorate. It may
+    // stay there indefinitely while its peers wait for its failed member, so operators must decide.
     const isLeftToPeople =
       (isInForeignStandby(instance) || isDetached(instance)) &&
       verdict.verdict === 'fails' &&
@@ -237,8 +243,9 @@ const conditionOf = (judged: ProbedNode, context: ClusterContext): NodeAssessmen
 };
 
 /**
- * Auto Scaling lets a member drain for minutes. A member that leaves gracefully answers until the end. A member that
- * hangs or stalls meanwhile blocks its peers, and a member that they have dropped can still merge stale data.
+ * Whether a member that Auto Scaling is terminating harms the cluster while the load balancer drains it, which can take
+ * minutes. A member that leaves gracefully answers until the end. One that hangs or stalls blocks its peers, and one
+ * that they have dropped can still merge stale data.
  */
 const endangersClusterWhileDraining = (judged: ProbedNode, { listed }: ClusterContext): boolean => {
   const { instance, memory, verdict } = judged;
@@ -323,14 +330,17 @@ const conditionOfMember = (judged: ProbedNode, context: ClusterContext): NodeAss
 };
 
 /**
- * How long the application may fail on a single member. It may be warming up or being deployed in place, and a new
- * instance would take as long.
+ * How long the application may fail on a single member before that member is replaced. The wait is long because the
+ * application may be warming up or being deployed in place, and a new instance would need as long to start.
  */
 const APPLICATION_FAILURE_TOLERANCE_MS = 300_000;
 
 const APPLICATION_FAILURE_REASON = 'its application has failed for 5 min, while the others serve';
 
-/** Only time in which the member was continuously observed to be healthy counts. */
+/**
+ * Whether the application has failed on this member alone for the whole tolerance. Only the time in which the Hazelcast
+ * member itself continuously passed its probes is counted.
+ */
 const hasApplicationFailedTooLong = ({ memory: { unservedSinceMs }, timers }: ProbedNode, nowMs: number): boolean =>
   unservedSinceMs != null &&
   nowMs - Math.max(unservedSinceMs, timers.worksSinceMs ?? nowMs) >= APPLICATION_FAILURE_TOLERANCE_MS;
@@ -383,8 +393,8 @@ export const islandSince = (
     isItself &&
     core.length > 0 &&
     !core.includes(instance.instanceId) &&
-    // A member that lists part of the majority partition belongs to it, even if its list is inconsistent, unless the
-    // partition does not list the member and the member's application fails.
+    // A member that lists any member of the majority partition is not an island, even if its list is inconsistent. The
+    // exception is a member that the majority partition does not list and whose application fails.
     (!list.some((address) => addresses.includes(address)) || failingOutside.includes(instance.instanceId)) &&
     !isJoining(policy, member, nowMs);
   return isApart ? (memory.strayingSinceMs ?? nowMs) : null;
@@ -405,12 +415,13 @@ const conditionOfFailing = (judged: ProbedNode, context: ClusterContext): NodeAs
     return assessed('Starting', `${cause}, within its startup grace`);
   }
   if (!memory.hasWorked && isListed && evidence === 'fault') {
-    // The cluster has admitted this new member, which may listen on another port.
+    // The cluster has admitted this new member, so it may be healthy and listening on a different port than the one
+    // probed.
     return assessed('Unknown', `${cause} and never worked before`);
   }
   // A new member's silence is timed from its launch, but affects the cluster only from when it joined.
   const joinedForMs = observation.nowMs - (memory.listedSinceMs ?? observation.nowMs);
-  // The same applies to a restarted process.
+  // Both a new member and a restarted process therefore get a full silence tolerance from the time they joined.
   const isNew = isOtherProcess({ ...memory, failingSinceMs: timers.failingSinceMs });
   if (isNew && isListed && joinedForMs < policy.silenceToleranceMs) {
     return assessed('Starting', `${cause}, and has only just joined the cluster`);
@@ -437,25 +448,29 @@ const disagreementOf = (judged: ProbedNode, context: ClusterContext): string | n
   if (satisfied.length > 0) return `but ${satisfied.join(' and ')} gets good answers`;
   if (fullStreaks.filter(([, { reached }]) => reached).length >= 2) return null;
   if (isDown(instance)) return null;
-  // The host has read this from the JVM's own counters. It counts even if a peer still gets an occasional answer.
+  // The host reads "out of memory" from the JVM's own counters. That confirms the failure even if a peer still gets an
+  // occasional answer.
   if (isOutOfMemory(judged, context)) return null;
   const peers = peerVerdict(instance.instanceId, rounds, core);
   if (peers === 'reached') return 'but its peers reach it: only the network path from the probers is cut';
-  // A peer that reached the member a moment ago may have become unhealthy itself. Waiting lets other peers be asked.
+  // The peers confirm the failure only after the newest broken link has lasted half the silence tolerance. A peer that
+  // reached the member a moment ago may have become unhealthy itself, and the wait lets other peers be asked.
   const lastMs = Math.max(
     ...cuts.flatMap(({ via, to, sinceMs }) => (to === instance.instanceId && core.includes(via) ? [sinceMs] : [])),
   );
   if (peers === 'unreached' && nowMs - lastMs >= policy.silenceToleranceMs / 2) return null;
-  // Peers cannot be asked about a member that they have dropped, nor the load balancer about a deregistered one. The drop is their verdict.
+  // Peers cannot be asked about a member that they have dropped from the cluster, and the load balancer does not check
+  // a deregistered one. When both apply, the drop itself counts as the second source.
   const isDropped = memory.hasWorked && core.length > 0 && !listed.has(instance.address);
-  // Without target health, only a quorum's drop counts: members that a minority has dropped may be the cluster that serves.
+  // If the load balancer has no health status for the member, the drop counts only when the dropping members have
+  // quorum. Members that a minority has dropped may be the cluster that serves the traffic.
   const isQuorum = inventory.ok && core.length >= quorumOf(inventory.value.desired);
   const isBeyondBalancer =
     isDeregistered(context.observation, instance.instanceId) ||
     (isQuorum && ['unused', 'unknown'].includes(instance.target));
-  // One unhealthy member can fail the load balancer's check on all members. With another unhealthy member present, that
-  // check counts only if two probers also report the failure.
-  // Auto Scaling deregisters an unhealthy target at once, so its own Unhealthy mark counts as well.
+  // The load balancer's health check can confirm the failure, but one unhealthy member can fail that check on all
+  // members. So while another member is unhealthy, it counts only if two probers also report the failure.
+  // Auto Scaling's own Unhealthy mark is accepted too, because Auto Scaling deregisters an unhealthy target at once.
   const isReportedUnhealthy =
     instance.target === 'unhealthy' || instance.isMarkedUnhealthy === true || (isDropped && isBeyondBalancer);
   if (isReportedUnhealthy && (fullStreaks.length >= 2 || troubled.length === 0)) return null;

@@ -166,7 +166,8 @@ const components = (listings: readonly Listing[], mutual: Mutual): Listing[][] =
 const shrinkToClique = (part: readonly Listing[], mutual: Mutual): readonly Listing[] => {
   const isMutual = (one: Listing, other: Listing): boolean => mutual.get(one.address)?.has(other.address) === true;
   const listed = new Map(part.map((each) => [each, new Set(each.lists)]));
-  // Among equally connected members, one that omits a peer that lists it is dropped first.
+  // Tie-breaker between equally connected members: a member is dropped first if a peer lists it but it does not list
+  // that peer.
   const isOmitted = (one: Listing, by: Listing): boolean =>
     listed.get(one)?.has(by.address) === true && listed.get(by)?.has(one.address) !== true;
   const left = part.map((each) => ({
@@ -238,8 +239,8 @@ type IdentitiesById = Readonly<Record<InstanceId, Pick<MemberState, 'address' | 
 /**
  * Translates member lists to EC2 addresses, which identify members in Quorate. Usually no translation is needed, but a
  * list may hold a host name, a public address (`public-address`), or the address of a Docker or secondary interface.
- * Each member then reports its own UUID, and the lists are translated by UUID. A UUID that two members claim counts for
- * neither, and a claim never selects the target of an action (I12).
+ * Each member then reports its own UUID, and the lists are translated by UUID. A UUID that two members report is
+ * ignored. A reported UUID never selects the target of an action, as the target-identity rule (I12) requires.
  */
 export const withEc2Addresses = (rounds: readonly Round[], nodes: IdentitiesById): readonly Round[] => {
   const findings = rounds.filter(passedSelfTest).flatMap((round) => Object.values(round.findings));
@@ -247,7 +248,8 @@ export const withEc2Addresses = (rounds: readonly Round[], nodes: IdentitiesById
     findings.some(({ self }) => self !== undefined) || isAnyListedAtUnknownAddress(findings, nodes);
   if (!needsTranslation) return rounds;
   const addresses = addressesByUuid(rounds, nodes);
-  // An entry whose UUID no instance claims stays unchanged. Without it, the member would appear to be gone.
+  // An entry with a UUID that no instance reports keeps its address. If the entry were removed, its member would appear
+  // to have left the cluster.
   const translate = (finding: ProbeResult): ProbeResult => ({
     ...finding,
     members:
@@ -280,8 +282,8 @@ const isAnyListedAtUnknownAddress = (findings: readonly ProbeResult[], nodes: Id
 };
 
 /**
- * Uses the UUID that each member reports now, or else its last known UUID: a hung member is still on the other members'
- * lists.
+ * Maps member UUIDs to EC2 addresses. It uses the UUID that each member reports now, or else the last known one,
+ * because a hung member reports nothing but is still on the other members' lists.
  */
 const addressesByUuid = (rounds: readonly Round[], nodes: IdentitiesById): ReadonlyMap<string, Address> => {
   const claims = Object.entries(nodes).flatMap(([id, { address, uuid }]) => {

@@ -15,7 +15,10 @@ import type { Round } from '../model/observed/probes.ts';
 import type { MemberState } from '../model/stored/group.ts';
 import { findingsOf } from './round.ts';
 
-/** A restart overlaps for less than this, because Hazelcast drops a member as soon as its connection closes. */
+/**
+ * Two members listed at one address for less than this time are taken to be the old and the new process of a restart.
+ * That overlap is short, because Hazelcast drops a member as soon as its connection closes.
+ */
 const RESTART_MS = 30_000;
 
 /** The addresses at which the majority partition lists more than one member. */
@@ -50,7 +53,8 @@ export const neighbourAfter = (
   if (before == null) return {};
   const mayRemainListed =
     before.untilMs - before.sinceMs >= RESTART_MS &&
-    // Where lists are translated by UUID, the remaining member's UUID is unknown, so it appears at an unknown address.
+    // If member lists are translated to EC2 addresses by UUID, the second member cannot be translated, because its UUID
+    // is unknown. It then appears at an address that no instance has (`hasStrangers`).
     (listed.has(address) || hasStrangers) &&
     !core.includes(instanceId);
   return { neighbour: mayRemainListed ? before : null };

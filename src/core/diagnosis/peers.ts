@@ -42,7 +42,10 @@ export const peerVerdict = (
 /** A single peer may have a broken link or be unhealthy itself, so two peers must agree where two exist. */
 const PEERS_MIN = 2;
 
-/** Links are checked in rotation, a few at a time. Older results are discarded. */
+/**
+ * How long a broken link is remembered without being checked again. Links are checked in rotation, a few per round, so
+ * a result must outlast its round.
+ */
 const LINK_RESULT_TTL_MS = 30_000;
 
 export const cutsAfter = (
@@ -58,7 +61,8 @@ export const cutsAfter = (
     .map(({ via, to }): BrokenLink => {
       const known = before.find((cut) => cut.via === via && cut.to === to);
       const sinceMs = known?.sinceMs ?? nowMs;
-      // One connection carries both directions, and only the end that a prober reaches can report on it.
+      // Both directions of a link share one TCP connection, but only the member that a prober reaches can report on it.
+      // So the reverse direction's `stalledUntilMs` is used if this direction has none.
       const back = before.find((cut) => cut.via === to && cut.to === via);
       // TCP doubles its retransmission delay, so a connection can stay stalled for as long again as the outage lasted.
       const stalledUntilMs = isUnreachableByProber(to, rounds)
@@ -71,8 +75,9 @@ export const cutsAfter = (
 };
 
 /**
- * Forgets that the links of these members were broken, but keeps the allowance for TCP's recovery from a network
- * partition. The probers' connections recover too, so that members look stalled or new just then.
+ * Forgets the broken links to and from these members. A link that TCP may still be recovering after a network partition
+ * keeps its record, with a new start time, so that `stalledUntilMs` is not lost. The probers' connections recover at
+ * the same time, which makes members look stalled or newly joined just then.
  */
 export const withoutLinksOf = (
   members: readonly InstanceId[],

@@ -78,8 +78,9 @@ export const answeredAfter = ({ answered }: Process, instanceId: InstanceId, rou
 };
 
 /**
- * Selects which judgement of a finding applies. The prober was told what the previous process had answered, so `ifNew`
- * applies when the process has changed.
+ * Selects which of a prober's alternative judgements applies. The prober judged the member by the probes that it was
+ * known to have answered before. If the process has changed since, that history is void, and the `ifNew` judgement
+ * applies.
  */
 export const judgementFor = (
   before: Pick<MemberState, 'answered' | 'hasWorked'> | undefined,
@@ -113,7 +114,10 @@ const agreedUuidIn = (lists: readonly (readonly ViewMember[])[], address: string
   return name !== undefined && name !== '' && names.every((each) => each === name) ? name : null;
 };
 
-/** State stored by an older version records only whether the member was ever healthy. */
+/**
+ * The probes that the member's process has answered. State stored by an older version lacks `answered`, so the value is
+ * then derived from whether the member was ever healthy.
+ */
 export const answeredOf = ({ answered, hasWorked }: Pick<MemberState, 'answered' | 'hasWorked'>): Answered =>
   answered ?? { health: hasWorked, view: hasWorked };
 

@@ -36,7 +36,8 @@ export const lostSinceMs = ({ state, cluster }: Diagnosed): number | null =>
 export const onlyZoneSeen = (state: State, { inventory, rounds }: Observation): string | null => {
   if (!inventory.ok) return null;
   const { nodes, core } = activeGroupState(state);
-  // Every prober must reach the instance in this round, not only earlier.
+  // An instance counts as reached only if no prober has failed to reach its host, either in this round or throughout a
+  // current failure streak.
   const isReached = ({ instanceId }: Instance): boolean =>
     Object.values(nodes[instanceId]?.streaks ?? {}).every(({ reached }) => reached) &&
     findingsOf(instanceId, rounds).every(({ judgement }) => judgement.says !== 'unreached');
@@ -51,8 +52,9 @@ export const onlyZoneSeen = (state: State, { inventory, rounds }: Observation): 
 };
 
 /**
- * Whether evictions alone can restore quorum: the remaining cluster serves requests, no member outside it is harming
- * it, it is not in a possibly isolated zone, and the deadline has not passed.
+ * Whether evictions alone can restore quorum. The remaining members must serve requests, must not be waiting for a
+ * failed member, and must not be in a possibly isolated zone. The loss of quorum must also be more recent than the time
+ * that a new instance may take to launch and start.
  */
 export const isRepairable = ({
   policy,

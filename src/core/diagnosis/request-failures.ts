@@ -12,14 +12,20 @@ import type { Instance, Inventory } from '../model/observed/inventory.ts';
 import { failingApplications, passedSelfTest } from '../model/observed/probes.ts';
 import type { GroupState, MemberState } from '../model/stored/group.ts';
 
-/** Single requests fail occasionally, so even a failure on all members must last this long. */
+/**
+ * How long the application must fail on all members before that is reported. Single requests fail occasionally, so one
+ * failed round is not enough.
+ */
 const ALL_FAILING_TOLERANCE_MS = 30_000;
 /**
- * The time that the load balancer gets to route around a failure or to find new members healthy: five checks 30 s
- * apart, plus a slow one.
+ * How long the application may fail on some members before that is reported. The load balancer needs this time to route
+ * around them or to find new members healthy: five health checks 30 s apart, plus one slow check.
  */
 const SOME_FAILING_TOLERANCE_MS = 180_000;
-/** A single member whose application fails has been replaced by this time. */
+/**
+ * How long the application must fail on some members, with traffic routed around them, before the fleet counts as
+ * partly served. If only one member were failing, it would have been replaced by then.
+ */
 const PARTIAL_FAILURE_TOLERANCE_MS = 600_000;
 
 interface ClusterFindings {
@@ -31,7 +37,10 @@ interface ClusterFindings {
 
 type RequestFailureFields = Pick<GroupState, 'usersFail' | 'symptomsSinceMs'>;
 
-/** @returns no `usersFail` field until requests have been seen to succeed */
+/**
+ * Tracks since when requests have failed although all members are healthy. The result has no `usersFail` field until
+ * requests have been seen to succeed once.
+ */
 export const requestFailuresAfter = (
   { usersFail: before, symptomsSinceMs }: RequestFailureFields,
   { rounds, inventory, nowMs }: Pick<Observation, 'rounds' | 'inventory' | 'nowMs'>,
@@ -101,7 +110,11 @@ export const onlyMemberFailingRequests = (
   return more.length === 0 && core.length > 1 ? first : null;
 };
 
-/** @returns no field until the member's application has been seen to serve, because a new instance would not fix that */
+/**
+ * Tracks since when the application has failed on this member alone (`unservedSinceMs`). The field stays absent until
+ * the application has worked once on the member, because replacing the instance would not fix an application that never
+ * worked.
+ */
 export const applicationFailureAfter = (
   { instance: { instanceId }, memory: { unservedSinceMs: before } }: TrackedMember,
   alone: InstanceId | null,

@@ -44,9 +44,15 @@ export type Verdict =
  */
 const STRONGEST_EVIDENCE_FIRST: readonly Evidence[] = ['fault', 'silence', 'stuck'];
 
-/** Healthy members reply within 10 ms; full collections and migrations take up to 100 ms (measured). */
+/**
+ * A canary reply that takes this long counts as late. Healthy members reply within 10 ms, or up to 100 ms during full
+ * collections and migrations (measured).
+ */
 export const LATE_MS = 200;
-/** A read that waits for longer is stalled, even on a member whose other partitions reply late. */
+/**
+ * A canary read that is unanswered for longer than this counts as stalled, even if the member's other data partitions
+ * are merely replying late.
+ */
 export const REPLY_MAX_MS = 10_000;
 
 /** The findings of all working probers for one member. */
@@ -65,7 +71,8 @@ export const verdictOf = (
   isReplyDue = false,
 ): Verdict => {
   const judgementIn = (finding: ProbeResult): ProbeVerdict => (as && finding[as]) ?? finding.judgement;
-  // One prober may still wait for the kind of reply that another one has just received. The member is then late, not stalled.
+  // If one prober has just received a late reply, another prober that reports a stall may simply still be waiting for
+  // its own. The member then counts as late, not as stalled.
   const hasRepliedLate = findingsOf(instanceId, rounds).some(
     (each) => judgementIn(each).says === 'works' && (each.latency?.slowestMs ?? 0) >= LATE_MS,
   );

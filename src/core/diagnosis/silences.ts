@@ -1,4 +1,8 @@
-/** Keeps the fleet's own record of silences that ended by themselves. `audit` derives its advice from it, and the early drain its damping. */
+/**
+ * Records silences: periods in which a member did not answer and then recovered by itself, such as GC pauses. `quorate
+ * audit` bases its advice on this record. remediation/early-drain.ts uses it to wait longer before it registers a
+ * repeatedly silent member with the load balancer again.
+ */
 import type { Diagnosed } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -7,9 +11,12 @@ import type { Silences } from '../model/stored/restart.ts';
 const KEPT_MS = 30 * 86_400_000;
 const RECENT_MS = 600_000;
 const GAP_MS = 3_600_000;
-/** Slower ticks miss the pauses that matter. */
+/**
+ * Silences are recorded only if the tick interval is at most this long. Less frequent probes would miss silences of a
+ * few seconds, which are the ones of interest.
+ */
 const TICK_MAX_MS = 5_000;
-/** Bounds the size of the row. */
+/** The maximum number of silences in each stored list, to limit the size of the fleet's state row. */
 const ENTRIES_MAX = 6;
 
 export const withSilences = (before: State, diagnosed: Diagnosed): Diagnosed => {
@@ -20,7 +27,8 @@ export const withSilences = (before: State, diagnosed: Diagnosed): Diagnosed => 
   const { nodes: earlier, lastTickMs } = activeGroupState(before);
   const ended = Object.entries(activeGroupState(state).nodes).flatMap(([instanceId, node]) => {
     const { failingSinceMs = null, streaks = {}, uuid, hasWorked } = earlier[instanceId] ?? {};
-    // A host that no prober reached may have been a fault of the network, which a short tolerance must survive too.
+    // Only streaks of pure timeouts count, without wrong answers or stalls. That includes a host that no prober
+    // reached: the cause may have been the network, but a short tolerance must outlast such faults too.
     const wasSilent = Object.values(streaks).every(
       ({ faultSinceMs, stall }) => faultSinceMs === null && stall === undefined,
     );

@@ -34,7 +34,8 @@ const recentFailuresAfter = (
   const observers = [...new Set([...Object.keys(before.owed), ...Object.keys(before.streaks)])];
   const owed = observers.flatMap((observer) => {
     const observed = byObserver.find((each) => each.observer === observer);
-    // While the prober sees failures or cannot reach the member, its streak keeps the count.
+    // While the prober sees failures or cannot reach the member, the failure time is kept in its streak and not in
+    // `owed`.
     if (observed?.says === 'unreached' || observed?.says === 'fails') return [];
     const streak = verdict === 'works' ? before.streaks[observer] : undefined;
     const known = before.owed[observer] ?? (streak === undefined ? undefined : failuresOf(policy, streak, atMs));
@@ -54,8 +55,9 @@ export const isOtherProcess = ({
   !hasWorked || (failingSinceMs !== null && uuidSinceMs >= failingSinceMs);
 
 /**
- * Converts a streak into recent failures. The time up to the first good round adds to `owedMs`, but only the time
- * between two failed rounds counts as `failedMs`.
+ * Converts a streak that has just ended into a record of recent failures. The time between the last failed round and
+ * the first good one is added to `owedMs`. It is not added to `failedMs`, which counts only the time between two failed
+ * rounds.
  */
 const failuresOf = (policy: Policy, streak: Streak, atMs: number): FailureDebt => {
   const { failedMs, owedMs, badUntilMs, faultSinceMs, quietSinceMs } = streak;
@@ -76,9 +78,9 @@ const decayedTo = (owed: FailureDebt, atMs: number): FailureDebt | null => {
 };
 
 /**
- * The streak that a prober resumes when the member fails again. The streak is active if the member fails for this
- * prober too, and otherwise stays quiet. `null`: good answers have cancelled the failures, the prober cannot reach the
- * member, or the process is new.
+ * Rebuilds a prober's streak from its recent failures when the member fails again. If the member fails only for another
+ * prober, the streak is marked as quiet (`quietSinceMs`). Returns `null` if good answers have cancelled the recent
+ * failures, the prober cannot reach the member, or the process is new.
  */
 const resumedStreak = (
   owed: FailureDebt,
@@ -122,7 +124,8 @@ export const runTimers = (policy: Policy, before: KnownTimers, verdict: Verdict,
   switch (verdict.verdict) {
     case 'unseen':
     case 'unreadable':
-      // The member's health in the meantime is unknown, so all timers restart (I2).
+      // The member's health in this round is unknown, so all timers restart, as the insufficient-evidence rule (I2)
+      // requires.
       return STOPPED_TIMERS;
     case 'works': {
       // Probers that cannot reach the member keep their streaks, which record the disagreement.
@@ -146,7 +149,8 @@ const failingTimers = (
 ): Omit<Timers, 'owed'> => {
   const { uuidSinceMs } = before;
   const seen = new Map(byObserver.map((each) => [each.observer, each]));
-  // Recent failures replace the streak that they come from.
+  // If a prober has both a streak and a record of recent failures, the streak rebuilt from that record takes
+  // precedence.
   const resumed = Object.entries(before.owed).map(
     ([observer, each]) => [observer, resumedStreak(each, seen.get(observer), { uuidSinceMs, atMs })] as const,
   );
@@ -175,8 +179,8 @@ const NO_ANSWER_YET = {
 };
 
 /**
- * Updates one prober's streak. If the prober missed this round, the streak ends after the same delay as with good
- * answers.
+ * Updates one prober's streak. The streak ends once the prober has seen no failure for the fault tolerance, whether it
+ * got good answers or had no result at all.
  */
 const streakAfter = (
   policy: Policy,
@@ -186,7 +190,8 @@ const streakAfter = (
 ): Streak | null => {
   if (observed?.says === 'fails' || observed?.says === 'unreached') {
     const evidence = observed.says === 'fails' ? observed.evidence : 'silence';
-    // The member answers again, though wrongly. The earlier silence may have been our own network, and does not count.
+    // If a host that was unreachable now responds, even with a failure, the streak starts again. The earlier silence
+    // may have been a fault of the prober's own network.
     const isReachableAgain = before?.reached === false && evidence !== 'silence';
     const known =
       before === undefined || isReachableAgain ? { ...NO_ANSWER_YET, sinceMs: atMs } : withStallCredit(before, atMs);
@@ -217,7 +222,10 @@ const streakAfter = (
       };
 };
 
-/** A stalled member still answers. As in good rounds, each second of answers cancels one second of missed probes. */
+/**
+ * Reduces a streak's failure time by the time that the member has spent stalled. A stalled member still answers probes,
+ * so, as in good rounds, each second of answers cancels one second of missed probes.
+ */
 const withStallCredit = (streak: Streak, atMs: number): Streak => {
   const seenAtMs = streak.stall?.seenAtMs ?? null;
   if (seenAtMs === null) return streak;
@@ -227,7 +235,10 @@ const withStallCredit = (streak: Streak, atMs: number): Streak => {
     : { ...streak, sinceMs: seenAtMs, faultSinceMs: null, failedMs: 0, owedMs: 0 };
 };
 
-/** The time of a stall does not count as silence or as wrong answers: a stalled member stays responsive, however long it lasts. */
+/**
+ * Moves a streak's start times forward so that time spent stalled does not count as silence or as wrong answers. A
+ * stalled member counts as responsive, however long the stall lasts.
+ */
 const withoutStalledTime = (
   { faultSinceMs }: Streak,
   failedMs: number,
@@ -238,8 +249,8 @@ const withoutStalledTime = (
 });
 
 /**
- * The stall timers stop in rounds without an answer, because a pause that begins between two probes looks like a stall
- * for one round.
+ * Updates how long the member has been stalled. The timers do not advance in rounds without an answer, because a GC
+ * pause that begins between two probes of a round looks like a stall for that one round.
  */
 const stallAfter = (
   before: Streak['stall'],
@@ -296,13 +307,16 @@ export const suspicionOf = (policy: Policy, timers: Timers, cause: string): Susp
   return { ...last, ...(isStalled && { evidence: 'stuck' }), sinceMs: failingSinceMs, cause };
 };
 
-/** Whether a prober's streak is still active, or lasted a whole tolerance before it went quiet. */
+/** Whether a prober still sees the member fail, or saw it fail for a whole tolerance before the failures stopped. */
 export const lastedWholeTolerance = (policy: Policy, streak: Streak): boolean =>
   streak.quietSinceMs === null || streak.quietSinceMs >= expiryOf(policy, streak).ripeAtMs;
 
 type Expiry = Pick<Suspicion, 'evidence' | 'ripeAtMs'>;
 
-/** The earliest tolerance to expire for one prober. */
+/**
+ * When the member's tolerance ends for one prober. Silence, wrong answers and stalls each have their own tolerance, and
+ * the earliest end applies.
+ */
 const expiryOf = (policy: Policy, { sinceMs, faultSinceMs, stuckSinceMs, stall }: Streak): Expiry => {
   const until = (evidence: Expiry['evidence'], fromMs: number | null, toleranceMs: number): Expiry => ({
     evidence,
@@ -312,7 +326,7 @@ const expiryOf = (policy: Policy, { sinceMs, faultSinceMs, stuckSinceMs, stall }
   const { faultToleranceMs, partialStallToleranceMs } = policy;
   const fault = until('fault', faultSinceMs, faultToleranceMs);
   if (stall?.seenAtMs == null) return earlierOf(silence, fault);
-  // The member answered in this round, so only the stall can run out.
+  // The member answered in this round, so only the tolerances for a stall apply.
   return earlierOf(
     until('stuck', stuckSinceMs, Math.max(partialStallToleranceMs, faultToleranceMs)),
     until('stuck', stall.allMs === null ? null : stall.seenAtMs - stall.allMs, faultToleranceMs),

@@ -1,19 +1,26 @@
 /**
- * The load balancer's part in verifying a new group: the verification rule, and the probers' requests through it.
+ * Verifies a new group through the load balancer. Quorate adds a temporary listener rule (the verification rule) that
+ * routes the probers' requests to the new group, and judges the responses.
  *
- * Where Quorate's own request cannot pass the load balancer, the nodes are verified directly. A 5xx response, or no
- * response, may come from the new group, so neither leads to that fallback.
+ * If Quorate's own request cannot pass the load balancer, the nodes are verified directly instead. A 5xx response, or
+ * no response, does not lead to that fallback, because the new group itself may be the cause.
  */
 import type { ActionOutcome, GroupAction, PlanContext } from '../model/actions.ts';
 import type { Preview, Routing } from '../model/observed/failover.ts';
 import type { Failover } from '../model/stored/failover.ts';
 
-/** `direct`: the requests say nothing about the group, so its nodes are verified directly. */
+/**
+ * The result of the check. `direct` means that requests through the load balancer say nothing about the new group, so
+ * its nodes are verified directly.
+ */
 export type BalancerCheck =
   | { readonly result: 'passed' }
   | { readonly result: 'direct' | 'failed'; readonly reason: string };
 
-/** AWS WAF blocks with 403, and an application that wants credentials responds with either status. */
+/**
+ * The statuses that mean that the verification request was refused. AWS WAF blocks with 403, and an application that
+ * wants credentials responds with 401 or 403.
+ */
 const REFUSING_STATUSES: readonly number[] = [401, 403];
 
 const REFUSED_HINT =
@@ -22,7 +29,10 @@ const SILENT_HINT =
   'check routing.port, routing.protocol and the security groups between the probers and the load balancer';
 const STATUS_HINT = 'check path, host and status in routing.verify';
 
-/** What one round of verification requests shows. A prober that gets no response does not outvote one that does. */
+/**
+ * Judges one round of verification requests. If one prober gets a correct response, the check passes even if another
+ * prober gets none.
+ */
 export const judgeRequests = ({ obstacle }: Routing, previews: readonly Preview[]): BalancerCheck => {
   if (obstacle !== undefined && obstacle.cause !== 'path') return { result: 'direct', reason: obstacle.reason };
   const excuseOf = ({ status = 0, detail }: Preview): string | null => {
@@ -72,7 +82,8 @@ export const checkThroughBalancer = (tick: PlanContext, failover: Failover): Bal
     const reason = `the verification rule is missing${refusal === null ? '' : `: ${refusal}`}`;
     return { result: 'failed', reason };
   }
-  // Before a planned switchover the old group is healthy, so a 5xx is no reason to look past the load balancer.
+  // In a planned switchover, any 5xx response fails the check and never leads to direct verification. The old group is
+  // healthy, so there is no need to take that risk.
   const error = previews.find(({ status = 0 }) => failover.isPlanned && status >= 500);
   const check: BalancerCheck =
     error === undefined ? judgeRequests(routing.value, previews) : { result: 'failed', reason: error.detail };
@@ -95,7 +106,8 @@ export const addPreviewRule = (tick: PlanContext, failover: Failover): readonly 
 
 /** Records that the verification rule or the switch was refused. Throttled and lost calls have other outcomes, and are retried. */
 export const withRoutingOutcome = (failover: Failover, { kind, outcome, detail }: ActionOutcome): Failover => {
-  // A rollback that routes traffic back must keep trying.
+  // Only refusals on the way to the new group are recorded. A refused switch during a rollback is not, because routing
+  // the traffic back must be retried.
   const isForward = kind === 'preview' || (kind === 'switch' && failover.phase === 'switch');
   return isForward && outcome === 'failed'
     ? { ...failover, refused: { ...failover.refused, [kind]: detail } }

@@ -52,7 +52,9 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const stall = blocksWhileStalled(tick, way);
   if (stall.length > 0) return blockedPlan(tick, state, stall);
   const { servedAtMs = -Infinity } = activeGroupState(state).loss ?? {};
-  // The last serving member gets the same failure tolerance as the members that failed before it.
+  // Confirmation of the quorum loss starts at `fromMs`. If members kept serving without quorum, a failover or rebuild
+  // also waits for the failure tolerance to pass since they last served, so that the last member gets the same
+  // tolerance as those that failed before it.
   const lostAtMs = areMissingMembersGone(tick) ? (activeGroupState(state).loss?.sinceMs ?? sinceMs) : sinceMs;
   const fromMs = way.path === 'repair' ? lostAtMs : Math.max(lostAtMs, servedAtMs + policy.silenceToleranceMs);
   const confirmedAtMs = fromMs + policy.confirmMs;
@@ -60,7 +62,8 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
   const restarts = unfinishedRestarts(state).length > 0 ? blocksWhileRestarting(tick) : [];
   const wait = (block: SafetyBlock): PlanAndState => blockedPlan(tick, state, restarts.length > 0 ? restarts : [block]);
   if (observation.nowMs < confirmedAtMs) return wait(awaitingConfirmationBlock(way, confirmedAtMs));
-  // A deadlocked member may pass the load balancer's check for ever. Minutes of agreement between the probers replace that source.
+  // EC2 or the load balancer must confirm the loss, unless the cluster is stalled. A deadlocked member may pass the
+  // load balancer's check forever, so for a stall it is enough that the probers have agreed for minutes.
   if (tick.cluster.isStalled !== true && !isConfirmedByAws(tick)) return wait(UNCONFIRMED_BLOCK);
   const zone = onlyZoneSeen(state, observation);
   if (zone !== null) return wait(isolatedZoneBlock(zone));
@@ -78,8 +81,9 @@ export const planQuorumLoss = (tick: PlanContext): PlanAndState | null => {
 };
 
 /**
- * The host of every missing member reports its process gone or out of memory. None of them can come back with its data, so the loss is
- * confirmed alongside the tolerance, and not after it.
+ * Whether the host of every missing member reports that its process is gone or out of memory. None of them can then
+ * come back with its data, so the time to confirm the quorum loss runs in parallel with the failure tolerance instead
+ * of after it.
  */
 const areMissingMembersGone = ({ state, cluster }: PlanContext): boolean =>
   activeGroupState(state).seats.every(({ instanceId }) => {
@@ -99,8 +103,9 @@ export const withServing = (tick: PlanContext): PlanContext => {
 };
 
 /**
- * A stalled cluster still has all its data, and usually waits for something that comes back. It is never rebuilt automatically. A
- * deadlock does not end by itself, so after `stallFailoverMs` the cluster fails over to a standby, which destroys nothing.
+ * The blocks that delay recovery while the cluster is stalled. A stalled cluster still has all its data, and is usually
+ * waiting for a dependency that will come back, so it is never rebuilt automatically. A deadlock does not end by
+ * itself, however, so after `stallFailoverMs` Quorate fails over to the standby group, which destroys nothing.
  */
 const blocksWhileStalled = (tick: PlanContext, way: RecoveryPath): readonly SafetyBlock[] => {
   const { policy, state, cluster, nodes, observation } = tick;
@@ -121,15 +126,21 @@ const blocksWhileStalled = (tick: PlanContext, way: RecoveryPath): readonly Safe
     : [];
 };
 
-/** How long an unreadable standby is waited for before a rebuild begins, because a single API call may have failed. */
+/**
+ * How long Quorate keeps trying to read the standby group before it rebuilds the cluster in place instead. It waits
+ * because the cause may be a single failed API call.
+ */
 const STANDBY_READ_RETRY_MS = 30_000;
 
 /**
- * Whether a second source, EC2 or the load balancer, also reports one of the missing members as gone or unhealthy. An
- * empty member slot counts only while no new instance shows a sign of life: a deployment empties all slots, and its new
- * members may serve requests although the probers cannot read them. The effects of Quorate's own actions are not
- * evidence: neither a target that it deregistered, nor a slot that it emptied. The exception is a member that a
- * failover has killed: that loss was confirmed before, and a rebuild must be able to follow a rollback.
+ * Whether a second source, EC2 or the load balancer, also reports one of the missing members as gone or unhealthy.
+ *
+ * An empty member slot is evidence only while no new instance shows a sign of life. A deployment empties all slots, and
+ * its new members may serve requests although the probers cannot read them.
+ *
+ * The effects of Quorate's own actions are not evidence: neither a target that it deregistered, nor a slot that it
+ * emptied. The exception is a member that a failover has killed: that loss was confirmed before the failover, and a
+ * rebuild must be possible if the failover is rolled back.
  */
 const isConfirmedByAws = ({ nodes, state, cluster: { core }, observation }: PlanContext): boolean => {
   const { inventory } = observation;
@@ -202,7 +213,10 @@ const approvalRequiredBlock = ({ path, expected }: RecoveryPath): SafetyBlock =>
     'failover',
   );
 
-/** No failover begins while stopped and restarting members can restore quorum between them: operators start one after another. */
+/**
+ * Blocks a failover while enough members to restore quorum are healthy, restarting, or stopped by an operator. Stopped
+ * members are included because operators start them one after another.
+ */
 const blocksWhileRestarting = (tick: PlanContext): readonly SafetyBlock[] => {
   const { state, cluster, nodes } = tick;
   const { seats } = activeGroupState(state);
@@ -217,17 +231,24 @@ const blocksWhileRestarting = (tick: PlanContext): readonly SafetyBlock[] => {
   return expected.length === 0 ? [] : [blockedBy('I15', `${expected.length} members may be restarting`, null, untilMs)];
 };
 
-/** Until when a member is expected back; `untilMs: null` if an operator has stopped it. @returns `null` when it is not expected back */
+/**
+ * Whether a missing member is expected to come back, and by when.
+ *
+ * @returns `null` if it is not expected back. Otherwise `untilMs` is the end of the wait, or `null` (no deadline) if an
+ * operator has stopped the member.
+ */
 const expectedBack = (tick: PlanContext, node: Member): Pick<SafetyBlock, 'untilMs'> | null => {
   const [block] = blocksDuringRestart(tick, node.facts);
   const { outage, report } = hostOf(tick.state, node.instanceId) ?? {};
   const memory = activeGroupState(tick.state).nodes[node.instanceId];
   if (block === undefined || outage === undefined || memory === undefined) return null;
-  // A member that a hung master has not dropped cannot rejoin until that master is gone.
+  // The master is unresponsive and has not dropped this member from the member list. The member cannot rejoin until
+  // that master is gone, so it is not expected back.
   if (outage.masterFailedAtMs === tick.observation.nowMs && node.facts.isListed) return null;
   if (isRestarting(tick.state, node.instanceId)) return mayFormOwnCluster(tick) ? null : block;
   if (block.untilMs === null) return block;
-  // A host that loses power closes no port first.
+  // A host that was unreachable and now runs another process has probably rebooted. After a power loss the probers see
+  // no closed port first, only an unreachable host.
   const isRebooting = outage.wasUnreachable && isOtherProcess(memory);
   if (isRebooting || isNewProcess(outage, report)) return { untilMs: node.facts.graceEndMs };
   const countsFromMs = reportCountsFromMs(tick, outage);
@@ -332,7 +353,11 @@ const blocksUsingStandby = (
   return holds;
 };
 
-/** With one backup, a partition is lost when its owner and its backup both fail: the loss is the share of such pairs. */
+/**
+ * Describes the expected session loss, for operators. With one backup, a data partition is lost when the members that
+ * hold its two copies have both failed. The lost share is therefore the share of member pairs in which both have
+ * failed.
+ */
 const expectedLoss = (situation: Assessment, kind: 'loss' | 'order'): string => {
   const { policy, state, cluster } = situation;
   const { seats } = activeGroupState(state);
@@ -389,7 +414,10 @@ export const begin = (
   return idlePlan(tick, { ...state, fence: failover.fence, failover, evictions, orders });
 };
 
-/** The size of the new cluster: the member slots without instances in Standby, or the desired capacity if larger. */
+/**
+ * The number of members that the new cluster needs: the current member slots minus the instances in Auto Scaling's
+ * Standby state, or the group's desired capacity if that is larger.
+ */
 const requiredSize = (state: State, { inventory }: Observation): number => {
   const { length } = activeGroupState(state).seats;
   if (!inventory.ok) return length;

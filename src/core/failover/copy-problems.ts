@@ -1,7 +1,7 @@
 /**
- * Judges the session copy by the counts that replication reports. Before the switch no user is on the new group, so every
- * difference there is a defect of the copy. A planned switchover is then rolled back. Any other failover continues, pages,
- * and keeps the old group running.
+ * Judges the copy of the sessions in the new group by the counts that session replication reports. Before the traffic
+ * switch no user is on the new group, so any difference from the old group is a defect of the copy. A planned
+ * switchover is then rolled back. Any other failover continues, pages an operator, and keeps the old group running.
  */
 import type { PlanContext } from '../model/actions.ts';
 import { BLOCKING_CONDITIONS } from '../model/diagnosis.ts';
@@ -15,19 +15,29 @@ import { isReplicationRequested, isRestoring, reportOf } from './sessions.ts';
 const JUDGED_PHASES: readonly FailoverPhase[] = PREPARING_PHASES;
 const COPYING_PHASES: readonly FailoverPhase[] = ['copy', 'isolate', 'level'];
 
-/** How long users wait for a worker that does not report. A cold start in a VPC takes a few seconds. */
+/**
+ * How long a failover waits for a replication worker that reports no progress. Users are waiting too, so it is short,
+ * but it covers a Lambda cold start in a VPC, which takes a few seconds.
+ */
 const SILENCE_LIMIT_MS = 30_000;
-/** A worker that is requested again gets this long to report, since the first request may never have been sent. */
+/**
+ * How long a replication worker has to report after it is requested for the second time. It gets time of its own,
+ * because the first request may never have been sent.
+ */
 const RETRY_PATIENCE_MS = 10_000;
-/** Bounds the size of the row; map names can be long. */
+/**
+ * The longest problem text that is stored. It limits the size of the fleet's DynamoDB row, because map names can be
+ * long.
+ */
 const PROBLEM_LENGTH_MAX = 500;
 
 const SILENT = `session replication made no progress for at least ${seconds(SILENCE_LIMIT_MS)}`;
 const NO_REPORT = `${SILENT}: it does not report. Check that its subnets have a gateway endpoint for DynamoDB`;
 
 /**
- * After a loss of quorum, the remaining members may serve requests again once they have dropped the failed ones. Waiting for the
- * copy then costs users nothing. A shallow health check can pass while requests fail, so each such wait has a deadline.
+ * Whether the old group still serves requests. After a loss of quorum, the remaining members may serve again once they
+ * have dropped the failed ones, and waiting for the session copy then costs users nothing. Every wait that relies on
+ * this result has a deadline, because a shallow health check can pass while real requests fail.
  */
 export const isOldGroupServing = ({ observation, nodes }: PlanContext): boolean =>
   !nodes.some(({ condition }) => BLOCKING_CONDITIONS.includes(condition)) &&
@@ -36,7 +46,10 @@ export const isOldGroupServing = ({ observation, nodes }: PlanContext): boolean 
     .flatMap(({ findings }) => Object.values(findings))
     .some(({ application }) => application.answer === 'ok');
 
-/** After a loss of quorum, the worker has not reported progress although it was started again. `prefer: data` waits on. */
+/**
+ * Whether a failover after a loss of quorum gives up on session replication, because the worker has reported no
+ * progress although it was started again. With `prefer: data` it never gives up for this reason.
+ */
 export const isReplicationAbandoned = (tick: PlanContext, { begunBy, courier, phase }: Failover): boolean => {
   const { policy } = tick;
   const { nowMs } = tick.observation;
@@ -50,7 +63,10 @@ export const isReplicationAbandoned = (tick: PlanContext, { begunBy, courier, ph
   return wasRetried && nowMs - sinceMs >= limitMs;
 };
 
-/** Records what is wrong with the copy. The record is frozen at the switch, because users then change the new group. */
+/**
+ * Records what is wrong with the session copy. The record is not updated after the traffic switch, because users then
+ * write to the new group, and differences are expected.
+ */
 export const withCopyProblem = (tick: PlanContext, failover: Failover): Failover => {
   if (!JUDGED_PHASES.includes(failover.phase)) return failover;
   const problem = copyProblemOf(tick, failover);
@@ -82,7 +98,10 @@ const describeDifferences = ({ conflicts, readBack }: ReplicationReport): string
   return counts.length === 0 ? null : `sessions in the new group differ from the old group's: ${counts.join(', ')}`;
 };
 
-/** Says that a complete pass found nothing, unless the cluster is known to hold no entries at all. */
+/**
+ * Describes the problem that a complete replication pass found no session to copy. Returns `null` if it found some, or
+ * if the cluster is known to hold no entries at all.
+ */
 const describeEmptyCopy = (report: ReplicationReport): string | null => {
   const { passes, moved, expired, conflicts, unreachable, maps } = report;
   if (passes === 0 || moved + expired + conflicts + unreachable > 0) return null;
@@ -103,13 +122,16 @@ export const reasonToStopSwitchover = (tick: PlanContext, failover: Failover): s
 
 const DIFFERENCES_REMEDY = 'Check whether the standby evicts, expires or changes sessions by itself, then try again';
 
-/** Why the counts cannot tell which users keep their session; `null` if they can. */
+/** Why replication's counts cannot be trusted to say how many users keep their session; `null` if they can. */
 export const doubtAboutCopy = (failover: Failover, report: ReplicationReport | null): string | null => {
   if (failover.copyProblem !== undefined) return failover.copyProblem;
   if (report === null) return isReplicationRequested(failover) ? 'session replication has not reported' : null;
   return failover.undoes === null && !isRestoring(failover) ? describeEmptyCopy(report) : null;
 };
 
-/** The expected session loss, for messages. What was counted replaces what was planned. */
+/**
+ * The expected session loss, for messages. The estimate made when the failover began is replaced by "unknown" if
+ * replication has since shown a problem with the copy.
+ */
 export const expectedLossOf = ({ expected, copyProblem }: Failover): string =>
   copyProblem === undefined ? expected : `unknown: ${copyProblem}`;

@@ -40,17 +40,25 @@ const OLD_GROUP_KEPT_BLOCK = withOverride(
   'abort',
 );
 
-/** @param seen the old group; `null`: no prober can see it */
+/**
+ * Whether the old group has quorum and the new, active group does not.
+ *
+ * @param seen the old group's diagnosis; `null` if no prober can see it
+ */
 const hasOnlyOldGroupQuorum = ({ cluster }: PlanContext, seen: GroupDiagnosis | null): boolean =>
   seen !== null && clusterHasQuorum(seen.cluster) && !clusterHasQuorum(cluster);
 
-/** The new cluster needs the next failover, so this one does not wait for its targets. */
+/**
+ * Whether the new cluster has itself lost quorum for `confirmMs`. It then needs another failover, so the current one
+ * ends without waiting for the new targets to become healthy.
+ */
 const hasLostQuorumAgain = ({ policy, state, observation }: PlanContext): boolean =>
   observation.nowMs - (activeGroupState(state).loss?.sureSinceMs ?? Infinity) >= policy.confirmMs;
 
 /**
- * The states of the new targets while too few of them are healthy; `null`: the old group may go. Without a verification
- * rule, their health checks began only with the switch.
+ * Returns the load balancer's states of the new group's targets if too few of them are healthy, or `null` if they are
+ * no reason to keep the old group. If the failover had no verification rule, the health checks of these targets began
+ * only at the traffic switch.
  */
 const unhealthyNewTargets = (tick: PlanContext, { to, size }: Failover): readonly TargetState[] | null => {
   const group = inventoryOf(tick, to);
@@ -120,13 +128,16 @@ export const mayRetireGroup = (situation: Assessment, failover: Failover, old: G
     return old.nodes.every((node) => node.suspicion?.evidence !== 'stuck' && node.isLate !== true);
   const group = inventoryOf(situation, failover.from);
   if (group.ok && unprobedMembers(old.memory.nodes, group.value).length > 0) return false;
-  // A new uuid is no proof of a new process: a member that merges gets one too, and keeps its data.
+  // Whether the member's process started after the failover began, and so holds no sessions. A new member uuid alone
+  // does not prove a new process: a member that merges after a split-brain gets one too, and keeps its data.
   const isEmpty = (instanceId: InstanceId): boolean => {
     const { refusedAtMs = 0, uuidSinceMs = 0 } = old.memory.nodes[instanceId] ?? {};
     const instance = group.ok ? group.value.instances.find(isSame({ instanceId })) : undefined;
-    // Nor is a new launch time alone, which an instance also gets when it resumes from hibernation.
+    // A new launch time alone does not prove a new process either, because an instance also gets one when it resumes
+    // from hibernation.
     const startedAfterMs = Math.min(uuidSinceMs, Math.max(refusedAtMs, instance?.launchedAtMs ?? 0));
-    // Only in a move back has a group that started during the failover served users.
+    // In a failback (`wasCopied` is set), a process that started during the failover has served users, so it is not
+    // assumed to be empty.
     return failover.wasCopied === undefined && startedAfterMs > failover.startedAtMs;
   };
   return old.nodes.every(({ instanceId, isResponsive }) => isResponsive !== true || isEmpty(instanceId));
@@ -141,10 +152,16 @@ const retain = (tick: PlanContext, failover: Failover): PlanAndState => {
 const hasReplicationEnded = (observation: Observation, failover: Failover): boolean =>
   reportOf(observation, failover)?.phase === 'ended';
 
-/** Auto Scaling may list a terminated instance for an hour, because no process is left to complete a lifecycle hook. */
+/**
+ * Whether EC2 has terminated the instance. Auto Scaling's own list is not used: it may keep a terminated instance for
+ * an hour, because no process is left on it to complete a lifecycle hook.
+ */
 export const isEnded = ({ ec2State }: Instance): boolean => ec2State === 'terminated';
 
-/** Removes the old group and resumes Auto Scaling processes. The group stays while any instance is tagged to be kept, and is retained if it may have traffic. */
+/**
+ * Removes the old group's instances and resumes Auto Scaling's processes. The removal waits while any instance is
+ * tagged to be kept. If the group may still have traffic, it is left running as a retained group (retained.ts).
+ */
 export const retire = (tick: PlanContext, failover: Failover): PlanAndState => {
   const { policy, state, observation } = tick;
   const old = inventoryOf(tick, failover.from);

@@ -74,7 +74,10 @@ export const planStandbyFailover = (given: PlanContext, known: Failover): PlanAn
   return kept === routed ? advancePhases(tick, kept, seen) : planFailoverActions(tick, kept, [], '');
 };
 
-/** Events announce these phases before any of their actions runs. */
+/**
+ * A tick stops on entering one of these phases, so that the event that announces the phase is published before any of
+ * its actions runs.
+ */
 const ANNOUNCED_PHASES: readonly FailoverPhase[] = ['switch', 'undo'];
 
 /**
@@ -107,7 +110,8 @@ const withoutBlockedTime = (
   seenAtMs: number,
 ): Failover => ({
   ...failover,
-  // The other group's last reading may predate the block, so the result is capped at the current time.
+  // The phase's start moves forward by the time since the other group was last observed (`seenAtMs`). That may be
+  // longer than the block has lasted, so the result is capped at the current time.
   phaseSinceMs: Math.min(nowMs, failover.phaseSinceMs + nowMs - (seenAtMs || nowMs)),
 });
 
@@ -150,8 +154,8 @@ const completeSwitch = (tick: PlanContext, { refused: _over, ...switched }: Fail
 };
 
 /**
- * Makes the other group the active one. Its members get their slots at once: they are the verified quorum, and a loss of
- * that quorum must be detected.
+ * Makes the other group the active one. Its members are assigned member slots at once, so that a loss of quorum among
+ * them is detected from the start.
  */
 const withGroupsSwapped = (state: State): State => {
   const active = oppositeGroup(state.active);
@@ -198,7 +202,8 @@ const launch = (tick: PlanContext, failover: Failover): PlanAndState => {
     const count = `${running} of ${size} instances run after ${seconds(policy.launchDeadlineMs)}`;
     return beginUndo(tick, failover, `${count}: ${shortageOf(leaving)}`);
   }
-  // A rejected action is retried, but does not delay a group that has all its instances.
+  // The phase ends as soon as the group has all its instances, even if one of its actions was rejected and is still
+  // being retried.
   if (running >= size && leaving.length === 0) return nextPhase(tick, failover, 'form');
   const acts: GroupAction[] = [];
   if (standby.value.desired < size && leaving.length === 0) {
@@ -218,7 +223,8 @@ const shortageOf = ([first]: readonly Instance[]): string =>
   first === undefined ? 'is there capacity?' : `${first.instanceId} from an earlier failover has not terminated yet`;
 
 /**
- * All new members must list each other and no other member. At the deadline quorum is enough; the rest are evicted later.
+ * The `form` phase: waits until all new members list each other and no other member. At the deadline a quorum of them
+ * is enough, and the rest are evicted later.
  */
 const form = (tick: PlanContext, failover: Failover, seen: GroupDiagnosis | null): PlanAndState => {
   const { policy } = tick;
@@ -278,12 +284,17 @@ const isolate = (tick: PlanContext, failover: Failover): PlanAndState => {
     : nextPhase(tick, failover, 'level');
 };
 
-/** The wait for a member that fails and answers in turns ends after this many tolerances. */
+/**
+ * Limits how long the `isolate` phase is extended for a member that alternates between failing and responding, as a
+ * multiple of `silenceToleranceMs`.
+ */
 const TOLERANCES_MAX = 3;
 
 /**
- * A gap between ticks restarts a zombie's tolerance, and the gate spares it meanwhile. The backups of its sessions
- * cannot be read while it is a member, so the deadline counts from the end of that tolerance.
+ * Whether the `isolate` phase still waits for unhealthy members to be killed. A gap between ticks restarts the failure
+ * tolerance of an unresponsive member (`Zombie`), and the safety gate forbids killing it until that tolerance ends. The
+ * backups of its sessions cannot be read while it is still a member, so the phase's deadline is measured from the end
+ * of that tolerance.
  */
 const isWaitingForKills = (tick: PlanContext, failover: Failover): boolean => {
   const { policy, nodes, cluster, observation } = tick;
@@ -312,8 +323,8 @@ const killUnhealthyEarly = (
 };
 
 /**
- * Kills the unhealthy members of the old group, as far as the gate allows. The healthy members then promote their
- * backups, and requests stop waiting.
+ * Kills the unhealthy members of the old group, as far as the safety gate allows. The healthy members then promote
+ * their backups, and requests stop waiting.
  *
  * @returns the actions that are due, and the tick and the failover that record them
  */
@@ -331,10 +342,13 @@ const killUnhealthy = (
   };
 };
 
-/** SSM dispatches and reports in 3 s, and two probe rounds then show whether members still list the killed one. */
+/**
+ * The wait before the kills are sent again. SSM takes 3 s to dispatch a command and report its result, and two probe
+ * rounds then show whether the others still list the killed member.
+ */
 const KILL_RETRY_MS = 8_000;
 
-/** The unhealthy members that healthy members wait for, and that the permit allows to be killed. */
+/** The unhealthy members that make healthy members wait, and that the safety rules allow a failover to kill. */
 const membersToKill = (tick: PlanContext): readonly Member[] =>
   tick.nodes.filter(
     (node) =>
@@ -343,7 +357,10 @@ const membersToKill = (tick: PlanContext): readonly Member[] =>
       blocksInFailover(tick, 'kill', node).length === 0,
   );
 
-/** The switch would log out the users whose partitions are unread. */
+/**
+ * Whether to delay the traffic switch because some data partitions could not be read yet, and switching would log their
+ * users out. The delay applies only while the old group still serves requests.
+ */
 const awaitsUnreadSessions = (tick: PlanContext, failover: Failover): boolean =>
   failover.begunBy === 'loss' &&
   isOldGroupServing(tick) &&
@@ -416,7 +433,10 @@ const problemWithRouting = ({ observation }: PlanContext, { from }: Failover): s
   return routing.value.side === from ? null : 'the routing was changed from outside Quorate';
 };
 
-/** No member of the old group could be read before, and now one can. */
+/**
+ * Whether session replication can start after all. It was skipped because no member of the old group could be read, and
+ * now one can.
+ */
 const canStartReplicationLate = (tick: PlanContext, failover: Failover): boolean => {
   const [, , acts] = ensureReplication(tick, failover);
   return !isReplicationRequested(failover) && !isAllGone(tick) && acts.length > 0;

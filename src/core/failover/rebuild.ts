@@ -40,7 +40,8 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
   const { nowMs, inventory } = observation;
   const { holds } = tick;
   if (holds.length > 0) return blockedPlan(tick, state, holds);
-  // Instances that are launched now would serve the previous release.
+  // A deployment has moved the traffic to another group, so the rebuild is cancelled. Instances launched in this group
+  // would run the previous release.
   if (hasTrafficLeft(inventory) && ['replace', 'form'].includes(failover.phase))
     return beginUndo(tick, failover, 'a deployment replaced the group', { isStandbyFit: true });
   const hasRecovered = clusterHasQuorum(cluster);
@@ -59,7 +60,9 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
       blocks: blocksInFailover(tick, 'replace', node),
     }));
     const broken = judged.filter(({ blocks }) => blocks.length === 0).map(({ node }) => node);
-    // A restarting member rejoins, or is replaced after its grace, and a recheck (I2) ends within seconds. Other members that the gate protects are left alone.
+    // The rebuild waits for members with a temporary block. One in its restart grace (I15) either rejoins or is
+    // replaced when the grace ends, and one with insufficient evidence (I2) is checked again within seconds. Members
+    // that the safety gate protects for other reasons are left alone.
     const restarting = judged.flatMap(({ blocks }) => blocks.filter(({ rail }) => rail === 'I15' || rail === 'I2'));
     if (broken.length === 0)
       return restarting.length > 0 ? blockedPlan(tick, state, restarting) : nextPhase(tick, failover, 'form');
@@ -80,7 +83,10 @@ export const planRebuild = (tick: PlanContext, failover: Failover): PlanAndState
     : planFailoverActions(tick, failover, [], '');
 };
 
-/** After this long the rebuild goes on although Auto Scaling's processes could not be suspended: waiting would launch no instance. */
+/**
+ * How long a rebuild waits for Auto Scaling's processes to be suspended. After that it continues without the
+ * suspension, because no instance is launched while it waits.
+ */
 const SUSPEND_DEADLINE_MS = 15_000;
 
 /** The failed members whose instances are not leaving the group. */
@@ -92,7 +98,10 @@ const replaceableFailedMembers = ({ nodes, observation }: PlanContext): readonly
 
 const FAILED_CONDITIONS: readonly Diagnosis['condition'][] = ['Zombie', 'Stuck', 'Dead'];
 
-/** A member that its peers still list blocks them, so it is killed too. The replacement does not wait for the kill. */
+/**
+ * The actions that remove a failed member. Unless it is `Dead`, it is killed as well as replaced, because it blocks its
+ * peers for as long as they list it. The replacement does not wait for the kill.
+ */
 const removalActions = (tick: PlanContext, node: Diagnosis, failover: Failover): readonly Action[] => {
   const target = targetOf(node);
   const replace: Action = { kind: 'replace', target, shrink: false };

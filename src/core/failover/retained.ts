@@ -1,6 +1,7 @@
 /**
- * The old group after a failover without a verified copy of its sessions. Its responsive members may hold the only copy, so it keeps
- * running, with Auto Scaling's health checks suspended, until an operator retires it or scales it to zero.
+ * A retained group is an old group that is kept after a failover, because the copy of its sessions was not verified.
+ * Its responsive members may hold the only copy, so it keeps running, with Auto Scaling's health checks suspended,
+ * until an operator retires it or scales it to zero.
  */
 import {
   blockedBy,
@@ -38,11 +39,16 @@ export const beginRetiringGroup = (tick: PlanContext, orderId: string): PlanAndS
   });
 };
 
-/** Retires the group if an operator has asked for that. @param state includes what this tick has planned so far */
+/**
+ * Retires the retained group if an operator has asked for that.
+ *
+ * @param state includes what this tick has planned so far
+ */
 export const maintainRetainedGroup = (tick: PlanContext, state: State): RetainedUpkeep => {
   const { retained } = state;
   const idle = { state, acts: [], reason: '' };
-  // A version that does not know the record has moved the traffic back to the retained group.
+  // The retained group is the active one again, so its record is dropped. This happens when an older Quorate version,
+  // which does not know the `retained` field, has moved the traffic back.
   if (retained?.side === state.active) {
     const end = {
       status: 'refused',
@@ -69,7 +75,12 @@ const isEmpty = ({ desired, instances }: Inventory, { standingBy }: Retained): b
       isEnded(each) || isDetached(each) || (isInForeignStandby(each) && each.instanceId !== standingBy?.instanceId),
   );
 
-/** @param isLingering instances that are still there have scale-in protection */
+/**
+ * The actions that empty the retained group.
+ *
+ * @param isLingering the scale-in has had time to finish, so any remaining instances have scale-in protection and are
+ * terminated by id
+ */
 const scaleInActions = (
   group: Inventory,
   { side, standingBy }: Retained,

@@ -13,8 +13,8 @@ import { destructionOf } from '../safety/destruction.ts';
 import { blocksGroupWithTraffic } from '../safety/group.ts';
 
 /**
- * Whether AWS shows the earlier state. An unreadable state does not count as restored, nor does one that was read before the last
- * change could have been made.
+ * Whether AWS shows that this change has been undone. The answer is no if the state cannot be read, or if it was read
+ * before the last change could have been made.
  */
 const isRestored = (tick: PlanContext, failover: Failover, entry: FailoverChange): boolean => {
   switch (entry.what) {
@@ -40,7 +40,8 @@ const isAsBefore = (
 ): boolean => {
   switch (entry.what) {
     case 'processes':
-      // The call that resumes the processes also deletes their schedule.
+      // `untilMs` must be cleared too, which shows that the resume call was made. That call also deletes the
+      // EventBridge schedule that would resume the processes.
       return !entry.untilMs && entry.processes.every((each) => !suspended.includes(each));
     case 'size':
       return entry.isStale === true
@@ -52,8 +53,9 @@ const isAsBefore = (
 };
 
 /**
- * Replication is over: the worker reported its end or has long been silent, or no worker is running and a late one will
- * find the job marked as ended. A worker takes seconds to start, so a missing report does not prove that it never will.
+ * Whether session replication is over. That is the case if the worker reported its end or has long been silent, or if
+ * no worker is running and the job is marked as ended. The mark is needed because a worker takes seconds to start: one
+ * that has not reported yet may still start, and must then find the job ended.
  */
 export const isReplicationOver = ({ move, nowMs }: Observation, failover: Failover): boolean => {
   if (move === null || !move.courier.ok) return false;
@@ -62,7 +64,8 @@ export const isReplicationOver = ({ move, nowMs }: Observation, failover: Failov
   const isAtWork = report !== null && report.phase !== 'failed';
   if (!isAtWork && isToldToEnd(failover)) return true;
   const heardAtMs = failover.courier?.heardAtMs ?? 0;
-  // A silent worker may still be running, so it must be told to end before the failover ends.
+  // A silent worker may still be running. Unless it has been told to end, its silence is measured from the start of
+  // this phase at the earliest, which leaves time to tell it before the failover ends.
   const sinceMs = isToldToEnd(failover) ? heardAtMs : Math.max(heardAtMs, failover.phaseSinceMs);
   return nowMs - sinceMs >= WORKER_GONE_MS;
 };
@@ -103,7 +106,10 @@ export const restore = (
   return { left, acts };
 };
 
-/** A stale standby is first scaled to zero; its original size then remains to be restored. */
+/**
+ * The changes that remain once `entry` has been undone. A standby group that holds stale sessions is first scaled to
+ * zero, and its original size must then still be restored.
+ */
 const followUpChanges = (entry: FailoverChange): readonly FailoverChange[] => {
   if (entry.what !== 'size' || entry.isStale !== true) return [];
   const { what, side, min, desired } = entry;
@@ -119,7 +125,10 @@ export const withStale = ({ changed, to }: Failover, isCarried: boolean): Failov
     isCarried && entry.what === 'size' && entry.side === to && entry.desired > 0 ? { ...entry, isStale: true } : entry,
   );
 
-/** Keeps a group running after the failover. A member in Standby there stays until the group is retired (retained.ts). */
+/**
+ * Records that a group keeps running after the failover. An instance of it that is in Auto Scaling's Standby state
+ * stays there until the group is retired (retained.ts).
+ */
 export const withRetainedGroup = (
   { state, observation }: PlanContext,
   failover: Failover,
@@ -145,9 +154,15 @@ export const withChange = (failover: Failover, more: readonly (FailoverChange | 
   changed: [...failover.changed, ...more.filter((each) => each !== null)],
 });
 
-/** How long AWS must report that the group does not exist, because a single reading may be wrong. */
+/**
+ * How long AWS must report that a group does not exist before the rollback of its changes is abandoned. A single
+ * reading may be wrong.
+ */
 const MISSING_GROUP_TIMEOUT_MS = 30_000;
-/** Any other error may be transient, so it is tolerated for as long as the removal of a group may take. */
+/**
+ * How long a rollback keeps retrying after any error other than a missing group. Such an error may be transient, so it
+ * is tolerated for as long as the removal of a group may take.
+ */
 const ROLLBACK_TIMEOUT_MS = 900_000;
 /** How long a rollback waits for the traffic to leave a group. It is short, because a rebuild may be waiting. */
 const TRAFFIC_TIMEOUT_MS = 60_000;
@@ -170,7 +185,11 @@ export const dropUnreachableUndo = (tick: PlanContext, failover: Failover): Fail
     : { ...failover, changed, because: `${failover.because}; ${words}` };
 };
 
-/** The active group is never abandoned for being unreadable: without its inventory no action is taken at all (I2). */
+/**
+ * Why the rollback of this change should be abandoned; `null` to keep trying. A change in the active group is never
+ * abandoned because the group is unreadable: without that inventory, the insufficient evidence rule (I2) blocks every
+ * action anyway.
+ */
 const reasonToAbandon = (tick: PlanContext, failover: Failover, entry: FailoverChange): string | null => {
   if (entry.what === 'preview' || entry.what === 'courier') return null;
   const { state, observation } = tick;

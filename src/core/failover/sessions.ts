@@ -45,7 +45,10 @@ export const withReport = (failover: Failover, observation: Observation): Failov
   return { ...failover, courier: { beat: report.beat, heardAtMs: observation.nowMs, ...silence } };
 };
 
-/** Continues the record of a job that makes no progress; `null` before its first worker is requested. */
+/**
+ * The updated `silence` record of a replication job: since when it has made no progress, and how often its worker was
+ * requested again. Returns `null` before the first worker is requested.
+ */
 const silenceOf = (
   { courier }: Failover,
   moreRetries: number,
@@ -55,7 +58,10 @@ const silenceOf = (
   return { silence: { sinceMs, retries: retries + moreRetries } };
 };
 
-/** A controller may have died before it sent the request that it recorded, so the time without one is no silence of the worker. */
+/**
+ * Takes `gapMs`, a period in which no controller ran, out of the time for which the replication worker has been silent.
+ * The previous controller may have died after recording the request for a worker but before sending it.
+ */
 export const withSilenceExcused = (failover: Failover, gapMs: number): Failover => {
   const { silence } = silenceOf(failover, 0) ?? {};
   if (failover.courier === null || silence === undefined) return failover;
@@ -69,8 +75,8 @@ const REPORT_MAX_AGE_MS = 5_000;
 const RESTART_DELAY_MS = 5_000;
 
 /**
- * Replication has caught up. Unreadable partitions must have been tried twice; in a planned switchover every partition
- * must have been read, because the old cluster is healthy.
+ * Whether session replication has caught up. Data partitions that cannot be read must have been tried twice. In a
+ * planned switchover every partition must have been read, because the old cluster is healthy.
  */
 export const hasReplicationCaughtUp = (
   { policy, observation }: Pick<PlanContext, 'policy' | 'observation'>,
@@ -208,7 +214,10 @@ export const totalLoss = ({ policy: { vault }, state, observation }: Assessment)
     : `writes since the latest snapshot, which is ${seconds(ageMs)} old; users who logged out since then are logged in again`;
 };
 
-/** The interval between snapshot requests. A snapshot that is still running rejects a second request itself. */
+/**
+ * The wait before a snapshot that is still due is requested again. Repeating the request is safe, because a snapshot
+ * that is still running rejects a second one.
+ */
 const SNAPSHOT_RETRY_MS = 60_000;
 
 /**

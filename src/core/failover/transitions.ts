@@ -102,9 +102,10 @@ export const planUndo = (tick: PlanContext, failover: Failover): PlanAndState =>
   const ended: State = {
     ...withGroupState(state, other, INITIAL_STATE.sides[other]),
     failover: null,
-    // An operator may retry at once. After a failed automatic failover, the other path is tried first, and the same path
-    // after a backoff. After an operator aborted one, none begins automatically during the backoff. A planned switchover
-    // that was rolled back does not delay an automatic failover.
+    // These two times delay only automatic failovers; an operator may retry at once. After a failover to the standby
+    // group has failed, a rebuild is tried first, and the standby again only after a backoff. After a failed rebuild,
+    // or after an operator aborted an automatic failover, none begins automatically during the backoff. A planned
+    // switchover that was rolled back does not delay an automatic failover.
     standbyAfterMs: undone?.path === 'move' && undone.isStandbyFit !== true ? againMs : state.standbyAfterMs,
     failoverAfterMs: undone !== null && (undone.path === 'rebuild' || isUnwanted) ? againMs : state.failoverAfterMs,
     orders: withCommandResult(state.orders, failover.orderId, {
@@ -117,14 +118,19 @@ export const planUndo = (tick: PlanContext, failover: Failover): PlanAndState =>
   return idlePlan(tick, isFalseStart ? withFalseStart(tick, ended) : ended);
 };
 
-/** The wait after the second false start in a row. It doubles with each further one. */
+/**
+ * The delay of the next automatic failover after the second false start in a row (see `withFalseStart`). It doubles
+ * with each further one.
+ */
 const FALSE_START_DELAY_MS = 30_000;
-/** The next outage may be real, and waits this long at most. */
+/** The longest delay after repeated false starts. It is short, because the next outage may be real. */
 const FALSE_START_DELAY_MAX_MS = 120_000;
 
 /**
- * A cluster that fails and recovers in turns would launch and terminate the standby's instances without end. The first
- * false start delays nothing, because a real outage may follow a scare.
+ * Records a false start: an automatic failover that was cancelled through no fault of the standby group, as when the
+ * cluster recovers. Repeated false starts delay the next failover, because a flapping cluster would otherwise launch
+ * and terminate the standby's instances without end. The first one causes no delay, because a real outage may follow
+ * it.
  */
 const withFalseStart = (
   { policy: { failoverBackoffMs }, observation: { nowMs } }: PlanContext,

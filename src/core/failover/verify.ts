@@ -52,8 +52,9 @@ export const reasonAgainstNewGroup = (
 };
 
 /**
- * Evictions are suspended before the switch, but an unhealthy member makes requests fail now, so the switchover gives
- * way. Without quorum no member can be evicted, and the switchover continues as the remediation.
+ * Why a planned switchover must be cancelled in favour of an eviction; `null` if it need not be. No eviction runs while
+ * a switchover is being prepared, but an unhealthy member makes requests fail now. Without quorum no member can be
+ * evicted, so the switchover continues as the remediation.
  */
 const pendingEvictionReason = ({ nodes, cluster, observation }: PlanContext): string | null => {
   const sick = nodes.find((node) => isEvictable(node, observation.nowMs));
@@ -76,12 +77,16 @@ const mixedWithOldCluster = ({ state, observation }: PlanContext, seen: GroupDia
 const DISCOVERY_HINT = ': look at their discovery, their cluster name, and what lies between them';
 
 /**
- * Members that start together form one cluster within seconds. A member that has found no other by then looks again only after minutes
- * (Hazelcast's `merge.first.run.delay` is 300 s), so a longer wait does not help.
+ * How long a responsive new member gets to join the others. Members that start together form one cluster within
+ * seconds. A member that has found no other by then looks again only after minutes (Hazelcast's `merge.first.run.delay`
+ * is 300 s), so a longer wait does not help.
  */
 const JOIN_TIMEOUT_MS = 30_000;
 
-/** A message suffix that names the first member of unknown health, since the cluster may have formed unseen; else empty. */
+/**
+ * Text to append to the message that the cluster did not form. It names the first member whose health is unknown,
+ * because the cluster may have formed without the probers seeing it. It is empty if there is no such member.
+ */
 export const unknownMemberSuffix = (seen: GroupDiagnosis | null): string => {
   const node = seen?.nodes.find(({ condition }) => condition === 'Unknown');
   return node === undefined ? '' : `: ${node.instanceId} ${node.because}`;
@@ -167,7 +172,11 @@ const problemWithSessions = (tick: PlanContext, failover: Failover): string | nu
   return isUpToDate ? null : 'session replication has not caught up';
 };
 
-/** @param isDirect the probers' application checks stand in for the request through the load balancer */
+/**
+ * Why the new group's members are not ready for traffic; `null` if they are.
+ *
+ * @param isDirect the probers' application checks stand in for the request through the load balancer
+ */
 const problemWithMembers = (tick: PlanContext, failover: Failover, isDirect: boolean): string | null => {
   const { to, size } = failover;
   const standby = inventoryOf(tick, to);
@@ -193,7 +202,11 @@ const problemWithMembers = (tick: PlanContext, failover: Failover, isDirect: boo
     : `${outsider.instanceId} would get requests, but has not joined the new cluster`;
 };
 
-/** A target that no rule forwards to has no health checks before the switch. old-group.ts waits for them afterwards. */
+/**
+ * Whether a target in this state is acceptable before the traffic switch. Without a verification rule, the load
+ * balancer does not check the new targets until the switch, so unchecked targets are accepted. old-group.ts waits for
+ * their health checks afterwards.
+ */
 const mayServe = (tick: PlanContext, failover: Failover, target: TargetState): boolean => {
   if (tick.policy.verifyBy === 'nodes') return true;
   const isChecked = reasonForNoRule(tick, failover) === null;

@@ -7,18 +7,27 @@ import type { Observation } from './observation.ts';
 import type { Address, GroupColor, InstanceId, InstanceRef } from './observed/identity.ts';
 import type { State } from './state.ts';
 
-/** One call to AWS or to a host. Ids come from AWS or the fleets file, never from a member (I12). */
+/**
+ * One call to AWS or to a host. Its ids come from AWS or the fleets file, never from what a member reports, as the
+ * target-identity rule (I12) requires.
+ */
 export type Action = MemberAction | GroupAction | HostQuery;
 
 /** A read-only query to a host about its member's service. */
 export interface HostQuery {
   readonly kind: 'ask';
   readonly target: InstanceRef;
-  /** Where the probers reached the member's present process; 0: on `member.port`. The loop adds it just before the call. */
+  /**
+   * The port at which the probers reached the member's current process; 0 means the configured `member.port`. The
+   * controller fills this in just before the call.
+   */
   readonly port?: number;
 }
 
-/** An action on one member. `fence` is the fencing token: hosts refuse a lower number for the same victim. */
+/**
+ * An action on one member. The field `fence` is a fencing token: a host refuses a command with a lower number than it
+ * has already seen for the same victim.
+ */
 export type MemberAction =
   /** Removes the member from the load balancer. Skipped if it is the last healthy target. */
   | { readonly kind: 'deregister'; readonly target: InstanceRef }
@@ -33,18 +42,24 @@ export type MemberAction =
       readonly notAfterMs: number;
       /** The host refuses to kill a process that started after this time, because it is not the one that failed. */
       readonly startedBeforeMs: number;
-      /** As in `HostQuery`. */
+      /** The port at which the probers reached the member's current process; 0 means the configured `member.port`. */
       readonly port?: number;
-      /** The host waits until this time, and kills only a process that is then silent, with no collection or dump running. */
+      /**
+       * Makes the kill conditional. The host waits until this time, and kills the process only if it is still
+       * unresponsive and no garbage collection or dump is running.
+       */
       readonly ifSilentAtMs?: number;
     }
-  /** Asks the host to start a service that has failed, or that the kill or stop with this fence number took down. */
+  /**
+   * Asks the host to start the member's service. The service must have failed, or have been taken down by the kill or
+   * stop that had the same fencing token.
+   */
   | {
       readonly kind: 'start';
       readonly target: InstanceRef;
       readonly fence: number;
       readonly notAfterMs: number;
-      /** As in `HostQuery`. */
+      /** The port at which the probers reached the member's current process; 0 means the configured `member.port`. */
       readonly port?: number;
     }
   /** Asks the peers' hosts to block the victim's address until `untilMs`, or until the fence is lifted. */
@@ -75,10 +90,13 @@ export type MemberAction =
       readonly fence: number;
       readonly notAfterMs: number;
       readonly stopMs: number;
-      /** As in `HostQuery`. */
+      /** The port at which the probers reached the member's current process; 0 means the configured `member.port`. */
       readonly port?: number;
     }
-  /** Auto Scaling drains the instance and launches a spare. The member stays in the cluster. */
+  /**
+   * Puts the instance in Auto Scaling's Standby state, so that Auto Scaling drains its connections and launches a
+   * spare. The member stays in the Hazelcast cluster.
+   */
   | { readonly kind: 'enterStandby'; readonly target: InstanceRef }
   /** Reverts `enterStandby`, and raises the desired capacity by one. */
   | { readonly kind: 'exitStandby'; readonly target: InstanceRef }
@@ -109,12 +127,15 @@ export type GroupAction =
       readonly kind: 'unsuspend';
       readonly side: GroupColor;
       readonly processes: readonly string[];
-      /** A schedule exists to resume the processes, and is no longer needed. */
+      /** An EventBridge schedule was created to resume the processes. This action makes that schedule unnecessary. */
       readonly isScheduled?: true;
     }
   /** Clears Auto Scaling's `Unhealthy` mark, which Auto Scaling never clears by itself. */
   | { readonly kind: 'markHealthy'; readonly side: GroupColor; readonly node: InstanceRef }
-  /** Adds a listener rule that forwards requests with Quorate's header to this group. That starts its health checks. */
+  /**
+   * Adds a listener rule that forwards requests with Quorate's header to this group. The rule also makes the load
+   * balancer start its health checks on the group.
+   */
   | { readonly kind: 'preview'; readonly side: GroupColor }
   | { readonly kind: 'endPreview'; readonly side: GroupColor }
   /** Routes all traffic to this group. If that takes two changes, a second action completes the first. */
@@ -171,7 +192,7 @@ export interface ActionOutcome extends ActionResult {
   readonly instanceId: InstanceId | null;
   readonly fence: number | null;
   readonly hosts: readonly InstanceId[];
-  /** The group of a suspension. */
+  /** For an action that suspends Auto Scaling processes: the group that it applied to. */
   readonly side?: GroupColor;
 }
 
@@ -198,11 +219,17 @@ export interface SafetyBlock {
   readonly reason: string;
   readonly untilMs: number | null;
   readonly override?: Override;
-  /** `kept`: the tag `quorate:keep-until`. `detached`: an operator has taken the instance out of the group. */
+  /**
+   * Identifies two special causes. `kept`: the instance is protected by the tag `quorate:keep-until`. `detached`: an
+   * operator has taken the instance out of the group.
+   */
   readonly code?: 'kept' | 'detached';
 }
 
-/** The operator's command that passes a block, and the block's reason without that command. */
+/**
+ * The operator's command that would override a block (`name`), and the block's reason without the appended command line
+ * (`cause`).
+ */
 interface Override {
   readonly name: 'evict' | 'replace' | 'failover' | 'abort' | 'retire';
   readonly cause: string;
@@ -216,14 +243,17 @@ export const blockedBy = (
   untilMs: number | null = null,
 ): SafetyBlock => ({ rail, instanceId, reason, untilMs });
 
-/** Names the command that overrides a block. The reason ends with it too, for readers of events and for earlier versions. */
+/**
+ * Adds to a block the operator's command that overrides it. The command line is also appended to `reason`, for
+ * consumers of events and earlier versions that read only that field.
+ */
 export const withOverride = (block: SafetyBlock, name: Override['name']): SafetyBlock => {
   const override = { name, cause: block.reason };
   const reason = `${block.reason}: npx --no-install quorate ${overrideCommand(name, block.instanceId)}`;
   return { ...block, reason, override };
 };
 
-/** What follows the word `quorate`. */
+/** The arguments of the `quorate` command that overrides a block, for display. */
 export const overrideCommand = (name: string, instanceId: InstanceId | null): string =>
   `${name}${instanceId === null ? '' : ` ${instanceId}`} --reason "..."`;
 
@@ -269,7 +299,7 @@ export interface Diagnosed {
   readonly cluster: ClusterDiagnosis;
 }
 
-/** A diagnosed member with its facts. */
+/** A diagnosed member, together with the facts about it that the safety rules read. */
 export interface Member extends Diagnosis {
   readonly facts: MemberFacts;
 }
@@ -319,7 +349,10 @@ export const withBlocks = (plan: Plan, more: readonly SafetyBlock[]): Plan => {
   return plan.kind === 'act' ? { ...plan, holds } : { kind: 'hold', holds, nextCheckAtMs: plan.nextCheckAtMs };
 };
 
-/** The result of a plan, for `settle`. `untouched`: no action of this eviction can have been attempted yet. */
+/**
+ * What happened when a plan was carried out, as input for `recordOutcome`. `untouched` means that no action of the
+ * plan's eviction can have been attempted yet.
+ */
 export type PlanOutcome =
   | {
       readonly kind: 'acted';

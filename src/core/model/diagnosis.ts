@@ -1,4 +1,7 @@
-/** The diagnosis of members and clusters, which judge/ makes in each tick. It is not stored. */
+/**
+ * The types for the diagnosis of members and clusters, which diagnosis/ computes in each tick. The diagnosis is not
+ * stored.
+ */
 import type { Address, InstanceId } from './observed/identity.ts';
 import type { Evidence } from './observed/probes.ts';
 import type { ClusterCondition, GroupState, MemberSlot, NodeCondition } from './stored/group.ts';
@@ -14,13 +17,22 @@ export interface Diagnosis {
   /** The host is unreachable or its SSM agent is offline, so only fencing by its peers can isolate the member. */
   readonly hostSilent: boolean;
   readonly shortage?: Shortage;
-  /** The cluster waits for this member, but an operator has taken it out of service, so the operator decides. */
+  /**
+   * The member is failing, but Quorate leaves the decision to operators, for example because one of them has taken its
+   * instance out of service while the cluster still waits for it.
+   */
   readonly isLeftToPeople?: true;
-  /** The member is left to operators only because one of them has set its instance aside. */
+  /**
+   * The member is left to operators only because one of them has detached its instance or put it in Standby. `quorate
+   * evict` can therefore still remove it.
+   */
   readonly mayBeEvictedByCommand?: true;
   /** Why an `Impaired` member needs replacing. */
   readonly impairment?: string;
-  /** The member gives Hazelcast-level answers, even if it is stalled or an island. The gate protects its data. */
+  /**
+   * The member gives Hazelcast-level answers, even if it is stalled or outside the majority partition. The last-copy
+   * rule (I13) protects the data of such a member.
+   */
   readonly isResponsive?: true;
   /** The member misses the probe deadline, but answers within seconds. It is treated like a stalled one. */
   readonly isLate?: true;
@@ -45,7 +57,10 @@ export interface Suspicion {
   readonly cause: string;
 }
 
-/** The suspicion, if its tolerance has not ended; otherwise `null`. A booting member is expected not to respond. */
+/**
+ * Returns the member's suspicion while its tolerance has not ended, and otherwise `null`. A `Starting` member also
+ * gives `null`, because it is not expected to respond yet.
+ */
 export const toleratedSuspicion = (
   { suspicion, condition }: Pick<Diagnosis, 'suspicion' | 'condition'>,
   nowMs: number,
@@ -80,7 +95,9 @@ export interface GroupDiagnosis {
   readonly memory: GroupState;
 }
 
-/** With one or two members, every loss is a loss of quorum. */
+/**
+ * The smallest cluster that can lose a member and keep quorum. With one or two members, every loss is a loss of quorum.
+ */
 export const MIN_MEMBERS_FOR_QUORUM = 3;
 
 /** The quorum for a number of expected members: 3 -> 2, 4 -> 3, 5 -> 3. */

@@ -1,6 +1,7 @@
 /**
- * The list of evictions. Each is begun, confirmed by the final check, carried out and removed. It is in flight at
- * first, and is marked as finishing once the next one need not wait for it.
+ * Helpers for the state's list of evictions. An eviction is begun, confirmed by the final check, carried out, and then
+ * removed from the list. It is "in flight" at first, which blocks other evictions, and is marked as "finishing" once
+ * the next one need not wait for it.
  */
 
 import type { State } from './state.ts';
@@ -8,7 +9,7 @@ import { asUnconfirmed, type Eviction } from './stored/eviction.ts';
 
 type Evictions = Pick<State, 'evictions'>;
 
-/** The eviction that the next one waits for (I1). */
+/** The eviction in flight, if any. The next eviction must wait for it, under the one-action-at-a-time rule (I1). */
 export const inFlightOf = ({ evictions }: Evictions): Eviction | null =>
   evictions.find(({ isFinishing }) => isFinishing !== true) ?? null;
 
@@ -35,14 +36,17 @@ export const asInFlight = (finishing: Eviction): Eviction => {
 
 export const asFinishing = (eviction: Eviction): Eviction => ({ ...eviction, isFinishing: true });
 
-/** Interrupts the eviction in flight (I1). Its fences are lifted, and its victim is diagnosed again afterwards. */
+/**
+ * Interrupts the eviction in flight, so that only one action runs at a time (I1). It is dropped if it has taken no step
+ * yet, and otherwise reset to unconfirmed. Its fences are then lifted, and its victim is diagnosed again.
+ */
 export const interrupted = ({ evictions }: Evictions): readonly Eviction[] =>
   evictions.flatMap((each) => {
     if (each.isFinishing === true) return [each];
     return each.rungs.length === 0 ? [] : [asUnconfirmed(each)];
   });
 
-/** Builds the list from the two fields in which rows, reports and older recordings store it. */
+/** Builds the list of evictions from the two fields in which the state row, reports and older recordings store it. */
 export const evictionsFrom = (fields: {
   readonly inFlight: Eviction | null;
   readonly finishing: readonly Eviction[];

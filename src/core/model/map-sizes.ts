@@ -10,7 +10,7 @@ export const MapSize = v.object({
 });
 export type MapSize = Readonly<v.InferOutput<typeof MapSize>>;
 
-/** A message lists no more of the other maps than this. */
+/** The maximum number of maps outside `sessions.maps` that a message lists. */
 const LISTED_MAX = 5;
 
 export const describeMapSize = ({ name, size }: MapSize): string =>

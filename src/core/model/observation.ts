@@ -36,7 +36,10 @@ export interface Observation extends GroupObservation {
   readonly startedAtMs: number;
   /** The time after the last response, which is the time of the decision. */
   readonly nowMs: number;
-  /** Background rounds with a long deadline that have just ended (diagnosis/late-responses.ts). Absent in recordings of earlier versions. */
+  /**
+   * The rechecks that have just ended: background probes of silent members with a long deadline
+   * (diagnosis/late-responses.ts). The field is absent in recordings made by earlier versions.
+   */
   readonly rechecks?: readonly Round[];
   /** The status of each pending SSM command, as far as SSM reports it. */
   readonly commands: readonly CommandResult[];
@@ -45,9 +48,15 @@ export interface Observation extends GroupObservation {
   readonly orders: readonly OperatorCommand[];
   /** `null`: not read, because no failover is in progress or likely. */
   readonly move: FailoverObservation | null;
-  /** The last snapshot report; `null`: snapshots are not configured. The value is `null` if there is no report yet. */
+  /**
+   * The last session snapshot report. The field is `null` if snapshots are not configured. Its inner `value` is `null`
+   * if they are, but there is no report yet.
+   */
   readonly vault: Fallible<SnapshotReport | null> | null;
-  /** The load balancer's counts, oldest first; `null`: no read has ended since the last tick. Absent: they are not read. */
+  /**
+   * The load balancer's request and error counts per minute, oldest first. The field is `null` if no CloudWatch query
+   * has finished since the last tick, and absent if the fleet does not read these counts.
+   */
   readonly counts?: Fallible<readonly BalancerCounts[]> | null;
 }
 
@@ -58,7 +67,11 @@ export const instanceIn = (
 ): Instance | undefined =>
   inventory.ok ? inventory.value.instances.find((each) => each.instanceId === instanceId) : undefined;
 
-/** The load balancer has no word for a target that has drained, so `unknown` counts only while it knows the others. */
+/**
+ * Whether the instance is deregistered from the load balancer, or is being deregistered. A fully drained target has no
+ * state of its own, and appears as `unknown`. That state is trusted only while another target is `healthy`, which shows
+ * that target health could be read.
+ */
 export const isDeregistered = (observation: Observation, instanceId: InstanceId): boolean => {
   const { inventory } = observation;
   const { target } = instanceIn(observation, instanceId) ?? {};

@@ -1,4 +1,4 @@
-/** The list of restarts, and what the rest of the core asks of it. */
+/** Helpers that query and update the state's list of member restarts. */
 import type { ActionOutcome } from './actions.ts';
 import { type InstanceId, isSame } from './observed/identity.ts';
 import type { State } from './state.ts';
@@ -8,7 +8,7 @@ type Restarts = Pick<State, 'restarts'>;
 
 export const isUnfinished = ({ phase }: Restart): boolean => phase !== 'rejoined' && phase !== 'failed';
 
-/** The member's restart of the last hour. */
+/** The member's restart record, if it has one. Records are kept for an hour. */
 export const restartOf = ({ restarts = [] }: Restarts, instanceId: InstanceId): Restart | undefined =>
   restarts.find(isSame({ instanceId }));
 
@@ -18,8 +18,9 @@ export const isRestarting = (state: Restarts, instanceId: InstanceId): boolean =
   unfinishedRestarts(state).some(isSame({ instanceId }));
 
 /**
- * The member is one of several that crashed, and backups have not been in sync since. It must not supply the quorum that kills a survivor,
- * which holds the only copy of what is left.
+ * Whether the member was restarted after crashing together with others, and backups have not been in sync since. Such a
+ * member has no data yet, so it does not count towards quorum. Otherwise it could provide the quorum for killing a
+ * survivor, which holds the only copy of the remaining data.
  */
 export const isEmptyAfterCrashes = (state: State, instanceId: InstanceId): boolean => {
   const { backups } = state.sides[state.active];
@@ -33,7 +34,7 @@ export const isEmptyAfterCrashes = (state: State, instanceId: InstanceId): boole
   );
 };
 
-/** Hosts that report within this time of each other may have crashed at once. */
+/** Two crashes count as simultaneous if their hosts reported them within this time of each other. */
 const TOGETHER_MS = 30_000;
 
 export const hasRestartFailedSince = (state: Restarts, instanceId: InstanceId, sinceMs: number): boolean => {

@@ -39,13 +39,18 @@ export const StoredFleetState = v.looseObject({
   aside: v.optional(v.array(DeregisteredMember), []),
   still: v.optional(v.nullable(HealthCheckSuspension), null),
   asked: v.exactOptional(v.array(HostRecord)),
-  /** The silent members that the loop asks again with a long deadline. Absent: none. */
+  /**
+   * The silent members that the controller probes again with a long deadline. The field is absent if there are none.
+   */
   rechecksDue: v.exactOptional(v.array(InstanceId)),
   kills: v.array(Kill),
   failedLaunches: v.exactOptional(FailedLaunches),
   attempts: v.exactOptional(v.array(Attempt)),
   remedy: v.exactOptional(Remedy),
-  /** The last kill for the other symptom. */
+  /**
+   * `remedy` holds the last kill of a responsive member. This field holds the last such kill for the other of the two
+   * symptoms, stall and isolation (safety/remedy.ts).
+   */
   earlierRemedy: v.exactOptional(Remedy),
   retirement: v.optional(v.nullable(GracefulReplacement), null),
   /** No graceful replacement starts before this time, because the last one could not get a spare. */
@@ -64,24 +69,32 @@ export const StoredFleetState = v.looseObject({
   failoverAfterMs: v.optional(Ms, 0),
   /** How many automatic failovers in a row were rolled back because the cluster recovered, and when the last one was. */
   falseStarts: v.exactOptional(v.looseObject({ count: Integer, atMs: Ms })),
-  /** Until this time the fleet is rebuilt in place, because the last failover to the standby failed. */
+  /**
+   * Until this time, a failover rebuilds the cluster in place instead of using the standby group, because the last
+   * failover to that group failed.
+   */
   standbyAfterMs: v.optional(Ms, 0),
   /** The status of session snapshots; `null`: unknown. */
   vault: v.optional(v.nullable(SnapshotState), null),
-  /** Newest last. */
+  /** The results of operators' recent commands, newest last. */
   orders: v.optional(v.array(OperatorCommandRecord), []),
-  /** Absent in rows of versions that did not write it. */
+  /** The result of the last tick, for status. It is absent in rows written by older versions. */
   summary: v.exactOptional(Summary),
   /** The incident that is open, or that ended in the last tick. Absent: none. */
   incident: v.exactOptional(Incident),
   /** The notifications sent. Absent while nothing is wrong. */
   told: v.exactOptional(NotificationState),
-  /** When each standing reminder is due next (alerting/reminders.ts). Absent: there is none. */
+  /**
+   * For each recurring reminder, when it is due next (alerting/reminders.ts). The field is absent if there are no
+   * reminders.
+   */
   reminders: v.exactOptional(v.record(v.string(), Ms)),
 });
 
 export interface State extends DataOf<typeof StoredFleetState> {
-  /** The state of the group without traffic is kept only during a failover. */
+  /**
+   * The state of the blue and the green group. The state of the group without traffic is kept only during a failover.
+   */
   readonly sides: Readonly<Record<GroupColor, GroupState>>;
   /** All unfinished evictions, oldest first. The one in flight is the last. */
   readonly evictions: readonly Eviction[];

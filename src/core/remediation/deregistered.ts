@@ -1,7 +1,7 @@
 /**
- * Tracks members that are outside the cluster but not evicted yet: their process may be restarting, or the gate
- * protects them. They do the cluster no harm, so they are only deregistered from the load balancer, and registered
- * again when they have rejoined (reversible/registrations.ts).
+ * Tracks members that are outside the cluster but not evicted yet: their process may be restarting, or the safety gate
+ * (safety/gate.ts) forbids destroying them. They do the cluster no harm, so they are only deregistered from the load
+ * balancer, and registered again when they have rejoined (reversible/registrations.ts).
  */
 
 import { isNewProcess } from '../diagnosis/host-reports.ts';
@@ -59,23 +59,25 @@ const fromHostRecord = (
 };
 
 /**
- * Whether the member is past its tolerance and is either `Dead`, or an `Island` that the gate protects. A new member
- * that never started is replaced instead, once the gate allows it.
+ * Whether the member has been failing for longer than its tolerance, and is either `Dead`, or an `Island` (running, but
+ * apart from the cluster) that the safety gate forbids destroying. A new member that never started is replaced instead,
+ * once the gate allows it.
  */
 export const isOutsideCluster = (tick: PlanContext, node: Member): boolean => {
   const { instanceId, condition } = node;
   const instance = instanceIn(tick.observation, instanceId);
   if (!isEvictable(node, tick.observation.nowMs) || instance?.ec2State !== 'running') return false;
   if (isLeaving(instance) || (condition !== 'Dead' && condition !== 'Island')) return false;
-  // Without quorum, the island may be the real cluster.
+  // Without quorum, this isolated member may itself be the real cluster, so it is not treated as outside.
   if (condition === 'Island' && blocksQuorumLoss(tick, node.facts).length > 0) return false;
   const hasWorked = activeGroupState(tick.state).nodes[instanceId]?.hasWorked === true;
   return (condition === 'Dead' && hasWorked) || blocksDestruction(tick, instanceId).length > 0;
 };
 
 /**
- * Whether the member is within its startup grace period, which is not reported as a block. The exception is a stopped
- * member once quorum is lost.
+ * Whether the safety gate protects an unresponsive member that is still within its startup grace period. That wait is
+ * normal, so it is not reported as a blocked eviction. The exception is a stopped member once quorum is lost, for which
+ * this returns false.
  */
 export const isInStartupGrace = (tick: PlanContext, node: Member): boolean => {
   const [block] = node.isResponsive === true ? [] : blocksDestruction(tick, node.instanceId);

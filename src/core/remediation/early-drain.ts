@@ -1,5 +1,6 @@
 /**
- * Drain first: a sole suspect is deregistered within its tolerance. That destroys nothing, so neither the gate nor the rate limit is asked.
+ * Early drain: when exactly one member is failing, it is deregistered from the load balancer before its failure
+ * tolerance has run out. Deregistering destroys nothing, so neither the safety gate nor the rate limit applies.
  * reversible/registrations.ts makes the change and undoes it.
  */
 
@@ -20,7 +21,8 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const { inventory, rounds, startedAtMs } = observation;
   const { instanceId, suspicion, facts } = node;
   const { deregisterAfterMs } = policy;
-  // Requests to a stalled member's data hang on every target, so draining it helps nobody.
+  // A stalled member (`stuck`) is not drained. Requests for its data hang whichever member receives them, so draining
+  // it would not help.
   if (deregisterAfterMs === undefined || suspicion === null || suspicion.evidence === 'stuck') return false;
   const instance = instanceIn(observation, instanceId);
   if (!inventory.ok || instance === undefined || state.failover !== null) return false;
@@ -28,7 +30,9 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   const failing = Object.values(streaks).filter(
     ({ sinceMs, quietSinceMs }) => quietSinceMs === null && startedAtMs - sinceMs >= deregisterAfterMs,
   );
-  // A deregistered target is no evidence any more, so the eviction must not need it: neither to confirm the failure, nor to skip a cooldown.
+  // Once the member is deregistered, the load balancer no longer checks its health. So drain it only if a later
+  // eviction will not need that health check, either to confirm the failure or to skip the cooldown after an earlier
+  // kill.
   const isCoolingDown = state.kills.some(({ atMs }) => startedAtMs - atMs < policy.cooldownMs);
   const isConfirmed =
     facts.isCutOff ||
@@ -48,7 +52,10 @@ export const mayDrainEarly = (tick: PlanContext, node: Member): boolean => {
   );
 };
 
-/** Moving a member's requests to peers that are suspect or slow would deepen an overload. */
+/**
+ * Whether all other members are healthy and respond in time. A member is drained only then, because moving its requests
+ * to members that are failing or slow would make an overload worse.
+ */
 export const areOthersHealthy = (
   { state, nodes, observation }: PlanContext,
   { instanceId }: Pick<Member, 'instanceId'>,
@@ -66,10 +73,17 @@ export const areOthersHealthy = (
       );
     });
 
-/** The longest wait is 8 times `stableAfterMs`, 80 s by default. */
+/**
+ * How often the wait before a drained member is registered again can double. The longest wait is thus 8 times
+ * `stableAfterMs`, 80 s by default.
+ */
 const DOUBLINGS_MAX = 3;
 
-/** A member that pauses often stays deregistered for longer each time. A new process owes nothing. */
+/**
+ * Whether a member that was drained early has been healthy for long enough to be registered again. The required time
+ * doubles with each further recent period in which the member did not respond (a GC pause, for example). There is no
+ * wait if its process has been restarted since the failure began, or if it is only `Unreachable`.
+ */
 export const isStableAgain = (
   tick: PlanContext,
   { instanceId, condition }: Member,

@@ -1,16 +1,17 @@
 /**
  * The eviction sequence as a state machine: which step comes next, and what confirms the previous one.
  *
- *   final check -> deregister -> kill -> (no member lists it) -> replace -> (terminated) -> done
- *                                 |                                ^ |
- *                                 | host unreachable: in parallel  | '--> terminate by force
- *                                 | unconfirmed in time, or failed |
- *                                 '-------> fence on the peers ----'
- *                                             lifted if it fails
+ * final check -> deregister -> kill -> (no member lists it) -> replace -> (terminated) -> done
+ *
+ * There are two fallbacks:
+ * - If the kill fails or is not confirmed in time, the peers fence the victim (block its address) before it is
+ * replaced. If the victim's host is unreachable, the fence starts in parallel with the kill. A fence that fails is
+ * lifted.
+ * - If `replace` does not end the instance, it is terminated by force.
  *
  * The final check is the last point at which an eviction is cancelled. Its result is valid for as long as the kill may
- * take. After a longer interruption (a pause, a handover, blind probers) the check is repeated, unless the peers were
- * asked to fence, because then the eviction must continue.
+ * take. After a longer interruption (`quorate pause`, a handover, blind probers) the check is repeated, unless the
+ * peers were asked to fence, because then the eviction must continue.
  *
  * A step that fails permanently, or is not confirmed by its deadline, is followed by the next one. A step whose
  * response was lost or throttled is retried until its deadline. That is safe, because hosts accept a repeated fence
@@ -90,7 +91,8 @@ export const withActionOutcome = (
 /** An accepted kill, fence or termination stays pending until its effect is observed. */
 const outcomeOf = (kind: Action['kind'], outcome: ActionOutcome['outcome']): Pick<EvictionStep, 'outcome'> => {
   if (outcome === 'deferred') return { outcome: 'unknown' };
-  // A failed fence may have been applied on some hosts. It stays pending until `followFence` has dealt with them.
+  // A fence command that failed may still have been applied on some hosts. So the step stays pending until
+  // `followFence` has dealt with those hosts.
   if (kind === 'fence') return { outcome: 'pending' };
   return { outcome: outcome === 'done' && kind !== 'deregister' ? 'pending' : outcome };
 };
@@ -109,12 +111,15 @@ export interface EvictionContext extends Pick<Assessment, 'policy'> {
   readonly command: CommandStatus | null;
   /** The victim's host cannot run SSM commands. */
   readonly hostSilent: boolean;
-  /** What this tick shows of the kill's effect (kill-effect.ts). */
+  /**
+   * This tick's evidence that the kill has taken effect, such as a refused connection; `null` if there is none
+   * (kill-effect.ts).
+   */
   readonly killSign: string | null;
   /** When this tick's probes began, and the peers' member lists were read. */
   readonly probedAtMs: number;
   readonly peers: Peers;
-  /** The fence against the victim; `null` if none was started. */
+  /** The fence (firewall rules on the peers that block the victim's address); `null` if none was started. */
   readonly fence: Fence | null;
   readonly seats: number;
   readonly nowMs: number;
@@ -216,7 +221,10 @@ const withCommand = (eviction: Eviction, { command }: EvictionContext): Eviction
 const withKillEffect = (eviction: Eviction, { killSign, nowMs }: EvictionContext): Eviction =>
   withStep(eviction, 'kill', killEffectAfter(evictionStepOf(eviction, 'kill'), killSign, nowMs));
 
-/** Whether the lists that still name the victim must be read again before a fence or a replacement begins. */
+/**
+ * Whether to wait for newer member lists before a fence or a replacement begins. The current lists still name the
+ * victim, but they were read too early to show the effect of the kill.
+ */
 const areNewerListsAwaited = (eviction: Eviction, { fence, listedLast, probedAtMs }: EvictionContext): boolean =>
   fence === null && listedLast && predatesKillEffect(evictionStepOf(eviction, 'kill'), probedAtMs);
 
@@ -311,7 +319,8 @@ interface FenceDecision {
 /** Starts the fence step when it is due, and monitors it afterwards. The step is skipped if a fence is not possible. */
 const advanceFence = (eviction: Eviction, context: EvictionContext): FenceDecision => {
   const rung = evictionStepOf(eviction, 'fence');
-  // A step without a response or a fence record has not begun: a check just before the action prevented it.
+  // A fence step that has neither a response nor a fence record has not really begun: a check made just before the
+  // action stopped it from being sent.
   const isBegun = rung !== undefined && (!hasNoAnswer(rung) || context.fence !== null);
   if (isBegun) {
     return {
@@ -332,7 +341,8 @@ const isFenceDue = (eviction: Eviction, { policy, hostSilent, nowMs }: EvictionC
   // A kill that SSM has not accepted yet is retried first, because SSM would not accept the fence either.
   if (hasNoAnswer(kill)) return nowMs >= kill.deadlineMs;
   const plannedAtMs = kill.deadlineMs - policy.killDeadlineMs;
-  // A slow SendCommand must not move the fence past the kill's deadline, when the instance would be replaced without one.
+  // The fence is due `fenceAfterMs` after the kill was sent, but no later than `latestMs`. Otherwise a slow SSM
+  // SendCommand call could push it past the kill's deadline, and the instance would be replaced without a fence.
   const latestMs = Math.max(kill.deadlineMs, plannedAtMs + policy.fenceAfterMs);
   return nowMs >= Math.min((kill.sentAtMs ?? plannedAtMs) + policy.fenceAfterMs, latestMs);
 };
@@ -349,8 +359,8 @@ const withFence = (step: EvictionProgress, context: EvictionContext): EvictionPr
 };
 
 /**
- * Waits for the hosts' results. A fence that fails, or has no effect by its deadline, is lifted, unless it is a partly
- * applied fence of the master.
+ * Waits for the peers' hosts to report on the fence. A fence that fails, or has no effect by its deadline, is lifted.
+ * The exception is a fence against the Hazelcast master that some peers have already applied: it stays (see fence.ts).
  */
 const followFence = (eviction: Eviction, rung: EvictionStep, context: EvictionContext): EvictionProgress => {
   const { fence, nowMs } = context;

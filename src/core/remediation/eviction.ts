@@ -43,7 +43,10 @@ import { isDeregisteredByOthers, withSparedMember } from './reversible/registrat
 
 type Origin = Pick<Eviction, 'begunBy' | 'orderId' | 'isRestart'>;
 
-/** Begins an eviction with a new fence number, a record and the first steps. */
+/**
+ * Begins an eviction: creates its record with the next fence number (a fencing token that commands to hosts carry), and
+ * plans the first steps.
+ */
 export const beginEviction = (tick: PlanContext, node: Diagnosis, how: Origin): PlanAndState => {
   const reason = how.begunBy === 'tolerance' ? 'evict' : `evict, by ${how.begunBy}`;
   const state = how.begunBy === 'order' ? withoutAttempts(tick.state, node.instanceId) : tick.state;
@@ -157,7 +160,8 @@ const planOfStep = (tick: PlanContext, step: EvictionProgress): PlanAndState => 
   const plan = { kind: 'act', acts, lastLook, reason, nextCheckAtMs: tick.nextCheckAtMs } as const;
   const due = withBackOff(tick, { plan, state: next });
   if (due.plan.kind === 'act') return due;
-  // Nothing is tried, so neither a new eviction nor a new fence is recorded.
+  // The actions are backing off after earlier failures, so nothing is sent in this tick. Therefore neither a new
+  // eviction nor a new fence is recorded.
   const isKnown = state.evictions.some((each) => each.fence === eviction.fence);
   return idlePlan(tick, withAttemptsOf(due.state, isKnown ? withEviction(state, eviction) : state));
 };
@@ -165,7 +169,10 @@ const planOfStep = (tick: PlanContext, step: EvictionProgress): PlanAndState => 
 const withFence = (fences: readonly Fence[], fence: Fence | null): readonly Fence[] =>
   fence === null ? fences : [...fences.filter((each) => each.fence !== fence.fence), fence];
 
-/** Plans the next step of one eviction, whether it is in flight or finishing. */
+/**
+ * Plans the next step of one eviction. That is either the eviction in flight, or a finishing one, which no longer
+ * blocks other evictions (finishing.ts).
+ */
 export const planEviction = (tick: PlanContext, eviction: Eviction): PlanAndState => {
   const { state, nodes, observation } = tick;
   const context = contextOf(tick, eviction);
@@ -220,7 +227,8 @@ const planIfDetached = (
   const { begunBy, instanceId, evictedAtMs } = eviction;
   if (begunBy === 'order' || instance === null || !isDetached(instance)) return null;
   const end = (detail: string): PlanAndState => idlePlan(tick, endEviction(state, observation, eviction, detail));
-  // Member lists lag behind a new fence, and ending the eviction would lift it.
+  // While a fence is in progress, a peer that still lists the victim does not show that it has recovered: member lists
+  // take a moment to reflect a new fence. Ending the eviction now would lift that fence.
   const isFencing = nowMs < (evictionStepOf(eviction, 'fence')?.deadlineMs ?? 0);
   const isMember = listedLast && cluster.core.includes(instanceId);
   if (isMember && !isFencing) return end('it has recovered, outside the group');
@@ -233,14 +241,20 @@ const planIfDetached = (
 const isKilledAndOut = (eviction: Eviction, { listed, command }: EvictionContext): boolean =>
   listed === false && (evictionStepOf(eviction, 'kill')?.outcome === 'done' || command?.status === 'succeeded');
 
-/** Somebody else began the termination, and forcing it would cut their hook short. */
+/**
+ * Whether the killed member's instance is held by a lifecycle hook, in a termination that someone other than Quorate
+ * began. Quorate then does not force the termination, because that would cut the hook short.
+ */
 const isLeftToHook = (eviction: Eviction, context: EvictionContext): boolean =>
   context.instance !== null &&
   isHeldByHook(context.instance) &&
   evictionStepOf(eviction, 'replace') === undefined &&
   isKilledAndOut(eviction, context);
 
-/** The eviction ends first, so that an earlier version that takes over does not replace the member after it has rejoined. */
+/**
+ * Ends the eviction and records a restart on the same host in its place. The eviction is removed now, so that an older
+ * Quorate version that takes over this state does not replace the member after it has rejoined.
+ */
 const asRestart = (tick: PlanContext, eviction: Eviction, node: Member): State => {
   const { fence, orderId, isRestart, wasOut } = eviction;
   const about = { fence, orderId, phase: 'start', cause: isRestart ? 'commanded' : 'killed' };
@@ -330,7 +344,10 @@ const resume = (tick: PlanContext, eviction: Eviction): PlanAndState => {
   return awaitRejoin(tick, eviction, node);
 };
 
-/** The victim's data or its restart is protected, which may last for minutes. */
+/**
+ * Whether a safety rule forbids destroying the victim, to protect its data or to give it time to restart. Such a block
+ * may last for minutes.
+ */
 const isProtected = (tick: PlanContext, { begunBy }: Eviction, { instanceId, facts }: Member): boolean =>
   begunBy !== 'order' && [...blocksDestruction(tick, instanceId), ...blocksDroppedMember(tick, facts)].length > 0;
 
@@ -345,7 +362,8 @@ const contextOf = (tick: PlanContext, eviction: Eviction): EvictionContext => {
   const instance = instanceIn(observation, instanceId) ?? null;
   const node = nodes.find((each) => each.instanceId === instanceId);
   const known = activeGroupState(state).nodes[instanceId];
-  // The instance was detached, or is temporarily omitted: AWS's lists can take minutes to agree with each other.
+  // The instance is not listed in the group, but is not treated as gone yet. It was either detached or is temporarily
+  // omitted, because AWS's lists can take minutes to agree with each other.
   const isMissing =
     inventory.ok &&
     inventory.value.outside?.includes(instanceId) === true &&
@@ -387,7 +405,7 @@ const isListed = (tick: PlanContext, { instanceId, address }: Eviction): boolean
     (activeGroupState(state).seats.length === 2 && cluster.core.length === 1) ||
     tick.facts.members.get(instanceId)?.isOneOfTwo === true;
   const isSplit = cluster.condition === 'Split';
-  // Stalled members still keep their member lists up to date.
+  // Stalled members are asked too, because they still keep their member lists up to date.
   const stalled = tick.nodes
     .filter((node) => node.instanceId !== instanceId && node.suspicion?.evidence === 'stuck')
     .flatMap((node) => activeGroupState(state).nodes[node.instanceId] ?? []);

@@ -53,7 +53,10 @@ export const refusalForFence = (peers: Peers, seats: number): string | null => {
   return without.length === 0 ? null : `${without.join(', ')} must fence it, but cannot run SSM commands`;
 };
 
-/** A host refuses to fence more than a minority of the members (infra/host/fence-peer.sh). */
+/**
+ * The smallest cluster in which a member can be fenced. A host refuses to fence more than a minority of the members
+ * (infra/host/fence-peer.sh), and one of two is not a minority.
+ */
 const FENCE_MEMBERS_MIN = 3;
 
 /** The peers that must apply the fence for all members to drop the victim. */
@@ -107,7 +110,10 @@ export const commandBatchesOf = (
   return isMaster ? inBatches(ids) : [ids.slice(0, 1), ...inBatches(ids.slice(1))];
 };
 
-/** SSM accepts only a few commands per second, so separate commands would be no faster for more hosts. */
+/**
+ * The most hosts that get one SSM command each. SSM accepts only a few commands per second, so for more hosts separate
+ * commands would be no faster than a shared one.
+ */
 const SEPARATE_COMMANDS_MAX = 6;
 
 /** SSM's limit on the number of instances in one command. */
@@ -196,9 +202,12 @@ const RETRY_UNANSWERED_MS = 5_000;
 const RETRY_LOST_CALL_MS = 1_000;
 /** A fence is renewed when this fraction of its lifetime is left, which leaves time for several attempts. */
 const RENEW_FRACTION = 0.5;
-/** An SSM command expires after this long, because a retry has been sent by then. */
+/** A fence or lift command expires this long after it is planned. By then a retry has been sent in its place. */
 const COMMAND_EXPIRY_MS = 10_000;
-/** Hosts expire the firewall rule by their own clocks, which may be off by this much. */
+/**
+ * The fence record is kept this long after the fence expires, because hosts remove the firewall rule by their own
+ * clocks, which may be off by this much.
+ */
 const EXPIRY_MARGIN_MS = 10_000;
 
 interface FenceUpdate {
@@ -228,7 +237,8 @@ const maintainFence = (tick: PlanContext, asked: Fence, inventory: Inventory): F
   const isNeeded = evictionsOf(state).some((each) => isNeededFor(each, asked, [...present, ...outside]));
   const before = withResults(asked, commands);
   const isLifting = !isNeeded || before.hosts.some((host) => host.wanted === 'lift');
-  // An instance outside the group is not acted on (I11), so its fence is neither renewed nor extended.
+  // The fence is neither renewed nor extended while all actions are blocked, or if the victim's instance is outside the
+  // group. The opt-in tag rule (I11) forbids acting on such an instance.
   const isFrozen = tick.holds.length > 0 || outside.includes(asked.instanceId);
   const wide = isFrozen
     ? before
@@ -295,8 +305,8 @@ const isNeededFor = (eviction: Eviction, standing: Fence, running: readonly Inst
 };
 
 /**
- * The other members of the cluster. In a split these are the healthy members of every partition, because the victim is
- * what the partitions have in common.
+ * The victim's peers: the other members of the cluster. If the cluster may be split (split-brain), these are the
+ * healthy members on every side of the split, because the victim is the member that the sides have in common.
  */
 export const peerIds = ({ state, cluster }: Assessment, instanceId: InstanceId): readonly InstanceId[] => {
   const working = Object.entries(activeGroupState(state).nodes).flatMap(([id, { worksSinceMs }]) =>

@@ -1,8 +1,10 @@
 /**
- * Finishing evictions are those that no longer block the next one. Once no member lists the victim, it harms nobody.
- * Only its instance is left, which may drain for minutes (Auto Scaling waits for the deregistration delay, 300 s by
- * default). Members that fail together each get their own eviction, one per tick, provided that a source other than our
- * probers confirms the failure.
+ * Only one eviction is in flight at a time. An eviction becomes "finishing" when it no longer has to block the next
+ * one: once no member lists the victim, it harms nobody. Only its instance is left, which may drain for minutes (Auto
+ * Scaling waits for the deregistration delay, 300 s by default).
+ *
+ * Members that fail together each get their own eviction, one per tick, provided that a source other than our probers
+ * confirms the failure.
  */
 
 import { isRefusal } from '../diagnosis/process.ts';
@@ -36,18 +38,22 @@ export const releaseInFlightSlot = (tick: PlanContext): PlanContext => {
   const { retirement } = state;
   const inFlight = inFlightOf(state);
   if (inFlight === null) return tick;
-  // An unconfirmed eviction takes nothing from the cluster. While its undo or its final check backs off, others may go first.
+  // An eviction that has not passed its final check has not removed a member from the cluster. So while it waits to
+  // retry that check or its own undo, other evictions may go first.
   const isWaiting = inFlight.confirmedAtMs === null;
   if (isWaiting && !isBackingOff(state, inFlight.instanceId, tick.observation.nowMs)) return tick;
-  // A graceful replacement counts as one operation, from launching the spare until no member lists the victim.
+  // A graceful replacement is one operation, from launching the spare until no member lists the victim. No other
+  // eviction may begin before that point.
   if (retirement !== null && !isPermanentlyOut(tick, inFlight)) return tick;
   const { plan } = planEviction(tick, inFlight);
-  // Only the eviction in flight gets a final check.
+  // The eviction stays in flight if it needs a final check, because finishing evictions do not get one.
   if (requiresFinalCheck(plan)) return tick;
-  // A victim that its tag, the gate or a detach protects stays where it is, and must not block other evictions.
+  // A victim may be protected by a tag, by the safety gate, or because it was detached from the group. Its eviction
+  // then makes no progress, and must not block other evictions.
   const isKept =
     blocksKept(tick.observation.inventory, inFlight.instanceId).length > 0 || blocksOf(plan).some(protectsVictim);
-  // A victim that answers again while its kill is on the way suggests a pause that the other member may wake from too.
+  // If the victim responds again while its kill is on the way, it was probably only frozen for a while. The other
+  // failing member may recover in the same way, so its eviction is not started early.
   const hasRecovered = tick.nodes.find(isSame(inFlight))?.suspicion === null;
   const isNext = isKillSent(inFlight) && !hasRecovered && isOtherMemberDue(tick, inFlight);
   if (!isWaiting && !isKept && !isPermanentlyOut(tick, inFlight) && !isNext) return tick;
@@ -68,7 +74,10 @@ const isPermanentlyOut = ({ state, observation }: PlanContext, eviction: Evictio
   return eviction.evictedAtMs !== null && (isKilled || isFenced);
 };
 
-/** The blocks of the gate, and the one for a detached victim. They can last indefinitely. */
+/**
+ * Whether the block comes from the safety gate (last copy, I13; remedy check, I14; restart grace, I15) or from the
+ * victim having been detached from its group. These blocks can last indefinitely.
+ */
 const protectsVictim = ({ rail, code }: SafetyBlock): boolean =>
   rail === 'I13' || rail === 'I14' || rail === 'I15' || code === 'detached';
 

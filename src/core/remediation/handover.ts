@@ -1,10 +1,12 @@
 /**
- * Hands the data over before an announced departure. With Hazelcast's default shutdown hook a member that stops hands nothing over, so
- * members that AWS ends together take both copies of some sessions with them. Quorate stops them first, one at a time:
+ * Saves the data of members that AWS has announced it will terminate together. With Hazelcast's default shutdown hook,
+ * a member that stops does not migrate its data, so members that end together take both copies of some sessions with
+ * them. Quorate therefore stops them gracefully beforehand, one at a time:
  *
- *   deregister -> (its requests have ended, backups reported in sync) -> stop -> (no member lists it) -> the next one
+ * deregister -> (its requests have ended, backups reported in sync) -> stop -> (no member lists it) -> the next one
  *
- * The last one is left to AWS. reversible/registrations.ts deregisters a member, and registers it again if it stays after all.
+ * The last one is left to AWS. reversible/registrations.ts deregisters a member, and registers it again if it stays
+ * after all.
  */
 
 import { ASSUMED_BACKUPS, backupsOf } from '../diagnosis/backups.ts';
@@ -28,12 +30,18 @@ import { blocksFor } from '../safety/permit.ts';
 import { restartRecordOf } from './deregistered.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 
-/** `blocked`: shadow mode, a pause, a missing tag or `keep`. */
+/**
+ * Why a handover cannot save all the data. `blocked` means that stopping the members is forbidden: by shadow mode,
+ * `quorate pause`, a missing opt-in tag or the `keep` tag.
+ */
 export type HandoverProblem = 'nobodyStays' | 'hook' | 'blocked' | 'unreadable' | 'late' | 'stopFailed';
 
-/** Members that can report on their backups have done so after this long. */
+/**
+ * How long after the handover begins Quorate waits for a member to report whether its backups are in sync. A member
+ * that can report this has done so by then.
+ */
 const ANSWER_MS = 8_000;
-/** A stop and the new backups of a small cluster take at least this long. */
+/** The least time needed per member: to stop it, and for even a small cluster to create new backups. */
 const TURN_MIN_MS = 8_000;
 
 interface Leaver {
@@ -54,7 +62,11 @@ const leaversOf = (tick: PlanContext, inventory: Inventory, sinceMs: number): re
     })
     .toSorted((a, b) => a.atMs - b.atMs || a.node.instanceId.localeCompare(b.node.instanceId));
 
-/** @returns `null` if no handover is needed, and then the record has to be dropped */
+/**
+ * Plans the next step of the handover.
+ *
+ * @returns `null` if no handover is needed; the caller must then drop the handover record
+ */
 export const planHandover = (tick: PlanContext): PlanAndState | null => {
   const { state, observation } = tick;
   const { inventory, nowMs } = observation;
@@ -63,7 +75,8 @@ export const planHandover = (tick: PlanContext): PlanAndState | null => {
   if (known?.turn?.stop !== undefined) return followStop(tick, known, known.turn);
   const announced = leaversOf(tick, inventory.value, known?.sinceMs ?? nowMs);
   const leavers = announced.filter(({ instance }) => !isHeldByHook(instance));
-  // A team's hook may stop its member at any moment, and knows nothing of Quorate's stops. It will get the draining members too.
+  // An instance in `Terminating:Wait` shows that the group has its own lifecycle hook. That hook may stop the member at
+  // any moment, without regard to Quorate's stops. Instances that are still draining will reach the same hook next.
   const isHooked = announced.some(({ instance }) => instance.lifecycle === 'Terminating:Wait');
   const isOthers = isHooked && leavers.every(({ instance }) => isDraining(instance));
   const isEmptied = inventory.value.desired === 0 || state.failover !== null;
@@ -77,11 +90,13 @@ export const planHandover = (tick: PlanContext): PlanAndState | null => {
   };
   const problem = earlier === 'stopFailed' ? earlier : isHooked ? 'hook' : problemOf(tick, record, leavers);
   const handover = { ...record, ...(problem !== null && { problem }) };
-  // Only what the members report from now on counts, and they are asked while `resync` is set.
+  // A new handover sets `resync`, which makes the probers ask the members whether their backups are in sync. Answers
+  // from before this moment are ignored.
   const resync = { sinceMs: nowMs, safeRounds: 0 };
   const asking = known === undefined ? withGroupState(state, state.active, { resync }) : state;
   const next = { ...tick, state: { ...asking, handover } };
-  // Members that leave too soon lose no more if one of them is stopped first.
+  // The handover proceeds even if there is too little time for all members (`late`), because stopping one of them first
+  // loses no additional data.
   return problem === null || problem === 'late' ? takeTurn(next, handover, leavers) : idlePlan(tick, next.state);
 };
 
@@ -131,7 +146,8 @@ const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leave
     const records = aside === undefined ? [...state.aside, restartRecordOf(tick, node)] : state.aside;
     return idlePlan(tick, { ...state, handover: out, aside: records });
   }
-  // The open requests get a share of the time that is left, because the data matters more.
+  // The wait for open requests to finish is limited to a share of the time left before AWS terminates the members,
+  // because saving the data matters more.
   const leftMs = (leavers[ASSUMED_BACKUPS]?.atMs ?? Infinity) - turn.outSinceMs;
   const drainMs = Math.min(policy.drainMs, leftMs / (leavers.length + 1));
   if (nowMs < turn.outSinceMs + drainMs || !isInSync) return idlePlan(tick, next);
@@ -146,7 +162,10 @@ const takeTurn = (tick: PlanContext, handover: Handover, leavers: readonly Leave
 
 type Turn = NonNullable<Handover['turn']>;
 
-/** A stop that fails is reported, and never followed by a kill or by another stop. */
+/**
+ * Waits for the graceful stop that was sent to a member. A stop that fails is reported, and never followed by a kill or
+ * by another stop.
+ */
 const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndState => {
   const { turn: _, ...handover } = known;
   const { policy, state, nodes, observation } = tick;
@@ -155,7 +174,8 @@ const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndStat
   const node = nodes.find(isSame(turn));
   const hasEnded = node === undefined || (!node.facts.isListed && !node.facts.isResponsive);
   if (hasEnded) {
-    // A Spot instance is still in service, and its successor can start at once.
+    // A Spot instance with an interruption notice is still `InService`. It is replaced now, so that its successor
+    // starts at once.
     const isInService = instanceIn(observation, turn.instanceId)?.lifecycle === 'InService';
     const { instanceId } = turn;
     const refusals = blocksFor(tick, { kind: 'replace', purpose: 'handover', instanceId });
@@ -176,7 +196,10 @@ const followStop = (tick: PlanContext, known: Handover, turn: Turn): PlanAndStat
 const planned = (tick: PlanContext, state: State, act: Action): PlanAndState =>
   actionPlan(tick, state, [act], 'hand the data over before AWS takes several members away');
 
-/** A member that shuts down gracefully fails its probes while it hands its partitions over. */
+/**
+ * Whether the member's probe failures are explained by the handover's stop. A member that shuts down gracefully fails
+ * its probes while it migrates its data partitions.
+ */
 export const isBeingStopped = ({ handover }: State, node: Pick<Member, 'instanceId' | 'suspicion'>): boolean =>
   handover?.turn?.stop !== undefined && isSame(node)(handover.turn) && node.suspicion?.evidence === 'fault';
 

@@ -1,4 +1,4 @@
-/** What operations share when they send a command to a host through SSM. */
+/** Helpers for the operations that send a command to a host through SSM. */
 import type { Action, PlanContext } from '../model/actions.ts';
 import type { Observation } from '../model/observation.ts';
 import { type InstanceRef, targetOf } from '../model/observed/identity.ts';

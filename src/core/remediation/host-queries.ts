@@ -25,11 +25,17 @@ import { isAwaitedByRefresh } from './refresh-hold.ts';
 
 /** The shortest interval between two queries. A query is repeated because the JVM's memory may have filled since. */
 const QUERY_INTERVAL_MIN_MS = 4_000;
-/** A restart, or the boot that a refresh waits for, that has failed is found within this time. */
+/**
+ * The interval between queries while a member is being restarted, or an instance refresh waits for it to boot. A failed
+ * start is thus noticed within this interval.
+ */
 const QUERY_INTERVAL_RESTART_MS = 8_000;
 /** The longest interval between two queries about a failing member. */
 const QUERY_INTERVAL_MAX_MS = 60_000;
-/** The longest interval if an operator has stopped the service, perhaps for the weekend. */
+/**
+ * The longest interval between two queries when an operator has stopped the service, which may stay stopped for a whole
+ * weekend.
+ */
 const QUERY_INTERVAL_STOPPED_MS = 600_000;
 
 export const planHostQueries = (
@@ -63,7 +69,10 @@ const isRecordNeeded = ({ state, nodes }: Assessment, host: HostRecord): boolean
     host.killDeadlineMs !== undefined ||
     nodes.some((node) => isSame(host)(node) && isFailing(state, node)));
 
-/** The kill is recorded before it is sent, so that the stopped service is never attributed to an operator. */
+/**
+ * Notes in the host's record that this tick's plan kills its member. The note is saved before the kill is sent, so that
+ * the stopped service is never mistaken for one that an operator stopped.
+ */
 const withKill = (host: HostRecord, { plan }: PlanAndState): HostRecord => {
   const kill = (plan.kind === 'act' ? plan.acts : [])
     .filter((act) => act.kind === 'kill')
@@ -84,13 +93,15 @@ const isDue = (tick: Assessment, node: Member): boolean => {
   if (isExhausted && outage.port === 'open') return false;
   if (commandId !== null && ageMs < HOST_ANSWER_MS) return false;
   const countsFromMs = outage.mayRestart ? reportCountsFromMs(tick, outage) : outage.changedAtMs;
-  // A service that has failed is restarted within the tolerance, so that is worth one early query.
+  // With restarts enabled, the host is queried once as soon as the port closes. If the service has failed, Quorate can
+  // then restart it without waiting for the failure tolerance to end.
   if (tick.policy.restart === true && outage.port === 'closed' && askedAtMs < outage.sinceMs) return true;
   if (outage.port === 'closed' && nowMs < countsFromMs) return false;
   const isAwaited = isAwaitedByRefresh(tick.state, node.instanceId) && report?.service !== 'failed';
   if (isAwaited || isRestarting(tick.state, node.instanceId)) return ageMs >= QUERY_INTERVAL_RESTART_MS;
   if (askedAtMs < countsFromMs && nowMs >= countsFromMs) return true;
-  // Exponential backoff after the tolerance: the wait is as long as the member had been failing at the last query.
+  // Once the failure tolerance has ended, the queries back off exponentially: each wait equals the time for which the
+  // member had been failing at the previous query.
   const isTolerated = nowMs < (node.suspicion?.ripeAtMs ?? 0);
   const longestMs = report?.service === 'inactive' ? QUERY_INTERVAL_STOPPED_MS : QUERY_INTERVAL_MAX_MS;
   const waitMs = isTolerated ? 0 : Math.min(askedAtMs - outage.sinceMs, longestMs);
@@ -115,7 +126,9 @@ const needsHostReport = (tick: Assessment, node: Member): boolean => {
 
 /** The interval between memory samples. A leak that takes hours is forecast within half an hour. */
 const SAMPLE_INTERVAL_MS = 300_000;
-/** SSM accepts only a few commands per second. */
+/**
+ * The most hosts that are asked for a memory sample in one tick, because SSM accepts only a few commands per second.
+ */
 const SAMPLES_PER_TICK_MAX = 5;
 
 /** The members without usable heap metrics that are due for a sample. None is sampled during an incident. */
@@ -149,13 +162,17 @@ const withSampleTimes = (state: State, counted: readonly Diagnosis[], nowMs: num
   }, state);
 
 /**
- * Failed requests count too. A member that runs out of memory may fail requests for seconds before it stops responding,
- * and its host can have answered by then.
+ * Whether the member fails its probes or its application requests. Failed requests are included because a member that
+ * runs out of memory may fail them for seconds before it stops responding, and a query sent that early can be answered
+ * by then.
  */
 const isFailing = (state: State, { instanceId, suspicion }: Diagnosis): boolean =>
   suspicion !== null || activeGroupState(state).nodes[instanceId]?.unservedSinceMs != null;
 
-/** A query also runs a script on the host, so the ownership rules apply to it. */
+/**
+ * Whether Quorate may query this host. A query runs a script there, so the same ownership rules apply as for any other
+ * action.
+ */
 const mayQueryHost = (observation: Observation, instanceId: InstanceId): boolean =>
   observation.inventory.ok &&
   ownershipProblems(observation.inventory.value, instanceId).length === 0 &&

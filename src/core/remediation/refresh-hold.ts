@@ -14,7 +14,10 @@ export const REFRESH_PROCESS = 'InstanceRefresh';
 export const isHolding = (hold: RefreshHold | undefined): hold is RefreshHold =>
   hold?.status === 'asked' || hold?.status === 'held';
 
-/** Brings the record up to date. It stays until its suspension has ended, and for as long as a refresh that an operator resumed. */
+/**
+ * Updates `refreshHold`, the record that Quorate is making an instance refresh wait. The record is kept until the
+ * suspension has ended. If an operator resumed the refresh, it is kept for as long as that refresh runs.
+ */
 export const withRefreshHold = (tick: PlanContext): State => {
   const { refreshHold: known, ...state } = tick.state;
   const { inventory } = tick.observation;
@@ -44,11 +47,13 @@ const holdOf = (
   const staying = instances.filter((each) => !isLeaving(each));
   const isListed = ({ instanceId }: Instance): boolean => facts.members.get(instanceId)?.isListed === true;
   const waiting = staying.filter((each) => each.launchedAtMs >= startedAtMs && !isListed(each));
-  // A failed instance that Auto Scaling is replacing has not joined either.
+  // Once suspended, the refresh also waits while fewer members have joined than the group should have. That covers a
+  // failed new instance that Auto Scaling is still replacing.
   const isNeeded = isHolding(known)
     ? waiting.length > 0 || staying.filter(isListed).length < desired
     : waiting.some(({ launchedAtMs }) => observation.nowMs >= launchedAtMs + warmupMs - INVENTORY_MAX_AGE_MS);
-  // Without a readable cluster no member is ever listed, and without an old instance nothing is left to protect.
+  // Suspending the refresh is pointless if no old instance is left to protect. It is also not begun if the cluster
+  // cannot be read, because no new member would ever be seen to join.
   const isUseful =
     staying.some(({ launchedAtMs }) => launchedAtMs < startedAtMs) &&
     (isHolding(known) || facts.cluster.majority.length > 0);
@@ -62,12 +67,18 @@ const holdOf = (
   };
 };
 
-/** Its service has failed, or its startup grace is over. */
+/**
+ * Whether a running instance's member has failed to start: its service has failed, or it has not joined within its
+ * startup grace period.
+ */
 const hasFailed = ({ state, nodes, observation }: PlanContext, instanceId: string): boolean =>
   instanceIn(observation, instanceId)?.ec2State === 'running' &&
   (hostOf(state, instanceId)?.report?.service === 'failed' ||
     nodes.some((node) => node.instanceId === instanceId && ['Dead', 'Island'].includes(node.condition)));
 
-/** Whether a held refresh waits for this member, so that its host's report matters although it is still booting. */
+/**
+ * Whether a suspended instance refresh is waiting for this member to join. If so, its host is queried although the
+ * member is still booting.
+ */
 export const isAwaitedByRefresh = (state: State, instanceId: string): boolean =>
   isHolding(state.refreshHold) && state.sides[state.active].nodes[instanceId]?.hasWorked === false;

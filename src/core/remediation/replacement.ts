@@ -53,7 +53,10 @@ export const planReplacement = (tick: PlanContext): PlanAndState => {
       });
 };
 
-/** The member to replace next: the first that AWS will retire or that will run out of memory. */
+/**
+ * The member to replace next. Among the members whose instance AWS will retire or whose memory will run out, this is
+ * the one that is due first.
+ */
 const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | null => {
   const short = nodes.filter(({ shortage }) => shortage !== undefined);
   const isEach = short.some(({ shortage }) => shortage?.isShared === true);
@@ -76,8 +79,8 @@ const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | 
   };
   const [first] = nodes
     .filter(({ condition, suspicion }) => condition === 'Impaired' && suspicion === null)
-    // An event that AWS has announced is certain, however far off. Memory use may still level off, so it waits until
-    // due.
+    // A member with an event that AWS has announced can be replaced at once, because the event is certain however far
+    // off it is. A member whose memory is filling waits until it is due, because its memory use may still level off.
     .filter((node) => node.shortage === undefined || dueAtMs(node) <= observation.nowMs)
     .filter((node) => !mayBeUnderLoad(node))
     .sort((a, b) => dueAtMs(a) - dueAtMs(b));
@@ -85,8 +88,9 @@ const nextToReplace = ({ state, nodes, observation }: PlanContext): Diagnosis | 
 };
 
 /**
- * The lead time for each member whose memory is filling, because they are replaced one at a time. The fleet's rate
- * limit (I9) allows one replacement every 20 minutes.
+ * How long before memory is forecast to run out the replacements begin, per member whose memory is filling. The times
+ * add up because members are replaced one at a time, and the fleet's rate limit (I9) allows one replacement every 20
+ * minutes.
  */
 const LEAD_TIME_PER_MEMBER_MS = 1_800_000;
 
@@ -200,7 +204,8 @@ const drain = (tick: PlanContext, retirement: GracefulReplacement, instance: Ins
   const { policy, state, observation } = tick;
   const isLate = observation.nowMs >= retirement.phaseSinceMs + policy.drainMs;
   if (!isLate && !isDrained(instance)) return idlePlan(tick, state);
-  // The deadline of the phase `stop` must not run while the stop is refused.
+  // The safety rules are checked before entering the `stop` phase, so that its deadline does not run while the stop is
+  // blocked.
   const { instanceId, orderId } = retirement;
   const isCommanded = orderId !== null;
   const holds = blocksFor(tick, { kind: 'stop', purpose: 'replacement', instanceId, isCommanded });
@@ -231,7 +236,10 @@ const stop = (tick: PlanContext, retirement: GracefulReplacement): PlanAndState 
   return planAction(tick, state, retirement, stopAction(tick, retirement, retirement.fence));
 };
 
-/** SSM dispatches a command and reports its result in 3 s; a busy host takes longer. */
+/**
+ * Added to the stop's deadline to allow for SSM, which takes 3 s to dispatch a command and report its result, and
+ * longer on a busy host.
+ */
 const STOP_MARGIN_MS = 10_000;
 
 const GIVEN_UP =
@@ -256,7 +264,8 @@ const rollBack = (tick: PlanContext, retirement: GracefulReplacement, inventory:
 const returnToService = (tick: PlanContext, retirement: GracefulReplacement, instance: Instance): PlanAndState => {
   const { state, observation } = tick;
   const target = targetOf(retirement);
-  // Auto Scaling does not check the health of instances in Standby, and would keep this one forever.
+  // An instance that is no longer running is replaced explicitly. Auto Scaling does not check the health of instances
+  // in Standby, and would keep it forever.
   if (instance.ec2State !== 'running') {
     return planAction(tick, state, retirement, { kind: 'replace', target, shrink: false });
   }

@@ -23,7 +23,10 @@ export const newRestart = (
   commandId: null,
 });
 
-/** The instance stays in service, and AWS reports nothing against it. */
+/**
+ * Whether the host is fit to have its member restarted on it: the instance stays in service, and AWS reports no problem
+ * with it.
+ */
 export const isHostFit = ({ observation }: Assessment, instanceId: InstanceId): boolean => {
   const instance = instanceIn(observation, instanceId);
   return (
@@ -35,7 +38,10 @@ export const isHostFit = ({ observation }: Assessment, instanceId: InstanceId): 
   );
 };
 
-/** Whether this eviction ends in a restart, as far as is known now. A fenced member is never let back in. */
+/**
+ * Whether this eviction will restart the member on its host instead of replacing the instance, as far as is known now.
+ * A member that its peers have fenced (blocked by firewall) is never restarted.
+ */
 export const endsInRestart = (situation: Assessment, eviction: Eviction): boolean => {
   const { policy, state, facts } = situation;
   const { instanceId, condition, begunBy, isRestart } = eviction;
@@ -56,8 +62,9 @@ export const endsInRestart = (situation: Assessment, eviction: Eviction): boolea
 };
 
 /**
- * Records a restart for each member whose service has failed. Such a member holds no data, so this needs no quorum and no tolerance. The
- * host checks again that no operator has stopped it.
+ * Records a restart for each member whose service has failed. Such a member holds no data, so the restart neither
+ * requires quorum nor waits for the failure tolerance. Before it starts the service, the host checks again that no
+ * operator has stopped it.
  */
 export const withCrashRestarts = (tick: PlanContext): State => {
   const { policy, state, nodes, holds } = tick;
@@ -89,7 +96,10 @@ const hasCrashed = (tick: PlanContext, { instanceId, facts }: Member): boolean =
   );
 };
 
-/** New processes that cannot join a silent or stalled member would form an empty cluster without it. */
+/**
+ * Whether starting processes now could create a second, empty cluster. That happens when an existing member may still
+ * be running but is unresponsive or stalled: the new processes cannot join it, and form a cluster without it.
+ */
 export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessment): boolean =>
   nodes.some(({ instanceId, facts }) => {
     const { uuid, coreUuid } = activeGroupState(state).nodes[instanceId] ?? {};
@@ -97,7 +107,10 @@ export const mayFormOwnCluster = ({ state, nodes, facts: { cluster } }: Assessme
     return isMember && facts.mayBeRunning && !facts.isHealthy && !isRestarting(state, instanceId);
   });
 
-/** After a total loss, only a failover to the standby restores the snapshot. */
+/**
+ * Whether all members are lost and a usable session snapshot exists. Crashed members are then not restarted, because
+ * only a failover to the standby group restores the snapshot.
+ */
 const awaitsSnapshot = ({ policy: { standby, vault }, state, cluster, observation }: PlanContext): boolean => {
   const ageMs = latestSnapshotAgeMs(state.vault, observation.nowMs) ?? Infinity;
   return cluster.core.length === 0 && standby && vault !== null && ageMs <= vault.maxAgeMs;

@@ -18,9 +18,15 @@ import { blocksFor } from '../safety/permit.ts';
 import { COMMAND_EXPIRY_MS, commandResult, stopAction } from './host-commands.ts';
 import { isHostFit, mayFormOwnCluster } from './restart-begin.ts';
 
-/** A member that fails again within this time has its instance replaced. */
+/**
+ * How long the record of a finished restart is kept. A member that fails again while the record exists has its instance
+ * replaced instead of being restarted again.
+ */
 const REMEMBERED_MS = 3_600_000;
-/** Covers the restart of a controller, and a minute in which SSM throttles. */
+/**
+ * The deadline of the `start` phase. It is long enough to cover a restart of the controller, and a minute of SSM
+ * throttling.
+ */
 const START_MS = 90_000;
 const DETAIL_MAX = 160;
 
@@ -62,7 +68,7 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   const { instanceId, phase } = restart;
   if (!observation.inventory.ok) return { restart };
   const member = tick.facts.members.get(instanceId);
-  // From here on it is diagnosed like any other member.
+  // The member has rejoined, so the restart ends. From now on the member is diagnosed like any other.
   if (member?.isListed === true && member.isResponsive && (phase === 'join' || isNewProcess(tick, restart)))
     return enter(tick, restart, 'rejoined');
   if (state.evictions.some(isSame(restart))) return fail(tick, restart, 'it is being evicted');
@@ -73,7 +79,8 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   if (result?.status === 'failed') return fail(tick, restart, result.detail);
   if (phase === 'join') return awaitJoin(tick, restart);
   if (phase === 'start' && result?.status === 'succeeded') return enter(tick, restart, 'join');
-  // The time of a pause does not count against the phase.
+  // While all actions are blocked, as by `quorate pause`, the phase's timer is reset so that its deadline does not
+  // pass.
   if (holds.length > 0) return { restart: { ...restart, phaseSinceMs: observation.nowMs } };
   if (phase === 'start') return start(tick, restart);
   if (phase === 'stop' && result?.status === 'succeeded' && member?.isListed !== true)
@@ -81,7 +88,10 @@ const advance = (tick: PlanContext, restart: Restart): Progress => {
   return phase === 'stop' ? stop(tick, restart) : drain(tick, restart);
 };
 
-/** The cluster may list the new process before SSM reports that it was started. */
+/**
+ * Whether the cluster has begun to list the member during the `start` phase. That can happen before SSM reports the
+ * result of the start command.
+ */
 const isNewProcess = ({ state }: PlanContext, { instanceId, phase, phaseSinceMs }: Restart): boolean =>
   phase === 'start' && (activeGroupState(state).nodes[instanceId]?.listedSinceMs ?? 0) > phaseSinceMs;
 

@@ -1,4 +1,7 @@
-/** Whoever suspends a duty takes it over: without its health checks, Auto Scaling never notices that EC2 has ended an instance. */
+/**
+ * Replaces instances that EC2 has ended while Quorate has Auto Scaling's health checks suspended. Without those checks,
+ * Auto Scaling would never notice that the instances are gone.
+ */
 import type { MaintenanceActions, PlanContext } from '../model/actions.ts';
 import { targetOf } from '../model/observed/identity.ts';
 import { isUnnoticed } from '../model/observed/lifecycle.ts';

@@ -31,7 +31,11 @@ import { commandResult } from './host-commands.ts';
 const areBackupsInSync = (side: GroupState): boolean =>
   side.resync === null && backupsOf(side).askingSinceMs === null && backupsOf(side).members.length > 1;
 
-/** The policy for this tick. Only one member is failing, so shortening the fleet's tolerance shortens only that member's. */
+/**
+ * Returns the policy for this tick, with the shorter tolerance if exactly one member is failing and neither the probers
+ * nor its peers can reach it. The tolerance is fleet-wide, but it affects only that member, because no other is
+ * failing.
+ */
 export const withWitnessedTolerance = (policy: Policy, state: State): Policy => {
   const { witnessedToleranceMs } = policy;
   if (witnessedToleranceMs === undefined) return policy;
@@ -49,10 +53,18 @@ export const withWitnessedTolerance = (policy: Policy, state: State): Policy => 
     : policy;
 };
 
-/** A host that gets the command later than this after the tolerance refuses it: the other members may have changed meanwhile. */
+/**
+ * How long after the end of the short tolerance the kill command stays valid. A host that receives it later refuses it,
+ * because the state of the other members may have changed meanwhile.
+ */
 const EXPIRY_MS = 3_000;
 
-/** @returns `null` if there is nothing to send or to follow up */
+/**
+ * Sends a conditional kill to the host of a member that has just stopped responding, or follows up on one that was
+ * sent.
+ *
+ * @returns `null` if there is nothing to send or to follow up
+ */
 export const planWitnessedKill = (tick: PlanContext): PlanAndState | null => {
   const { policy, state, nodes } = tick;
   if (state.witnessedKill !== undefined) return follow(tick, state.witnessedKill);
@@ -72,7 +84,10 @@ export const planWitnessedKill = (tick: PlanContext): PlanAndState | null => {
   );
 };
 
-/** Each silence gets one such command, in its first round. */
+/**
+ * Whether to send the conditional kill for this member now. It is sent only once, in the first probe round in which the
+ * member does not respond.
+ */
 const isDue = (tick: PlanContext, node: Member): boolean => {
   const { state, observation } = tick;
   const { instanceId, suspicion, facts } = node;
@@ -89,10 +104,16 @@ const isDue = (tick: PlanContext, node: Member): boolean => {
   );
 };
 
-/** SSM usually reports in 1.5 s, but may be throttled. A kill that is reported later than this is not counted for the rate limit. */
+/**
+ * How long after the kill command expires Quorate still waits for its result. SSM usually reports in 1.5 s, but may be
+ * throttled. A kill that is reported after this wait does not count toward the rate limit.
+ */
 const REPORT_MS = 30_000;
 
-/** The host's answer turns the record into an eviction whose kill is done, or ends it. */
+/**
+ * Handles the host's answer to the conditional kill. If the host killed the process, an eviction begins with its kill
+ * step already done. If it did not, or no answer came in time, the record is dropped.
+ */
 const follow = (tick: PlanContext, known: WitnessedKill): PlanAndState | null => {
   const { policy, nodes, observation } = tick;
   const { nowMs } = observation;

@@ -1,9 +1,9 @@
 /**
- * I16, back-off: an action that is planned again and again is tried ever more rarely, and is reported as a block. This holds whether AWS
- * refuses the action or accepts it without effect. Planners need not know of it: they plan what is due, and treat an action that is
- * withheld here like one that was never tried.
+ * The back-off rule (I16): an action that is planned again and again is tried at growing intervals, and is reported as
+ * a block. This holds whether AWS refuses the action or accepts it without effect. Planners can ignore the rule: they
+ * plan what is due, and treat an action that is withheld here like one that was never tried.
  *
- * Each action has a record of its own, so one that waits delays no other.
+ * Each action has its own record, so an action that waits does not delay any other.
  */
 import {
   type Action,
@@ -20,22 +20,46 @@ import type { InstanceId } from '../model/observed/identity.ts';
 import type { State } from '../model/state.ts';
 import type { Attempt } from '../model/stored/attempts.ts';
 
-/** Attempts without any delay. At one tick a second they outlast the deadlines of a kill and of a fence. */
+/**
+ * The number of attempts before back-off begins. At one tick a second, they last longer than the deadlines of an
+ * eviction's kill and fence steps.
+ */
 const FREE_ATTEMPTS = 10;
 const FIRST_DELAY_MS = 2_000;
-/** A refusal may end at any time, and the action is then late by this much at most. */
+/**
+ * The longest delay between attempts at an action that was refused. It is short because the cause of a refusal may end
+ * at any time.
+ */
 const REFUSED_DELAY_MAX_MS = 30_000;
-/** An action that AWS accepted is unlikely to help when repeated. Fences and suspensions are renewed with 300 s to spare. */
+/**
+ * The longest delay between attempts at an action that AWS accepted, and that is unlikely to help when repeated. Fences
+ * and suspensions are renewed 300 s before they expire, so the delay must stay below that.
+ */
 const ACCEPTED_DELAY_MAX_MS = 120_000;
-/** From this attempt on, about 40 s after the first, the block has no end time, so people are notified of it. */
+/**
+ * From this many attempts on (about 40 s after the first), the block is reported without an end time, which makes
+ * Quorate notify operators of it.
+ */
 const LASTING_ATTEMPTS = 14;
-/** An action that has not been planned for this long starts afresh. The slowest retry of a planner is a courier's, after 20 s. */
+/**
+ * An action's attempts are forgotten once it has not been planned for this long. The value exceeds the slowest retry of
+ * any planner, which is that of the session replication job after 20 s.
+ */
 const FORGOTTEN_MS = 30_000;
-/** A refused action is remembered for longer, because an intermittent fault plans it again after each recovery. */
+/**
+ * Used instead of `FORGOTTEN_MS` for a refused action. It is longer because, with an intermittent fault, the action is
+ * planned again each time the fault returns.
+ */
 const REFUSAL_FORGOTTEN_MS = 300_000;
-/** The block outlasts the pauses in which a planner waits for a host's answer, which take up to 8 s. */
+/**
+ * How long the block is still reported after the action was last planned. A planner may wait up to 8 s for a host's
+ * answer without planning the action, and the block must not disappear meanwhile.
+ */
 const SHOWN_MS = 12_000;
-/** These two bound the size of the row. */
+/**
+ * The maximum number of attempt records, and the maximum length of a stored error text. Both limit the size of the
+ * fleet's state row.
+ */
 const RECORDS_MAX = 128;
 const DETAIL_MAX = 160;
 
@@ -58,7 +82,11 @@ const onInstance = (kind: string, instanceId: InstanceId): AttemptedAction => ({
   instanceId,
 });
 
-/** What makes an action a new one. A fence has nothing of the sort, because each attempt to fence a ghost has a new number. */
+/**
+ * The parameters that distinguish two actions of the same kind on the same target, so that their attempts are counted
+ * separately. A fence's number is deliberately left out, because each attempt to fence a `Ghost` has a new number and
+ * would never back off.
+ */
 const variantOf = (act: Action): string => {
   if (act.kind === 'kill') return `${act.fence} ${act.startedBeforeMs}`;
   if (act.kind === 'lift') return `${act.fence} ${act.hosts.join(' ')}`;
@@ -66,7 +94,10 @@ const variantOf = (act: Action): string => {
   return 'processes' in act ? act.processes.join(' ') : '';
 };
 
-/** The final check comes before the first action of its plan, and is about that action's target. */
+/**
+ * Represents a plan's final check as an action of its own, so that it can back off too. The check concerns the target
+ * of the plan's first action. Returns `null` if the plan has no final check.
+ */
 const finalCheckOf = (plan: Extract<Plan, { kind: 'act' }>): AttemptedAction | null => {
   const [first] = plan.acts;
   return plan.lastLook && first !== undefined && 'target' in first
@@ -90,10 +121,13 @@ const withRecords = (state: State, attempts: readonly Attempt[]): State => {
   return attempts.length === 0 ? rest : { ...rest, attempts };
 };
 
-/** Keeps the notes of `withBackOff` when the rest of a planned state is dropped. */
+/**
+ * Copies the attempt records from the first state into the second. This keeps the updates of `withBackOff` when the
+ * rest of a planned state is discarded.
+ */
 export const withAttemptsOf = ({ attempts = [] }: State, state: State): State => withRecords(state, attempts);
 
-/** An operator's command is tried at once. */
+/** Forgets the attempts on an instance, so that an operator's command for it is tried at once. */
 export const withoutAttempts = (state: State, instanceId: InstanceId): State =>
   withRecords(state, state.attempts?.filter((each) => each.instanceId !== instanceId) ?? []);
 
@@ -107,7 +141,10 @@ export const withoutOldAttempts = (state: State, nowMs: number): State =>
         ),
       );
 
-/** Removes the actions that are not due yet, and notes that they are still wanted. A final check that waits removes all of them. */
+/**
+ * Removes from the plan the actions that are still waiting in back-off, and records that they were planned again. If
+ * the plan's final check is in back-off, all of its actions are removed.
+ */
 export const withBackOff = ({ observation: { nowMs } }: PlanContext, planned: PlanAndState): PlanAndState => {
   const { plan, state } = planned;
   const { attempts } = state;
@@ -125,13 +162,16 @@ export const withBackOff = ({ observation: { nowMs } }: PlanContext, planned: Pl
   };
 };
 
-/** Whether an action on this instance has used up its attempts without delay. */
+/** Whether an action on this instance is in back-off, having used up its `FREE_ATTEMPTS`. */
 export const isBackingOff = ({ attempts = [] }: State, instanceId: InstanceId, nowMs: number): boolean =>
   attempts.some(
     (each) => each.instanceId === instanceId && each.count >= FREE_ATTEMPTS && nowMs - each.plannedAtMs < FORGOTTEN_MS,
   );
 
-/** One block for each action that backs off. It stays while the action is retried, so that it lasts long enough to be reported. */
+/**
+ * Returns one block for each action in back-off. The block is also returned in ticks that retry the action, so that it
+ * lasts long enough to be reported.
+ */
 export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readonly SafetyBlock[] =>
   attempts
     .filter(({ count, plannedAtMs }) => count >= FREE_ATTEMPTS && nowMs - plannedAtMs < SHOWN_MS)
@@ -143,7 +183,11 @@ export const blocksOfBackOff = ({ attempts = [] }: State, nowMs: number): readon
       return blockedBy('I16', reason, instanceId, untilMs);
     });
 
-/** An action that is undone has had its effect, and may be needed again at once. A lifted fence has not: it did not help. */
+/**
+ * Pairs of actions that undo each other. When one succeeds, the other's attempts are forgotten: that action had its
+ * effect, and may be needed again at once. `fence` and `lift` are not a pair, because a fence that was lifted and is
+ * planned again did not help.
+ */
 const OPPOSITES: readonly (readonly string[])[] = [
   ['suspend', 'unsuspend'],
   ['deregister', 'register'],
@@ -182,7 +226,7 @@ export const withAttempts = (
   nowMs: number,
 ): State => {
   const { attempts = [] } = state;
-  // A snapshot is periodic by design, at the interval that the fleets file sets.
+  // Snapshots (`keep`) never back off, because they are meant to repeat at the interval that the fleets file sets.
   const tried = triedIn(plan, outcome).filter(
     (each, at, all) => each.kind !== 'keep' && all.findIndex(isOf(each)) === at,
   );

@@ -1,4 +1,4 @@
-/** I2, certainty: Quorate takes no action on what it cannot see or judge. */
+/** The insufficient-evidence rule (I2): Quorate takes no action on what it cannot observe or diagnose. */
 
 import { blocksUnclearGroup } from '../group-by-tag.ts';
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
@@ -18,13 +18,19 @@ export const blocksBlindAction = (situation: Assessment): readonly SafetyBlock[]
   ];
 };
 
-/** A tick that began late, or that took too long to observe, would decide on stale facts. */
+/**
+ * How late this tick is: by starting late or by taking too long to observe, whichever is worse. A late tick would
+ * decide on stale facts.
+ */
 const latenessOf = ({ policy, observation }: Assessment): number => {
   const { dueAtMs, startedAtMs, nowMs } = observation;
   return Math.max(startedAtMs - dueAtMs, nowMs - startedAtMs - OBSERVATION_DEADLINES_MAX * policy.probeDeadlineMs);
 };
 
-/** Observing takes one probe deadline plus the calls around it; three deadlines are generous. */
+/**
+ * How many probe deadlines the observation may take before the tick counts as late. It normally takes one deadline plus
+ * the calls around it, so three are generous.
+ */
 const OBSERVATION_DEADLINES_MAX = 3;
 
 /** Without a healthy majority, Quorate cannot tell which member is the unhealthy one. */
@@ -33,9 +39,11 @@ export const blocksUnjudgedCluster = (
   { instanceId, holdsUpSplit, droppedBy, isOneOfTwo, isFailedLaunch }: MemberFacts,
 ): readonly SafetyBlock[] => {
   if (!UNJUDGED.includes(cluster.condition) || holdsUpSplit || droppedBy.length > 0) return [];
-  // No cluster exists that the diagnosis could be wrong about.
+  // A failed launch may be replaced in a group that has no members at all, because there is no cluster that a wrong
+  // diagnosis could harm.
   if (isFailedLaunch && cluster.expected.length === 0 && cluster.majority.length === 0) return [];
-  // A booting third instance makes a cluster of two look as if it were forming.
+  // A cluster of two members is diagnosed as `Forming` while a third instance boots. That must not block the eviction
+  // of one of the two.
   if (cluster.condition === 'Forming' && isOneOfTwo) return [];
   return [blockedBy('I2', `the cluster is ${cluster.condition}: ${cluster.because}`, instanceId)];
 };

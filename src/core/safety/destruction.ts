@@ -11,9 +11,15 @@ import { isOverridden } from './gate.ts';
 export type MemberKind = 'kill' | 'fence' | 'stop' | 'replace' | 'terminate';
 
 /**
- * `eviction`: its first step. `nextStep`: a later one. `failover`: a failover or a rebuild removes a failed member. `replacement`: a
- * graceful replacement stops its member, kills it when the stop fails, or takes its spare back. `handover`: a member is stopped before AWS
- * takes it away. `takeover`: Auto Scaling is told of an instance that EC2 has ended. `restart`: an operator's graceful restart.
+ * Why a destructive action on a member is taken.
+ * - `eviction`: the first step of an eviction.
+ * - `nextStep`: a later step of an eviction.
+ * - `failover`: a failover or a rebuild removes a failed member.
+ * - `replacement`: a graceful replacement stops its member, kills it when the stop fails, or terminates its unneeded
+ * spare.
+ * - `handover`: a member is stopped before AWS takes its instance away.
+ * - `takeover`: Auto Scaling is told to replace an instance that EC2 has already terminated.
+ * - `restart`: an operator has commanded a graceful restart.
  */
 export type Purpose = 'eviction' | 'nextStep' | 'failover' | 'replacement' | 'handover' | 'takeover' | 'restart';
 
@@ -22,7 +28,9 @@ interface MemberDestruction {
   /** `null`: no stored operation explains the action. */
   readonly purpose: Purpose | null;
   readonly instanceId: InstanceId;
-  /** An operator has commanded the action. Absent: as the state records. */
+  /**
+   * Whether an operator has commanded the action. If the field is absent, the answer is taken from the stored state.
+   */
   readonly isCommanded?: boolean;
 }
 
@@ -40,7 +48,8 @@ export const destructionOf = (situation: Assessment, planned: State, act: Action
   const { state } = situation;
   switch (act.kind) {
     case 'fence':
-      // A fence that has begun is completed and renewed: half of one would split the cluster (docs/adr/0006).
+      // Completing or renewing an existing fence needs no new permission, because a fence on only some of the peers
+      // would split the cluster (docs/adr/0006).
       return state.fences.some(({ fence }) => fence === act.fence)
         ? null
         : onMember(state, planned, act.kind, act.target.instanceId);

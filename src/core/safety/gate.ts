@@ -17,7 +17,11 @@ import { lastCopyRisk } from './last-copy.ts';
 import { failedRemedy } from './remedy.ts';
 import { blocksDuringRestart } from './restart-grace.ts';
 
-/** Whether the gate protects the member now. Actions that destroy nothing, such as a suspension, follow this too. */
+/**
+ * The blocks with which the gate protects this member now; empty if there are none, or if an operator's command
+ * overrides them. Some actions that destroy nothing, such as suspending Auto Scaling's health checks, also depend on
+ * this result.
+ */
 export const blocksDestruction = (situation: Assessment, instanceId: InstanceId): readonly SafetyBlock[] => {
   const member = situation.facts.members.get(instanceId);
   return member === undefined || isOverridden(situation.state, instanceId) ? [] : blocksByGate(situation, member);
@@ -41,8 +45,8 @@ export const isOverridden = (state: State, instanceId: InstanceId): boolean =>
   evictionsOf(state).some((each) => each.instanceId === instanceId && each.begunBy === 'order');
 
 /**
- * An operator's failover overrides the gate in the group that it leaves, and only until it has switched, ended or is
- * rolled back.
+ * Whether a failover that an operator commanded overrides the gate. It does so only in the group that traffic is
+ * leaving, and only until the failover has switched the traffic, has ended or is rolled back.
  */
 const isForcedFailover = ({ failover, active }: State): boolean =>
   failover?.isForced === true && failover.from === active && failover.phase !== 'undo' && failover.phase !== 'settle';

@@ -1,4 +1,7 @@
-/** I3 for a `Ghost`, a terminated member that is still listed: only a fence removes it. */
+/**
+ * The quorum-protection rule (I3) for a `Ghost`: a terminated member that the cluster still lists. Only a fence (a
+ * firewall rule on its peers) can remove it, so its eviction is blocked if it cannot be fenced.
+ */
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { peersOf, refusalForFence } from '../remediation/fence.ts';
 import type { MemberFacts } from './facts/facts.ts';

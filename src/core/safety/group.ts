@@ -8,7 +8,10 @@ import { blocksDestruction } from './gate.ts';
 import { blocksKept } from './operator-intent.ts';
 import { harmProblems, untagged } from './ownership.ts';
 
-/** I2, I5, I11: the group can be read and is the fleet's, and no operator keeps an instance that would go. */
+/**
+ * Blocks the action if the group cannot be read (insufficient evidence, I2), lacks the fleet's tag (opt-in tag, I11),
+ * or would lose an instance that an operator protects with `quorate:keep-until` (operator control, I5).
+ */
 export const blocksForeignOrKept = (situation: Assessment, destruction: GroupDestruction): readonly SafetyBlock[] => {
   const { side } = destruction;
   const group = inventoryOf(situation, side);
@@ -20,7 +23,10 @@ export const blocksForeignOrKept = (situation: Assessment, destruction: GroupDes
     : group.value.instances.flatMap(({ instanceId }) => blocksKept(group, instanceId));
 };
 
-/** I10: the load balancer shows that the traffic goes to the other group, and that group is the active one. */
+/**
+ * The failover-verification rule (I10): a group may be scaled in only if the other group is the active one, and the
+ * load balancer shows that all traffic goes there.
+ */
 export const blocksGroupWithTraffic = (
   situation: Assessment,
   destruction: GroupDestruction,
@@ -28,7 +34,8 @@ export const blocksGroupWithTraffic = (
   const { state, observation } = situation;
   const { side } = destruction;
   const group = inventoryOf(situation, side);
-  // An instance in Standby gets no traffic in any group. In the active one it may still be a member with data.
+  // An instance in Auto Scaling's Standby state gets no traffic, so the routing is irrelevant. In the active group it
+  // may still be a cluster member with data, so the gate decides.
   if (destruction.kind === 'dismiss' && group.ok) {
     const instance = group.value.instances.find(isSame(destruction));
     if (instance !== undefined && isInForeignStandby(instance))

@@ -1,6 +1,6 @@
 /**
- * The rules for stopping a member that AWS is about to take away. Such members count as gone already, so neither quorum (I3) nor the
- * rate limit (I9) is asked. The last-copy rule (I13) still is.
+ * The rules for stopping a member that AWS is about to take away. Such a member will be lost anyway, so the usual
+ * quorum check (I3) and the rate limit (I9) do not apply. The last-copy rule (I13) still does.
  */
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { departureOf } from '../model/observed/lifecycle.ts';

@@ -1,7 +1,7 @@
 /**
- * I13, last copy: a responsive member is not destroyed while it may hold the only copy of some data. It may be
- * destroyed only if backups were in sync before its fault, and every other member of that time is still there and
- * healthy. No deadline overrides this.
+ * The last-copy rule (I13): a responsive member is not destroyed while it may hold the only copy of some data. It may
+ * be destroyed only if backups were in sync before its fault, and every other member that was in the cluster then is
+ * still there and healthy. No deadline overrides this.
  */
 import type { Assessment } from '../model/actions.ts';
 import { type InstanceId, isSame } from '../model/observed/identity.ts';
@@ -20,15 +20,19 @@ export const lastCopyRisk = (situation: Assessment, member: MemberFacts): string
     ? (otherLoss(situation, member) ?? unstablePeer(situation, member))
     : WITHOUT_BACKUP[member.backups];
 
-/** A member that fails only some probes looks healthy in some ticks, but the backups on it cannot be relied on. */
+/**
+ * Names a peer that has been healthy only briefly, or returns `null`. A member that fails intermittently looks healthy
+ * in some ticks, but the backups on it cannot be relied on.
+ */
 const unstablePeer = ({ facts }: Assessment, { instanceId }: MemberFacts): string | null => {
   const peer = facts.cluster.majority.find((id) => id !== instanceId && facts.members.get(id)?.isUnstable === true);
   return peer === undefined ? null : `${peer} has been healthy for only a few seconds`;
 };
 
 /**
- * Names another member that was lost, has failed or is being evicted since backups were in sync; `null`: there is none.
- * @param responding members that count although they are not healthy
+ * Names another member that was lost, has failed or is being evicted since backups were last in sync. Returns `null` if
+ * there is none.
+ * @param responding members that still respond, and so do not count as lost although they are not healthy
  */
 export const otherLoss = (
   { facts, state }: Assessment,

@@ -1,6 +1,7 @@
 /**
- * I5, operator intent: shadow mode, a pause, a chosen cluster state, a kept instance and other people's changes take
- * precedence.
+ * The operator-control rule (I5): what operators have decided takes precedence over Quorate's actions. That covers
+ * shadow mode, `quorate pause`, a Hazelcast cluster state such as FROZEN, an instance tagged `quorate:keep-until`, and
+ * changes that others are making to the group.
  */
 
 import { operatorClusterState } from '../diagnosis/cluster.ts';
@@ -28,7 +29,10 @@ const describeChosenState = (state: string): string =>
 export const isPaused = ({ pause, nowMs }: Observation): boolean =>
   pause !== null && (pause.untilMs === null || nowMs < pause.untilMs);
 
-/** While others change the group, a replacement by Quorate would interfere or never start. Kills continue. */
+/**
+ * Blocks the replacement of an instance while others are changing the group, for example in an instance refresh. The
+ * replacement would interfere with that change, or never start. Killing a member's process is still allowed.
+ */
 export const blocksReplacement = (
   { observation: { inventory } }: Assessment,
   instanceId: InstanceId,
@@ -49,7 +53,9 @@ export const blocksKept = (inventory: Observation['inventory'], instanceId: Inst
   return [{ ...block, code: 'kept' }];
 };
 
-/** A second member on the instance would not be stopped gracefully. */
+/**
+ * Blocks the action if a second member runs on the same instance, because that member would not be stopped gracefully.
+ */
 export const blocksSharedInstance = (state: State, instanceId: InstanceId): readonly SafetyBlock[] =>
   activeGroupState(state).nodes[instanceId]?.neighbour == null
     ? []

@@ -1,6 +1,6 @@
 /**
- * I11 and I12, ownership: Quorate acts only on instances that AWS reports as the fleet's, under an address that is
- * their own.
+ * The opt-in tag rule (I11) and the target-identity rule (I12): Quorate acts on an instance only if AWS reports it as
+ * part of the fleet, and no other instance has its address.
  */
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import type { InstanceId } from '../model/observed/identity.ts';
@@ -21,7 +21,10 @@ export const blocksForeignTarget = (
     : ownershipProblems(inventory.value, instanceId);
 };
 
-/** A ghost's instance has left the group, so its last known tag and address count. */
+/**
+ * Checks the ownership of a `Ghost`, a terminated member that the cluster still lists. Its instance has left the group,
+ * so its last known tag and address are used.
+ */
 export const ghostProblems = (
   inventory: Inventory,
   ghost: { readonly instanceId: InstanceId; readonly address: string; readonly tagged: boolean },
@@ -53,8 +56,8 @@ export const ownershipProblems = (inventory: Inventory, instanceId: InstanceId):
 };
 
 /**
- * Lists what Quorate may not touch. It is reported while the fleet is healthy, because an incident is too late to learn
- * of it.
+ * Lists the group or the instances that Quorate may not act on because they lack the fleet's tag. This is reported
+ * while the fleet is healthy, because during an incident it would be too late.
  */
 export const notOptedIn = (inventory: Inventory): readonly string[] => {
   if (!inventory.groupTagged) return [untagged('the group')];
@@ -66,7 +69,10 @@ export const notOptedIn = (inventory: Inventory): readonly string[] => {
 export const untagged = (what: string): string =>
   `${what} does not carry the tag quorate:fleet with the name of this fleet: tag it if Quorate may act on it`;
 
-/** Why an instance may not be harmed, whatever its member does: it is not the fleet's own, or it is kept. */
+/**
+ * Why an instance must not be harmed, whatever its member's condition: it does not belong to the fleet, or it is tagged
+ * `quorate:keep-until`.
+ */
 export const harmProblems = (value: Inventory, instanceId: InstanceId): readonly SafetyBlock[] => [
   ...ownershipProblems(value, instanceId),
   ...blocksKept({ ok: true, value }, instanceId),

@@ -1,7 +1,8 @@
 /**
- * The permit: the one table of what a destructive action needs. Every plan passes it (`withPermit`), whoever made it. Planners and
- * reports ask the same table in advance, to choose another action or to say what blocks one. Every rule of a row is checked, so that
- * "why did it not act?" gets a complete answer. The rules read the facts of this tick (facts/facts.ts); docs/safety.md describes them.
+ * The permit: the single table of the safety rules that each destructive action must pass. Every plan is checked
+ * against it (`withPermit`). Planners and reports also consult it in advance, to choose another action or to say what
+ * blocks one. All rules for an action are evaluated, even after one has blocked it, so that "why did Quorate not act?"
+ * gets a complete answer. The rules read the facts of this tick (facts/facts.ts), and docs/safety.md describes them.
  */
 import {
   type Action,
@@ -44,54 +45,76 @@ const unlessCommanded =
   (situation, member, removal) =>
     removal.isOrdered === true ? [] : rule(situation, member, removal);
 
-/** I11, I12: the instance is the fleet's, under an address of its own. */
+/**
+ * The instance must carry the fleet's tag (opt-in tag, I11), and no other instance may have its address (target
+ * identity, I12).
+ */
 const owned: Rule = (situation, { instanceId }) => blocksForeignTarget(situation, instanceId);
-/** I5: no operator keeps the instance. */
+/** The instance must not be protected by the tag `quorate:keep-until` (operator control, I5). */
 const notKept: Rule = ({ observation }, { instanceId }) => blocksKept(observation.inventory, instanceId);
-/** I5: nobody else is changing the group. */
+/** Nobody else may be changing the Auto Scaling group (operator control, I5). */
 const groupUndisturbed: Rule = (situation, { instanceId }) => blocksReplacement(situation, instanceId);
-/** I13 to I15: the last copy of data, kills that did not help, and restarts. I5: a service that an operator has stopped. */
+/**
+ * The gate (gate.ts) applies the last-copy rule (I13), the remedy check (I14) and the restart grace (I15). It also
+ * protects a service that an operator has stopped (operator control, I5).
+ */
 const gate = unlessCommanded(blocksByGate);
-/** I2: late is not silent. */
+/**
+ * A silent member that may hold the only copy of some data must first be probed with a longer deadline, because it may
+ * only be slow (insufficient evidence, I2).
+ */
 const rechecked = unlessCommanded(blocksUntilRechecked);
-/** I3: a victim that fails or leaves no longer counts towards quorum. One that has recovered may. */
+/**
+ * Quorum protection (I3) for an eviction in progress. It is checked only if the victim has recovered, because a victim
+ * that is failing or leaving no longer counts towards quorum.
+ */
 const quorumIfRecovered: Rule = (situation, member) =>
   member.suspicion !== null || member.isLeaving ? [] : blocksQuorumLoss(situation, member);
-/** I13: without quorum, killing one stalled member cannot restore the cluster. */
+/**
+ * The gate during a failover. In addition to the usual rules, no responsive member is killed (last copy, I13): without
+ * quorum, killing one stalled member cannot restore the cluster.
+ */
 const gateInFailover = unlessCommanded((situation, member) => {
   const blocks = blocksByGate(situation, member);
   return blocks.length === 0 && member.isResponsive
     ? [blockedBy('I13', 'an automatic failover kills no responsive member', member.instanceId)]
     : blocks;
 });
-/** I15 protects the instance of a member that may be rebooting, but not a process that its host reports as still running. */
+/**
+ * The gate for the kills of a failover. It is skipped for a dropped member that may be stalling the others, and whose
+ * host reports its process as still running. The restart grace (I15) protects members that may be rebooting, which this
+ * one is not.
+ */
 const gateOfIsolation: Rule = (situation, member, removal) =>
   mayStallSurvivors(situation, member) ? [] : gateInFailover(situation, member, removal);
-/** Only a spare that has started can hold data. */
+/** Applies the gate only to a responsive member. A spare instance that has not started yet holds no data. */
 const gateIfResponsive: Rule = (situation, member, removal) =>
   member.isResponsive ? gate(situation, member, removal) : [];
 
-/** What any removal of a member needs at its start, also a graceful one. */
+/** The rules that every removal of a member must pass before it begins, including a graceful one. */
 const REMOVAL: readonly Rule[] = [
-  blocksUnjudgedCluster, // I2
-  blocksQuorumLoss, // I3
-  blocksDuringReplication, // I4
-  blocksOverRateLimit, // I9
+  blocksUnjudgedCluster, // insufficient evidence (I2)
+  blocksQuorumLoss, // quorum protection (I3)
+  blocksDuringReplication, // backup sync (I4)
+  blocksOverRateLimit, // rate limit (I9)
   owned,
   notKept,
 ];
 const EVICTION: readonly Rule[] = [
   ...REMOVAL,
-  unlessCommanded(blocksUnfenceableGhost), // I3
-  unlessCommanded(blocksUselessKill), // I5: its process is gone, and no instance could replace it
-  unlessCommanded(blocksDroppedMember), // I13
-  unlessCommanded(blocksSilentLastCopy), // I13, with `prefer: data`: several members fail together
+  unlessCommanded(blocksUnfenceableGhost), // quorum protection (I3)
+  unlessCommanded(blocksUselessKill), // operator control (I5): the process is gone, and a replacement is blocked
+  unlessCommanded(blocksDroppedMember), // last copy (I13)
+  unlessCommanded(blocksSilentLastCopy), // last copy (I13), with `prefer: data`: several members fail together
   rechecked,
   gate,
 ];
 const UNDER_WAY: readonly Rule[] = [quorumIfRecovered, notKept];
 const NEXT_STEP: readonly Rule[] = [...UNDER_WAY, gate];
-/** No spare joins first, so the command does not override the gate. */
+/**
+ * The rules for a restart that an operator has commanded. The gate applies despite the command, because no spare member
+ * joins before this one stops.
+ */
 const RESTART: readonly Rule[] = [
   blocksUnjudgedCluster,
   (situation, member) => blocksQuorumLoss(situation, member, { hasSpare: true }),
@@ -103,13 +126,14 @@ const ISOLATION: readonly Rule[] = [owned, notKept, rechecked, gateOfIsolation];
 const IN_FAILOVER: readonly Rule[] = [owned, notKept, rechecked, gateInFailover];
 
 /**
- * The rules of each kind of action, by its purpose. `blocksAnyAction` applies to all: nothing is done while Quorate is blind or late
- * (I2), paused or in shadow mode (I5). An action with a purpose that its row lacks is refused.
+ * The rules for each kind of action, by its purpose. An action is refused if its purpose is not listed for its kind. In
+ * addition, `blocksAnyAction` applies to all actions: nothing is done while Quorate cannot observe the cluster or the
+ * tick is late (insufficient evidence, I2), or during `quorate pause` or shadow mode (operator control, I5).
  */
 const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly Rule[]>>>> = {
   kill: { eviction: EVICTION, nextStep: NEXT_STEP, failover: ISOLATION, replacement: [gate] },
   fence: { eviction: EVICTION, nextStep: NEXT_STEP, replacement: [gate] },
-  // systemd turns a stop into a kill when its own timeout passes.
+  // A graceful stop must pass the gate too, because systemd turns it into a kill when its own timeout expires.
   stop: {
     replacement: [owned, notKept, gate],
     handover: [owned, notKept, blocksHandover, blocksByGate],
@@ -120,13 +144,13 @@ const MEMBER_RULES: Readonly<Record<MemberKind, Partial<Record<Purpose, readonly
     failover: IN_FAILOVER,
     replacement: [gateIfResponsive],
     handover: [owned, notKept, gateIfResponsive],
-    // Nothing is left to destroy.
+    // No rule applies, because EC2 has already terminated the instance.
     takeover: [],
   },
   terminate: { nextStep: [...NEXT_STEP, groupUndisturbed] },
 };
 
-/** No command overrides these. */
+/** The rules for destructive actions on a whole group. No operator's command overrides them. */
 const GROUP_RULES: Readonly<Record<GroupDestruction['kind'], readonly GroupRule[]>> = {
   dismiss: [blocksForeignOrKept, blocksGroupWithTraffic],
   scale: [blocksForeignOrKept, blocksGroupWithTraffic],
@@ -139,7 +163,7 @@ const blocksByRules = (
   removal: Removal,
 ): readonly SafetyBlock[] => {
   const member = situation.facts.members.get(instanceId);
-  // Of an instance that the inventory omits, only the ownership can be checked.
+  // If the inventory omits the instance, only the ownership rule can be checked.
   const own =
     member !== undefined && situation.nodes.some(isSame(member))
       ? rules.flatMap((rule) => rule(situation, member, removal))
@@ -163,7 +187,10 @@ export const blocksFor = (situation: Assessment, destruction: Destruction): read
     : blocksByRules(situation, rules, instanceId, { isOrdered });
 };
 
-/** Why a removal may not begin, whatever its first destructive action will need. */
+/**
+ * Why the removal of a member may not begin. This checks only the rules common to all removals; each destructive action
+ * is checked against its own rules later.
+ */
 export const blocksRemoval = (
   situation: Assessment,
   instanceId: InstanceId,
@@ -175,8 +202,9 @@ export const blocksEvictionUnderWay = (situation: Assessment, instanceId: Instan
   blocksByRules(situation, UNDER_WAY, instanceId, {});
 
 /**
- * A refused action on a member drops the whole plan with its state changes, which record that action. A refused action on a group is
- * only left out: the other actions of a failover, such as resuming Auto Scaling, must still run.
+ * Checks a plan against the safety rules. If an action on a member is refused, the whole plan is dropped together with
+ * its state changes, because they record that action. If an action on a group is refused, only that action is left out:
+ * the other actions of a failover, such as resuming Auto Scaling, must still run.
  */
 export const withPermit = (tick: PlanContext, planned: PlanAndState): PlanAndState => {
   const { plan, state } = planned;
@@ -217,7 +245,7 @@ const blocksSeveralResponsive = (
   return new Set(responsive).size > 1 ? [blockedBy('I13', 'at most one responsive member at a time')] : [];
 };
 
-/** Several actions on one member meet the same blocks. */
+/** Removes duplicate blocks, which arise when a plan has several actions on one member. */
 const distinct = (blocks: readonly SafetyBlock[]): readonly SafetyBlock[] => [
   ...new Map(blocks.map((block) => [JSON.stringify(block), block])).values(),
 ];

@@ -1,11 +1,13 @@
 /**
- * I3, quorum: the cluster must keep quorum without the victim. New members do not count, nor does a member that failed
- * a moment ago: an unhealthy member may flap, and a memory leak hits all members at the same time.
+ * The quorum-protection rule (I3): the cluster must keep quorum without the victim. New members do not count towards
+ * quorum, nor does a member that failed a moment ago: an unhealthy member may flap, and a memory leak hits all members
+ * at the same time.
  *
- * Without quorum, members that are gone may be replaced, because the serving members lose nothing. The same holds for a
- * new member that never started. An island is not evicted then: Quorate cannot tell which partition is the real
- * cluster, and partitions merge by themselves. That also covers a cluster that splits before it was stable, when only
- * one partition has member slots (`seats`).
+ * When quorum is already lost, members that are gone may still be replaced, because the serving members lose nothing.
+ * The same holds for a new member that never started. An island (a member that runs outside the majority partition) is
+ * not evicted then: Quorate cannot tell which network partition is the real cluster, and partitions merge by
+ * themselves. That also covers a cluster that splits before it was stable, when only one partition has member slots
+ * (`seats`).
  */
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import { MIN_MEMBERS_FOR_QUORUM, quorumOf } from '../model/diagnosis.ts';
@@ -15,8 +17,9 @@ import { blocksOneOfTwo } from './two-members.ts';
 /** The circumstances of a member's removal. */
 export interface Removal {
   /**
-   * An operator's command. The operator may know why a fourth member fails within the hour, and is a third source in a
-   * fleet of two.
+   * An operator has commanded the removal. That lifts the fleet's rate limit, because the operator may know why a
+   * fourth member fails within the hour. In a fleet of two, the command also counts as the third source that confirms
+   * the failure.
    */
   readonly isOrdered?: boolean;
   /** The member leaves only after a spare has joined; quorum is checked again then. */
@@ -43,7 +46,8 @@ export const blocksQuorumLoss = (
     .sort((a, b) => a - b);
   const left = countsAtMs.filter((atMs) => observation.nowMs >= atMs).length;
   const isSmall = expected.length < MIN_MEMBERS_FOR_QUORUM;
-  // A fleet of two has no member to spare, unless the victim has no slot (it is in Standby, or new).
+  // With fewer than three expected members, the stricter checks below apply, unless the victim is not an expected
+  // member (it is new, or in Auto Scaling's Standby state).
   if (left >= needed && (!isSmall || slot === null)) return [];
   if (isSmall || (left === 1 && member.isOneOfTwo)) {
     if (left === 1 && hasSpare) return [];

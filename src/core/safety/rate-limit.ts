@@ -1,14 +1,15 @@
 /**
- * I9, rate limit: when one member after another fails, the cause is the software that all of them run, and more kills
- * fix nothing. Every block expires, unless the limit is 0.
+ * The rate limit (I9). When one member after another fails, the cause is the software that all of them run, and more
+ * kills fix nothing. Every block expires, unless the limit is 0.
  *
- * - The fleet's limit and the cooldown count incidents. Members already failing at the last kill belong to its
- *   incident.
+ * - The fleet's limit and the cooldown count incidents, not kills. A member that was already failing at the last kill
+ * belongs to the same incident.
  * - The cooldown applies to members that only Quorate's probers find unhealthy: while backups re-replicate, a member
- *   may be slow for the probers alone.
+ * may be slow for the probers alone.
  * - The limit per member slot (`seat`) stops one replacement after another from being killed. Resuming the eviction of
- *   the same instance does not count.
- * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any member joins.
+ * the same instance does not count.
+ * - Only kills of members that had joined count. Failed launches have an exponential back-off, which ends when any
+ * member joins.
  */
 import { type Assessment, blockedBy, blockedUnlessEvicted, type SafetyBlock, withOverride } from '../model/actions.ts';
 import { activeGroupState, type State } from '../model/state.ts';
@@ -26,7 +27,7 @@ export const blocksOverRateLimit = (
 ): readonly SafetyBlock[] => {
   const { policy, state, observation } = situation;
   const { instanceId, slot: seat } = member;
-  // Fencing a ghost kills no process.
+  // The limit does not apply to a `Ghost`: its instance is already gone, so evicting it kills no process.
   if (member.condition === 'Ghost') return [];
   const { nowMs } = observation;
   const counted = state.kills.filter(({ isFailedLaunch }) => isFailedLaunch !== true);
@@ -70,9 +71,15 @@ export const blocksOverRateLimit = (
   ];
 };
 
-/** The delay after the first failed launch. It doubles with each further one. */
+/**
+ * After a launch has failed and been replaced, the next failed launch is replaced only after this delay. It doubles
+ * with each further failure.
+ */
 const LAUNCH_DELAY_MS = 60_000;
-/** After a rollback, the last instance of the bad release is replaced within this time. */
+/**
+ * The longest delay between replacements of failed launches. Once a bad release is rolled back, its last instance is
+ * replaced within this time.
+ */
 const LAUNCH_DELAY_MAX_MS = 1_800_000;
 
 const blocksFailedLaunch = (
@@ -81,7 +88,7 @@ const blocksFailedLaunch = (
 ): readonly SafetyBlock[] => {
   const { instanceId } = member;
   if (state.failedLaunches === undefined || member.hasJoined) return [];
-  // The eviction that was counted last may be resumed.
+  // The instance that was killed last is exempt from the delay, so that its eviction can be resumed.
   if (state.kills.at(-1)?.instanceId === instanceId) return [];
   const { count, lastAtMs } = state.failedLaunches;
   const delayMs = Math.min(LAUNCH_DELAY_MS * 2 ** (count - 1), LAUNCH_DELAY_MAX_MS);
@@ -91,12 +98,13 @@ const blocksFailedLaunch = (
   return [blockedUnlessEvicted('I9', reason, instanceId, lastAtMs + delayMs)];
 };
 
-/** Counts the kill of an eviction once. */
+/** Adds the kill of an eviction to the history for the rate limit, unless it is already recorded. */
 export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs: number): State => {
   const { instanceId, startedAtMs, failingSinceMs } = eviction;
   const keptMs = Math.max(policy.seatBudgetWindowMs, policy.fleetBudgetWindowMs, policy.cooldownMs);
   const rung = evictionStepOf(eviction, 'kill');
-  // An older kill was counted, and may have been forgotten since.
+  // A kill older than `keptMs` was recorded earlier and may have expired from the history, so it must not be added
+  // again.
   if (rung === undefined || nowMs - rung.startedAtMs >= keptMs) return state;
   if (state.kills.some((each) => each.instanceId === instanceId && each.atMs >= startedAtMs)) return state;
   const seat = activeGroupState(state).seats.find((each) => each.instanceId === instanceId)?.seat ?? null;
@@ -104,14 +112,16 @@ export const withKill = (policy: Policy, state: State, eviction: Eviction, nowMs
   const recent = state.kills.filter(({ atMs }) => nowMs - atMs < keptMs);
   const memory = activeGroupState(state).nodes[instanceId];
   if (memory === undefined || hasJoined(memory)) return { ...state, kills: [...recent, kill] };
-  // An eviction that is begun again is not another launch.
+  // A second eviction of the same instance does not count as another failed launch.
   const isKnown = recent.some((each) => each.instanceId === instanceId);
   const count = Math.max(1, (state.failedLaunches?.count ?? 0) + (isKnown ? 0 : 1));
   const kills = [...recent, { ...kill, isFailedLaunch: true as const }];
   return { ...state, kills, failedLaunches: { count, lastAtMs: nowMs } };
 };
 
-/** A member that joins shows that launches can succeed again. */
+/**
+ * Resets the count of failed launches once a member has joined the cluster, which shows that launches succeed again.
+ */
 export const withJoins = (state: State): State => {
   const { failedLaunches, ...reset } = state;
   if (failedLaunches === undefined) return state;

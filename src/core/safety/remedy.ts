@@ -1,7 +1,7 @@
 /**
- * I14, remedy check: when the symptom of a killed member appears on another responsive member, the kill did not help,
- * and another one will not either. Hazelcast retries a call that never returns on the partition's next owner, for
- * example.
+ * The remedy check (I14): when the symptom of a killed member appears on another responsive member, the kill did not
+ * help, and another kill will not either. For example, if a call never returns and its member is killed, Hazelcast
+ * retries it on the next owner of the data partition, which then stalls too.
  */
 import type { Assessment, Diagnosed } from '../model/actions.ts';
 import { type Diagnosis, isEvictable } from '../model/diagnosis.ts';
@@ -31,7 +31,8 @@ export const failedRemedy = ({ state }: Assessment, node: Diagnosis | MemberFact
 export const withRemedy = (situation: Diagnosed): Diagnosed => {
   const { nodes, observation } = situation;
   const { remedy: last, earlierRemedy: _, ...state } = situation.state;
-  // After a crash between kill and record, only the victim shows that the kill happened.
+  // If the controller crashed after a kill but before recording it, the only sign of the kill is that the victim no
+  // longer responds.
   const [killed] = evictionsOf(state).flatMap(({ fence, instanceId, symptom, confirmedAtMs }) => {
     const isKilled = confirmedAtMs !== null || nodes.find(isSame({ instanceId }))?.isResponsive !== true;
     return symptom !== undefined && fence > (last?.fence ?? 0) && isKilled
@@ -50,7 +51,7 @@ export const withRemedy = (situation: Diagnosed): Diagnosed => {
 
 type Remedy = NonNullable<State['remedy']>;
 
-/** The newest first. There are two symptoms, so two records are enough. */
+/** The remembered kills, newest first. There is one per symptom (stall and isolation), so two fields are enough. */
 const remediesOf = ({ remedy, earlierRemedy }: State): readonly Remedy[] =>
   [remedy, earlierRemedy].filter((each) => each !== undefined);
 

@@ -1,7 +1,7 @@
 /**
- * I4, replication: after the loss of a member, the next kill waits until backups are in sync again. With `prefer:
- * mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For responsive
- * members last-copy.ts applies as well, and has no deadline.
+ * The backup-sync rule (I4): after the loss of a member, the next kill waits until backups are in sync again. With
+ * `prefer: mitigation` the wait has a deadline, and is skipped for a member that cannot hand its data over. For
+ * responsive members the last-copy rule (last-copy.ts) applies as well, and has no deadline.
  */
 import { type Assessment, blockedBy, type SafetyBlock } from '../model/actions.ts';
 import type { Diagnosis } from '../model/diagnosis.ts';
@@ -12,7 +12,7 @@ export const blocksDuringReplication = (
   { policy, state, observation }: Assessment,
   { instanceId, condition, suspicion, isCutOff }: MemberFacts,
 ): readonly SafetyBlock[] => {
-  // Planners also set this record, when they add or remove a member themselves.
+  // `resync` is set by the diagnosis when a member leaves, and also by planners when they add or remove a member.
   const { resync } = activeGroupState(state);
   const evidence = suspicion?.evidence;
   const cannotHandOver = evidence === 'silence' || evidence === 'stuck' || isCutOff;

@@ -1,7 +1,7 @@
 /**
- * I15, restart grace: a member whose process is gone may be restarting, after a crash, a deployment or a reboot. It
- * costs the cluster nothing meanwhile. Its instance is terminated only on a current report from its host, or after its
- * startup grace.
+ * The restart-grace rule (I15): when a member's process is gone, it may be restarting after a crash, a deployment or a
+ * reboot, and waiting for it costs the cluster nothing. So its instance is terminated only if its host currently
+ * reports that the service has failed, or after its startup grace period.
  */
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import { isSame } from '../model/observed/identity.ts';
@@ -22,8 +22,9 @@ export const blocksDuringRestart = (situation: Assessment, member: MemberFacts):
 const STOPPED = 'its service was stopped on its host: start it, or replace the instance';
 
 /**
- * Quorate is replacing the member gracefully, has fenced it, or has killed it since the last change and the host did
- * not refuse in time.
+ * Whether the member is down because Quorate is removing it, in which case it gets no restart grace. That is so if
+ * Quorate is replacing it gracefully, has fenced it, or has sent a kill since its last start or reboot (`changedAtMs`).
+ * The kill must have succeeded, or have passed its deadline without the host refusing it.
  */
 const isRemovedByQuorate = ({ state, observation: { nowMs, commands } }: Assessment, node: MemberFacts): boolean => {
   const { changedAtMs = 0 } = hostOf(state, node.instanceId)?.outage ?? {};

@@ -9,8 +9,11 @@ const needsRecheck = (situation: Assessment, member: MemberFacts): boolean =>
   member.isSilent && lastCopyRisk(situation, member) !== null;
 
 /**
- * I2: the member has been asked with a long deadline (diagnosis/late-responses.ts). A quorum that has dropped the member has already waited
- * for a whole heartbeat timeout, and may split during a further wait (docs/adr/0019). Recordings of earlier versions have no rechecks.
+ * Blocks the eviction of a silent member that may hold the only copy of some data, until it has been probed with a long
+ * deadline (insufficient evidence, I2; see diagnosis/late-responses.ts).
+ *
+ * There are two exceptions. A quorum that has dropped the member has already waited for a whole heartbeat timeout, and
+ * may split during a further wait (docs/adr/0019). And recordings made by earlier versions contain no such probes.
  */
 export const blocksUntilRechecked = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { instanceId, wasRechecked, droppedBy, backups } = member;
@@ -21,7 +24,10 @@ export const blocksUntilRechecked = (situation: Assessment, member: MemberFacts)
   return needsRecheck(situation, member) ? [blockedBy('I2', reason, instanceId)] : [];
 };
 
-/** Records the members that the loop asks again: also those of a group that a failover has left, until its fate is decided. */
+/**
+ * Records which silent members the controller should probe again with a long deadline. That includes members of the old
+ * group while it drains after a failover, until it is decided what happens to that group.
+ */
 export const withRechecksDue = (situation: Assessment, planned: State): State => {
   const { rechecksDue: _, ...state } = planned;
   const { failover, sides } = state;
@@ -37,7 +43,10 @@ export const withRechecksDue = (situation: Assessment, planned: State): State =>
   return due.length === 0 ? state : { ...state, rechecksDue: due };
 };
 
-/** I13 with `prefer: data`: members that fail together may only be cut off, so none of them is evicted while the cluster lists it. */
+/**
+ * The last-copy rule (I13) with `prefer: data`: when several members fail together, they may only be cut off by the
+ * network. So none of them is evicted while the cluster still lists it.
+ */
 export const blocksSilentLastCopy = (situation: Assessment, member: MemberFacts): readonly SafetyBlock[] => {
   const { policy, facts } = situation;
   const { instanceId, suspicion, isResponsive, isListed, mayBeRunning } = member;

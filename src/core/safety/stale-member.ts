@@ -1,7 +1,8 @@
 /**
- * A member that hangs until its peers drop it (with a short heartbeat timeout) wakes as an island, and later merges
- * stale data: users are logged out, and logged-out sessions come back. So it is killed without the startup grace,
- * unless there is doubt. In doubt it is deregistered, and evicted after the grace.
+ * A member can hang until its peers drop it from the cluster, if the heartbeat timeout is short. When it wakes, it runs
+ * alone and later merges stale data: users are logged out, and logged-out sessions come back. So such a member is
+ * killed without waiting for the startup grace period. If there is a reason to wait (`reasonToWait`), it is only
+ * deregistered, and is evicted after the grace period.
  */
 import { type Assessment, blockedUnlessEvicted, type SafetyBlock } from '../model/actions.ts';
 import type { MemberFacts } from './facts/facts.ts';
@@ -30,8 +31,10 @@ const reasonToWait = (situation: Assessment, member: MemberFacts): string | null
 };
 
 /**
- * A dropped member can stall the connections on which a failover reads the remaining members (docs/adr/0019). If one of them misses
- * probes, its sessions count for more than the dropped member's stale copy. A host that has restarted meanwhile refuses the kill.
+ * Whether a failover may kill this dropped member because it may be stalling the remaining members. A dropped member
+ * can stall the connections over which their sessions are read (docs/adr/0019). If one of them has been missing probes,
+ * its sessions matter more than the dropped member's stale copy. If the dropped member's process has restarted
+ * meanwhile, its host refuses the kill.
  */
 export const mayStallSurvivors = (
   { policy, facts }: Assessment,

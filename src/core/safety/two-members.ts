@@ -1,7 +1,7 @@
 /**
- * I3 for a cluster of two, which has no quorum to keep. One member is evicted only if the other serves canary reads,
- * and the victim fails for both probers and for a third source: its peer, its host, EC2, or the operator who gives the
- * command. If two healthy members are split from each other, neither is evicted.
+ * The quorum-protection rule (I3) for a cluster of two, which has no quorum to keep. One member is evicted only if the
+ * other serves canary reads, both probers see the victim fail, and a third source confirms that: its peer, its host,
+ * EC2, or the operator who gives the command. If two healthy members are split from each other, neither is evicted.
  */
 import { blockedBy, type SafetyBlock, withOverride } from '../model/actions.ts';
 import type { Facts, MemberFacts } from './facts/facts.ts';
@@ -15,7 +15,8 @@ export const blocksOneOfTwo = (
   const block = (why: string): SafetyBlock => blockedBy('I3', `fleet of two: ${why}`, instanceId);
   if (members.get(other)?.servesReads !== true)
     return [block(`it is unknown whether ${other} is processing operations (canary)`)];
-  // Such a member fails no probe and answers its peer. The comparison with that peer is the third source.
+  // A very slow member fails no probe and still answers its peer, so the checks below would never pass. The fact that
+  // the peer answers in time serves as the third source.
   if (isTooSlow) return [];
   if (failingProbers < 2) return [block('it does not fail for both probers')];
   // A peer that has dropped the member has confirmed its failure, and cannot be asked about it any more.

@@ -39,7 +39,10 @@ export interface CostLine {
  */
 export const isLowCost = ({ policy }: Fleet): boolean => policy.tickEveryMs >= 60_000;
 
-/** In low-cost mode the reads would cost more than everything else together. infra/stack/finalize-template.cjs repeats this rule. */
+/**
+ * Whether the controller reads the load balancer's CloudWatch metrics. The default is off in low-cost mode, where these
+ * reads would cost more than everything else together. infra/stack/finalize-template.cjs repeats this rule.
+ */
 export const readsBalancerMetrics = (fleet: Fleet): boolean => fleet.balancerMetrics ?? !isLowCost(fleet);
 
 interface FleetCostInput {
@@ -153,7 +156,10 @@ const telemetryCost = ({ fleet, nodes, deployed, prices }: FleetCostInput): read
   ];
 };
 
-/** Assumes one target group: three metrics of the target group, and one of its load balancer. */
+/**
+ * The number of CloudWatch metrics that are read each minute. It assumes one target group: three metrics of the target
+ * group, and one of its load balancer.
+ */
 const BALANCER_METRICS = 4;
 
 const balancerMetricsCost = ({ prices }: FleetCostInput): CostLine =>

@@ -7,21 +7,29 @@
 export const MINUTES_PER_MONTH = 43_800;
 
 /**
- * The duration of each minute's invocation for a watched fleet. The invocation runs until its successor has the lease,
- * which takes 0 to 2.5 s from the successor's start. Mean of three measurements.
+ * How long the controller invocation that starts each minute runs, in seconds, outside low-cost mode. Each invocation
+ * runs until the next one has taken over the lease, which happens 0 to 2.5 s after that one starts. Mean of three
+ * measurements.
  */
 export const WATCH_S = 61.3;
 
-/** Row reads per minute in addition to those of the ticks: polls for a free lease, and one more read on exit. */
+/**
+ * Reads of the state row per minute, in addition to the one in each tick. A new controller invocation polls the row
+ * until the lease is free, and an invocation reads it once more when it exits.
+ */
 export const HANDOVER_LOADS = 3.3;
 
 /**
- * The lease is renewed every 5 s (controller/tick.ts). Each invocation also registers once and releases the lease once.
+ * Writes of the state row per minute: the controller renews its lease every 5 s (controller/tick.ts). `HANDOVER_WRITES`
+ * adds two for each invocation, one to register itself and one to release the lease.
  */
 export const RENEWALS_PER_MINUTE = 12;
 export const HANDOVER_WRITES = 2;
 
-/** Metrics are sent once a minute by two alternating processes. Occasionally both send in the same minute. */
+/**
+ * `PutMetricData` calls per minute. Two controller processes take turns, and metrics are sent once a minute. The value
+ * is above 1 because both occasionally send in the same minute.
+ */
 export const METRIC_CALLS_PER_MINUTE = 1.1;
 /**
  * The number of metrics that are always sent (report-metrics.ts). Metrics that are sent only during faults cost cents.
@@ -33,10 +41,16 @@ export const METRICS = 5;
  * for handshakes with eight AWS endpoints, which the lab does not need.
  */
 export const LOW_COST_TICK_S = 1.8;
-/** A prober that Lambda froze for a minute takes twice as long. */
+/**
+ * In low-cost mode a probe round takes twice as long, because Lambda has frozen the prober for a minute since the
+ * previous round.
+ */
 export const LOW_COST_ROUND_FACTOR = 2;
 export const LOW_COST_LOADS = 2;
-/** The writes: register, commit with the lease, and release the lease. */
+/**
+ * Writes of the state row per invocation in low-cost mode: one to register the invocation, one to save the state and
+ * take the lease, and one to release the lease.
+ */
 export const LOW_COST_WRITES = 3;
 export const LOW_COST_METRICS = 1;
 /** One heartbeat every five minutes (aws/telemetry/reporter.ts). */
@@ -44,11 +58,14 @@ export const LOW_COST_METRIC_CALLS_PER_MINUTE = 0.2;
 
 /** Lambda allocates one full vCPU at this memory size. */
 const MB_PER_CPU = 1_769;
-/** The CPU time of one probe round on a lab CPU. Lambda's arm64 is assumed to be a third slower. */
+/**
+ * The fixed CPU time of one probe round, in addition to the time per member, measured on a lab CPU. Lambda's arm64 is
+ * assumed to be a third slower.
+ */
 const ROUND_CPU_MS = 4;
 /**
- * Per member: 4 ms with one canary read, plus 1 ms for the three further reads of a round (three members of Hazelcast
- * 5.7).
+ * The CPU time that each member adds to a probe round: 4 ms for its probes with one canary read, plus 1 ms for the
+ * round's three further reads. Measured with three members of Hazelcast 5.7.
  */
 const ROUND_CPU_MS_PER_MEMBER = 5;
 const ARM64_SLOWDOWN = 1.33;
@@ -61,7 +78,10 @@ export const roundMs = (memberCount: number, memoryMb: number): number => {
   return Math.ceil((cpuMs * MB_PER_CPU) / Math.min(memoryMb, MB_PER_CPU) + ROUND_WAIT_MS);
 };
 
-/** The deflated size of a fleet's row with a full `silences` record. */
+/**
+ * The compressed size of a fleet's state row in bytes, when its record of members' unresponsive periods (`silences`) is
+ * full.
+ */
 export const rowBytes = (memberCount: number): number => 980 + 115 * memberCount;
 
 /** The size of a tick's log line, including the 26 bytes that CloudWatch adds. */

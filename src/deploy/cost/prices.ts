@@ -1,12 +1,13 @@
 /**
- * AWS list prices in US dollars. The free tier is ignored, because other workloads in the account may use it up. Read
- * in November 2026 from AWS's pricing pages and from published copies of its price list. The eu-central-1 prices that
- * differ (DynamoDB and logs) are AWS's prices from before November 2024, with the halving that AWS then applied to
- * DynamoDB: check them in the AWS Pricing Calculator.
+ * AWS list prices in US dollars, read in November 2026 from AWS's pricing pages and from published copies of its price
+ * list. The free tier is ignored, because other workloads in the account may use it up.
+ *
+ * The eu-central-1 prices for DynamoDB and logs are older: they date from before November 2024, and the DynamoDB prices
+ * were halved to match AWS's price cut at that time. Check them in the AWS Pricing Calculator.
  */
 export interface Prices {
   readonly lambdaPerMillionRequests: number;
-  /** arm64, first tier. */
+  /** The price for arm64 functions in Lambda's first pricing tier. */
   readonly lambdaPerGbSecond: number;
   /** On-demand capacity: one write unit for each KB of the written item. */
   readonly dynamoPerMillionWrites: number;

@@ -13,8 +13,8 @@ export interface AuditReport extends AuditEvaluation {
   readonly recommendations: readonly AuditFinding[];
   readonly unread: readonly Unread[];
   /**
-   * If the group could not be read, no fact is specific to this fleet, and the findings and worst cases are
-   * meaningless.
+   * Whether the Auto Scaling group could be read. If not, the findings and worst cases rest on assumed settings, and
+   * are meaningless.
    */
   readonly isGroupRead: boolean;
 }
@@ -37,7 +37,7 @@ export const auditOf = (facts: AuditFacts): AuditReport => {
   };
 };
 
-/** Whether something that exists could not be read. */
+/** Whether any read failed. An entry for something that has not happened yet, such as a first boot, does not count. */
 export const hasGaps = (unread: readonly Unread[]): boolean => unread.some(({ isYetToCome }) => isYetToCome !== true);
 
 /** @param span formats a duration in ms */

@@ -41,7 +41,10 @@ const summaryOf = ({ watchedSinceMs, longest }: Silences, nowMs: number) => ({
   quietMs: nowMs - Math.max(watchedSinceMs, ...longest.map(({ endedAtMs }) => endedAtMs)),
 });
 
-/** The audit's worst cases assume that these run. Doctor checks the whole stack. */
+/**
+ * The name suffixes of the Lambda functions that the audit checks, because its worst cases assume that they run.
+ * `quorate doctor` checks the rest of the stack.
+ */
 const FUNCTIONS = ['schedule', 'alarm', 'probe-a', 'probe-b'];
 
 const readDisabledFunctions = async (
@@ -50,7 +53,8 @@ const readDisabledFunctions = async (
 ): Promise<readonly string[]> => {
   const reads = FUNCTIONS.map(async (part) => {
     const name = `quorate-${stage}-${part}`;
-    // Without the function, the fleet may be watched by a process instead.
+    // A function that does not exist is not reported as disabled, because the controller may run as an ordinary process
+    // instead of in Lambda.
     return (await recover(readConcurrency(clients.once.lambda, name, signal), isAbsent, null)) === 0 ? [name] : [];
   });
   return (await Promise.all(reads)).flat();

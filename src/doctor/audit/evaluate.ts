@@ -10,9 +10,15 @@ import { lossesOf } from './sessions.ts';
 import { FAULTS, type Fault, type WorstCase, withoutQuorate, worstCase } from './worst-cases.ts';
 
 export interface Cost {
-  /** Additional duration; `null`: indefinite. */
+  /**
+   * How many seconds the setting adds to the outage or recovery; `null` means that it never ends. Absent if the cost is
+   * not a delay.
+   */
   readonly seconds?: number | null;
-  /** `relief`: until requests succeed again. `whole`: until a replacement member is healthy. */
+  /**
+   * The event that `seconds` delays: `relief` is when requests succeed again, and `whole` is when a replacement member
+   * is healthy.
+   */
   readonly until?: 'relief' | 'whole';
   /** Share of the sessions that is lost, from 0 to 1. */
   readonly sessions?: number;
@@ -37,7 +43,9 @@ export interface AuditFinding {
 
 export interface Case extends WorstCase {
   readonly fault: string;
-  /** Time to mitigation when Quorate cannot act; `null`: never. */
+  /**
+   * Seconds from the start of the fault until requests succeed again if Quorate cannot act, or `null` if they never do.
+   */
   readonly aloneS: number | null;
 }
 
@@ -48,7 +56,10 @@ export interface AuditEvaluation {
 }
 
 const FAULT_NAMES = Object.keys(FAULTS).filter((name): name is Fault => name in FAULTS);
-/** A smaller gain does not justify a change. */
+/**
+ * A setting is reported for its delay only if fixing it saves at least this many seconds. A smaller gain does not
+ * justify a change.
+ */
 const MIN_COST_S = 5;
 const SIGNIFICANT_COST_S = 30;
 const WITHOUT_QUORATE_SUFFIX = ' while Quorate cannot act';
@@ -143,7 +154,10 @@ const longer = (
   return isOver(seconds, MIN_COST_S) ? [{ seconds, until, when }] : [];
 };
 
-/** Selects the first indefinite delay, the longest finite delay and the largest session loss. */
+/**
+ * Selects up to three costs to report: the first delay that never ends, the longest finite delay and the largest
+ * session loss.
+ */
 const worstOf = (costs: readonly Cost[]): readonly Cost[] => {
   const largest = (of: (cost: Cost) => number | null | undefined): readonly Cost[] =>
     costs
@@ -160,8 +174,8 @@ const worstOf = (costs: readonly Cost[]): readonly Cost[] => {
 const SEVERITIES = { high: 2, medium: 1, low: 0 } as const;
 
 /**
- * Orders by severity, then indefinite delays, then sessions and seconds. A tenth of the sessions weighs as much as 100
- * s.
+ * Returns a finding's sort weight. Severity counts most, then delays that never end, then lost sessions and seconds of
+ * delay. Losing a tenth of the sessions weighs as much as a delay of 100 s.
  */
 const weightOf = ({ severity, costs }: AuditFinding): number =>
   costs.reduce(

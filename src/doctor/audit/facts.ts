@@ -28,7 +28,7 @@ export interface AuditFacts {
   /** Instances without the fleet's tag. */
   readonly tags: Fallible<readonly InstanceId[]>;
   readonly hooks: Fallible<readonly HookFacts[]>;
-  /** Instances of a warm pool. */
+  /** The number of instances in the group's warm pool. */
   readonly pooled: Fallible<number>;
   readonly targetGroups: Fallible<readonly TargetGroupFacts[]>;
   /** Instances whose SSM agent answers. */
@@ -61,13 +61,19 @@ export interface HostFacts {
   /** Names of the settings in Hazelcast's own configuration, which takes precedence over JVM flags. */
   readonly configured: readonly string[];
   readonly maps: readonly MapFacts[];
-  /** Some map may have a configuration that is not among `maps`: the output was cut, or an entry could not be read. */
+  /**
+   * Whether `maps` may be incomplete, because SSM truncated the host's output or a map's configuration could not be
+   * read.
+   */
   readonly hasUnreadMaps: boolean;
   /** The split-brain protection rules that are enabled and in use. */
   readonly protections: readonly ProtectionFacts[];
-  /** The output was truncated within the member's settings, so a missing setting proves nothing. */
+  /**
+   * Whether SSM truncated the host's output before the end of the member's settings. A setting that is missing from
+   * `settings` may then still be set.
+   */
   readonly isCutShort: boolean;
-  /** Why the member's process was not found; `null`: it was. */
+  /** Why the host could not find the member's process, or `null` if it found it. */
   readonly failure: string | null;
 }
 
@@ -79,25 +85,34 @@ export interface MapFacts {
 
 export interface ProtectionFacts {
   readonly name: string;
-  /** Its `minimum-cluster-size`; `null`: a placeholder or a function of the application decides. */
+  /**
+   * The rule's `minimum-cluster-size`, or `null` if it is unknown because a placeholder or a custom function of the
+   * application determines it.
+   */
   readonly members: number | null;
 }
 
 /** Quorate's own status and recorded history. */
 export interface ControllerFacts {
   readonly isDeployed: boolean;
-  /** The mode of the last tick, which may differ from the fleets file. Absent: unknown. */
+  /**
+   * The mode (`shadow` or `act`) in which the controller ran its last tick. It may differ from the fleets file, and is
+   * absent if unknown.
+   */
   readonly mode?: string;
   /** Why the controller is not watching the fleet; `null` if it is. */
   readonly idleFor: string | null;
-  /** The canary gets no connection to any member. */
+  /** Whether the canary, the probers' Hazelcast client, cannot connect to any member. */
   readonly isMute: boolean;
   readonly bootsS: readonly number[];
-  /** Statistics on unresponsive periods that ended by themselves. Absent: there is no current record. */
+  /**
+   * Statistics on periods in which a member was unresponsive and then recovered by itself. Absent if the controller has
+   * no up-to-date record of them.
+   */
   readonly silences?: {
-    /** The longest period in 30 days; 0 if there was none. */
+    /** The length of the longest unresponsive period in the last 30 days; 0 if there was none. */
     readonly longestMs: number;
-    /** How long the fleet has been watched without such a period. */
+    /** The time since the last recorded unresponsive period ended, or since recording began if there was none. */
     readonly quietMs: number;
   };
 }

@@ -15,11 +15,13 @@ export interface AuditRule {
   /** The setting that the rule checks and reports. */
   readonly of: keyof RecoverySettings;
   /**
-   * Returns the recommended settings, which equal the current ones if nothing is wrong. If absent, the setting should
-   * be `true`.
+   * Returns the recommended settings, which equal the current ones if nothing is wrong. If a rule has no such function,
+   * the recommended value of the setting that `of` names is `true`.
    */
   readonly right?: (recovery: RecoverySettings) => Partial<RecoverySettings>;
-  /** The cost of a setting that the worst cases do not model. */
+  /**
+   * Describes in words what a wrong setting causes, for settings whose cost the worst-case calculation does not cover.
+   */
   readonly effect?: { readonly effect: string; readonly when: string };
   readonly remedy: string | ((right: RecoverySettings, names: RemedyNames) => string);
   /** JVM flags that apply the fix. */
@@ -38,14 +40,21 @@ const HAZELCAST = 'https://docs.hazelcast.com/hazelcast/latest';
 const SCALING = 'https://docs.aws.amazon.com/autoscaling/ec2/userguide';
 const BALANCING = 'https://docs.aws.amazon.com/elasticloadbalancing/latest/application';
 
-/** Hazelcast's default since 3.9; it was 300 before. */
+/** Hazelcast's default heartbeat timeout since 3.9, in seconds. It was 300 before. */
 const HEARTBEAT_S = 60;
-/** Room for a handover: Quorate sees a departure up to 15 s late, lets requests drain for up to 15 s, and needs a stop and a backup sync. */
+/**
+ * The recommended deregistration delay, in seconds. It gives Quorate time to stop a member gracefully before Auto
+ * Scaling terminates the instance: up to 15 s to notice the termination, up to 15 s for requests to drain, and then
+ * time for the stop and a backup sync.
+ */
 const DEREGISTRATION_S = 60;
 const HEALTHY = 'target_group_health.unhealthy_state_routing.minimum_healthy_targets';
-/** As docs/tuning.md recommends. */
+/** The target group health check that docs/tuning.md recommends. */
 const CHECK: TargetHealthCheck = { intervalS: 10, timeoutS: 5, failures: 3, successes: 2 };
-/** The longest that a profile tolerates. */
+/**
+ * The policy of the `careful` profile, which has the longest tolerances of all profiles. The audit reports any that are
+ * longer.
+ */
 const MOST_TOLERANT_POLICY = { ...DEFAULT_POLICY, ...PROFILES.careful };
 const slownessOf = ({ intervalS, failures, successes }: TargetHealthCheck): number =>
   intervalS * Math.max(failures, successes);
@@ -56,7 +65,10 @@ const quicker = (check: TargetHealthCheck): TargetHealthCheck => ({
   successes: Math.min(check.successes, CHECK.successes),
 });
 
-/** A remedy covers every resource with the problem, or the next audit would report the same finding for another one. */
+/**
+ * Returns the names of all resources whose value exceeds `limit`. The suggested commands must fix all of them, or the
+ * next audit would report the same finding for another resource.
+ */
 const above = (limit: number, values: Readonly<Record<string, number>>): readonly string[] =>
   Object.entries(values).flatMap(([name, value]) => (value > limit ? [name] : []));
 
@@ -179,7 +191,7 @@ export const RULES: readonly AuditRule[] = [
     name: 'split-brain protection',
     of: 'protectedMembers',
     right: ({ protectedMembers, members }) => ({
-      // A group without instances says nothing about the size of its cluster.
+      // Recommend no change if the group has no instances, because the cluster's normal size is then unknown.
       protectedMembers: members === 0 || protectedMembers < members ? protectedMembers : members - 1,
     }),
     effect: {
@@ -289,7 +301,8 @@ export const RULES: readonly AuditRule[] = [
   {
     name: 'short deregistration delay',
     of: 'deregistrationS',
-    // Members that shut down gracefully hand their data over by themselves, however many stop together.
+    // A short delay is harmless if members shut down gracefully, because they then migrate their data by themselves,
+    // however many stop together.
     right: ({ deregistrationS, stopsGracefully }) => ({
       deregistrationS: stopsGracefully ? deregistrationS : Math.max(deregistrationS, DEREGISTRATION_S),
     }),

@@ -5,7 +5,10 @@ import type { HostFacts, MapFacts } from './facts.ts';
 import { flag, listed, mergeParts, NOTHING, type RemedyNames, type SettingsPart, type Unread } from './part.ts';
 
 const HEARTBEAT = 'hazelcast.max.no.heartbeat.seconds';
-/** Default heartbeat timeout by version. In 3.x it is either value, depending on the minor version. */
+/**
+ * Hazelcast's default heartbeat timeout in seconds, by major version. It is unknown (`null`) for 3.x, where it is 300
+ * before 3.9 and 60 since.
+ */
 const HEARTBEAT_S: Readonly<Record<Fleet['member']['version'], number | null>> = {
   '2.x': 300,
   '3.x': null,
@@ -40,7 +43,11 @@ const namesOf = (hosts: readonly HostFacts[]): string => listed(hosts.map(({ ins
 
 const isRead = ({ failure, isCutShort }: HostFacts): boolean => failure === null && !isCutShort;
 
-/** A unit that does not own the member is a problem only if the member runs all the same. Without a unit, `LoadState` is absent. */
+/**
+ * Describes what is wrong with the systemd unit that `member.service` names, or returns `null`. A unit that is inactive
+ * or does not own the member's process is a problem only if that process is running. If no unit is configured, the host
+ * reports no `LoadState`.
+ */
 const unitProblemOf = (host: HostFacts): string | null => {
   const { LoadState, ActiveState, owner = 'unit' } = host.settings;
   if (LoadState === 'not-found') return 'is unknown to systemd';
@@ -52,14 +59,17 @@ const unitProblemOf = (host: HostFacts): string | null => {
 /** The member's whole configuration was read, so any absent setting has its default. */
 const hasConfiguration = ({ settings }: HostFacts): boolean => settings['configuration'] !== undefined;
 
-// ---------------------------------------------------------------------------------------------------- the JVM
+// Settings of the JVM that runs the member.
 
-/** Baseline throughput of a gp3 volume. */
+/** The baseline throughput of a gp3 volume, used to estimate how long a heap dump takes. */
 const DISK_BYTES_PER_S = 125 * 1024 ** 2;
-/** The JVM's default: a quarter of the memory. */
+/** The JVM's default maximum heap size, as a percentage of the memory. */
 const HEAP_PERCENT = 25;
 
-/** JVM options in separate files are not read. */
+/**
+ * Whether the JVM takes options from a separate file. The host script does not read such files, so some flags are then
+ * unknown.
+ */
 const hasOptionsFile = ({ settings }: HostFacts): boolean => settings['options'] === 'elsewhere';
 
 const has = (host: HostFacts, ...names: readonly string[]): boolean =>
@@ -69,7 +79,8 @@ const EXIT_FLAGS = ['ExitOnOutOfMemoryError', 'CrashOnOutOfMemoryError'];
 
 const jvmSettings = (all: readonly HostFacts[]): SettingsPart => {
   const hosts = all.filter((host) => !hasOptionsFile(host));
-  // PermGen, before Java 8, always has a limit. Later JVMs ignore `MaxPermSize`.
+  // A JVM before Java 8 needs no Metaspace limit, because its PermGen always has one. If the Java version is unknown,
+  // `MaxPermSize` is taken as a sign of such a JVM; later ones ignore that flag.
   const isOld = ({ settings: { java, MaxPermSize } }: HostFacts): boolean =>
     java === undefined ? MaxPermSize !== undefined : /^1\.[1-7]\b/.test(java);
   const unlimited = hosts.filter((host) => !isOld(host) && !has(host, 'MaxMetaspaceSize'));
@@ -100,8 +111,8 @@ const STEP_BYTES = 64 * 1024 ** 2;
 const LEAST_BYTES = 512 * 1024 ** 2;
 
 /**
- * Recommends twice the current usage, rounded up to a step. Never below the default recommendation, because the members
- * may have only just started.
+ * Recommends a Metaspace limit of twice the current usage, rounded up to a multiple of `STEP_BYTES`. It is never below
+ * the default recommendation of 512 MB, because members that have only just started still use little.
  */
 const limitOf = (hosts: readonly HostFacts[]): Partial<RemedyNames> => {
   const used = Math.max(0, ...hosts.map(({ settings }) => bytesOf(settings['metaspace']) ?? 0));
@@ -135,7 +146,7 @@ const secondsOf = (text = ''): number | null => {
   return parts.length === 0 ? null : sum;
 };
 
-// ------------------------------------------------------------------------------------------------- the member
+// Settings of the Hazelcast member itself.
 
 const heartbeat = (hosts: readonly HostFacts[], { member }: Fleet): SettingsPart => {
   const known = hosts.flatMap(({ instanceId, settings }) => {
@@ -163,7 +174,7 @@ const BY_ZONE = ['ZONE_AWARE', 'PLACEMENT_AWARE', 'SPI', 'CUSTOM'];
 
 const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet): SettingsPart => {
   if (hosts.length === 0) return NOTHING;
-  // Hazelcast's own maps begin with two underscores.
+  // Skip Hazelcast's internal maps, whose names begin with two underscores.
   const maps = hosts.flatMap((host) =>
     sessions === null
       ? host.maps.filter(({ name }) => !name.startsWith('__'))
@@ -193,11 +204,17 @@ const memberSettings = (hosts: readonly HostFacts[], { sessions, member }: Fleet
   );
 };
 
-/** Without Hazelcast's hook the policy has no effect: the application shuts the member down, as Vert.x does, or nothing does. */
+/**
+ * Whether Hazelcast's shutdown hook is disabled. `hazelcast.shutdownhook.policy` then has no effect: either the
+ * application shuts the member down itself, as Vert.x does, or the member is not shut down gracefully at all.
+ */
 const hasOwnShutdown = (settings: HostFacts['settings']): boolean =>
   settings['hazelcast.shutdownhook.enabled']?.toLowerCase() === 'false';
 
-/** If some map entries are unread, only an entry with the map's exact name is certain to apply. */
+/**
+ * Whether the configuration that applies to `map` is known. If some map configurations could not be read, it is known
+ * only if one with the map's exact name was read.
+ */
 const isMapRead = ({ hasUnreadMaps, maps }: HostFacts, map: string): boolean =>
   !hasUnreadMaps || maps.some(({ name }) => name === map);
 
@@ -213,7 +230,10 @@ const protection = (hosts: readonly HostFacts[]): SettingsPart => {
   };
 };
 
-/** Selects as Hazelcast does: the exact name, else the longest matching wildcard, else `default`. */
+/**
+ * Selects the configuration that applies to a map, as Hazelcast does: the one with the exact name, else the longest
+ * matching wildcard, else `default`.
+ */
 const entryFor = (map: string, entries: readonly MapFacts[]): MapFacts | undefined => {
   const fits = ({ name }: MapFacts): boolean => {
     const at = name.indexOf('*');

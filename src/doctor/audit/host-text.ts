@@ -12,7 +12,8 @@ export const isComplete = (output: string): boolean => /^\s*(done\s*$|(failed|re
 export const readHostText = (instanceId: string, output: string): HostFacts => {
   const all = output.split('\n').map((line) => line.trim());
   const isCut = !isComplete(output);
-  // The last line before a cut may be incomplete. GetCommandInvocation puts a marker behind it.
+  // If SSM truncated the output, drop the "output truncated" marker that `GetCommandInvocation` appends, and the last
+  // line, which may be incomplete.
   const lines = isCut ? all.filter((line) => !/output truncated/i.test(line)).slice(0, -1) : all;
   const pairs = lines.flatMap((line): readonly (readonly [string, string])[] => {
     const [, name, value] = /^([A-Za-z][\w.]*)=(.*)$/.exec(line) ?? [];
@@ -54,7 +55,10 @@ const ENTITIES: Readonly<Record<string, string>> = {
   apos: "'",
 };
 
-/** A name is the percent-encoded text of an XML attribute. It comes from a host, so control characters do not pass. */
+/**
+ * Decodes a name that the host printed as the percent-encoded text of an XML attribute. Control characters are replaced
+ * with `?`, because a host's output is not trusted.
+ */
 const nameOf = (encoded: string): string =>
   percentDecoded(encoded)
     .replace(/&(?:#(\d{1,5})|#x([\da-f]{1,4})|(\w+));/gi, (entity, decimal, hex, word) =>

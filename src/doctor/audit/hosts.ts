@@ -44,8 +44,9 @@ export const readHosts = async (
 };
 
 /**
- * SSM's listing has only the first 2,500 characters, about 40 maps. If the first 24,000 cannot be fetched, the audit
- * reports the maps as unread.
+ * Returns a host's output. `ListCommandInvocations` has only its first 2,500 characters, enough for about 40 maps, so
+ * truncated output is fetched again with `GetCommandInvocation`, which returns 24,000. If that call fails, the audit
+ * reports the maps as not read.
  */
 const wholeOutputOf = async (client: SSMClient, invocation: CommandInvocation): Promise<string> => {
   const { CommandId: commandId = '', InstanceId: instanceId = '', Status } = invocation;

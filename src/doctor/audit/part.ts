@@ -1,10 +1,16 @@
-/** The contribution of one read to the recovery settings. */
+/**
+ * Types and helpers for `SettingsPart`: the recovery settings that the audit derives from one source, such as the hosts
+ * or the target groups.
+ */
 import type { RecoverySettings } from './recovery-settings.ts';
 
 export interface Unread {
   readonly what: string;
   readonly why: string;
-  /** No read failed: the event to measure has not happened yet. */
+  /**
+   * Set if the value is missing only because the event to measure, such as a member's boot, has not happened yet. No
+   * read has failed.
+   */
   readonly isYetToCome?: true;
 }
 
@@ -16,7 +22,7 @@ export interface RemedyNames {
   readonly region: string;
   /** Instances without the fleet's tag. */
   readonly untagged: readonly string[];
-  /** Processes of the group that must not be suspended, and are. */
+  /** Auto Scaling processes that are suspended although Quorate needs them. */
   readonly suspended: readonly string[];
   /** Properties that Hazelcast's own configuration sets, on which a JVM flag has no effect. */
   readonly configured: readonly string[];
@@ -34,8 +40,8 @@ export interface RemedyNames {
   readonly draining: Readonly<Record<string, number>>;
   readonly opening: Readonly<Record<string, number>>;
   /**
-   * A Hazelcast endpoint that depends only on the member, and is enabled wherever `/hazelcast/health` is. `null`: there
-   * is none.
+   * The path of a Hazelcast endpoint to recommend for the health check. Its response depends only on the one member,
+   * and it is enabled wherever `/hazelcast/health` is. `null` if the Hazelcast version has no such endpoint.
    */
   readonly ownPage: string | null;
 }
@@ -54,7 +60,10 @@ export const NOTHING: SettingsPart = { recovery: {}, descriptions: {} };
 /** The names of the boolean settings. */
 type Flag = { [K in keyof RecoverySettings]: RecoverySettings[K] extends boolean ? K : never }[keyof RecoverySettings];
 
-/** A boolean setting that is `true` unless `against` has entries. */
+/**
+ * Builds the boolean setting `name`. It is `false`, with the given description, if `against` lists any offending
+ * resources, and `true` otherwise.
+ */
 export const flag = (name: Flag, against: readonly unknown[], description: string): SettingsPart =>
   against.length === 0
     ? { recovery: { [name]: true }, descriptions: {} }

@@ -93,7 +93,7 @@ const hookOf = (hook: {
   timeoutS: hook.HeartbeatTimeout ?? HOOK_S,
 });
 
-/** Auto Scaling's default. */
+/** Auto Scaling's default heartbeat timeout for a lifecycle hook, in seconds. */
 const HOOK_S = 3_600;
 
 /** Instances without the fleet's tag. */
@@ -105,7 +105,7 @@ const readUntagged = async (
   const found = await instancesById(client, ids, signal);
   return (
     [...found.values()]
-      // EC2 removes the tags of a terminated instance.
+      // Skip terminated instances, which only look untagged because EC2 removes their tags.
       .filter(({ State }) => State?.Name !== 'terminated')
       .filter(({ Tags = [] }) => Tags.every(({ Key, Value }) => Key !== FLEET_TAG || Value !== fleet.name))
       .map(({ InstanceId: id = '' }) => id)

@@ -6,35 +6,44 @@ import type { TargetHealthCheck } from '../../aws/inventory/target-group-setting
 import { DEFAULT_POLICY, type Policy } from '../../core/policy.ts';
 
 export interface RecoverySettings {
-  // The fleet.
+  // Size and boot time of the fleet.
   readonly members: number;
   /** The largest number of members in one zone. */
   readonly zoneMembers: number;
-  /** How many members a scale-in may take at once: the desired capacity above the minimum, unless they are protected. */
+  /**
+   * How many members a scale-in can terminate at once: the desired capacity minus the minimum size, or 0 if all
+   * instances have scale-in protection.
+   */
   readonly surplus: number;
-  /** Time from launch until a new member is healthy, for this fleet's slow boots; `null`: no boot was observed. */
+  /**
+   * Seconds from an instance's launch until its member is healthy, as the 90th percentile of the observed boots. `null`
+   * if no boot was observed.
+   */
   readonly bootS: number | null;
 
-  // Quorate.
+  // Settings and status of Quorate.
   readonly policy: Pick<
     Policy,
     'tickEveryMs' | 'probeDeadlineMs' | 'silenceToleranceMs' | 'faultToleranceMs' | 'lastLookDeadlineMs' | 'captureMs'
   >;
   readonly isDeployed: boolean;
-  /** `mode: act`. */
+  /** Whether the fleet runs with `mode: act`, rather than in shadow mode. */
   readonly acts: boolean;
   readonly isTagged: boolean;
   /** Quorate's functions run, and the fleet is not paused. */
   readonly isWatching: boolean;
-  /** Stuck members can be identified, because the canary can connect. */
+  /**
+   * Whether Quorate can identify a member whose threads are stuck. That requires the canary, the probers' Hazelcast
+   * client, to connect to the members.
+   */
   readonly namesStuck: boolean;
   /**
-   * Members report whether they reach a host that the probers cannot reach. Before 4.0 only the load balancer can
-   * confirm that.
+   * Whether Quorate can ask the other members to confirm that a host is unreachable. Before Hazelcast 4.0 only the load
+   * balancer's health check can confirm that.
    */
   readonly asksPeers: boolean;
 
-  // Hazelcast.
+  // Settings of Hazelcast.
   readonly isReadable: boolean;
   readonly heartbeatS: number;
   /** The lowest backup count of all maps. */
@@ -45,50 +54,59 @@ export interface RecoverySettings {
   readonly mergesWrites: boolean;
   /** A member migrates its data before it stops. */
   readonly stopsGracefully: boolean;
-  /** Split-brain protection rejects operations while the cluster has fewer members; 0: there is none. */
+  /**
+   * The minimum cluster size below which Hazelcast's split-brain protection rejects operations, or 0 if there is no
+   * such protection.
+   */
   readonly protectedMembers: number;
 
-  // The JVM.
+  // Settings of the JVM.
   readonly limitsMetaspace: boolean;
   /** An OutOfMemoryError ends the process. */
   readonly endsOutOfMemory: boolean;
   /** Time to write the dump of a full heap before the process ends; 0: there is no dump. */
   readonly heapDumpS: number;
 
-  // The hosts.
+  // Settings of the hosts.
   readonly hasAgents: boolean;
   /** The member's process can be found on its host, and killed. */
   readonly showsProcess: boolean;
   /** `member.service` is the systemd unit that runs the member. */
   readonly hasUnit: boolean;
-  /** The host can fence a peer. */
+  /** Whether a host can fence another member, that is, block its network connections. */
   readonly canRefuse: boolean;
   /** systemd's `TimeoutStopSec`: how long a hung member survives a stop command. */
   readonly stopS: number;
 
-  // The load balancer.
+  // Settings of the load balancer.
   readonly check: TargetHealthCheck;
   /** The health check's result depends on the whole cluster. */
   readonly asksCluster: boolean;
   readonly deregistrationS: number;
-  /** With fewer healthy targets, the load balancer also routes to unhealthy ones. */
+  /** The minimum number of healthy targets. Below it, the load balancer also routes to unhealthy targets. */
   readonly healthyLeast: number;
 
-  // Auto Scaling.
-  /** Health check type `ELB`. */
+  // Settings of Auto Scaling.
+  /**
+   * Whether the group has the health check type `ELB`, so that Auto Scaling replaces instances that fail the load
+   * balancer's check.
+   */
   readonly believesBalancer: boolean;
   readonly graceS: number;
   /** No process that replaces instances is suspended. */
   readonly replaces: boolean;
   /** How long a termination hook may hold an instance. */
   readonly hookS: number;
-  /** Instances of a warm pool, which start the member and are stopped again. */
+  /**
+   * The number of instances in the warm pool. Such instances start their member, which joins the cluster, and are then
+   * stopped again.
+   */
   readonly pooled: number;
 }
 
 /**
- * Assumed for settings that were not read. These values cost nothing, so that no finding rests on a guess. The report
- * lists unread settings, and its verdict is then never `fine`.
+ * The values that are assumed for settings that could not be read. They cause no findings, so that no finding rests on
+ * a guess. The audit report lists the unread settings, and its verdict is then never `fine`.
  */
 export const ASSUMED_SETTINGS: RecoverySettings = {
   members: 3,

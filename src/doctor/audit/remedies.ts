@@ -5,7 +5,7 @@ import { seconds } from '../../core/seconds.ts';
 import type { AuditFinding } from './evaluate.ts';
 import type { AuditFacts } from './facts.ts';
 
-/** Each has a row in docs/audit.md. */
+/** The names of the findings that this module reports. Each has a row in docs/audit.md. */
 export const REMEDY_FINDINGS = {
   tolerance: 'short tolerance',
   restart: 'no restart',
@@ -16,7 +16,10 @@ const DAY_MS = 86_400_000;
 const QUIET_DAYS = 14;
 const NO_COMMANDS = { commands: [], flags: [] } as const;
 
-/** Reports a tolerance that is shorter than an unresponsive period that ended by itself. */
+/**
+ * Reports a finding if a member was unresponsive for longer than the policy tolerates and then recovered by itself.
+ * Quorate may kill such a member needlessly.
+ */
 export const toleranceFindings = ({ fleet: { policy }, controller }: AuditFacts): readonly AuditFinding[] => {
   const longestMs = (controller.ok ? controller.value.silences?.longestMs : undefined) ?? 0;
   const { silenceToleranceMs, witnessedToleranceMs = Infinity } = policy;

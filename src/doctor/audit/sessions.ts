@@ -5,7 +5,10 @@
 import type { RecoverySettings } from './recovery-settings.ts';
 import { canQuorateAct } from './worst-cases.ts';
 
-/** The share of entries, spread evenly over `members`, whose copies are all on the `gone` lost members. */
+/**
+ * Returns the share of entries that lose all their `copies` when `gone` of the cluster's `members` fail at once.
+ * Assumes that entries are spread evenly.
+ */
 export const lostShare = (members: number, copies: number, gone: number): number => {
   let share = 1;
   for (let copy = 0; copy < copies; copy += 1) {
@@ -23,7 +26,8 @@ export const lossesOf = (recovery: RecoverySettings): readonly SessionLoss[] => 
   const { members, backups, zoneMembers, surplus, pooled } = recovery;
   const lost = (gone: number, all = members): number => lostShare(all, backups + 1, Math.min(gone, all));
   const isSpread = recovery.spreadsCopies && zoneMembers < members && backups > 0;
-  // Auto Scaling terminates a healthy member along with the unhealthy one, unless Quorate is active and prevents that.
+  // If the health check depends on the whole cluster, healthy members fail it too. Auto Scaling then terminates a
+  // healthy member along with the unhealthy one, unless Quorate can act and prevents that.
   const isCulled = recovery.asksCluster && recovery.believesBalancer && recovery.replaces && !canQuorateAct(recovery);
   return [
     { when: 'a member is lost', share: lost(1) },

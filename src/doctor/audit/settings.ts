@@ -33,7 +33,8 @@ export const settingsOf = (facts: AuditFacts): AuditedSettings => {
   const unread: Unread[] = [];
   const take = <T>(what: string, reading: Fallible<T>, read: (value: T) => SettingsPart): void => {
     if (reading.ok) parts.push(read(reading.value));
-    // What is found through the group is not listed again when the group itself is unread.
+    // If the Auto Scaling group could not be read, the reads that depend on it have failed too, and are not listed
+    // separately. Only the controller's status is read independently of the group.
     else if (group.ok || reading === controller) unread.push({ what, why: reading.error });
   };
   if (group.ok) parts.push(groupSettings(group.value, fleet.name));
@@ -77,7 +78,7 @@ const DEFAULT_NAMES: Omit<RemedyNames, 'fleet' | 'group' | 'region'> = {
   untagged: [],
   suspended: [],
   configured: [],
-  // Most applications need less.
+  // The default recommendation for `MaxMetaspaceSize`. Most applications need less.
   metaspace: '512m',
   exit: '-XX:+ExitOnOutOfMemoryError',
   checked: '',
@@ -101,7 +102,8 @@ const fleetSettings = ({ fleet: { policy, member }, controller }: AuditFacts): S
       descriptions: {
         policy: `a look every ${seconds(policy.tickEveryMs)}, silence is endured for ${seconds(policy.silenceToleranceMs)}, a wrong answer for ${seconds(policy.faultToleranceMs)}`,
       },
-      // Members up to 3.9 respond to `node-state` with 400, and up to 4.0 that endpoint also depends on the cluster.
+      // Recommend `/hazelcast/health/node-state` as the health check only for 5.x. Members up to 3.9 respond to it with
+      // 400, and up to 4.0 its response also depends on the rest of the cluster.
       ...(member.version !== '5.x' && { names: { ownPage: null } }),
     },
     acts,
@@ -148,17 +150,24 @@ const groupSettings = (group: GroupFacts, name: string): SettingsPart => {
   );
 };
 
-/** A hook counts in the worst cases, but is no finding: it may be waiting for a safe cluster, and a shorter timeout would lose data. */
+/**
+ * The timeout of a termination lifecycle hook adds to the worst-case times, but is never reported as a finding. The
+ * hook may be waiting for the cluster's backups to be in sync, in which case a shorter timeout would lose data.
+ */
 const hookSettings = (hooks: readonly HookFacts[]): SettingsPart => {
   const timeouts = hooks.filter(({ isTermination }) => isTermination).map(({ timeoutS }) => timeoutS);
   return { recovery: { hookS: Math.max(0, ...timeouts) }, descriptions: {} };
 };
 
-/** Hazelcast endpoints that wait for other members. */
+/**
+ * Matches the Hazelcast health endpoints that wait for other members before they respond, so that one unhealthy member
+ * can fail every member's health check.
+ */
 const CLUSTER_PAGES = /^\/hazelcast\/health(\/cluster-safe)?\/?$/;
 
 const checkSettings = (groups: readonly TargetGroupFacts[], members: number): SettingsPart => {
-  // The health check that fails first makes the instance unhealthy.
+  // Evaluate the target group that detects a failure soonest, because an instance counts as unhealthy as soon as any of
+  // its target groups marks it so.
   const [first] = groups.toSorted((a, b) => lengthOf(a) - lengthOf(b));
   if (first === undefined) return NOTHING;
   const { intervalS, timeoutS, failures, successes } = first.check;

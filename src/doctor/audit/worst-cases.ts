@@ -26,11 +26,20 @@ export interface RecoveryStage {
 type RecoveryStages = readonly RecoveryStage[];
 
 export interface WorstCase {
-  /** Time until a decision is made; `null`: never. */
+  /**
+   * Seconds from the start of the fault until it is detected and a remediation is decided, or `null` if that never
+   * happens.
+   */
   readonly noticedS: number | null;
-  /** Time until requests succeed again; `null`: the fault does not end by itself. */
+  /**
+   * Seconds from the start of the fault until requests succeed again, or `null` if that never happens without an
+   * operator.
+   */
   readonly relievedS: number | null;
-  /** Time until a replacement is healthy, excluding its boot if no boot was observed; `null`: never. */
+  /**
+   * Seconds from the start of the fault until a replacement member is healthy, or `null` if that never happens. The
+   * boot time is left out if no boot was observed.
+   */
   readonly wholeS: number | null;
   /** The longest stage before mitigation. */
   readonly weakest: RecoveryStage | null;
@@ -38,16 +47,22 @@ export interface WorstCase {
 
 /** SSM's delivery time for a command, as measured in the lab (docs/benchmarks.md). */
 const DISPATCH_S = 1.5;
-/** Time from the end of a process, or its fencing, until no member waits for it (measured: 0.35 to 0.42 s). */
+/**
+ * Seconds from when a member is killed or fenced (cut off from the network) until the other members stop waiting for
+ * it. Measured: 0.35 to 0.42 s.
+ */
 const DROPPED_S = 0.4;
 /**
- * SSM delivers the query and takes as long to return the result. The host samples for a second, and the next tick is a
- * second later.
+ * Seconds from when Quorate asks a host about its member until Quorate can use the answer. SSM takes `DISPATCH_S` in
+ * each direction, the host samples the process for a second, and the next tick follows a second later.
  */
 const HOST_REPORT_S = 2 * DISPATCH_S + 2;
 /** Hazelcast checks heartbeats every 5 s (`hazelcast.heartbeat.interval.seconds`, 3.6 and later). */
 const HEARTBEAT_INTERVAL_S = 5;
-/** Interval between inventory reads while Quorate waits for the load balancer's confirmation. */
+/**
+ * Seconds between two reads of the target health, while Quorate waits for the load balancer to confirm that a member is
+ * unhealthy.
+ */
 const REREAD_S = 3;
 /** Time from an instance leaving until Auto Scaling launches the next: hjacobs/kube-aws-autoscaler issue 7. */
 const LAUNCH_S = 12;
@@ -66,7 +81,7 @@ const stage = (what: string, s: number): RecoveryStage => ({ what, s });
 
 // Recovery by Quorate
 
-/** The stages until a member's tolerance has ended. */
+/** The stages from the start of a fault until the member has failed its probes for as long as the policy tolerates. */
 const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySettings, fault: Fault): RecoveryStages => {
   const nextProbe = stage("Quorate's next look", policy.tickEveryMs / 1000);
   const unanswered = stage('a probe without an answer', policy.probeDeadlineMs / 1000);
@@ -78,7 +93,11 @@ const untilToleranceEnds = ({ policy, hasAgents, showsProcess }: RecoverySetting
   return [nextProbe, unanswered, isReportedByHost ? stage("its host's word", HOST_REPORT_S) : silence];
 };
 
-/** Adds the final check to `untilToleranceEnds`. Peers or the load balancer must confirm that a host is unreachable. */
+/**
+ * The stages from the start of a fault until Quorate decides to evict: those of `untilToleranceEnds`, then a final
+ * check. An unreachable host must also be confirmed by other members or by the load balancer, and waiting for the load
+ * balancer may take longer than the tolerance.
+ */
 const untilDecision = (recovery: RecoverySettings, fault: Fault): RecoveryStages => {
   const own = untilToleranceEnds(recovery, fault);
   const balancerStages = [
@@ -108,13 +127,17 @@ const byQuorate = (recovery: RecoverySettings, fault: Fault): RecoveryStages | n
   ];
   const canKill = fault !== 'vanishes' && recovery.hasAgents && recovery.showsProcess;
   if (canKill) return [...commandStages, stage('evidence', recovery.policy.captureMs / 1000)];
-  // Hosts do not fence a peer in a fleet of two, because that peer is half of the fleet.
+  // If the member cannot be killed, the other hosts must fence it by blocking its connections. They refuse to do so in
+  // a fleet of two, because the member is half of the fleet.
   return recovery.hasAgents && recovery.canRefuse && recovery.members > 2 ? commandStages : null;
 };
 
 // Recovery without Quorate
 
-/** The other members eventually remove a hung member. A member that only fails requests keeps sending heartbeats. */
+/**
+ * Recovery by Hazelcast alone: the other members remove a hung member after the heartbeat timeout. This does not apply
+ * to a member that only fails requests, because it keeps sending heartbeats.
+ */
 const byHazelcast = ({ heartbeatS }: RecoverySettings): RecoveryStages => [
   stage("Hazelcast's heart-beat time-out", heartbeatS),
   stage('its next comparison', HEARTBEAT_INTERVAL_S),
@@ -124,7 +147,8 @@ const byAutoScaling = (recovery: RecoverySettings): RecoveryStages | null => {
   const { check, deregistrationS, hookS, stopS, members, bootS } = recovery;
   if (!recovery.believesBalancer || !recovery.replaces) return null;
   const noticed = slowest(check);
-  // All targets fail a cluster-wide check together, and Auto Scaling replaces them one by one.
+  // If the health check depends on the whole cluster, all targets fail it together. Auto Scaling replaces them one by
+  // one, and in the worst case replaces all healthy members first.
   const healthyFirst = recovery.asksCluster ? members - 1 : 0;
   const each = noticed + deregistrationS + LAUNCH_S + (bootS ?? 0);
   return [
@@ -136,7 +160,10 @@ const byAutoScaling = (recovery: RecoverySettings): RecoveryStages | null => {
   ];
 };
 
-/** Auto Scaling replaces a member whose process is only restarting, unless Quorate suspends its health checks. */
+/**
+ * Whether Auto Scaling would replace an instance whose member is only restarting. That happens if the member takes
+ * longer to start than the health check takes to fail, unless Quorate can suspend the group's health checks.
+ */
 const isRestartCutShort = (recovery: RecoverySettings): boolean => {
   const { believesBalancer, replaces, bootS, check } = recovery;
   if (!believesBalancer || !replaces || bootS === null) return false;
@@ -196,7 +223,8 @@ const recoveredAfter = (recovery: RecoverySettings, fault: Fault, relievedS: num
   const startedS = (bootS ?? 0) + check.intervalS * check.successes;
   const isBack = fault === 'restarts' && !isRestartCutShort(recovery);
   if (isBack) return Math.max(relievedS, startedS);
-  // A new instance that is marked unhealthy before it has started is replaced, and so is every successor.
+  // If the health check grace period is shorter than the boot time, Auto Scaling replaces each new instance before its
+  // member has started, so the fleet never recovers.
   const neverStarts = believesBalancer && bootS !== null && graceS < bootS;
   if (neverStarts || !replaces) return null;
   const goneS = fault === 'restarts' ? slowest(check) + deregistrationS + hookS : relievedS;

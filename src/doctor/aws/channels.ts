@@ -8,7 +8,10 @@ import { RETRIED_ATTEMPTS } from '../../aws/sdk/connections.ts';
 
 type ChannelClients = FleetParts['clients'];
 
-/** Email addresses, and the protocols of other endpoints, whose URLs may hold a secret. */
+/**
+ * The subscribers of the SNS topic. An email subscriber is listed by address. Any other is listed only by protocol,
+ * because its URL may contain a secret.
+ */
 export interface Subscribers {
   readonly confirmed: readonly string[];
   readonly pending: readonly string[];
@@ -29,7 +32,7 @@ export const readSubscribers = async (
     all
       .filter(({ SubscriptionArn = '' }) => isMeant(SubscriptionArn))
       .map(({ Protocol = '', Endpoint = '' }) => (Protocol === 'email' ? Endpoint : Protocol));
-  // SNS puts `PendingConfirmation` or `Deleted` in place of the ARN.
+  // For a subscription that is not active, SNS returns `PendingConfirmation` or `Deleted` in place of the ARN.
   return {
     confirmed: having((arn) => arn.startsWith('arn:')),
     pending: having((arn) => arn === 'PendingConfirmation'),
@@ -42,7 +45,10 @@ export interface LastMail {
   readonly atMs: number;
 }
 
-/** The newest execution of the mail state machine that has ended; `null`: there is none. */
+/**
+ * Returns the newest finished execution of the state machine that sends email notifications, or `null` if there is
+ * none.
+ */
 export const readLastMail = async (
   { options }: ChannelClients,
   stateMachineArn: string,

@@ -1,4 +1,7 @@
-/** Asks the command function for an exercise, which it runs with its own role. */
+/**
+ * Asks the command Lambda function to run an exercise: a doctor check that makes real AWS calls with that function's
+ * IAM role.
+ */
 import { InvokeCommand, LambdaClient } from '@aws-sdk/client-lambda';
 import * as v from 'valibot';
 import { UnusableResponse } from '../../aws/inventory/group.ts';
@@ -11,7 +14,7 @@ import type { ExerciseRequest } from '../request.ts';
 
 const ExerciseReply = v.object({ checks: v.array(Check) });
 
-/** The caller's signal ends the wait. */
+/** Turns off the SDK's request timeout. The caller's abort signal limits the wait instead. */
 const NO_TIMEOUT = 0;
 
 /**

@@ -21,8 +21,9 @@ export interface HostReply {
 const HOSTS_AT_ONCE = 50;
 
 /**
- * SSM delivers a command to several hosts in waves, but a kill goes to one host. Each host therefore gets its own command, as far
- * as SSM's request rate allows: every command is polled once a second.
+ * The number of SSM commands over which the hosts are spread. Ideally each host gets its own, as with a real kill,
+ * because SSM delivers a shared command in waves and so distorts the measured delay. The number is limited because each
+ * command is polled once a second, and SSM limits the request rate.
  */
 const COMMANDS_MAX = 5;
 

@@ -30,7 +30,10 @@ export const readLaunchHooks = async (
   }));
 };
 
-/** Auto Scaling lists the newest first, and terminations lie between the launches. */
+/**
+ * How many scaling activities are read to find the last launch. Auto Scaling lists the newest first, but terminations
+ * may come before the last launch.
+ */
 const ACTIVITIES_MAX = 20;
 const ENDED: readonly string[] = ['Successful', 'Failed', 'Cancelled'];
 

@@ -1,4 +1,7 @@
-/** What a group would launch. AWS checks that a template's parts exist only when the group is changed or launches. */
+/**
+ * Reads the launch template or launch configuration from which a group would launch its next instance. The image or key
+ * pair may have been deleted unnoticed, because AWS checks them only when the group is changed or launches an instance.
+ */
 import { DescribeLaunchConfigurationsCommand, type LaunchTemplateSpecification } from '@aws-sdk/client-auto-scaling';
 import {
   DescribeImagesCommand,
@@ -24,7 +27,7 @@ export interface LaunchSettings {
   readonly image: string | undefined;
   readonly instanceTypes: readonly string[];
   readonly keyName: string | undefined;
-  /** Ids or names. Empty: the VPC's default group. */
+  /** The IDs or names of the security groups. If the list is empty, the VPC's default group applies. */
   readonly securityGroups: readonly string[];
   /** The name of the instance profile. */
   readonly profile: string | undefined;
@@ -102,7 +105,10 @@ const readConfiguration = async (
   };
 };
 
-/** Why EC2 would refuse the launch; empty: no reason is known. @throws CallFailed */
+/**
+ * Returns the reasons why EC2 would refuse to launch an instance with these settings, or an empty list if none is
+ * known. @throws CallFailed
+ */
 export const findLaunchRefusals = async (
   clients: LaunchTemplateClients,
   settings: LaunchSettings,
@@ -115,7 +121,7 @@ const imageRefusals = async (
   { image = '', instanceTypes }: LaunchSettings,
   abortSignal: AbortSignal,
 ): Promise<readonly string[]> => {
-  // The image may also come from an SSM parameter.
+  // Skip the check if the image is not given as an AMI ID, for example because it comes from an SSM parameter.
   if (!image.startsWith('ami-')) return [];
   const images = ec2.send(new DescribeImagesCommand({ ImageIds: [image] }), { abortSignal });
   const [found] = (await unlessAbsent(call('ec2:DescribeImages', images)))?.Images ?? [];

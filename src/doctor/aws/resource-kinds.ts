@@ -88,7 +88,8 @@ const readSchedule: ReadLiveResource = async ({ name, properties }, { clients, a
     abortSignal,
   });
   const now = await call('scheduler:GetSchedule', response);
-  // UpdateSchedule resets whatever it is not given.
+  // The command that restores the schedule must repeat every setting, because `UpdateSchedule` resets those that it is
+  // not given.
   const options = Object.entries({
     name,
     state: 'ENABLED',
@@ -117,7 +118,8 @@ const readAlarm: ReadLiveResource = async ({ name, properties }, { clients, abor
       now: now.ActionsEnabled,
       restore: ['cloudwatch', 'enable-alarm-actions', '--alarm-names', name],
     },
-    // The rules for Slack and PagerDuty select alarms by their description.
+    // `AlarmDescription` is compared too, because the EventBridge rules for Slack and PagerDuty select alarms by their
+    // description.
     ...same(properties, now, 'AlarmActions', 'AlarmDescription', 'MetricName', 'Threshold'),
     ...same(properties, now, 'Period', 'EvaluationPeriods', 'TreatMissingData'),
   ];
@@ -130,7 +132,10 @@ const readDocument: ReadLiveResource = async ({ name }, { clients, abortSignal }
   return [{ name: 'Status', deployed: 'Active', now: Document?.Status }];
 };
 
-/** The API destination is not read, because Slack's address is a secret. EventBridge deactivates it with its connection. */
+/**
+ * Checks that an EventBridge connection is authorized. The API destination that uses it is not read, because Slack's
+ * URL is a secret. Checking the connection is enough, because EventBridge deactivates the destination along with it.
+ */
 const readConnection: ReadLiveResource = async ({ name }, { clients, abortSignal }) => {
   const command = new DescribeConnectionCommand({ Name: name });
   const response = clients.retried.events.send(command, { abortSignal });
@@ -138,7 +143,10 @@ const readConnection: ReadLiveResource = async ({ name }, { clients, abortSignal
   return [{ name: 'ConnectionState', deployed: 'AUTHORIZED', now: ConnectionState }];
 };
 
-/** infra/stack/doctor-permissions.cjs has the permissions for these. */
+/**
+ * The resource types that doctor compares with the template. infra/stack/doctor-permissions.cjs grants the IAM
+ * permissions to read them.
+ */
 export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; readonly read: ReadLiveResource }>> = {
   'AWS::Lambda::Function': { noun: 'function', read: readFunction },
   'AWS::Events::Rule': { noun: 'rule', read: readRule },
@@ -150,7 +158,7 @@ export const RESOURCE_KINDS: Readonly<Record<string, { readonly noun: string; re
 
 const ABSENT = /^(ResourceNotFoundException|InvalidDocument)$/;
 
-/** `null`: the resource does not exist. @throws CallFailed */
+/** Reads a resource's current properties, or returns `null` if the resource does not exist. @throws CallFailed */
 export const readLive: ReadLiveResource = async (resource, reading) => {
   const kind = RESOURCE_KINDS[resource.type];
   return kind === undefined ? [] : await recover(kind.read(resource, reading), hasCode(ABSENT), null);

@@ -1,6 +1,7 @@
 /**
- * Reads security groups. For running members a probe decides, and the groups only make the fix precise. The next
- * instance cannot be probed, so its groups are evaluated.
+ * Reads security groups. Whether a running member is reachable is decided by a real probe, and its security groups
+ * serve only to suggest a precise fix. An instance that is not launched yet cannot be probed, so doctor evaluates the
+ * rules of its security groups instead.
  */
 import { BlockList, isIPv4 } from 'node:net';
 import {
@@ -21,8 +22,9 @@ import { readProberPlacements } from './subnets.ts';
 type Allows = (peers: readonly SecurityGroup[], port: number, addresses?: readonly string[]) => boolean;
 
 /**
- * A rule for a specific address range counts only if the peer's addresses are given. Recommending a redundant rule does
- * no harm.
+ * A security group, with tests for whether its inbound (`admits`) and outbound (`reaches`) rules allow a connection. A
+ * rule for a specific address range is considered only if the caller passes the peer's addresses. At worst doctor then
+ * recommends a redundant rule, which does no harm.
  */
 export interface SecurityGroup {
   readonly id: string;
@@ -67,7 +69,8 @@ const readAll = async (
     readPrefixLists(parts, abortSignal),
   ]);
   const probers = placements[0]?.securityGroups ?? [];
-  // Only a security group that every member has opens the port for all of them.
+  // Keep only the security groups that all members share, because only a rule in one of those opens a port on every
+  // member.
   const [first = [], ...others] = [...instances.values()].map(({ SecurityGroups = [] }) =>
     SecurityGroups.flatMap(({ GroupId }) => GroupId ?? []),
   );
@@ -155,7 +158,7 @@ const allows = (
   );
 };
 
-/** @param inner an address, or a CIDR block that must lie inside as a whole */
+/** Whether the block `cidr` contains all of `inner`, which is an IPv4 address or another CIDR block. */
 export const contains = (cidr: string, inner: string): boolean => {
   const [first = '', prefix = ''] = cidr.split('/');
   const [address = '', innerPrefix = '32'] = inner.split('/');

@@ -13,14 +13,16 @@ import type { FleetParts } from '../../aws/sdk/clients.ts';
 export interface Need {
   readonly actions: readonly string[];
   readonly resources: readonly string[];
-  /** The only role that needs the actions. Absent: all acting roles do. */
+  /**
+   * The only IAM role that needs the actions. If absent, every role with which Quorate acts on the fleet needs them.
+   */
   readonly role?: string;
 }
 
 export interface Denial {
   readonly role: string;
   readonly action: string;
-  /** `omission`: no policy allows the action. */
+  /** What denies the action. `omission` means that no policy allows it. */
   readonly by: 'deny' | 'boundary' | 'organization' | 'omission';
   /** The policies with a matching Deny statement. */
   readonly policies: readonly string[];
@@ -32,10 +34,17 @@ interface Simulation {
   readonly roles: readonly string[];
 }
 
-/** IAM throttles at a few calls a second, and no tick waits for this. */
+/**
+ * Attempts per call to IAM, which throttles at a few calls a second. Many retries are acceptable here, because they
+ * delay no controller tick.
+ */
 const ATTEMPTS = 5;
 
-/** The simulator reads no tags, so the fleet's tag is assumed; other checks verify it. @throws CallFailed */
+/**
+ * Returns the needed actions that IAM's policy simulator denies. The simulator does not read resource tags, so it is
+ * told that every resource has the fleet's tag. Other doctor checks verify the tags.
+ * @throws CallFailed
+ */
 export const simulate = async (
   clients: FleetParts['clients'],
   { fleet, region, roles }: Simulation,

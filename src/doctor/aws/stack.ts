@@ -1,4 +1,7 @@
-/** The deployed stack's resources, as CloudFormation has them. Doctor takes its list from here, so a new resource needs no new check. */
+/**
+ * Reads the deployed stack's resources from CloudFormation. Doctor checks the resources in this list, so adding one to
+ * the stack needs no new check.
+ */
 import { CloudFormationClient, GetTemplateCommand, paginateListStackResources } from '@aws-sdk/client-cloudformation';
 import * as v from 'valibot';
 import { UnusableResponse } from '../../aws/inventory/group.ts';
@@ -16,9 +19,13 @@ export interface StackResource {
   readonly type: string;
   /** The physical id. */
   readonly name: string;
-  /** With each `Ref` resolved, and a pattern for the ARN of a role. What any other intrinsic function gives is unknown here, and `undefined`. */
+  /**
+   * The resource's properties in the template. Each `Ref` is replaced with the physical ID, and the ARN of a role with
+   * a regular expression that matches it. The result of any other intrinsic function is unknown, and is given as
+   * `undefined`.
+   */
   readonly properties: Properties;
-  /** The only fleet that needs the resource. Absent: all do. */
+  /** The only fleet that needs the resource. Absent if all fleets need it. */
   readonly fleet?: string;
 }
 

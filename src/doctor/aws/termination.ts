@@ -10,7 +10,7 @@ export const terminateDryRun = async (
   targets: readonly InstanceRef[],
   abortSignal: AbortSignal,
 ): Promise<Result> => {
-  // One instance is enough: the policy does not tell tagged instances apart.
+  // A dry run for one instance is enough, because the IAM policy treats all instances with the fleet's tag alike.
   const InstanceIds = targets.slice(0, 1).map(({ instanceId }) => instanceId);
   const command = new TerminateInstancesCommand({ DryRun: true, InstanceIds });
   const result = await mutate('ec2:TerminateInstances', abortSignal, async () => {
@@ -20,7 +20,10 @@ export const terminateDryRun = async (
   return doneIfAlready(result, 'DryRunOperation', /./, 'allowed');
 };
 
-/** The controller shares EC2's request rate with this, so large fleets are read in slices. */
+/**
+ * How many instances are checked for termination protection in parallel. The limit exists because doctor shares the
+ * account's EC2 request rate with the controller.
+ */
 const AT_ONCE = 10;
 
 /** The instances with termination protection. @throws CallFailed */

@@ -1,5 +1,6 @@
 /**
- * Fetches the output of kill commands in the background. The loop stops polling for it as soon as the member has left
+ * Fetches the output of SSM kill commands in the background. The output holds the evidence that the host gathered
+ * before the kill. The control loop may never see it, because it stops polling a command as soon as the member has left
  * the cluster.
  */
 
@@ -24,9 +25,15 @@ export interface EvidenceCollector {
   finish(): Promise<void>;
 }
 
-/** SSM gives up delivery after 30 s, and the script runs for 30 s at most. */
+/**
+ * How long after a kill command was sent its output is still awaited. SSM gives up delivering the command after 30 s,
+ * and the script then runs for 30 s at most.
+ */
 const OUTPUT_TIMEOUT_MS = 60_000;
-/** SSM reports a kill about 4 s after it was sent. The invocation has 20 s left when it stops watching. */
+/**
+ * How long `finish` waits for the output of pending kill commands. SSM reports the result about 4 s after a kill was
+ * sent, and the Lambda invocation still has 20 s left when it stops monitoring.
+ */
 const FINISH_MS = 6_000;
 const POLL_MS = 1_000;
 
@@ -92,7 +99,10 @@ export const createEvidenceCollector = (
   };
 };
 
-/** Kills that this tick sent, and recent ones in the state: the invocation that sent those may have ended before the host answered. */
+/**
+ * Returns the kill commands that this tick sent, and the recent ones that the state lists. The latter are included
+ * because the Lambda invocation that sent them may have ended before the host answered.
+ */
 const killsIn = ({ before, report }: TickRecord): readonly Omit<PendingKillCommand, 'waiting'>[] => {
   const outcomes = report.outcome?.kind === 'acted' ? report.outcome.outcomes : [];
   const inherited = evictionsOf(before).flatMap((eviction) => {

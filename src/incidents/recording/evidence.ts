@@ -17,7 +17,10 @@ export const HostEvidence = v.object({
   residentBytes: v.optional(Amount),
   swappedBytes: v.optional(Amount),
   uptimeMs: v.optional(Amount),
-  /** Committed memory, because the JVM applies the limit to that. PermGen before Java 8. */
+  /**
+   * Metaspace usage, or PermGen usage before Java 8. For Metaspace, `usedBytes` is the committed memory, because that
+   * is what the JVM compares with the limit.
+   */
   metaspace: v.optional(MemoryPoolUsage),
   oldGeneration: v.optional(MemoryPoolUsage),
   fullCollections: v.optional(Amount),
@@ -28,7 +31,10 @@ export const HostEvidence = v.object({
   threads: v.optional(Amount),
   /** Java-level deadlocks that the thread dump reports. Absent without a thread dump. */
   deadlocks: v.optional(Amount),
-  /** Partition threads, grouped by identical stack. */
+  /**
+   * The stacks of Hazelcast's partition threads, which run the operations on its data. Threads with an identical stack
+   * share one entry.
+   */
   stacks: v.array(v.object({ threads: Amount, state: v.string(), frames: v.array(v.string()) })),
 });
 export type HostEvidence = v.InferOutput<typeof HostEvidence>;

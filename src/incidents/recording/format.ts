@@ -1,8 +1,9 @@
 /**
- * The recording format: gzipped JSON lines. A segment starts with a header, and any concatenation of segments is a recording.
+ * The recording format: gzipped JSON lines. A recording is stored in pieces, called segments. Each segment starts with
+ * a header line, and any concatenation of segments is a valid recording.
  *
- * Readers ignore line types and fields that they do not know, and every name (condition, action, safety rule) is an open list.
- * `FORMAT_VERSION` changes only when an older reader would misread a line.
+ * Readers ignore line types and fields that they do not know, and accept unknown names of conditions, actions and
+ * safety rules. `FORMAT_VERSION` changes only when an older reader would misread a line.
  */
 import * as v from 'valibot';
 import { Incident } from '../../core/model/stored/history.ts';
@@ -14,7 +15,10 @@ export const FORMAT_VERSION = 1;
 /** Milliseconds since the epoch, within the range that `Date` can format. */
 const Time = v.pipe(v.number(), v.minValue(0), v.maxValue(8.64e15));
 const Count = v.pipe(v.number(), v.finite(), v.minValue(0));
-/** Input or output of the decision code, stored as it was. Replay interprets it. */
+/**
+ * An input or output of the decision code, stored unchanged. Reading only checks that it is an object; `quorate replay`
+ * interprets its contents.
+ */
 const Verbatim = v.custom<Readonly<Record<string, unknown>>>(
   (value) => typeof value === 'object' && value !== null && !Array.isArray(value),
 );
@@ -43,7 +47,7 @@ const RecordedMember = v.object({
   group: v.string(),
   condition: v.string(),
   because: v.string(),
-  /** The member fails probes, whether or not its tolerance has run out. */
+  /** The member is failing its probes, whether or not it has failed for longer than the policy tolerates. */
   isSuspect: v.boolean(),
 });
 
@@ -72,8 +76,8 @@ const RecordedOutcome = v.object({
 });
 
 /**
- * The conclusions of the version that made the recording. Reports show these, so that they never depend on the
- * installed decision code.
+ * What the controller concluded in a tick, at the time of recording. Reports show these stored conclusions, so a report
+ * is the same whichever version of the decision code is installed.
  */
 const RecordedVerdict = v.object({
   cluster: v.string(),
@@ -94,10 +98,16 @@ export type RecordedVerdict = v.InferOutput<typeof RecordedVerdict>;
 export const RecordedTick = v.object({
   type: v.literal('tick'),
   atMs: Time,
-  /** The time of the previous tick according to the state; 0 when there was none. Reveals ticks that were not recorded. */
+  /**
+   * The time of the previous tick according to the fleet's state, or 0 if there was none. If it is later than the
+   * previous recorded tick, some ticks ran but were not recorded.
+   */
   previousAtMs: Time,
   nextAtMs: Time,
-  /** Top-level state fields that the loop changed since the previous tick's `step`. Absent in the first tick of an invocation. */
+  /**
+   * The names of the top-level state fields that changed outside the decision function `step`, between the previous
+   * tick and this one. Absent in the first tick of a Lambda invocation.
+   */
   changed: v.optional(v.array(v.string())),
   state: Verbatim,
   observation: Verbatim,
@@ -120,14 +130,14 @@ export const EvidenceLine = v.object({
 export type EvidenceLine = v.InferOutput<typeof EvidenceLine>;
 
 /**
- * The period and incident of the report. `quorate report --format recording` and the lab write this line; the last one
- * wins.
+ * A line that names the period and the incident that a report covers. `quorate report --format recording` and the test
+ * lab write it. If a recording has several, the last one is used.
  */
 export const Scope = v.object({
   type: v.literal('scope'),
   fromMs: Time,
   toMs: Time,
-  /** The incident as the history has it, which may be newer than the last recorded tick. */
+  /** The incident as stored in the incident history. This copy may be newer than the one in the last recorded tick. */
   incident: v.optional(RecordedIncident),
   /** Where the recording comes from, when that is not a production fleet. */
   origin: v.optional(v.string()),
@@ -137,7 +147,10 @@ export const Scope = v.object({
 });
 export type Scope = v.InferOutput<typeof Scope>;
 
-/** Real user requests. Only the lab can measure them. */
+/**
+ * The results of actual user requests, per second. Only recordings from the test lab have this line, because Quorate
+ * cannot measure them in production.
+ */
 export const Requests = v.object({
   type: v.literal('requests'),
   seconds: v.array(v.object({ atMs: Time, total: Count, failed: Count })),
@@ -145,7 +158,10 @@ export const Requests = v.object({
 });
 export type Requests = v.InferOutput<typeof Requests>;
 
-/** The load balancer's counts from ticks after the period of a report, because CloudWatch is minutes late. */
+/**
+ * The load balancer's request counts per minute. They are taken from the ticks that follow a report's period, because
+ * CloudWatch delivers the counts minutes late.
+ */
 export const Counts = v.object({
   type: v.literal('counts'),
   minutes: v.array(v.object({ fromMs: Time, requests: Count, errors: Count, responseMs: v.nullable(Count) })),
@@ -157,7 +173,10 @@ export type RecordingLine = v.InferOutput<typeof RecordingLine>;
 
 export const textOf = (line: RecordingLine): string => `${JSON.stringify(line)}\n`;
 
-/** Safety rules that block something in a plan of any version: every listed object that names a rule. */
+/**
+ * Returns the safety blocks in a plan. To work with plans of any Quorate version, it searches every array field of the
+ * plan for objects that have the shape of a block.
+ */
 export const blocksIn = (plan: object): RecordedBlock[] =>
   Object.values(plan)
     .flatMap((field: unknown): readonly unknown[] => (Array.isArray(field) ? field : []))

@@ -10,7 +10,10 @@ export interface Gap {
 
 export type TickTimes = Pick<RecordedTick, 'atMs' | 'previousAtMs' | 'nextAtMs'>;
 
-/** A handover or a slow tick takes up to 5 s. The loop itself restarts its timers after 8 s without a tick. */
+/**
+ * A tick that starts more than this long after it was due marks a gap in monitoring. A slow tick, or a handover between
+ * two Lambda invocations, takes up to 5 s. The control loop itself restarts its timers after 8 s without a tick.
+ */
 export const LATE_MS = 8_000;
 
 export const gapBetween = (previous: TickTimes, next: TickTimes): Gap | null => {

@@ -15,9 +15,12 @@ export class RecordingRefused extends QuorateError {
   override readonly name = 'RecordingRefused';
 }
 
-/** Nearly three hours of an incident with 20 members, or half an hour with 50. */
+/**
+ * The size limit of an uncompressed recording. It is enough for nearly three hours of an incident with 20 members, or
+ * half an hour with 50.
+ */
 export const UNPACKED_MAX_BYTES = 1024 ** 3;
-/** A tick of 50 members has 0.5 MB. */
+/** The size limit of one line of a recording. For comparison, the line of one tick with 50 members takes 0.5 MB. */
 const LINE_MAX_BYTES = 16 * 1024 ** 2;
 
 /** Marks the place of lines that were cut off or corrupt. */
@@ -38,13 +41,14 @@ const Envelope = v.object({
 
 interface ReadRecordingOptions {
   readonly maxBytes?: number;
-  /** Leaves out what only a replay needs. */
+  /** Skips the members' lists of their peers, which only a replay needs. This makes reading faster. */
   readonly isForReport?: boolean;
 }
 
 /**
- * Every member lists every other one, in the observation and in the state. With 20 members these lists are most of a tick, and removing
- * them is faster than parsing them. The pattern cannot start inside a JSON string, where quotes are escaped.
+ * Matches a member's list of cluster members in a tick's JSON text. Every member lists every other one, in both the
+ * observation and the state, so with 20 members these lists are most of a tick. Removing them from the text is faster
+ * than parsing them. The pattern cannot match inside a JSON string, because quotes are escaped there.
  */
 const MEMBER_LISTS =
   /([{,]"(?:members|view|lastView)":)\[(?:(?:\{"address":"[\w.-]*","uuid":"[\w-]*"\}|"[\w.-]*"),?)+\]/g;
@@ -97,7 +101,9 @@ const entryOf = (text: string): RecordingEntry | null => {
   return parsed.success ? parsed.output : DAMAGE;
 };
 
-/** Yields `null` where the compressed data is corrupt, and ends there. */
+/**
+ * Yields the lines of a file or segment. If the compressed data is corrupt, it yields `null` at that point and stops.
+ */
 async function* linesOf(bytes: Uint8Array, count: (bytes: number) => void): AsyncGenerator<string | null> {
   const decoder = new StringDecoder('utf8');
   let rest = '';
@@ -126,6 +132,6 @@ const unpacked = (bytes: Uint8Array): AsyncIterable<Uint8Array> => {
   if (bytes[0] !== 0x1f || bytes[1] !== 0x8b) return input;
   // With `Z_SYNC_FLUSH` a truncated file yields what it holds; its last line then fails to parse.
   const gunzip = createGunzip({ finishFlush: constants.Z_SYNC_FLUSH, chunkSize: 256 * 1024 });
-  // The consumer of `gunzip` receives the error.
+  // The callback ignores errors, because the code that reads from `gunzip` receives them too.
   return pipeline(input, gunzip, () => undefined);
 };

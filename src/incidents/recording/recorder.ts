@@ -22,27 +22,43 @@ export interface RecorderParts {
   readonly fleet: string;
   readonly clock: Clock;
   readonly writer: SegmentWriter;
-  /** `lead-up`: healthy ticks are stored only if a suspect member or an incident follows them. */
+  /**
+   * Which ticks of a healthy fleet are stored. With `all`, every one is. With `lead-up`, only those shortly before a
+   * member becomes suspect or an incident begins.
+   */
   readonly calmTicks: 'all' | 'lead-up';
-  /** Absent: no host evidence is collected. */
+  /** Fetches a kill command's output, which holds the host's evidence. If absent, no evidence is collected. */
   readonly readOutput?: ReadOutput;
   readonly warn: (message: string) => void;
 }
 
-/** Longer than the minute of an invocation, so that a healthy fleet costs one write per invocation. */
+/**
+ * While the fleet is healthy, a segment is closed once it covers this much time. That is longer than the minute that a
+ * Lambda invocation runs, so each invocation writes only once.
+ */
 const HEALTHY_SEGMENT_MS = 75_000;
-/** The most recording time that a crash during an incident can lose. */
+/**
+ * While a member is suspect or an incident is ongoing, a segment is closed and stored once it covers this much time. A
+ * crash of the controller therefore loses at most this much of the recording.
+ */
 const INCIDENT_SEGMENT_MS = 15_000;
 /**
- * A healthy segment stays in memory this long: the minute of lead-up, and the longest tolerance before an incident
+ * In `lead-up` mode, a segment of healthy ticks stays in memory for this long, in case an incident follows. That covers
+ * the minute that a report shows before an incident, plus the longest time that a member may fail before an incident
  * opens.
  */
 const LEAD_UP_MS = 120_000;
-/** Buffered text is compressed at this size, so that a fleet of 50 (0.5 MB a tick) fits the watcher's memory. */
+/**
+ * Buffered text is compressed whenever it reaches this many characters, so that the ticks of a fleet of 50 (0.5 MB
+ * each) fit in the controller's memory.
+ */
 const COMPRESS_AT_CHARS = 1_000_000;
 /** The default level 6 takes about twice the CPU. */
 const GZIP_LEVEL = 3;
-/** The longest that an invocation waits for storage after it has released the lease. */
+/**
+ * How long `finish` waits for the remaining segments to be uploaded. The invocation has already released the fleet's
+ * lease by then.
+ */
 const FINISH_MS = 5_000;
 
 const compress = promisify(gzip);
@@ -60,7 +76,10 @@ interface OpenSegment {
   readonly fromMs: number;
   toMs: number;
   isTroubled: boolean;
-  /** The segment has a suspect member or is part of an incident, including the quiet minutes at the incident's end. */
+  /**
+   * The segment is stored even in `lead-up` mode, because it has a suspect member or is part of an incident. The
+   * minutes for which an incident stays open after recovery count as part of it.
+   */
   isWanted: boolean;
   text: string;
   readonly parts: Promise<Uint8Array>[];
@@ -106,7 +125,10 @@ const uniqueId = (): string => randomUUID().slice(0, 8);
 const isTroubled = ({ verdict: { incident, members } }: RecordedTick): boolean =>
   incident?.quietSinceMs === null || members.some(({ isSuspect }) => isSuspect);
 
-/** A notification or a recovery ends the segment, so that a report written right afterwards is complete. */
+/**
+ * Whether the tick sent a notification or saw the fleet recover. Such a tick closes and stores the segment, so that a
+ * report written right afterwards is complete.
+ */
 const isMilestone = ({ atMs, verdict: { incident, notification } }: RecordedTick): boolean =>
   notification !== undefined || incident?.quietSinceMs === atMs;
 

@@ -25,7 +25,10 @@ export interface Difference {
   readonly replayed: TickDecision;
   /** The recorded tick in one sentence. */
   readonly situation: string;
-  /** When the recording took the first replayed action later on; `null` when it never did, or the replay takes no action. */
+  /**
+   * The time of a later recorded tick that took the action which the replay takes first at this tick. `null` if no
+   * later tick did, or if the replay takes no action here.
+   */
   readonly recordedLaterAtMs: number | null;
 }
 
@@ -34,16 +37,22 @@ export interface Replay {
   /** The version of Quorate that made the recording. */
   readonly recordedBy: string | null;
   readonly ticks: number;
-  /** Ticks before the first difference that gave the recorded decision. */
+  /** The number of ticks, up to the first difference, in which the replay made the same decision as the recording. */
   readonly identical: number;
-  /** Ticks before the first difference whose input the installed version cannot read. */
+  /**
+   * The number of ticks, up to the first difference, that were skipped because the installed version cannot parse their
+   * input.
+   */
   readonly unreadable: number;
   /** Places where ticks are missing or damaged. The replay resumes from the recorded state after each. */
   readonly gaps: number;
   readonly difference: Difference | null;
 }
 
-/** The same schemas as for a stored row, so fields that an older version did not write get their defaults. */
+/**
+ * The schema of a recorded fleet state. It reuses the schemas of the state table's row, so fields that an older version
+ * did not write get their defaults.
+ */
 const RecordedState = v.looseObject({
   ...StoredFleetState.entries,
   sides: v.object({ blue: GroupState, green: GroupState }),
@@ -85,8 +94,9 @@ export const replay = async (entries: AsyncIterable<RecordingEntry>, profile?: P
 };
 
 /**
- * Only `fast` adds a remediation. Otherwise early deregistration would hide the effect of the tolerances in a recording
- * made without it.
+ * Applies a profile to the recorded policy. Only the profile `fast` turns on remediations that were off in the
+ * recording. If the others turned on early deregistration, that would be the first difference, and would hide the
+ * effect of their tolerances.
  */
 const withProfile = (recorded: Policy, profile: ProfileName): Policy => {
   if (profile === 'fast') return { ...recorded, ...PROFILES.balanced, ...FAST };
@@ -109,9 +119,9 @@ const stepOver = (policy: Policy, tick: RecordedTick, replayedState: State | nul
 };
 
 /**
- * The replay keeps its own state from tick to tick, so that timers run under the tried policy and a newer version keeps
- * the fields that it added. Only what the loop changed between two ticks (results of actions, notifications) comes from
- * the recording.
+ * Returns the state with which the replay starts a tick. The replay carries its own state forward, so that timers run
+ * under the policy being tried, and fields that a newer version added are kept. Only the fields that the control loop
+ * changed between two ticks (results of actions, notifications) are taken from the recording.
  */
 const stateBefore = (tick: RecordedTick, replayedState: State | null): State => {
   const { state, changed } = withEvictions(tick);
@@ -125,7 +135,10 @@ const stateBefore = (tick: RecordedTick, replayedState: State | null): State => 
 
 const SplitEvictions = v.object({ inFlight: v.nullable(Eviction), finishing: v.array(Eviction) });
 
-/** Older recordings have the evictions in two fields, as the stored row does. */
+/**
+ * Converts a tick of an older recording, whose state has its evictions in the two fields `inFlight` and `finishing` (as
+ * the state table's row does), to the single list `evictions`.
+ */
 const withEvictions = (tick: RecordedTick): RecordedTick => {
   if ('evictions' in tick.state) return tick;
   const evictions = evictionsFrom(v.parse(SplitEvictions, tick.state));
@@ -154,7 +167,10 @@ const decisionOf = (plan: object): TickDecision => ({
   blocks: blocksIn(plan),
 });
 
-/** Wording, the time of the next tick, and action fields that only one of the two versions knows are not part of a decision. */
+/**
+ * Whether two plans have the same actions and the same safety blocks. The comparison ignores wording, the time of the
+ * next tick, and action fields that only the recording's version or only the installed version knows.
+ */
 const isSameDecision = (recorded: object, replayed: object): boolean => {
   const rulesOf = (plan: object): ReadonlySet<string> =>
     new Set(blocksIn(plan).map(({ rail, instanceId }) => `${rail} ${instanceId}`));

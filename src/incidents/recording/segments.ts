@@ -20,7 +20,10 @@ export interface Period {
 }
 
 export const DAY_MS = 86_400_000;
-/** Recordings expire when their incident leaves the history. The bucket's lifecycle rule in infra/stack/state.yml repeats this number. */
+/**
+ * How long recordings are kept, which is as long as incidents stay in the history. The bucket's lifecycle rule in
+ * infra/stack/state.yml repeats this number.
+ */
 export const RETENTION_DAYS = 90;
 
 export const dayFolder = (fleet: string, atMs: number): string =>
@@ -35,9 +38,15 @@ const periodOf = (name: string): Period | null => {
   return from === undefined ? null : { fromMs: Number(from), toMs: Number(to) };
 };
 
-/** The maximum length of a segment, and so the earliest that an overlapping segment can start before a period. */
+/**
+ * The longest time that one segment can cover. A search for a period's segments starts this much earlier, to find a
+ * segment that began before the period and reaches into it.
+ */
 const SEGMENT_MAX_MS = 600_000;
-/** Downloads that run ahead of the reader. An incident has a few dozen segments of some KB, so latency dominates. */
+/**
+ * How many segments are downloaded in parallel. An incident has a few dozen segments of some KB each, so the time goes
+ * into latency, not transfer.
+ */
 const READ_AHEAD = 8;
 
 /** The segments that overlap a period, oldest first. @throws StoreUnavailable */

@@ -6,7 +6,10 @@ import { oppositeGroup } from '../../core/model/observed/identity.ts';
 import { activeGroupState, type State } from '../../core/model/state.ts';
 import type { RecordedTick, RecordedVerdict } from './format.ts';
 
-/** @param previous what `step` returned in the previous tick of this invocation */
+/**
+ * @param previous the state that the decision function `step` returned in the previous tick, or `null` in the first
+ * tick of an invocation
+ */
 export const tickLine = (tick: TickRecord, previous: State | null): RecordedTick => {
   const { before, observation, decision, report } = tick;
   const { outcome } = report;

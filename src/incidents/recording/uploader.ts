@@ -3,7 +3,10 @@ import type { SegmentWriter } from './segments.ts';
 
 export interface RecordingSegment {
   readonly name: string;
-  /** Gzip members, which may still be compressing. */
+  /**
+   * The segment's contents as gzip chunks, which are concatenated for storage. They are promises because compression
+   * may still be running.
+   */
   readonly parts: readonly Promise<Uint8Array>[];
 }
 
@@ -14,7 +17,10 @@ export interface Uploader {
   idle(): Promise<void>;
 }
 
-/** About three minutes of an incident. Older segments are dropped, and reports show them as a gap. */
+/**
+ * The most segments that may wait for upload, which is about three minutes of an incident. Beyond that the oldest are
+ * dropped, and reports show a gap in their place.
+ */
 const BACKLOG_MAX = 24;
 
 export const createUploader = (writer: SegmentWriter, onError: (error: unknown) => void): Uploader => {

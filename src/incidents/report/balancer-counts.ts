@@ -17,7 +17,10 @@ export const countsIn = (entry: RecordingEntry): Minutes => {
   return v.is(CountsReading, read) ? read.value : [];
 };
 
-/** The minutes that overlap a period, oldest first. Each minute is read several times, and the last reading counts. */
+/**
+ * Returns the per-minute request counts that overlap a period, oldest first. The controller fetches each minute from
+ * CloudWatch several times, and the last value is used.
+ */
 export const countsWithin = (read: Minutes, period: Period): Minutes =>
   [...new Map(read.map((minute) => [minute.fromMs, minute])).values()]
     .filter(({ fromMs }) => fromMs + MINUTE_MS > period.fromMs && fromMs < period.toMs)

@@ -15,13 +15,20 @@ interface MemberFailureFacts {
   readonly missing: string;
 }
 
-/** The thresholds of infra/host/counters.sh: a JVM whose committed Metaspace or old generation is this full collects all the time. */
+/**
+ * The fraction of its limit from which committed Metaspace or the old generation counts as exhausted. A JVM that is
+ * this full runs garbage collections all the time. infra/host/counters.sh uses the same threshold.
+ */
 const EXHAUSTED = 0.9;
-/** Metrics report used Metaspace, and fragmentation exhausts it at about 83 % (diagnosis/forecast/memory.ts). */
+/**
+ * The percentage from which a pool counts as exhausted in a member's metrics. It is lower for Metaspace, because
+ * metrics report used memory, and fragmentation makes Metaspace run out at about 83 % used
+ * (diagnosis/forecast/memory.ts).
+ */
 const METRIC_EXHAUSTED = { metaspace: 80, heap: 90 } as const;
 /**
- * A memory reading older than this at the time of the failure is no evidence of its cause. Metrics are read once a
- * minute.
+ * Memory metrics count as evidence of a failure's cause only if they were read within this time of the start of the
+ * failure. Metrics are read once a minute.
  */
 const READING_AGE_MS = 70_000;
 
@@ -50,7 +57,10 @@ export const causesOf = (timeline: Timeline): readonly Cause[] => {
     .toSorted((a, b) => Number(a.kind === 'unknown') - Number(b.kind === 'unknown'));
 };
 
-/** The most direct evidence comes first: a stopped process explains every other symptom. */
+/**
+ * Returns the first cause that fits the facts. The causes with the most direct evidence are tried first: a stopped
+ * process, for example, explains every other symptom.
+ */
 const findingOf = (facts: MemberFailureFacts): CauseFinding =>
   rehearsal(facts) ??
   stoppedProcess(facts) ??
@@ -94,7 +104,10 @@ const memoryEvidence = (pool: string, host: HostEvidence): readonly string[] => 
   ];
 };
 
-/** A pool can be nearly full in a healthy JVM, so the JVM must also have been collecting because of it. */
+/**
+ * Names Metaspace as the cause only if it is nearly full and has also been triggering full garbage collections. Being
+ * nearly full is not enough, because that also happens in a healthy JVM.
+ */
 const exhaustedMetaspace = ({ host }: MemberFailureFacts): CauseFinding | null => {
   if (host === null || !isExhausted(host.metaspace)) return null;
   if (!/Metadata|Permanent|Last ditch/.test(host.lastCollectionCause ?? '')) return null;
@@ -103,10 +116,16 @@ const exhaustedMetaspace = ({ host }: MemberFailureFacts): CauseFinding | null =
   return { kind: 'metaspace', title: 'The JVM ran out of Metaspace', evidence };
 };
 
-/** A JVM with the serial or parallel collector runs up to four full collections while its Metaspace grows at startup. */
+/**
+ * The fewest full garbage collections that count as evidence of exhausted memory. A healthy JVM with the serial or
+ * parallel collector runs up to four while its Metaspace grows at startup.
+ */
 const COLLECTIONS_MIN = 5;
 
-/** A full old generation is normal just before a collection, so repeated full collections must have failed to empty it. */
+/**
+ * Names the heap as the cause only if the old generation is still nearly full after repeated full garbage collections.
+ * Being full is not enough, because that is normal just before a collection.
+ */
 const exhaustedHeap = ({ host }: MemberFailureFacts): CauseFinding | null => {
   if (host === null || !isExhausted(host.oldGeneration)) return null;
   if ((host.fullCollections ?? 0) < COLLECTIONS_MIN) return null;
@@ -114,7 +133,7 @@ const exhaustedHeap = ({ host }: MemberFailureFacts): CauseFinding | null => {
   return { kind: 'heap', title: 'The JVM ran out of heap', evidence };
 };
 
-/** A partition thread without work waits for its queue. */
+/** Matches the stack frame of an idle Hazelcast partition thread, which is waiting for work on its queue. */
 const IDLE_FRAME = /^com\.hazelcast\..*(Queue\w*\.take|ClusterService\.run)\b/;
 const JDK_FRAME = /^(java|javax|jdk|sun|com\.sun)\./;
 
@@ -125,8 +144,8 @@ const ownFrame = (frames: readonly string[]): string | undefined =>
 export const isIdle = (frames: readonly string[]): boolean => IDLE_FRAME.test(ownFrame(frames) ?? '');
 
 /**
- * One dump cannot distinguish a busy thread from a stuck one, so the canary must have found the member stuck, or the
- * JVM a deadlock.
+ * Names stuck partition threads as the cause only if the canary probe found the member stuck, or the JVM reported a
+ * deadlock. A single thread dump is not enough, because a busy thread looks the same in it as a stuck one.
  */
 const stuckThreads = ({ host, affected, member, missing }: MemberFailureFacts): CauseFinding | null => {
   const wasStuck = [affected, ...(member?.statuses ?? [])].some((s) => s.condition === 'Stuck');
@@ -176,7 +195,10 @@ const operatorRequest = ({ affected: { askedBy, condition } }: MemberFailureFact
 const lastReading = ({ member, affected: { sinceMs } }: MemberFailureFacts): MemoryUse | undefined =>
   member?.memory.findLast(({ fromMs, toMs }) => fromMs <= sinceMs + READING_AGE_MS && toMs >= sinceMs - READING_AGE_MS);
 
-/** Without host evidence (shadow mode, a blocked eviction) metrics are the only measurement of the member's memory. */
+/**
+ * Names a nearly full memory pool as the cause, based on the member's metrics alone. This applies only without evidence
+ * from the host, which is gathered during a kill and so is missing in shadow mode or when the eviction was blocked.
+ */
 const fullByMetrics = (facts: MemberFailureFacts): CauseFinding | null => {
   const { host, missing } = facts;
   const reading = lastReading(facts);

@@ -5,10 +5,13 @@ import type { RecordedBlock, RecordedTick, RecordedVerdict } from '../recording/
 import type { TimelineEvent } from './model.ts';
 import { sentence } from './units.ts';
 
-/** A kill that the host decides on. Only the host's confirmation is a `kill`. */
+/**
+ * The event name for a request that the host kill the member only if it stays unresponsive. A `kill` event follows only
+ * once the host confirms that it killed the member.
+ */
 export const KILL_IF_SILENT = 'killIfSilent';
 
-/** Kinds that are missing here are shown by their name. */
+/** The display text of each kind of action. A kind that is missing here is shown by its name. */
 const ACTIONS = new Map([
   ['deregister', 'Deregister from the load balancer'],
   ['register', 'Register with the load balancer'],
@@ -70,7 +73,10 @@ export const eventsOf = (tick: RecordedTick, previous: RecordedVerdict | null): 
   return [...events, ...witnessEvents(tick), ...outcomeEvents(tick)];
 };
 
-/** An action that lost the lease at a handover is repeated by the next tick, so it explains no delay. */
+/**
+ * Whether an event says that a safety rule blocked an action. An action that was cancelled because another invocation
+ * took over the lease is excluded: the next tick repeats it, so it does not explain a delay.
+ */
 export const isRuleBlock = ({ type, name }: TimelineEvent): boolean => type === 'block' && name !== 'lease';
 
 const isSameBlock = (a: RecordedBlock, b: RecordedBlock): boolean => a.rail === b.rail && a.instanceId === b.instanceId;
@@ -83,7 +89,10 @@ const blockEvent = (atMs: number, { rail, instanceId, reason }: RecordedBlock): 
   text: sentence(`Blocked by ${describeBlock({ rail, reason })}`),
 });
 
-/** A member that fails probes within its tolerance is still `Healthy` to the controller. Reports call it suspect. */
+/**
+ * The condition that a report shows for a member. The controller calls a member `Healthy` until it has failed probes
+ * for longer than the policy tolerates. Reports call it `Suspect` during that time.
+ */
 export const labelOf = (status: { condition: string; isSuspect: boolean }): string =>
   status.isSuspect && status.condition === 'Healthy' ? 'Suspect' : status.condition;
 
@@ -100,11 +109,15 @@ const memberEvents = ({ atMs, verdict }: RecordedTick, previous: RecordedVerdict
   });
 };
 
-/** When more members change in the same way in one tick, they share an event. Their lanes still show each. */
+/**
+ * If more than this many members change to the same condition in one tick, they share one event. The timeline chart
+ * still shows each member in its own row.
+ */
 const SEPARATE_EVENTS_MAX = 3;
 
 const outcomeEvents = ({ atMs, plan, outcome }: RecordedTick): readonly TimelineEvent[] => {
-  // A tick that loses the lease at a handover has an outcome too, although it had planned nothing.
+  // Ticks that planned no action are skipped. Such a tick can still have an outcome, if another invocation took over
+  // the lease during it.
   if (outcome === null || plan['kind'] !== 'act') return [];
   if (outcome.outcomes === undefined) {
     const { rail = 'final check', reason = outcome.kind } = outcome;
@@ -134,7 +147,7 @@ const WitnessedKillResult = v.object({
   detail: v.string(),
 });
 
-/** The host's response to a conditional kill, which the host decides on. */
+/** Returns the event for the host's answer to a kill-if-silent request: whether or not the host killed the member. */
 const witnessEvents = ({ atMs, state, observation }: RecordedTick): readonly TimelineEvent[] => {
   const request = state['witnessedKill'];
   if (!v.is(WitnessedKillRequest, request)) return [];

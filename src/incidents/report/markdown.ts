@@ -1,4 +1,7 @@
-/** A post-mortem draft in Markdown. Everything from a recording passes `text` or `code`, so it cannot become markup or a link. */
+/**
+ * Renders a post-mortem draft in Markdown. All text from a recording is escaped by the function `text` or `code`, so
+ * that it cannot become markup or a link.
+ */
 import { printable } from '../../text/printable.ts';
 import { hostFacts, stackTitle } from './host-facts.ts';
 import type { Cause, IncidentReport } from './model.ts';
@@ -9,7 +12,10 @@ const text = (value: string): string =>
     .trim()
     .replace(/[\\`*_[\]<>|~&#@$]|:(?=\/\/)|(?<=www)\.|^[-+=]|(?<=^\d+)[.)](?= )/gi, '\\$&');
 
-/** An indented block has no closing delimiter that its content could forge. */
+/**
+ * Renders an indented code block. A fenced block is not used, because its content could close the fence and inject
+ * Markdown.
+ */
 const code = (lines: readonly string[]): string => lines.map((line) => `    ${printable(line)}`).join('\n');
 
 const list = (items: readonly string[], bullet = '-'): string =>

@@ -103,7 +103,10 @@ export interface Figure {
 
 export interface IncidentSummary {
   readonly title: string;
-  /** `mitigated`: every unhealthy member is out and the cluster has quorum, but it is not complete yet. */
+  /**
+   * `mitigated` means that every unhealthy member has been removed or has recovered, and the cluster has quorum, but it
+   * is not back at full strength yet.
+   */
   readonly status: 'recovered' | 'mitigated' | 'unresolved' | 'no incident';
   readonly startedAtMs: number;
   /** `null` when the recording ends before the fleet has recovered. */

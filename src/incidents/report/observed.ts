@@ -14,7 +14,8 @@ interface RecordedProbeResponse {
 }
 
 /**
- * Validates in place, because a schema would copy each response, and ten minutes of 20 members have 150,000 of them.
+ * Checks a list of probe responses without a Valibot schema. A schema would copy each response, and ten minutes of
+ * recording with 20 members hold 150,000 of them.
  */
 const isResponseList = (value: unknown): boolean =>
   Array.isArray(value) &&
@@ -115,8 +116,9 @@ const viewOf = (round: v.InferOutput<typeof RecordedRound>, instanceId: string):
 };
 
 /**
- * Drops what differs in every healthy response, so that equal ticks merge: a short latency, and the partition that the
- * canary read.
+ * Removes the parts of a healthy probe response that change on every tick: a latency under 100 ms, and the number of
+ * the data partition that the canary probe read. Consecutive ticks then have equal text, and merge into one timeline
+ * entry.
  */
 const withoutVolatileDetails = (answer: string): string =>
   answer.replace(/ in \d{1,2} ms$/, '').replace(/^partition \d+$/, 'answers');

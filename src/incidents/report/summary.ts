@@ -66,7 +66,10 @@ const CLUSTER_FAILURES = new Map([
   ['Split', 'The cluster split'],
 ]);
 
-/** The failure of the cluster that lasted longest. The history keeps the worst one, which may have lasted a single tick. */
+/**
+ * Returns the cluster failure (`Down`, `QuorumLost` or `Split`) that was seen in the most ticks. The condition stored
+ * with the incident is only the fallback, because it is the worst one, which may have lasted a single tick.
+ */
 const clusterFailureOf = ({ moments }: Timeline, incident: Incident): string | undefined => {
   const failing = moments.filter(({ cluster }) => CLUSTER_FAILURES.has(cluster));
   const [longest] = [...Map.groupBy(failing, ({ cluster }) => cluster)].toSorted(([, a], [, b]) => b.length - a.length);
@@ -119,7 +122,8 @@ const happenedIn = (timeline: Timeline, incident: Incident): readonly string[] =
   const during = events.filter(({ atMs }) => atMs >= sinceMs);
   const failure = clusterFailureOf(timeline, incident);
   const groups = Map.groupBy(members, ({ condition, fate, restart }) => `${condition} ${fate} ${restart}`);
-  // A failover starts because evictions are blocked, so those blocks explain nothing more.
+  // Blocks by safety rules are not mentioned if there was a failover. A failover starts because evictions are blocked,
+  // so the blocks would add nothing.
   const blocks = failover === undefined ? during.filter(isRuleBlock) : [];
   const firstOfEachRule = [...Map.groupBy(blocks, ({ name }) => name).values()].flatMap((each) => each.slice(0, 1));
   const clusterSentence =
@@ -163,7 +167,8 @@ const memberSentence = (group: readonly Affected[], events: readonly TimelineEve
   const who = names(group.map(({ instanceId }) => instanceId));
   const fate = outcomeTexts.get(first.fate) ?? 'Still unhealthy when the recording ends.';
   const condition = conditionOf(first);
-  // The history dates a member's failure from its first failed probe. Its condition changes only when the tolerance ends.
+  // Finds the event in which the member's condition changed. That is later than `sinceMs`, the time of its first failed
+  // probe, because the condition changes only once the member has failed for longer than the policy tolerates.
   const change = events.find(
     ({ type, name, instanceId, atMs }) =>
       type === 'member' &&
@@ -206,10 +211,16 @@ const requestTotals = ({ requests }: Timeline): { total: number; failed: number 
     failed: 0,
   }) ?? null;
 
-/** Below this, a single slow tick explains the time (the same threshold as in `quorate history`). */
+/**
+ * If requests were affected for less than this time, the report says that they were not affected, because a single slow
+ * tick can account for so short a time. `quorate history` uses the same threshold.
+ */
 const USER_IMPACT_MIN_MS = 500;
 
-/** The start of an incident is the first failed probe, and requests may have failed before that. */
+/**
+ * Returns a clause with the time of the first failed request, if that was before the incident's start. This can happen
+ * because an incident starts only with the first failed probe.
+ */
 const earlyFailures = ({ requests, incident }: Timeline): string => {
   const first = requests?.seconds.find(({ failed }) => failed > 0);
   return incident === null || first === undefined || first.atMs + 1_000 > incident.sinceMs
@@ -232,7 +243,8 @@ const impactOf = (timeline: Timeline): readonly string[] => {
     const { failingChecks, members } = worst;
     lines.push(`Application checks failed on up to ${failingChecks} of ${members} members.`);
   }
-  // The controller's own description of a loss already includes the copied sessions.
+  // The number of copied sessions is omitted if the incident has a `loss` record, because the description of that loss
+  // already includes it.
   if (replication !== null && incident?.loss === undefined) {
     const { moved, unreachable } = replication;
     const unread = unreachable > 0 ? `; ${count(unreachable)} could not be read` : '';

@@ -48,7 +48,8 @@ export const timelineOf = async (entries: AsyncIterable<RecordingEntry>): Promis
     if (entry.type === 'evidence' && !evidence.get(entry.commandId)?.evidence) {
       evidence.set(entry.commandId, entry);
     }
-    // Two watchers overlap only while the state store is down; the first one's ticks count.
+    // A tick that is not later than the previous one is skipped. Ticks overlap only if two controllers ran at once,
+    // which happens only while the state store is down. The first controller's ticks are then kept.
     if (entry.type === 'tick' && entry.atMs > (waiting?.atMs ?? -1)) {
       if (waiting !== null) addTick(draft, waiting, entry);
       waiting = entry;
@@ -120,7 +121,8 @@ const addTick = (draft: TimelineDraft, tick: RecordedTick, next: RecordedTick | 
     failoverPhase,
   });
   draft.events.push(...eventsOf(tick, draft.last?.verdict ?? null));
-  // Outside a failover, the replication report in the table belongs to an earlier failover.
+  // Session replication progress is taken only from ticks during a failover. At other times, the progress in the state
+  // table is left over from an earlier failover.
   if (failoverPhase !== null) draft.replication = observed.replication ?? draft.replication;
   const { incident } = verdict;
   if (incident && incident.sinceMs === (draft.incident ?? incident).sinceMs) {
@@ -162,8 +164,8 @@ const edgeGaps = (moments: readonly Moment[], { fromMs, toMs }: Period): readonl
 };
 
 /**
- * An incident stays open for five quiet minutes, in case a member fails again. For users it ends when that period
- * starts.
+ * Returns when the incident ended for users, or `null` if it is ongoing. After recovery an incident stays open for five
+ * more minutes, in case a member fails again. Those minutes are not counted.
  */
 export const endOf = ({ endedMs, quietSinceMs }: Incident): number | null => endedMs ?? quietSinceMs;
 

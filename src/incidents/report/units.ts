@@ -14,7 +14,7 @@ export const duration = (ms: number): string => {
 export const offset = (atMs: number, zeroMs: number): string =>
   `${atMs < zeroMs - 50 ? '-' : '+'}${duration(Math.abs(atMs - zeroMs))}`;
 
-/** `2026-11-23T20:00:05Z`: also the name of the incident that started then. */
+/** Formats a time as `2026-11-23T20:00:05Z`. An incident is identified by its start time in this format. */
 export const isoSecond = (atMs: number): string => new Date(atMs).toISOString().replace(/\.\d+Z$/, 'Z');
 
 export const clockTime = (atMs: number): string => isoSecond(atMs).slice(-9, -1);
@@ -25,13 +25,16 @@ export const count = (value: number): string => value.toLocaleString('en-US');
 
 export const plural = (value: number, noun: string): string => `${count(value)} ${noun}${value === 1 ? '' : 's'}`;
 
-/** The JVM's flags mean 1024 * 1024 bytes by `m`. Rounding down never shows a pool as fuller than it is. */
+/**
+ * Formats bytes as megabytes of 1024 * 1024 bytes, the unit of JVM flags such as `-Xmx512m`. It rounds down, so that a
+ * memory pool never looks fuller than it is.
+ */
 export const megabytes = (bytes: number): string => count(Math.floor(bytes / 1024 ** 2));
 
 export const poolUse = ({ usedBytes, maxBytes }: MemoryPoolUsage): string =>
   maxBytes === null ? `${megabytes(usedBytes)} MB, no limit` : `${megabytes(usedBytes)} of ${megabytes(maxBytes)} MB`;
 
-/** Up to three names, or their number. */
+/** Lists up to three instance ids. For more, it returns their number instead, as in `5 members`. */
 export const names = (instanceIds: readonly string[]): string =>
   instanceIds.length > 3 ? `${instanceIds.length} members` : instanceIds.join(', ');
 

@@ -39,7 +39,7 @@ export interface ClientSettings {
   readonly map: string;
 }
 
-/** The result of a read that was sent. */
+/** The outcome of a canary read: a map read that is sent to one data partition. */
 export type ReadOutcome =
   /** The member replied with a value, or with any error other than out of memory. */
   | { readonly outcome: 'replied'; readonly tookMs: number }
@@ -50,7 +50,7 @@ export type ReadOutcome =
 /** A member's response to the cluster state request. */
 export type StateReply =
   | { readonly says: 'state'; readonly clusterState: string }
-  /** An error is still a response: the member withholds the state, has not started yet, or is out of memory. */
+  /** The member responded with an error: it refuses to tell the state, has not started yet, or is out of memory. */
   | { readonly says: 'error'; readonly error: string }
   | { readonly says: 'lost' };
 
@@ -72,17 +72,20 @@ export interface MemberConnection {
   /** How long the pending state request has been unanswered. */
   readonly silentMs: () => number;
   /**
-   * The latest member list, oldest member first. The list is pushed, so it counts only with a response on the same
-   * connection.
+   * The latest member list, oldest member first. The member pushes the list, so it may be stale. Use it only if the
+   * member has just answered a request on this connection.
    */
   readonly members: () => Promise<readonly ListedMember[]>;
   /** The member's latest metrics. Never rejects. */
   readonly measured: () => Promise<MigrationMetrics | null>;
   /** The partitions that the member at this address owns, in ascending order, as far as this member knows. */
   readonly partitionsOf: (owner: Address) => Promise<readonly number[]>;
-  /** Never rejects. Stays pending until the member responds or the connection closes. */
+  /**
+   * Sends a canary read to the data partition. Never rejects, and stays pending until the member responds or the
+   * connection closes.
+   */
   readonly read: (partition: number) => Promise<ReadOutcome>;
-  /** Like `read`, for any map. */
+  /** Sends the same request as `read` for the given map, and returns whether the cluster served it. */
   readonly serviceOf: (map: string, partition: number) => Promise<Service>;
   readonly layout: () => ClusterLayout;
   /** The maps that exist on the member. Never rejects. */
@@ -97,14 +100,19 @@ export const isOpenConnection = (opened: MemberConnection | ConnectFailure): ope
   'read' in opened;
 
 /**
- * A shorter wait does not count as a timeout, because connecting may use up most of a round. A healthy member replies
- * within 10 ms (measured).
+ * How long a read must stay unanswered before it is reported as timed out. The end of the probe round is not enough,
+ * because connecting may use up most of a round and leave the read almost no time. A healthy member replies within 10
+ * ms (measured).
  */
 export const PATIENCE_MS = 300;
-/** A member responds within 100 ms (measured). A hung member accepts the connection and never responds. */
+/**
+ * How long to wait for a new connection to be authenticated. A healthy member responds within 100 ms (measured). A hung
+ * member accepts the connection and never responds.
+ */
 const CONNECT_MS = 3_000;
 /**
- * The member list and partition table arrive within 100 ms of connecting (measured). An unused cluster has no table.
+ * How long to wait for the member to push its member list or partition table. Both arrive within 100 ms of connecting
+ * (measured), but a cluster that has never been used has no partition table to push.
  */
 const PUSH_WAIT_MS = 300;
 

@@ -5,7 +5,10 @@
 
 /** A frame header holds the frame's length, including the header, and its flags. */
 const HEAD_BYTES = 6;
-/** The longest member list that is read, 1,000 members, takes 300 KB in 30,000 frames. */
+/**
+ * The size limits for one message. They leave room for the longest member list that Quorate accepts: 1,000 members take
+ * 300 KB in 30,000 frames.
+ */
 const MESSAGE_BYTES_MAX = 4 * 1024 * 1024;
 const FRAMES_MAX = 100_000;
 

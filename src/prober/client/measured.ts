@@ -14,9 +14,15 @@ export interface MigrationMetrics {
 
 /** Members measure every 5 s by default. */
 const MEASURED_EVERY_MS = 5_000;
-/** A response that took this long waited for a new measurement. A faster response may hold a stored measurement. */
+/**
+ * If a response takes at least this long, the member waited for its next measurement, so the metrics are fresh. A
+ * faster response may hold a measurement that the member took earlier.
+ */
 const WAITED_FROM_MS = 1_000;
-/** A member with metrics off logs a stack trace at level SEVERE for each request (measured on 4.2 and 5.7). */
+/**
+ * After an error response, no metrics are requested for this long. A member with metrics switched off logs a stack
+ * trace at level SEVERE for each request (measured on 4.2 and 5.7).
+ */
 const PAUSE_AFTER_ERROR_MS = 600_000;
 
 interface MetricsResponse {
@@ -41,7 +47,8 @@ export const createMetricsReader = (
     const answeredAtMs = requestedAtMs + stop();
     const metrics = response && metricsIn(response);
     const hasWaited = next > 0n && answeredAtMs - requestedAtMs >= WAITED_FROM_MS;
-    // A member responds only with a measurement that is newer than its previous response.
+    // A stored measurement is at most one measuring interval old. It was also taken after the previous response,
+    // because a member never returns the same measurement twice.
     const storedSinceMs = Math.max(requestedAtMs - MEASURED_EVERY_MS, last?.answeredAtMs ?? -Infinity);
     if (metrics !== null) next = metrics.next;
     last = {
@@ -55,7 +62,8 @@ export const createMetricsReader = (
     const sinceAnswerMs = performance.now() - (last?.answeredAtMs ?? -Infinity);
     if (last?.isError !== true || sinceAnswerMs >= PAUSE_AFTER_ERROR_MS) {
       const renewal = renewed.ask();
-      // After a gap in the requests the member has a newer measurement, and responds at once.
+      // Normally the last result is returned while the new request runs in the background. After a gap in the requests,
+      // the member already has a newer measurement and responds at once, so the response is awaited.
       if (sinceAnswerMs > 2 * MEASURED_EVERY_MS) await renewal;
     }
     if (last === null) return null;

@@ -108,8 +108,9 @@ const STRING = -11;
 const KEY = Buffer.from('quorate-canary');
 
 /**
- * `Map.IsLocked` for a key that no application stores, served by the thread of that partition. It touches no MapStore, whereas `Map.Get`
- * loads the key on each call and `Map.GetEntryView` starts the map's initial load (measured on 4.2, 5.0 and 5.7).
+ * Builds the canary read: `Map.IsLocked` for a key that no application stores, which the thread of the given data
+ * partition serves. This operation is used because it touches no MapStore, whereas `Map.Get` loads the key on each call
+ * and `Map.GetEntryView` starts the map's initial load (measured on 4.2, 5.0 and 5.7).
  */
 export const readIn = (map: string, partition: number): Request => {
   // The partition hash is left at 0, for the member to compute.
@@ -166,7 +167,8 @@ export const metricsIn = (response: ProtocolMessage): { readonly packed: Buffer;
 
 const ERROR = 0;
 /**
- * Also captures which memory is exhausted. The JVM's message is ASCII, which is all that a prober's reply may contain.
+ * Matches the error's name and the text after it, which says which memory is exhausted. Only printable ASCII is
+ * matched: the JVM's message is ASCII, and a prober's reply to the controller may contain nothing else.
  */
 const OUT_OF_MEMORY = /OutOfMemoryError[ -~]{0,100}/;
 
@@ -178,15 +180,15 @@ export const outOfMemoryDetail = (error: string): string | null => OUT_OF_MEMORY
 
 const REFUSED = /SplitBrainProtectionException/;
 /**
- * The errors of a read that no owner served. Any other error, such as a missing permission, is no evidence about the
- * data.
+ * Matches the errors which mean that no member served the data partition that was read. Any other error, such as a
+ * missing permission, says nothing about whether the data is available.
  */
 const UNREACHABLE =
   /(NoDataMemberInCluster|WrongTarget|TargetNotMember|MemberLeft|OperationTimeout)Exception|OutOfMemoryError/;
 
 /**
- * How the cluster handled a read. `refused`: by split-brain protection. `unknown`: the read is no evidence about the
- * data.
+ * How the cluster handled a map read. `refused`: split-brain protection rejected it. `unreachable`: no owner of the
+ * data served it. `unknown`: the outcome says nothing about whether the data is available.
  */
 export type Service = 'served' | 'refused' | 'unreachable' | 'unknown';
 

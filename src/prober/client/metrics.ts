@@ -5,7 +5,10 @@
  */
 import { inflateSync } from 'node:zlib';
 
-/** A member with 1,000 maps produces 2 MB. Anything above this limit is not plausible. */
+/**
+ * The limit on the decompressed size of the metrics. A member with 1,000 maps produces 2 MB, so anything above the
+ * limit is not plausible.
+ */
 const BYTES_MAX = 8 * 1024 * 1024;
 const VERSION = 1;
 
@@ -44,8 +47,8 @@ const wordsIn = (bytes: Buffer): readonly string[] => {
 };
 
 /**
- * One bit per field marks it as equal to that of the previous metric. `REST` pairs each bit with the field's size in
- * bytes when present.
+ * Each metric starts with a bit mask. A set bit means that a field is omitted because it equals that of the previous
+ * metric. `REST` lists the fields that this decoder skips, as pairs of the field's bit and its size in bytes.
  */
 const PREFIX = 1;
 const NAME = 2;

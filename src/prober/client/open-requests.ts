@@ -1,8 +1,9 @@
 /**
- * Peer checks that may stay unanswered for longer than a round.
+ * Tracks peer checks (reads sent through one member for a key that another member owns), which may stay unanswered for
+ * longer than a probe round.
  *
- * An unanswered request stays queued on the member, so while one is pending it is repeated only every 30 s. The next
- * round reports a late response.
+ * An unanswered request stays queued on the member, so it is repeated only every 30 s. If the response arrives late,
+ * the next round reports it.
  */
 import type { CanaryAbsence } from '../evaluate/responses.ts';
 import { within } from '../within.ts';

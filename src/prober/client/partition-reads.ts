@@ -20,7 +20,10 @@ export interface PartitionReads {
   readonly send: (connection: MemberConnection, partition: number) => Promise<boolean>;
   /** Resolves when no read is unanswered. */
   readonly allEnded: () => Promise<unknown>;
-  /** Drops unanswered reads of partitions that have moved, because those may be waiting for another member. */
+  /**
+   * Drops the unanswered reads of data partitions that the member no longer owns. Such a read may be waiting for the
+   * new owner, so it says nothing about this member.
+   */
   readonly keepOnly: (owned: readonly number[]) => void;
   /** Reports each reply once. Returns `null` when there is neither a reply nor a stall. */
   readonly report: () => Canary | null;
@@ -56,8 +59,10 @@ export const createPartitionReads = (): PartitionReads => {
 const isOpen = ({ outcome }: PartitionRead): boolean => outcome === null;
 
 /**
- * The oldest read that is slow or unanswered decides. A busy thread always has some read waiting, but answers the oldest one, and is
- * reported as late. A stuck thread soon holds the oldest read, and late replies of other threads do not hide it.
+ * Derives the canary result from the oldest read that is slow or unanswered: if that read is still unanswered, the
+ * member is reported as stalled. This tells a busy thread from a stuck one. A busy thread always has some read waiting,
+ * but it answers the oldest, so it is reported only as slow. The read on a stuck thread soon becomes the oldest, so
+ * slow replies from other threads cannot hide it.
  */
 const canaryOf = (reads: readonly PartitionRead[], nowMs: number): Canary | null => {
   for (const { partition, outcome } of reads) {

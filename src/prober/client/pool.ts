@@ -1,15 +1,24 @@
 /** One prober's connection pool: long-lived connections, their candidate replacements, and backoff after failures. */
 import { type ConnectFailure, isOpenConnection, type MemberConnection } from './connection.ts';
 
-/** Twice the longest interval between two rounds of a fleet. A member closes an idle connection after 300 s. */
+/**
+ * A connection that has not been used for this long is closed. The time is twice the longest interval between two probe
+ * rounds, and below the 300 s after which the member would close the connection.
+ */
 const IDLE_MS = 120_000;
-/** Sweeping the pool on every request would cost more than the requests themselves. */
+/**
+ * The minimum interval between two scans for idle or broken connections. Scanning on every request would cost more than
+ * the requests themselves.
+ */
 const SWEEP_MS = 1_000;
-/** Far below the file descriptors that a process has left beside its probes. */
+/**
+ * The most connections that the pool keeps open. This is far fewer than the file descriptors that the other probes
+ * leave free.
+ */
 const CONNECTIONS_MAX = 400;
 /**
- * The backoff after a failure, doubled with each further failure. A member that has just started accepts clients a few
- * seconds later.
+ * How long to wait before reconnecting after a failure. The wait doubles with each further failure, but stays short
+ * because a member that has just started accepts clients a few seconds later.
  */
 const BACKOFF_MS = { min: 1_000, max: 2_000 };
 /** A longer maximum backoff, because a member that rejects clients will keep doing so. */

@@ -45,8 +45,8 @@ export const createRequester = (pool: ConnectionPool): Requester => ({
     if (partition === undefined) return { absent: 'noPartition' };
     const read = async (): Promise<ReadOutcome> => {
       const outcome = await connection.read(partition);
-      // When the cluster drops an unresponsive owner, its backup answers the waiting read. That is no evidence about
-      // the owner.
+      // When the cluster drops an unresponsive owner, the member with the backup answers the waiting read. That reply
+      // says nothing about the original owner, so it is reported as `lost`.
       return (await connection.partitionsOf(owner)).includes(partition) ? outcome : { outcome: 'lost' };
     };
     return { partition, ended: read() };

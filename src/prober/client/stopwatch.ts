@@ -1,13 +1,16 @@
 /**
- * Measures how long a reply took, in a process that may be frozen.
+ * Measures how long a member took to reply, in a process that Lambda may freeze.
  *
- * Lambda freezes a prober between rounds, and a reply that arrives meanwhile is read only in the next round. That time is not the member's:
- * counted in full, a reply of 600 ms would appear as one of 2.5 s. After a freeze the stopwatch therefore gives the time until the
- * process last ran, which is a lower bound.
+ * Lambda freezes a prober between rounds, and a reply that arrives meanwhile is read only in the next round. The frozen
+ * time must not be blamed on the member: a reply that took 600 ms would appear to have taken 2.5 s. After a freeze the
+ * stopwatch therefore measures only up to the moment when the process last ran, which gives a lower bound.
  */
 
 const PULSE_MS = 50;
-/** A longer gap between two pulses means that the process did not run. */
+/**
+ * A timer fires every `PULSE_MS`. If it has not fired for longer than this limit, the process is assumed to have been
+ * frozen.
+ */
 const FROZEN_ABOVE_MS = 4 * PULSE_MS;
 
 let running = 0;
@@ -22,7 +25,8 @@ const markAwake = (): void => {
 export const startStopwatch = (): (() => number) => {
   if (running === 0) {
     markAwake();
-    // After a freeze Node.js runs overdue timers first, then reads its sockets, then runs immediates.
+    // After a freeze Node.js runs overdue timers first, then reads its sockets, then runs immediates. `setImmediate`
+    // therefore lets the waiting replies be timed before the process is marked as awake again.
     pulse = setInterval(() => setImmediate(markAwake), PULSE_MS).unref();
   }
   running += 1;

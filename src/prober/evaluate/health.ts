@@ -1,14 +1,14 @@
 /**
  * Decides whether a member is healthy, from its own responses alone.
  *
- * The verdict rests on two requests that a member serves from its own memory in 1-4 ms without waiting for other
- * members, `HEAD /hazelcast/health` and `GET /hazelcast/rest/cluster`, and on the canary, a read that its own partition
- * threads must serve. One unhealthy member can make `GET /hazelcast/health` and the application check fail on every
- * member, so neither is evidence here.
+ * The verdict rests on three probes. A member serves two of them from its own memory in 1-4 ms, without waiting for
+ * other members: `HEAD /hazelcast/health` and `GET /hazelcast/rest/cluster`. The third is the canary, a map read that
+ * the member's own partition threads must serve. `GET /hazelcast/health` and the application check are not used as
+ * evidence, because one unhealthy member can make them fail on every member.
  *
- * An unreadable response (a closed connection, another format, a list that is too long) counts against a process only
- * if that process has passed the same probe before (probe-kinds.ts). A refused connection or a timeout needs no such
- * history, unless other evidence shows that the member is running (closed-port.ts).
+ * An unreadable response (a closed connection, another format, a list that is too long) is a failure only if the same
+ * process has passed that probe before (probe-kinds.ts). A refused connection or a timeout is a failure even without
+ * such a history, unless other evidence shows that the member is running (closed-port.ts).
  */
 import { REPLY_MAX_MS } from '../../core/diagnosis/round.ts';
 import {
@@ -21,7 +21,10 @@ import {
 import { evidenceIn, isUnreadable, namesOf, viewOf } from './probe-kinds.ts';
 import type { Canary, MemberHealth, ProbeResponses, View } from './responses.ts';
 
-/** Node states in which a member is healthy. `PASSIVE` is an operator's choice for the whole cluster. */
+/**
+ * Node states in which a member is healthy. `PASSIVE` is included because an operator sets it on purpose, for the whole
+ * cluster.
+ */
 const HEALTHY_STATES: readonly string[] = ['ACTIVE', 'PASSIVE'];
 
 /**
@@ -53,7 +56,8 @@ export const evaluateHealth = (
 };
 
 /**
- * An unreadable member is a probing problem and not the member's fault. A failing application still counts against it.
+ * The verdict for a member whose responses cannot be read. That alone is treated as a probing problem and not as a
+ * fault of the member. If its application check fails too, the member is reported as failing.
  */
 const unreadableVerdict = ({ application }: ProbeResponses, cause: string, remedy: string): ProbeVerdict => {
   if (application.answer === 'ok') return { says: 'unreadable', cause, remedy };
@@ -90,7 +94,10 @@ const stateFailure = (health: Probe<MemberHealth>): Failure | null =>
       }
     : null;
 
-/** Counts only if all other probes passed, because in a long pause the canary times out like the rest. */
+/**
+ * Returns the failure that the canary shows, if any. It is consulted only after all other probes have passed, because
+ * during a long GC pause the canary times out like the rest and does not indicate a stuck thread.
+ */
 const canaryFailure = (canary: Canary): Failure | null => {
   switch (canary.answer) {
     case 'silent':
@@ -120,7 +127,10 @@ const WRONG_RESPONSE_TEXT = {
 const wrongResponseText = (probe: Probe<unknown>): string | null =>
   probe.answer === 'wrong' ? WRONG_RESPONSE_TEXT[probe.cause] : null;
 
-/** Tells an operator how to make a member readable that has never responded. The text is appended to the cause. */
+/**
+ * Tells an operator how to make a member readable when it has never given a valid response. The text is appended to the
+ * cause of the verdict.
+ */
 const remedyOf = ({ client }: ProbeResponses, switchOn: string): string =>
   client === undefined
     ? ` and never answered before; is HEALTH_CHECK on? If not, ${switchOn}`
@@ -132,7 +142,10 @@ const closedPortRemedy = ({ port, by }: NonNullable<ProbeResponses['shut']>): st
     : `, and never answered there: let the probers in on port ${port}, or set member.port in the fleets file to its port`;
 
 const REST_API = 'set hazelcast.network.rest-api.enabled to true (docs/deploy.md)';
-/** On 3.12.13 the flag of later versions does nothing, and `hazelcast.rest.enabled` opens map writes without a password (measured). */
+/**
+ * How to enable the health endpoint, by Hazelcast version. 3.x needs its own advice: on 3.12.13 the setting of later
+ * versions does nothing, and `hazelcast.rest.enabled` would allow map writes without a password (measured).
+ */
 const SWITCH_ON = {
   '2.x': 'remove hazelcast.rest.enabled=false (docs/deploy.md)',
   '3.x': 'set -Dhazelcast.http.healthcheck.enabled=true (before 3.12: docs/deploy.md)',

@@ -1,13 +1,16 @@
 /**
- * Evaluates the latency of a member's canary replies. A late reply is never a failure by itself: the core decides what
- * sustained latency means.
+ * Evaluates the latency of a member's canary replies. One slow reply is never a failure by itself: the decision code
+ * (src/core) decides what sustained latency means.
  */
 import type { Failure, ProbeResult } from '../../core/model/observed/probes.ts';
 import type { Canary } from './responses.ts';
 
-/** Healthy members reply within 10 ms (measured); full collections and migrations take up to 100 ms. */
+/**
+ * A canary reply that takes at least this long is slow. Healthy members reply within 10 ms (measured), and within 100
+ * ms during full garbage collections and partition migrations.
+ */
 export const SLOW_FROM_MS = 200;
-/** The core evicts a member whose fastest reply stays above this limit. */
+/** A member is evicted if even its fastest canary reply keeps taking longer than this limit. */
 const UNUSABLE_ABOVE_MS = 2_000;
 
 /** Returns `undefined` when no reply arrived in this round. */
@@ -20,7 +23,10 @@ export const latencyOf = (canary: Canary): ProbeResult['latency'] => {
     : undefined;
 };
 
-/** In the final check before a kill, a reply that is this late does not count as a recovery. */
+/**
+ * Returns a failure if even the fastest canary reply took longer than `UNUSABLE_ABOVE_MS`. The final check before a
+ * kill uses it, so that such a slow reply is not mistaken for a recovery.
+ */
 export const latencyFailure = (latency: ProbeResult['latency']): Failure | null =>
   latency !== undefined && latency.fastestMs > UNUSABLE_ABOVE_MS
     ? {

@@ -1,7 +1,7 @@
 /**
  * A member can be probed through its REST API, which is off by default, or through the client protocol. REST takes
- * precedence. A failure on either protocol counts against a process only after that process has responded correctly on
- * it.
+ * precedence. An unreadable response on either protocol is treated as a failure only if the same process has responded
+ * correctly on that protocol before.
  */
 import type { Answered, Probe, ViewMember } from '../../core/model/observed/probes.ts';
 import type { MemberHealth, MemberUuids, ProbeResponses, View } from './responses.ts';
@@ -13,7 +13,10 @@ export const viewOf = ({ view, client }: ProbeResponses): Probe<View> => readabl
 export const namesOf = (responses: ProbeResponses): MemberUuids | undefined =>
   responses.names ?? (isUnreadable(responses.view) ? responses.client?.names : undefined);
 
-/** If members are matched by UUID, the list is a valid response whatever addresses it contains. */
+/**
+ * If the member list identifies members by UUID, replaces `view` with a successful result that is built from those
+ * UUIDs. The list is then valid whatever addresses it contains.
+ */
 export const withNamedView = (responses: ProbeResponses): ProbeResponses => {
   const names = namesOf(responses);
   if (names === undefined) return responses;
@@ -28,7 +31,10 @@ export const withNamedView = (responses: ProbeResponses): ProbeResponses => {
     : { ...responses, view };
 };
 
-/** A member without a readable address is listed by its UUID. Otherwise it would appear to have left. */
+/**
+ * Builds the member list from its UUIDs. A member without a usable address gets its UUID as its address, because
+ * leaving it out would make it appear to have left the cluster.
+ */
 const namedMembers = (view: Probe<View>, { members, neighbours = [] }: MemberUuids): readonly ViewMember[] => {
   const given = view.answer === 'ok' ? view.value.members : [];
   const known = new Map(given.map(({ uuid, address }) => [uuid, address]));
@@ -43,11 +49,15 @@ const namedMembers = (view: Probe<View>, { members, neighbours = [] }: MemberUui
 const readable = <T>(rest: Probe<T>, client: Probe<T> | undefined): Probe<T> =>
   client?.answer === 'ok' && isUnreadable(rest) ? client : rest;
 
-/** The response is not in the expected format, which may not be the process's fault. */
+/**
+ * Whether the probe got a response that cannot be interpreted. The cause may be configuration, such as a disabled REST
+ * API, rather than a fault of the member.
+ */
 export const isUnreadable = (probe: Probe<unknown>): boolean => probe.answer === 'wrong' && probe.cause !== 'refused';
 
 /**
- * Returns the responses that count for or against a process. `null` marks an unreadable response that is no evidence.
+ * Selects the health and member list responses on which the verdict is based. A field is `null` if its response is
+ * unreadable and says nothing about the process's health.
  */
 export const evidenceIn = (
   { health, view, client }: ProbeResponses,
@@ -73,7 +83,11 @@ const counted = <T>(
 /** The failure detail for a list that has only host names, and no UUIDs to match them by. */
 export const HOST_NAMES = 'lists no member by an IPv4 address';
 
-/** Part of the probers' wire format, like `HOST_NAMES`, because earlier versions accept only a fixed list of causes. */
+/**
+ * The text in a failure's `detail` that marks a path which requires a login. Like `HOST_NAMES`, it is part of the wire
+ * format and must not change. It is not a separate `cause`, because earlier Quorate versions accept only a fixed list
+ * of causes.
+ */
 export const NEEDS_LOGIN = 'asks for a login';
 
 export const needsLogin = (probe: Probe<unknown> | null): boolean =>
@@ -83,6 +97,9 @@ export const needsLogin = (probe: Probe<unknown> | null): boolean =>
 const exceedsProberLimits = (probe: Probe<unknown>): boolean =>
   probe.answer === 'wrong' && (probe.cause === 'tooLarge' || probe.detail === HOST_NAMES);
 
-/** REST reached the host in the same round, so a failed client connection is the prober's problem. */
+/**
+ * Whether a failed client probe is the prober's problem and not the member's. A connect timeout is, because the REST
+ * probe reached the same host in the same round.
+ */
 const isProberProblem = (probe: Probe<unknown>): boolean =>
   exceedsProberLimits(probe) || (probe.answer === 'silent' && probe.cause === 'connectTimeout');

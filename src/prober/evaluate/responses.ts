@@ -8,7 +8,8 @@ import type { PeerCheck, UnservedData } from '../../core/model/observed/probes.t
 import type { DataOf } from '../../core/model/stored/fields.ts';
 
 /**
- * Far above any real cluster (the largest known have a few hundred members), and far below what would overload Quorate.
+ * The longest member list that is accepted. The limit is far above any real cluster (the largest known have a few
+ * hundred members), and far below what would overload Quorate.
  */
 export const MEMBERS_MAX = 1_000;
 
@@ -36,12 +37,15 @@ export const probeOf = <T>(value: v.GenericSchema<unknown, T>) =>
     }),
   ]);
 
-/** Empty before 3.x. */
+/** A member's UUID. It is the empty string before Hazelcast 3.x. */
 export const Uuid = v.union([v.literal(''), v.pipe(v.string(), v.uuid())]);
 
 const State = v.pipe(v.string(), v.regex(/^[A-Za-z_]{1,32}$/));
 
-/** `HEAD /hazelcast/health`: the member's own threads and state, never other members. */
+/**
+ * The result of `HEAD /hazelcast/health`. The response depends only on the member's own threads and state, never on
+ * other members.
+ */
 const MemberHealth = v.object({
   /** `ACTIVE`, `PASSIVE`, `STARTING`, ... as the member spells it. */
   nodeState: State,
@@ -56,7 +60,10 @@ const View = v.object({
     v.array(v.object({ address: Address, uuid: Uuid, hasNeighbour: v.exactOptional(v.literal(true)) })),
     v.maxLength(MEMBERS_MAX),
   ),
-  /** By address, the ports of listed members that use another port than the listing member. */
+  /**
+   * The ports of the listed members, by address. Only members whose port differs from that of the member that returned
+   * the list are included.
+   */
   ports: v.exactOptional(v.record(Address, Port)),
 });
 export type View = DataOf<typeof View>;
@@ -76,7 +83,7 @@ const MemberUuids = v.object({
   neighbours: v.exactOptional(UuidList),
   /** The host under which the member lists itself. */
   host: v.exactOptional(Host),
-  /** Members on another port than the listing member. */
+  /** The members whose port differs from that of the member that returned the list. */
   moved: v.exactOptional(
     v.pipe(v.array(v.object({ host: Host, port: Port, uuid: v.pipe(v.string(), v.uuid()) })), v.maxLength(MEMBERS_MAX)),
   ),
@@ -84,9 +91,9 @@ const MemberUuids = v.object({
 export type MemberUuids = DataOf<typeof MemberUuids>;
 
 /**
- * One read of a key that the member itself owns, through its partition threads. This is the only probe that can
- * identify a member whose threads are stuck while it responds to everything else (measured on 5.7). Any reply, even an
- * error, proves that the member is healthy, except an OutOfMemoryError.
+ * The result of the canary: a read of a key that the member itself owns, which its partition threads must serve. No
+ * other probe can identify a member whose partition threads are stuck while it responds to everything else (measured on
+ * 5.7). Any reply, even an error, proves that the member is healthy. The only exception is an OutOfMemoryError.
  */
 const Canary = v.variant('answer', [
   v.object({
@@ -106,10 +113,10 @@ const Canary = v.variant('answer', [
     fastestMs: v.exactOptional(Milliseconds),
   }),
   /**
-   * No evidence about the member:
+   * The canary gave no result, which says nothing about the member's health. `why` is one of:
    * - off: the fleets file disables the canary, or the Hazelcast version has none
    * - notConnected: the prober is not connected to the cluster (yet)
-   * - noPartition: the member owns none (a lite member, a member that just joined, an unused cluster)
+   * - noPartition: the member owns no data partition (a lite member, a member that just joined, an unused cluster)
    * - resting: no read was sent, because an unanswered read is still queued on the member
    */
   v.object({
@@ -124,8 +131,8 @@ const MembershipFields = {
   health: probeOf(MemberHealth),
   view: probeOf(View),
   /**
-   * Present only if `view` cannot be matched by address: the member has a host name, or another address than the probed
-   * one.
+   * The member list by UUID. Present only if the entries of `view` cannot be matched to instances by address, because
+   * the list uses host names or another address than the probed one.
    */
   names: v.exactOptional(MemberUuids),
 };
@@ -161,25 +168,29 @@ export const ProbeResponses = v.object({
   /** The port on which the member responds, if it differs from the port in the fleets file. */
   port: v.exactOptional(Port),
   /**
-   * Present only without a response: a port that may be closed to the probers, because other evidence shows that the
-   * member is running (closed-port.ts).
+   * A port that may be blocked for the probers only. Present if the member did not respond, although its peers or its
+   * application (see `by`) show that it is running (closed-port.ts).
    */
   shut: v.exactOptional(
     v.object({
       port: Port,
       by: v.picklist(['peers', 'application']),
-      /** Present if its peers do not list the member by its EC2 address. */
+      /** The member's UUID. Present if its peers do not list it by its EC2 address. */
       uuid: v.exactOptional(Uuid),
     }),
   ),
   canary: Canary,
-  /** The application check, which shows what users experience. It is a symptom, never a verdict on the member. */
+  /**
+   * The application check, which shows what users experience. Its failure is only a symptom: the cause may be another
+   * member, so it never decides this member's health by itself.
+   */
   application: probeOf(v.null()),
   /** `null`: the fleet has no metrics to read. */
   memory: v.nullable(probeOf(Memory)),
   /**
-   * `GET /hazelcast/health/cluster-safe`, which waits for other members. It gates the next kill, and never decides a
-   * member's health. `null`: not requested.
+   * The result of `GET /hazelcast/health/cluster-safe`: whether backups are in sync. The request waits for other
+   * members, so it decides only whether another member may be killed, never this member's health. It is `null` if it
+   * was not requested.
    */
   safe: v.nullable(probeOf(v.boolean())),
 });

@@ -1,6 +1,6 @@
 /**
- * Turns one round's responses into probe results, which are all that the core knows about Hazelcast. Pure, so that the
- * controller can evaluate for a prober that does not.
+ * Turns one round's raw responses into probe results, which are all that the decision code (src/core) knows about
+ * Hazelcast. The functions are pure, so the controller can also run them for a prober that sends only raw responses.
  */
 
 import type { InstanceId } from '../../core/model/observed/identity.ts';
@@ -32,7 +32,10 @@ export const probeResultsOf = (
     ]),
   );
 
-/** Returns a round in the form that the core takes, evaluated by its prober or else here by the controller. */
+/**
+ * Returns a round with evaluated probe results. If the prober sent only raw responses, they are evaluated here, in the
+ * controller.
+ */
 export const toEvaluatedRound = (round: Round | RawRound, known: ProbeHistories): Round => {
   if (!('sights' in round)) return round;
   const { sights, ...rest } = round;
@@ -50,7 +53,8 @@ const probeResultOf = (
 ): ProbeResult => {
   const { canary, application, memory, safe, client } = responses;
   const answered = known?.answered ?? NO_PROBES_PASSED;
-  // An older controller does not send whether a known member has ever been healthy.
+  // An older controller does not send `hasWorked`. Any member with a probe history is then assumed to have been healthy
+  // at some time.
   const hasWorked = known?.hasWorked ?? known !== undefined;
   const judgement = evaluateHealth(responses, answered, hasWorked, version);
   const ifNew = evaluateHealth(responses, NO_PROBES_PASSED, hasWorked, version);
@@ -102,7 +106,10 @@ const selfIn = ({ shut }: ProbeResponses, names: MemberUuids | undefined): Pick<
 const HOST_NAMES_REMEDY =
   'it has host names: set hazelcast.network.public-address to the private address of each instance';
 
-/** The port to probe from now on. Reported only if it is or was different from the configured port, which is 0 here. */
+/**
+ * Returns the port on which the member responded, so that later rounds probe it there. The value 0 stands for the port
+ * in the fleets file, and is reported only if the member used another port before.
+ */
 const portAnswered = (
   { port = 0, health, client }: ProbeResponses,
   { port: before = 0 }: Answered,
@@ -121,7 +128,10 @@ const backupStateOf = (safe: NonNullable<ProbeResponses['safe']>): NonNullable<P
     ? { areMade: safe.value, ageMs: safe.tookMs }
     : { areMade: false, ageMs: safe.tookMs, isUntold: true };
 
-/** A missing client connection is no evidence if the member does not respond to the health probe either. */
+/**
+ * Whether the member served a canary read (`done`), or passed its health probe while the canary could not connect
+ * (`barred`). If the health probe failed too, the missing connection adds no information and the result is `null`.
+ */
 const workIn = (responses: ProbeResponses): 'done' | 'barred' | null => {
   const { canary } = responses;
   if (canary.answer === 'ok') return 'done';

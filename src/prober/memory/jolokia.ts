@@ -9,7 +9,10 @@ import type { ProbeOutcome } from '../attempt.ts';
 import { wrong } from '../failure.ts';
 import { bytesOf, type Classes, memoryOf, type PoolUsage } from './pools.ts';
 
-/** Relative to Jolokia's base path. The name is a pattern, because PermGen has four names. */
+/**
+ * The path that reads all memory pools, relative to Jolokia's base path. The pool name is a wildcard, because PermGen
+ * has four different names.
+ */
 export const POOLS = '/read/java.lang:type=MemoryPool,name=*/Usage,CollectionUsage';
 
 /** The class counts need a second GET. */

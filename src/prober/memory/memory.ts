@@ -1,4 +1,7 @@
-/** Reads a member's JVM memory usage from its own metrics. The result feeds the forecast, never a health verdict. */
+/**
+ * Reads a member's JVM memory usage from its own metrics. The result is used to forecast when memory will run out,
+ * never to decide the member's health.
+ */
 import type { Fleet } from '../../config/fleet.ts';
 import type { Address } from '../../core/model/observed/identity.ts';
 import type { Memory, Probe } from '../../core/model/observed/probes.ts';

@@ -10,7 +10,7 @@ export interface PoolUsage {
   readonly usedAfterGc: number | null;
 }
 
-/** Classes: Metaspace since Java 8, before it PermGen under four names. */
+/** The pool that holds class metadata: Metaspace since Java 8, and before that PermGen, which has four names. */
 const CLASSES = /^(?:Metaspace|(?:PS |CMS |G1 )?Perm Gen)$/;
 /**
  * The old generation of the serial, parallel, CMS and G1 collectors. ZGC and Shenandoah have one pool; ZGC has two
@@ -19,8 +19,9 @@ const CLASSES = /^(?:Metaspace|(?:PS |CMS |G1 )?Perm Gen)$/;
 const OLD_GENERATION = /^(?:Tenured Gen|(?:PS|CMS|G1) Old Gen|ZHeap|ZGC Old Generation|Shenandoah(?: Old Gen)?)$/;
 
 /**
- * Micrometer also samples this pool after young collections that free a large object in the old generation. Measured:
- * it repeatedly rose from 42 to 74 % while the live data was 42 %.
+ * G1's old generation needs special handling, because its usage after a collection can include garbage. Micrometer also
+ * samples the pool after young collections that free a large object in the old generation. In a measurement, the
+ * reported usage repeatedly rose from 42 to 74 % while the live data stayed at 42 %.
  */
 export const G1_OLD = 'G1 Old Gen';
 
@@ -56,12 +57,16 @@ export interface Classes {
   readonly unloaded: number;
 }
 
-/** A fraction of all classes ever loaded. Every process unloads a few, such as accessors and lambdas. */
+/**
+ * If more than this fraction of all classes ever loaded has been unloaded, Metaspace usage is assumed to include
+ * garbage. The limit is above zero because every process unloads a few classes, such as accessors and lambdas.
+ */
 const HIGH_UNLOAD_RATIO = 0.05;
 
 /**
- * Scripts and templates generate and discard classes, which fill Metaspace up to its limit before a collection frees
- * them. Measured: usage repeatedly rose from 31 to 97 %.
+ * Marks Metaspace usage as including garbage if the JVM unloads many classes. Scripts and templates generate and
+ * discard classes, which fill Metaspace up to its limit before a collection frees them. In a measurement, usage
+ * repeatedly rose from 31 to 97 %.
  */
 export const withClasses = (memory: Memory, { loaded, unloaded }: Classes): Memory =>
   memory.metaspace === null || unloaded <= HIGH_UNLOAD_RATIO * (loaded + unloaded)

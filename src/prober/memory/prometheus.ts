@@ -1,8 +1,8 @@
 /**
  * Parses the Prometheus text format, as written by Micrometer, the JMX exporter and OpenTelemetry.
  *
- * Totals per area (`jvm_memory_bytes_used{area="nonheap"}`) are ignored: they add the code cache to class metadata and
- * garbage to the heap, so neither value can be derived from them.
+ * Totals per area (`jvm_memory_bytes_used{area="nonheap"}`) are ignored. The non-heap total includes the code cache and
+ * the heap total includes garbage, so they reveal neither the size of class metadata nor the live heap.
  */
 import type { Memory } from '../../core/model/observed/probes.ts';
 import type { ProbeOutcome } from '../attempt.ts';
@@ -11,7 +11,10 @@ import { bytesOf, G1_OLD, memoryOf, type PoolUsage, withClasses } from './pools.
 
 type UsageField = 'used' | 'max' | 'usedAfterGc';
 
-/** Micrometer (label `id`), JMX exporter before 1.0 and since (label `pool`), OpenTelemetry (label `jvm_memory_pool_name`). */
+/**
+ * Maps metric names to the usage field that they report. The names are those of Micrometer (pool name in the label
+ * `id`), the JMX exporter before and since 1.0 (label `pool`), and OpenTelemetry (label `jvm_memory_pool_name`).
+ */
 const SAMPLES: ReadonlyMap<string, UsageField> = new Map([
   ['jvm_memory_used_bytes', 'used'],
   ['jvm_memory_max_bytes', 'max'],

@@ -1,26 +1,32 @@
 /**
- * Finds which of the named maps the application has created. Only those maps are read: to look up a map's split-brain
- * protection, a member fixes the map's configuration and initializes its MapStore, unless an earlier request has done
- * so (measured on 4.2, 5.0 and 5.7).
+ * Finds which of the maps in the fleets file the application has already created. The prober reads only those, because
+ * the first request to a map has side effects: to look up the map's split-brain protection, the member makes the map's
+ * configuration final and initializes its MapStore (measured on 4.2, 5.0 and 5.7).
  */
 import type { Endpoint } from '../attempt.ts';
 import { type ClientSettings, type ClusterLayout, isOpenConnection, openConnection } from '../client/connection.ts';
 import { within } from '../within.ts';
 
-/** Each listing opens a connection, which the member logs. */
+/**
+ * The minimum interval between two listings of the maps. Listings are rare because each opens a connection, which the
+ * member logs.
+ */
 const RELIST_MS = 60_000;
-/** A member lists its maps from its own memory. */
+/** How long to wait for the list of maps, which a member serves from its own memory. */
 const DEADLINE_MS = 3_000;
 
-/** Returns the maps that are known to exist. A listing runs in the background, and counts from the next call on. */
+/**
+ * Returns the maps that are known to exist. If some are still missing, it may start a listing in the background, and
+ * later calls return the result.
+ */
 export type ExistingMaps = (member: Endpoint, layout: ClusterLayout) => readonly string[];
 
 export const createExistingMaps = (settings: ClientSettings, named: readonly string[]): ExistingMaps => {
   let cluster = { found: new Set<string>(), listedAtMs: -Infinity };
   let uuids: ReadonlySet<string> = new Set();
 
-  // An oversized list closes its connection, so the listing must not use the connection that the member's health
-  // depends on.
+  // The listing uses its own connection. An oversized response closes the connection, which must not happen to the one
+  // that the health probes use.
   const list = async (member: Endpoint, found: Set<string>): Promise<void> => {
     const connection = await openConnection(settings, member);
     if (!isOpenConnection(connection)) return;

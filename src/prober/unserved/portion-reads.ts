@@ -1,4 +1,7 @@
-/** The reads of one portion of the data, and whether they show it as unserved. */
+/**
+ * Sends test reads to one portion of the cluster's data (portions.ts), and decides from their outcomes whether the
+ * cluster fails to serve that portion.
+ */
 import type { MemberConnection } from '../client/connection.ts';
 import type { Service } from '../client/messages.ts';
 import type { Portion } from './portions.ts';
@@ -18,7 +21,11 @@ export interface PortionReads {
   readonly isUnserved: () => boolean;
 }
 
-/** Two reads, so that one busy partition is not taken for a failed owner. A refusal is the same on every partition. */
+/**
+ * How many data partitions are read per round. Two are read to test an owner, so that one busy partition is not
+ * mistaken for a failed owner. One is enough to test split-brain protection, which refuses reads on every partition
+ * alike.
+ */
 const READS: Readonly<Record<Portion['cause'], number>> = {
   noOwner: 2,
   outsideOwner: 2,
@@ -47,7 +54,8 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
   };
   const read = async (connection: MemberConnection, map: string, partition: number): Promise<void> => {
     const sentAtMs = nowMs();
-    // A timeout is no evidence about the map: it indicates a fault of the partition's owner.
+    // Timeouts are not tracked when a map's split-brain protection is tested, because a timeout indicates a fault of
+    // the partition's owner and says nothing about the map.
     if (!isOfMap) silentSinceMs ??= sentAtMs;
     waiting.add(partition);
     const service = await connection.serviceOf(map, partition);
@@ -59,7 +67,8 @@ export const createPortionReads = (cause: Portion['cause'], nowMs: () => number)
     isSuspect: () => isConfirmed || silentSinceMs !== null || failedSinceMs !== null,
     send: async (connection, { map, partitions }) => {
       if (connection !== current) {
-        // The previously used member may itself be the cause of the timeout.
+        // The reads now use another connection, so the unanswered ones are forgotten. The member that they were sent
+        // through may itself have caused the timeout.
         current = connection;
         waiting = new Set();
         silentSinceMs = null;

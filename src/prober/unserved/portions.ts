@@ -1,4 +1,7 @@
-/** Divides a cluster's data into the portions that the group's canaries do not cover. Pure. */
+/**
+ * The canaries test only the data partitions that the group's own members own. These pure functions divide the
+ * remaining data into portions, each of which is tested separately.
+ */
 import * as v from 'valibot';
 import type { UnservedData } from '../../core/model/observed/probes.ts';
 import type { ClusterLayout } from '../client/connection.ts';
@@ -24,8 +27,9 @@ export interface GroupNames {
 }
 
 /**
- * One portion for each owner outside the group, and one for the partitions without an owner. A member pushes no table while a partition
- * has no owner (measured on 4.2 and 5.7), so those are the partitions whose last known owner is no longer listed.
+ * Returns one portion for each owner outside the group, and one for the data partitions without an owner. A member
+ * pushes no partition table while a partition has no owner (measured on 4.2 and 5.7). A partition is therefore taken to
+ * have no owner when its last known owner has left the member list.
  */
 export const uncoveredPartitions = (
   { members, owners, partitionCount }: ClusterLayout,
@@ -51,8 +55,9 @@ export const uncoveredPartitions = (
 const hostOf = (address: string): string => address.slice(1, address.lastIndexOf(']'));
 
 /**
- * A partition's owner applies the split-brain protection, by its own member list. The map is therefore read on the partitions of the
- * member that is asked, or on any partition if that member owns none.
+ * Returns the portion that tests whether split-brain protection refuses a map. The owner of each data partition decides
+ * that from its own member list. The map is therefore read on the partitions that the connected member owns, or on any
+ * partition if it owns none.
  */
 export const mapPortion = (
   { owners }: ClusterLayout,
@@ -64,7 +69,10 @@ export const mapPortion = (
   return { key: `map ${map}`, cause: 'refused', names: [name], share: 1, map, partitions };
 };
 
-/** The shares add up, and the largest portion gives the cause. */
+/**
+ * Combines the unserved portions into one result. Their shares of the data are added, and the cause is that of the
+ * largest portion.
+ */
 export const sumOf = (unserved: readonly Portion[]): UnservedData | undefined => {
   const [largest] = unserved.toSorted((a, b) => b.share - a.share);
   if (largest === undefined) return undefined;

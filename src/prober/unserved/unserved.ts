@@ -1,7 +1,7 @@
 /**
- * Checks whether the cluster can serve its data. The canaries cover the partitions that the group's members own. This
- * probe covers the other partitions and the session maps, using the canary's read through one healthy member. It never
- * connects to a member outside the group (I12).
+ * Checks whether the cluster can serve its data. The canaries cover the data partitions that the group's members own.
+ * This probe covers the other partitions and the session maps, by sending the canary's read through one healthy member.
+ * It never connects to a member outside the group, as the target identity rule (I12) requires.
  */
 import type { Fleet } from '../../config/fleet.ts';
 import type { ProbeRequest } from '../../controller/ports.ts';
@@ -24,9 +24,15 @@ export interface ProbedGroup extends Pick<ProbeRequest, 'nodes' | 'known'> {
 /** Never rejects. Returns `undefined` if the data is served, or if there is no member to read through. */
 export type UnservedProbe = (group: ProbedGroup) => Promise<UnservedData | undefined>;
 
-/** Portions that are read in each round, in addition to the suspect ones. */
+/**
+ * How many portions of the data are read in each round, in rotation. Portions with a failed or unanswered read are read
+ * in addition.
+ */
 const SAMPLE = 4;
-/** Healthy members reply within 10 ms (measured). A later reply counts in the next round. */
+/**
+ * How long a round waits for the connection, and then for the replies. Healthy members reply within 10 ms (measured). A
+ * later reply is evaluated in the next round.
+ */
 const WAIT_MS = 100;
 
 export const createUnserved = (
@@ -67,8 +73,8 @@ export const createUnserved = (
 };
 
 /**
- * The first healthy member of the largest cluster. A member that has not joined yet, or was split off, is not
- * representative.
+ * Chooses the member to send the reads through: the first healthy one among those that report the largest cluster size.
+ * A member that has not joined yet, or was split off, would not show what the main cluster serves.
  */
 const memberToReadThrough = ({ nodes, sights }: ProbedGroup, configuredPort: number): Endpoint | undefined =>
   nodes
@@ -81,7 +87,11 @@ const memberToReadThrough = ({ nodes, sights }: ProbedGroup, configuredPort: num
     })
     .toSorted((a, b) => b.size - a.size)[0];
 
-/** A stalled member would make every owner seem silent. A lite member owns no partition, and forwards reads like any other. */
+/**
+ * Whether the member can forward reads to other members. Its own canary must work, because through a stalled member
+ * every owner would seem unresponsive. A lite member has no canary result since it owns no partition, but forwards
+ * reads like any other.
+ */
 const canForwardReads = ({ canary }: ProbeResponses): boolean =>
   canary.answer === 'ok' || (canary.answer === 'none' && canary.why === 'noPartition');
 

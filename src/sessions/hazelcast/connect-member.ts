@@ -1,12 +1,15 @@
 /**
- * A client for a single member, with one connection that is never replaced. `../../prober/client/connection.ts`
- * explains why.
+ * Creates a Hazelcast client that connects to a single member and never reconnects. For why no cluster-wide client is
+ * used, see `../../prober/client/connection.ts`.
  */
 import { Client, type ClientConfig, LifecycleState, ReconnectMode } from 'hazelcast-client';
 import type { Address } from '../../core/model/observed/identity.ts';
 import { connectionsOf, type SingleMemberClient } from './wire.ts';
 
-/** A healthy member responds within 100 ms (measured). A hung member accepts the connection and never responds. */
+/**
+ * How long to wait for the connection. A healthy member responds within 100 ms (measured). A hung member accepts the
+ * connection and never responds.
+ */
 const CONNECT_TIMEOUT_MS = 3_000;
 const NEVER_MS = 86_400_000;
 
@@ -32,13 +35,14 @@ const configOf = ({ cluster, port }: ClusterEndpoint, address: Address): ClientC
   metrics: { enabled: false },
   properties: {
     'hazelcast.logging.level': 'OFF',
-    // After the process has been frozen for a minute, the client would close healthy connections before reading the
-    // data that has arrived.
+    // Heartbeats are effectively disabled. Otherwise, after Lambda has frozen the process for a minute, the client
+    // would close healthy connections before reading the data that has arrived.
     'hazelcast.client.heartbeat.interval': NEVER_MS,
     'hazelcast.client.heartbeat.timeout': NEVER_MS,
-    // With this option enabled, the client tries to connect to addresses that the member advertises.
+    // This option must stay off, or the client would try to connect to other addresses that the member advertises.
     'hazelcast.discovery.public.ip.enabled': false,
-    // How soon a request fails after its connection breaks. The default is 100 ms, for every connection.
+    // The interval at which the client checks for broken connections and fails their pending requests. The default of
+    // 100 ms is raised because the check runs separately for every connection.
     'hazelcast.client.internal.clean.resources.millis': 500,
     // Batches concurrent small requests into one write, at the cost of a 64 KiB buffer.
     'hazelcast.client.autopipelining.enabled': true,

@@ -1,6 +1,6 @@
 /**
- * Resolves source and target from the fleets file. A request names only members and groups, never ports, cluster names
- * or networks (I12).
+ * Resolves the source and target clusters of a replication request. The request names only members and groups. Ports,
+ * cluster names and networks always come from the fleets file, as the target identity rule (I12) requires.
  */
 import { describeMissingGroup, type Fleet, fleetOn } from '../../config/fleet.ts';
 import type { Fallible } from '../../core/model/observed/fallible.ts';

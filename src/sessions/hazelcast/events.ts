@@ -6,8 +6,8 @@ const EVENT_TYPE = 0x01_19_02;
 const KIND_OFFSET = 16;
 
 /**
- * Bits of `EntryEventType`. Evictions (under memory pressure, or of a whole map) are omitted because they are not
- * logouts.
+ * Maps the bits of Hazelcast's `EntryEventType` to the changes that replication handles. Evictions (under memory
+ * pressure, or of a whole map) are omitted, because an evicted session was not logged out and must stay on the target.
  */
 const KINDS: Readonly<Record<number, EntryChange['what']>> = {
   1: 'put',

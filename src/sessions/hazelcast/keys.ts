@@ -31,7 +31,7 @@ export const decodeKeyPage = (response: LibraryMessage): KeyPage => {
   const keys: Buffer[] = [];
   response.nextFrame();
   while (!response.peekNextFrame().isEndFrame()) keys.push(response.nextFrame().content);
-  // The index of the last pointer counts down to -1.
+  // The index in the last iteration pointer counts down from page to page, and is -1 when no keys are left.
   const isLastPage = pointers.length < POINTER_BYTES || pointers.readInt32LE(pointers.length - POINTER_BYTES) < 0;
   return { keys, next: isLastPage || keys.length === 0 ? null : Buffer.from(pointers) };
 };

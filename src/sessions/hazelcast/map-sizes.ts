@@ -8,7 +8,10 @@ import { invokeOnMember, type LibraryMessage, library } from './wire.ts';
 const MAP_SERVICE = 'hz:impl:mapService';
 /** The prefix of Hazelcast's internal maps, such as `__sql.catalog`. */
 const INTERNAL_PREFIX = '__';
-/** Every member takes part in a size request, so the response never arrives while any member hangs. */
+/**
+ * How long to wait for each response. A deadline is needed because every member takes part in a size request, so the
+ * response never arrives while any member hangs.
+ */
 const DEADLINE_MS = 2_000;
 /** Limits the number of concurrent size requests. Maps beyond the limit are listed with an unknown size. */
 const MAX_SIZE_REQUESTS = 500;
@@ -45,7 +48,10 @@ const sizeOf = async (member: ConnectedMember, name: string): Promise<number | n
   return response === null ? null : library.MapSizeCodec.decodeResponse(response);
 };
 
-/** Unlike in `tryInvoke`, a timeout does not suspend the member, because it may be waiting for another member. */
+/**
+ * Sends one request, and returns `null` on an error or a timeout. Unlike in `tryInvoke`, a timeout does not stop
+ * further requests to this member, because it may only be waiting for another member.
+ */
 const responseTo = async (member: ConnectedMember, request: LibraryMessage): Promise<LibraryMessage | null> => {
   const response = await within(
     invokeOnMember(member, request, -1).catch(() => null),

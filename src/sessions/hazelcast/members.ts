@@ -34,9 +34,15 @@ export interface ClusterAddresses {
 }
 
 const RECONNECT_INTERVAL_MS = 3_000;
-/** How long a member is suspended after a timeout. Its partitions count as unreadable during that time. */
+/**
+ * How long a member is sent no requests after a timeout. The data partitions that it owns cannot be read during that
+ * time.
+ */
 const SUSPENSION_MS = 5_000;
-/** A ping needs no partition thread, so a member that has just accepted a connection responds within milliseconds. */
+/**
+ * How long to wait for a ping on a suspect connection, after the member has accepted a new one. A ping needs no
+ * partition thread, so such a member responds within milliseconds unless the old connection is stalled.
+ */
 const PING_TIMEOUT_MS = 500;
 
 let connectionCount = 0;
@@ -129,7 +135,10 @@ const ownerUuid = ({ client }: ConnectedMember, partition: number): Uuid | undef
 const owns = (member: ConnectedMember, partition: number): boolean =>
   ownerUuid(member, partition)?.equals(member.uuid) ?? false;
 
-/** Sends one request with a deadline, and suspends the member if it times out. Never rejects. */
+/**
+ * Sends one request with a deadline. After a timeout, the member is sent no requests for `SUSPENSION_MS`. Never
+ * rejects.
+ */
 export const tryInvoke = async (
   member: ConnectedMember,
   request: LibraryMessage,

@@ -19,7 +19,10 @@ import {
 } from './members.ts';
 import { dataOf, invokeOnMember, library } from './wire.ts';
 
-/** A healthy member responds within 10 ms, or within a second during a garbage collection. */
+/**
+ * How long to wait for an entry or a page of keys. A healthy member responds within 10 ms, or within a second during a
+ * garbage collection.
+ */
 const READ_TIMEOUT_MS = 3_000;
 const LISTEN_TIMEOUT_MS = 3_000;
 /** A page of 200 keys of 50 bytes each is 10 KB. The entries are then read one by one. */

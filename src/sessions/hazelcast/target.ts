@@ -22,15 +22,21 @@ import type { SchemaReplicator } from './schemas.ts';
 import { pagesOf } from './source.ts';
 import { dataOf, type LibraryMessage, library } from './wire.ts';
 
-/** The member itself waits 5 s for a backup that does not respond. */
+/**
+ * How long to wait for a write. The timeout must exceed the 5 s that the member itself waits for an unresponsive
+ * backup.
+ */
 const WRITE_TIMEOUT_MS = 8_000;
 /**
- * The lock expires by itself if this process crashes. The lease outlasts the three requests that are sent under the
- * lock.
+ * How long the lock on an entry lasts before Hazelcast releases it, in case this process crashes. The time is longer
+ * than the three requests that are sent under the lock can take.
  */
 const LEASE_MS = 30_000;
 const LOCK_WAIT_MS = 1_000;
-/** A lock belongs to a client and a thread. Only one task uses a key at a time, so one thread ID is enough. */
+/**
+ * Hazelcast identifies a lock's holder by client and thread ID. Only one task in this process works on a key at a time,
+ * so all tasks can use the same thread ID.
+ */
 const THREAD = 1;
 /** The byte offset of the value in a response. */
 const VALUE_OFFSET = 13;
@@ -77,7 +83,8 @@ export const targetOf = async (
       const write = { name: nameOf(map), key, entry, thread: THREAD };
       return await changeIf(map, key, condition, encodeWrite(library.MapSetWithMaxIdleCodec, write));
     },
-    // `Map.RemoveIfSame` would save the lock, but in OBJECT format it calls `equals`, which session classes often lack.
+    // The entry is locked, checked and deleted. `Map.RemoveIfSame` would need no lock, but for maps in OBJECT format it
+    // calls `equals`, which session classes often do not implement.
     removeIf: async (map, key, condition) => {
       const request = library.MapDeleteCodec.encodeRequest(nameOf(map), dataOf(key), THREAD);
       return await changeIf(map, key, condition, request);
@@ -111,7 +118,10 @@ interface KeyOperations {
   ) => Promise<Fallible<ConditionalWriteResult>>;
 }
 
-/** Unlike `Map.Get`, this neither loads the entry from a MapStore nor restarts its idle time. */
+/**
+ * Reads the entry with `Map.GetEntryView`. Unlike `Map.Get`, that neither loads the entry from a MapStore nor resets
+ * its idle timer.
+ */
 const readEntryView = async (send: SendRequest, name: string, key: Bytes): Promise<Fallible<VersionedEntry | null>> => {
   const response = await send(library.MapGetEntryViewCodec.encodeRequest(name, dataOf(key), THREAD));
   return response.ok ? { ok: true, value: decodeVersionedEntry(response.value) } : response;

@@ -1,15 +1,18 @@
 /**
- * Decides which invocation of the replication function may write: the one that holds the replication row. Another
- * invocation of the same job takes over when the holder stops reporting, or has used up its time and is waiting for a
- * successor. A newer job takes over at once. A job that was asked to end is not started, but is finished if it has
- * already started. The clocks of two invocations are never compared.
+ * Decides which invocation of the replication function may write to the target cluster. Only the holder of the
+ * replication row, an item in the state table, may do so.
+ *
+ * Another invocation of the same job takes over when the holder stops reporting, or has used up its time and is waiting
+ * for a successor. A newer job takes over at once. If a job was asked to end, it can be claimed only if it has already
+ * started, so that it can be finished. The clocks of two invocations are never compared.
  */
 import type { Clock } from '../../controller/ports.ts';
 import type { ReplicationRecord, ReplicationRow } from './ports.ts';
 
 /**
- * A live holder reports every second and stops writing after `WRITE_LEASE_MS` without a successful report, so this must
- * be longer.
+ * How long an invocation must see the row unchanged before it takes over from the holder. A live holder reports every
+ * second, and stops writing `WRITE_LEASE_MS` after its last successful report. This wait must be longer, so that two
+ * invocations never write at once.
  */
 export const TAKEOVER_AFTER_MS = 5_000;
 /** How long the holder keeps writing without confirmation that it still holds the row. */
@@ -36,7 +39,8 @@ export const claim = async ({ row, clock, job, own }: ClaimOptions): Promise<Cla
     const read = await row.read();
     if (!read.ok) return { claimed: false, why: `its row cannot be read: ${read.error}` };
     const { standing, instruction } = read.value;
-    // A job that a dead invocation had started is finished by its successor.
+    // A job that has already started may be claimed even if it was asked to end, so that a successor can finish what a
+    // crashed invocation began.
     const hasStarted = standing?.job === job;
     const refused =
       refusalOf(job, standing) ?? (instruction.endJob >= job && !hasStarted ? `job ${job} was asked to end` : null);
@@ -44,8 +48,8 @@ export const claim = async ({ row, clock, job, own }: ClaimOptions): Promise<Cla
     const isSilent = clock.nowMs() >= untilMs;
     if (standing === null || standing.job < job || standing.isResting || isSilent) {
       const taken = await tryTakeOver(row, own, standing);
-      // `changed` means that the row was written between the read and the claim. Only a newer job or a live holder
-      // stops the takeover.
+      // `changed` means that another invocation wrote the row between the read and the claim. If the holder had seemed
+      // dead, that write ends the takeover. Otherwise the row is read again.
       if (taken !== 'changed') return taken;
       if (isSilent) return { claimed: false, why: 'another one was faster' };
       continue;

@@ -1,10 +1,10 @@
 /**
- * The rules for copying one entry. They follow from four guarantees:
+ * The rules for copying one entry from the source cluster to the target cluster. They follow from four guarantees:
  *
  * - A change made on the target is never overwritten: every write is conditional on what replication wrote before.
  * - A user who logged out on the target stays logged out: a copied entry that is missing there is not written again.
- * - A user who logged out on the source is logged out on the target. Only an event counts as a logout, because a
- * missing key may belong to a lost partition.
+ * - A user who logged out on the source is logged out on the target. Only a removal event is treated as a logout,
+ * because a key that is merely missing may belong to a lost data partition.
  * - Every other entry of the source reaches the target, and expires at the same time.
  *
  * A MapStore that both clusters share loads entries into the target that no user wrote there. They may be outdated, and
@@ -26,7 +26,7 @@ export interface CopyCounts {
 
 export interface EntryCopierOptions {
   readonly target: SessionTarget;
-  /** One ledger per map. */
+  /** One ledger per map. A ledger records what replication has written to the target for each key. */
   readonly ledgers: readonly Ledger[];
   /** Called for every change to a ledger. */
   readonly note: (map: number, key: Digest, written: LedgerEntry) => void;
@@ -34,11 +34,11 @@ export interface EntryCopierOptions {
   readonly journaled: () => Promise<Fallible<unknown>>;
   readonly tally: CopyCounts;
   readonly nowMs: () => number;
-  /** An entry that expires sooner than this is not copied. */
+  /** An entry is not copied if it has less than this time left until it expires. */
   readonly leastTtlMs: number;
   /**
-   * Called just before each write. `true`: this invocation still holds the row. `false`: it has lost the row
-   * permanently.
+   * Called just before each write to the target. Resolves with `true` if this invocation still holds the replication
+   * row, which gives it the right to write, and with `false` if it has lost the row for good.
    */
   readonly mayWrite: () => Promise<boolean>;
   /**
@@ -46,7 +46,10 @@ export interface EntryCopierOptions {
    * user.
    */
   readonly isTargetUnused: () => boolean;
-  /** The job copies back after an abort, so the target has real entries of its own. */
+  /**
+   * The job copies sessions back to the original group after an aborted failover, so the target already has users'
+   * entries of its own.
+   */
   readonly isFailback: boolean;
 }
 
@@ -54,7 +57,11 @@ export interface EntryCopierOptions {
 type CopyResult = Fallible<null>;
 
 export interface EntryCopier {
-  /** @param isNew a user has just put the entry on the source, so it may replace an entry that was removed earlier */
+  /**
+   * Copies an entry to the target.
+   * @param isNew a user has just written the entry on the source, so it is copied even if the same key was removed
+   * earlier
+   */
   readonly put: (map: number, key: Bytes, entry: SessionEntry, isNew: boolean) => Promise<CopyResult>;
   /** Replicates the removal of an entry from the source. */
   readonly remove: (map: number, key: Bytes) => Promise<CopyResult>;
@@ -65,11 +72,15 @@ export interface EntryCopier {
 const SUCCESS: CopyResult = { ok: true, value: null };
 const ROW_LOST: CopyResult = { ok: false, error: 'another courier has taken over' };
 const EMPTY_DIGEST: Digest = { high: 0, low: 0 };
-/** Covers clock skew and write latency, so that an expired entry is not mistaken for a logout. */
+/**
+ * An entry may expire on the target this much earlier than the ledger says, because of clock skew and write latency.
+ * The margin keeps an expired entry from being mistaken for a logout.
+ */
 export const EXPIRY_MARGIN_MS = 2_000;
 /**
- * Each write restarts an entry's idle time. The entry is rewritten when this fraction (1/4) of the idle time has
- * passed.
+ * A session in use on the source would still expire on the target, where nobody uses it. Its copy is therefore
+ * rewritten, which resets the idle timer, once it would expire earlier than the original by more than the max idle time
+ * divided by this number.
  */
 const IDLE_REFRESH_DIVISOR = 4;
 /** Expiry times closer than this count as equal: members report milliseconds, and the ledger stores seconds. */
@@ -119,7 +130,9 @@ const put = async (
   }
   if (!(await context.mayWrite())) return ROW_LOST;
   if (fate === 'written') return await replace(context, locked, copy);
-  // `putIfAbsent` is four times cheaper, but loads from a MapStore. Only a first pass can tell a loaded entry from a user's.
+  // `insert` uses `putIfAbsent`, which is four times cheaper than a locked write but makes the target load the key from
+  // its MapStore. Only the first pass can tell such a loaded entry from one that a user wrote, so new entries and
+  // copies back after an abort use the locked write.
   return isNew || context.isFailback
     ? await insertLocked(context, locked, copy, true)
     : await insert(context, locked, copy);
@@ -169,7 +182,8 @@ const isLoaded = (context: CopyContext, { map }: LockedEntry, found: VersionedEn
 const replace = async (context: CopyContext, locked: LockedEntry, copy: EntryCopy): Promise<CopyResult> => {
   const { before } = locked;
   const version = await writeIf(context, locked, copy, (found) =>
-    // An entry that is missing before its expiry time was removed by a logout.
+    // A copy that is missing on the target is written again only if it has expired there. If it disappeared before its
+    // expiry time, the user logged out.
     found === null ? locked.endedThere() : before !== null && isOurWrite(found, before),
   );
   if (!version.ok) return version;
@@ -177,8 +191,9 @@ const replace = async (context: CopyContext, locked: LockedEntry, copy: EntryCop
 };
 
 /**
- * Writes the copy if the condition holds. An entry that already has the copy's bytes is always accepted. It is
- * rewritten if it must expire, because an entry loaded from a MapStore has lost its expiry.
+ * Writes the copy if the condition holds. If the target's entry already has the same bytes, it is accepted as the copy
+ * whatever the condition says. It is still rewritten if the session has an expiry, because an entry that was loaded
+ * from a MapStore has none.
  *
  * @returns the entry's version on the target, or `null` if the entry there is not a copy and is left unchanged
  */

@@ -12,7 +12,8 @@ export interface Digest {
 }
 
 export const digestOf = (bytes: Bytes): Digest => {
-  // A binary string takes a quarter of the time of a buffer: 0.7 instead of 2.6 µs (Node 24.21.0), twice per entry.
+  // The hash is returned as a binary string, which takes a quarter of the time of a buffer: 0.7 instead of 2.6 µs (Node
+  // 24.21.0). The difference matters because each entry is hashed twice, for its key and its value.
   const digest = hash('sha256', bytes, 'binary');
   return { high: numberAt(digest, 0), low: numberAt(digest, 4) };
 };

@@ -7,7 +7,7 @@ import type { Fallible } from '../../core/model/observed/fallible.ts';
 import { GroupColor } from '../../core/model/observed/identity.ts';
 import type { DataOf } from '../../core/model/stored/fields.ts';
 
-/** A larger cluster is read through the first 100 of its members. */
+/** The most members that a request may name. For a larger cluster, only the first 100 members are used. */
 const MEMBERS_MAX = 100;
 
 const RequestMember = v.strictObject({
@@ -45,7 +45,10 @@ export type RestoreRequest = DataOf<typeof RestoreRequest>;
 const TakeSnapshotRequest = v.strictObject({ fleet: RequestFleetName, keep: GroupMembers });
 export type TakeSnapshotRequest = DataOf<typeof TakeSnapshotRequest>;
 
-/** Checks, without writing anything, that the function can reach its row, these members and the snapshot bucket. */
+/**
+ * Checks, without writing anything, that the replication function can reach its row in the state table, the listed
+ * members and the snapshot bucket.
+ */
 const ReplicationCheckRequest = v.strictObject({
   fleet: RequestFleetName,
   check: v.strictObject({

@@ -14,15 +14,18 @@ export interface EntryTimes {
   readonly updatedAtMs: number;
 }
 
-/** Longer than any configured time, shorter than a member's value for "never". */
+/**
+ * A time of at least this value means "never". It is longer than any configured time, and shorter than the
+ * `Long.MAX_VALUE` that members report for "never".
+ */
 const NEVER_MS = 2 ** 62;
 
 const isFiniteTime = (ms: number): boolean => ms > 0 && ms < NEVER_MS;
 
 /**
- * Returns the remaining time to live, the full idle time (an entry's last access time cannot be set on a cluster), and
- * the time until expiry. Host clocks differ by a few ms, which is harmless because an entry that is about to expire is
- * not copied.
+ * Returns the remaining time to live, the max idle time, and the time until expiry. The idle time is passed on in full,
+ * because a cluster offers no way to set an entry's last access time. The member's clock and ours differ by a few ms,
+ * which is harmless because an entry that is about to expire is not copied.
  */
 export const remainingLifetime = (times: EntryTimes, nowMs: number): EntryLifetime & { readonly endsInMs: number } => {
   const endsInMs = isFiniteTime(times.endsAtMs) ? times.endsAtMs - nowMs : Infinity;

@@ -6,7 +6,9 @@ export interface SessionCopyJob {
   readonly job: number;
   /** The earlier job that this job rolls back, or `null`. */
   readonly undoes: number | null;
-  /** The entries come from a snapshot, so it is unknown which of them the other group holds. */
+  /**
+   * The entries come from a snapshot and not from a live cluster, so it is unknown which of them the old group holds.
+   */
   readonly isRestoring?: true;
   /** Instance ids of the members that are read (`from`) and written to (`to`). */
   readonly from: readonly string[];
@@ -24,7 +26,7 @@ export interface SessionCopyJob {
 /** How long an invocation keeps working after `untilMs` while it waits for its successor to take over. */
 export const HANDOVER_WAIT_MS = 45_000;
 
-/** Progress of the two loops, for the report. */
+/** The progress of copying, from which the replication report is built. */
 export interface ReplicationProgress {
   passes: number;
   /** Describes where the entries come from, if not from the other group. */
@@ -34,7 +36,10 @@ export interface ReplicationProgress {
   lastError: string;
   journalError: string;
   readBack: ReadBack | null;
-  /** The source cluster's maps, as long as nothing has been found to copy. */
+  /**
+   * The source cluster's maps and their sizes. They are reported only while nothing has been found to copy, because the
+   * fleets file may name the wrong maps.
+   */
   maps: readonly MapSize[] | null;
   idleMinMs: number;
 }

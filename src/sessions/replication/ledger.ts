@@ -121,8 +121,8 @@ export interface JournalLine {
 }
 
 /**
- * Written in place of an outcome, this marks a line that adds a version to the previous line. Earlier releases skip
- * such a line.
+ * A journal line with this value in place of an outcome holds the entry version for the line before it. Earlier Quorate
+ * releases skip such a line.
  */
 const VERSION_MARK = 255;
 

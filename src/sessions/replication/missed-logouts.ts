@@ -1,7 +1,8 @@
 /**
- * Replicates logouts that happened on the source while no invocation was listening. Such an entry was copied and is
- * still on the target, but is missing on the source. That counts as a logout only where the entry cannot have been
- * lost. The same can happen to an entry that the target loaded from a shared MapStore at startup.
+ * Replicates logouts that happened on the source while no invocation was listening for changes. After such a logout,
+ * the copied entry is still on the target but is missing on the source. The copy is removed only if the source cannot
+ * have lost the entry in a failure. This file also evicts entries that the target loaded from a shared MapStore at
+ * startup and that the source does not have.
  */
 
 import { idOf } from './changes.ts';
@@ -65,7 +66,8 @@ const visitTargetKeys = async (
   visit: VisitKey,
 ): Promise<boolean> => {
   const partitions = Array.from({ length: target.partitionCount() }, (_, partition) => partition);
-  // With equal partition counts, a key has the same partition in both clusters. Otherwise its owner is unknown.
+  // A key has the same partition in both clusters only if their partition counts are equal. Otherwise the key's owner
+  // on the source is unknown, so no key is checked.
   if (source.partitionCount() !== partitions.length) return true;
   let isComplete = true;
   for (const map of maps) {
@@ -100,7 +102,8 @@ const removeIfLoggedOut = async (
     if (fate !== 'written' && fate !== 'unsure') return true;
     const entry = await source.entry(place);
     if (!entry.ok) return false;
-    // `hasEnded` is checked after the read, to be sure that it held during the read.
+    // `hasEnded` tells whether a missing entry means a logout. It is called after the read, so that it also notices a
+    // change of the partition's owner during the read.
     if (entry.value !== null || !hasEnded(map, partition)) return true;
     return (await carrier.remove(map, key)).ok;
   });

@@ -8,11 +8,15 @@ export interface MapPartition {
 }
 
 export interface PartitionBacklog {
-  /** Partitions that have not yet been read over the current connection to their owner. */
+  /**
+   * The data partitions that must be copied first, because they have not been read over the current connection to their
+   * owner and changes may have been missed.
+   */
   readonly urgent: readonly MapPartition[];
   /**
-   * Since when entries of the urgent partitions may be missing on the target: the time of their last copy, or the
-   * start. `null` means that nothing is missing, apart from unreadable partitions.
+   * The time since which the target may be missing entries of the urgent partitions: the earliest of their last copy
+   * times, or the start of this invocation for one that it has not copied. It is `null` if only unreadable partitions
+   * may be missing entries.
    */
   readonly behindSinceMs: number | null;
   /**
@@ -23,7 +27,10 @@ export interface PartitionBacklog {
 }
 
 interface PartitionState {
-  /** The connection over which the partition was fully read. `null` if an earlier invocation read it, or none has. */
+  /**
+   * The number of the connection over which this invocation fully read the partition. It is `null` if this invocation
+   * has not done so yet, even if an earlier one has.
+   */
   reader: number | null;
   /** The member that the partition was or will be read from. Empty if unknown. */
   owner: string;
@@ -59,7 +66,10 @@ interface PartitionTrackerOptions {
   readonly nowMs: number;
 }
 
-/** The delay after a failure. Without it, every task would run into its timeout while a member hangs. */
+/**
+ * How long to wait before reading a partition again after a failure. Without the delay, every task would run into its
+ * timeout while a member hangs.
+ */
 const RETRY_MS = 2_000;
 
 export const createPartitionTracker = (
@@ -71,8 +81,9 @@ export const createPartitionTracker = (
   const states = Array.from({ length: maps * count }, (_, n): PartitionState => {
     const [map, partition] = [Math.floor(n / count), n % count];
     const wasCarried = before.carried[map]?.[partition] === '1';
-    // The current owner has owned the partition since listening began. A successor needs to know that, even after an
-    // immediate crash.
+    // Without an owner from an earlier invocation, the current owner is recorded at once: it has owned the partition
+    // since listening for changes began. A successor needs the owner to tell logouts from lost entries, even if this
+    // invocation crashes before copying anything.
     const owner = before.owners[map]?.[partition] ?? source.ownerOf(partition) ?? '';
     return { reader: null, owner, atMs: startedAtMs, wasCarried, entries: 0, failedAtMs: null };
   });

@@ -13,7 +13,10 @@ export interface PassContext {
   readonly carrier: EntryCopier;
   readonly locks: KeyLocks;
   readonly rate: RateLimiter;
-  /** `true`: this invocation may write. `false`: it has lost the row permanently. */
+  /**
+   * Resolves with `true` if this invocation may write to the target, and with `false` if it has lost that right (the
+   * replication row) for good.
+   */
   readonly mayWrite: () => Promise<boolean>;
   /** Called for every copied entry. The read-back sample is drawn from these entries. */
   readonly saw: (map: number, key: Bytes, entry: SessionEntry) => void;
@@ -22,8 +25,9 @@ export interface PassContext {
 }
 
 /**
- * Concurrent requests share one network write, which accounts for most of the CPU time, and wait together for one
- * journal item. A page has 200 keys.
+ * How many partitions are copied at once, and how many keys of each. All 200 keys of a page are copied together,
+ * because concurrent requests share one network write, and network writes account for most of the CPU time. They also
+ * share one write to the journal.
  */
 const CONCURRENCY = { partitions: 8, keys: 200 };
 

@@ -1,6 +1,6 @@
 /**
- * The ports of the replication function: two clusters, a row for its reports, and a journal. Keys and values stay raw
- * bytes and are never deserialized.
+ * The interfaces that the replication function depends on: two clusters, a row in the state table for its reports, and
+ * a journal of its writes. Keys and values stay raw bytes and are never deserialized.
  */
 import * as v from 'valibot';
 import type { MapSize } from '../../core/model/map-sizes.ts';
@@ -95,7 +95,7 @@ export interface ConditionalWriteResult {
  */
 export interface SessionTarget {
   /**
-   * Takes one request instead of four.
+   * Writes the entry unless the key exists. This takes one request, whereas `putIf` takes four.
    * @returns the value that was found or loaded, which is left unchanged, or `null` if the entry was written
    */
   readonly putIfAbsent: (map: number, key: Bytes, entry: SessionEntry) => Promise<Fallible<Bytes | null>>;
@@ -127,7 +127,10 @@ const ReplicationCheckpoint = v.looseObject({
   segments: v.array(JournalSegment),
   /** For each map, one character per partition: `1` if it has been copied. Empty at first. */
   carried: v.array(v.pipe(v.string(), v.regex(/^[01]*$/))),
-  /** For each map and partition, the member that it was or would have been read from. Empty if unknown. */
+  /**
+   * For each map and partition, the UUID of the member that owned the partition when it was copied, or when listening
+   * began if it has not been copied yet. The empty string means unknown.
+   */
   owners: v.optional(v.array(v.array(v.string())), []),
 });
 export type ReplicationCheckpoint = DataOf<typeof ReplicationCheckpoint>;
@@ -136,9 +139,15 @@ export type ReplicationCheckpoint = DataOf<typeof ReplicationCheckpoint>;
 const EarlierJob = v.looseObject({
   job: Count,
   segments: v.array(JournalSegment),
-  /** Every member that the job wrote to is now being read, so missing entries were logged out rather than lost. */
+  /**
+   * All members that the earlier job wrote to are sources of the current job. An entry that is missing from them was
+   * therefore logged out, not lost with a member.
+   */
   isWhole: v.boolean(),
-  /** The job restored a snapshot, so the other group may hold the same entry, a newer one, or none. */
+  /**
+   * The earlier job restored a snapshot. The group that is now written to was never read, so it may hold the same entry
+   * as the snapshot, a newer one, or none.
+   */
   isRestored: v.exactOptional(v.literal(true)),
 });
 export type EarlierJob = DataOf<typeof EarlierJob>;
@@ -163,7 +172,10 @@ export interface ReplicationInstruction {
   readonly endJob: number;
 }
 
-/** No method rejects. Every write is conditional on the holder. */
+/**
+ * The row in the state table that records which invocation may replicate, and its progress. No method rejects. Every
+ * write is conditional on who holds the row.
+ */
 export interface ReplicationRow {
   readonly read: () => Promise<
     Fallible<{ readonly standing: ReplicationRecord | null; readonly instruction: ReplicationInstruction }>

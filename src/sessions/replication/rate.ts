@@ -6,7 +6,9 @@ export interface RateLimiter {
   readonly take: (count: number) => Promise<void>;
 }
 
-/** Unused allowance is kept for this long, so that a pause is not followed by a burst. */
+/**
+ * At most this much idle time is credited towards later reads, so that a break in reading is not followed by a burst.
+ */
 const BURST_MS = 100;
 
 /** @param entriesPerS `Infinity` for no limit */

@@ -1,7 +1,8 @@
 /**
- * Writes the journal, with one line for every change to a ledger. An entry's first write is journaled before it
- * happens, and later changes are journaled once a second. A successor replays the lines. Entries that changed in the
- * last second before a crash have an outdated line: see `docs/adr/0008`.
+ * Writes the journal, from which a successor invocation rebuilds the ledgers (the record of what was written to the
+ * target). Every change to a ledger adds one line. An entry's first write is journaled before it happens, and later
+ * changes are journaled once a second. Entries that changed in the last second before a crash therefore have an
+ * outdated line: see `docs/adr/0008`.
  */
 import type { Fallible } from '../../core/model/observed/fallible.ts';
 import type { Digest } from './digest.ts';

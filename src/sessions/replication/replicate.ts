@@ -62,13 +62,19 @@ export interface NothingToCopy {
 const DRAIN_MS = 10_000;
 const PAUSE_MS = { changes: 20, passes: 200 };
 /**
- * The interval between reads of a partition. It is longer than most failovers take, unless the shortest idle time
- * requires less.
+ * The limits for the interval at which an already copied partition is read again. The interval is a quarter of the
+ * shortest max idle time seen, within these limits. The maximum is longer than most failovers take.
  */
 const REREAD_INTERVAL_MS = { min: 20_000, max: 300_000 };
-/** Partitions without a responsive owner are retried continuously. After this long, the retries count as a pass. */
+/**
+ * Partitions without a responsive owner are retried continuously. While there are any, the reported number of passes
+ * increases at this interval, even if nothing could be read.
+ */
 const UNREADABLE_PASS_MS = 15_000;
-/** How many old partitions are read again in one batch, so that urgent partitions do not wait for all of them. */
+/**
+ * How many already copied partitions are read again in one batch. The batch is small so that a partition that urgently
+ * needs copying does not wait for all the others.
+ */
 const REREAD_BATCH_SIZE = 32;
 
 /** The invocation's last report, or the reason why it copied nothing. */
@@ -87,7 +93,7 @@ export const replicateSessions = async (
     if (!claimed.claimed) return { stoodBack: claimed.why };
     const standing = own(claimed.before);
     if (!clusters.ok) return await reportConnectFailure(dependencies.row, standing, clusters);
-    // The previous holder stops writing within this time.
+    // Waits until the previous holder of the row has stopped writing, which takes at most `WRITE_LEASE_MS`.
     if (claimed.before !== null) await dependencies.clock.sleep(WRITE_LEASE_MS);
     const journal = dependencies.journalOf(job.job);
     const isUnheard = missedChanges(job, claimed.before);
@@ -185,7 +191,8 @@ const runReplication = async (slice: InvocationContext, standing: ReplicationRec
   const isOver = (): boolean => reporter.isOver();
   await Promise.all([reporting, runChangeLoop(slice, components, isOver), passes(slice, components, isOver)]);
   if (reporter.why() === 'lost') {
-    // The successor waits `WRITE_LEASE_MS` before it reads the journal, so work in progress is journaled by then.
+    // A successor has taken over the row. It waits `WRITE_LEASE_MS` before it reads the journal, which leaves time to
+    // flush the last writes here.
     await components.recorder.flush();
     return reporter.word();
   }
@@ -197,7 +204,11 @@ const runReplication = async (slice: InvocationContext, standing: ReplicationRec
   return await reporter.end('ended', slice.origin ?? 'replication ended on request');
 };
 
-/** A member that has owned a partition throughout cannot have lost its entries, so a missing entry means a logout. */
+/**
+ * Returns the test for whether an entry that is missing on the source was logged out, or `null` if no logout can have
+ * been missed. A member that has owned a partition throughout cannot have lost its entries, so there a missing entry
+ * means a logout.
+ */
 const logoutCheckOf = (
   { source, isUnheard }: InvocationContext,
   { back, cursor }: ReplicationRecord,
@@ -248,7 +259,8 @@ const createComponents = (slice: InvocationContext, standing: ReplicationRecord)
     nowMs: () => clock.nowMs(),
     leastTtlMs: job.leastTtlMs,
     mayWrite: reporter.mayWrite,
-    // A snapshot is older than what a MapStore holds, so it never replaces a loaded entry.
+    // This flag lets the copier replace entries that the target loaded from a MapStore. It is never set for a restore,
+    // because a snapshot is older than what the MapStore holds.
     isTargetUnused: () => status.passes === 0 && job.undoes === null && job.isRestoring !== true,
     isFailback: job.undoes !== null,
   });
@@ -311,8 +323,9 @@ const passes = async (
     await runPass(passContext, urgent.length > 0 ? urgent : old.slice(0, REREAD_BATCH_SIZE));
     if (hasEnded !== null && (await replicateMissedLogouts({ ...slice, ...components, hasEnded }))) hasEnded = null;
     if (isOver()) return;
-    // Later, a leftover cannot be distinguished from a new login. An incomplete sweep is therefore not repeated, and
-    // leaves the copy unverified.
+    // Entries that the target loaded from a MapStore, and that the source lacks, are evicted only after the first pass.
+    // Later they cannot be told from new logins. An incomplete sweep is therefore not repeated, but counted as a
+    // conflict, which marks the copy as unverified.
     if (status.passes === 0 && !(await evictLoadedLeftovers({ ...slice, ...components })))
       components.tally.conflicts += 1;
     if (urgent.length > 0) {

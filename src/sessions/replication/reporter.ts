@@ -1,6 +1,6 @@
 /**
- * Writes the replication report about once a second. The row's response decides whether to continue, to end, or to stop
- * because another invocation holds the row.
+ * Writes the replication report to the state table about once a second. The response to each write tells the invocation
+ * whether to continue, to end the job, or to stop because another invocation has taken over the row.
  */
 
 import type { Clock } from '../../controller/ports.ts';
@@ -22,7 +22,10 @@ export interface ReplicationReporter {
   readonly reportNow: () => void;
   readonly isOver: () => boolean;
   readonly why: () => ReplicationStopReason | null;
-  /** `true`: this invocation still holds the row. `false`: it has stopped. */
+  /**
+   * Resolves with whether this invocation may write to the target. If its write lease has run out, the call waits until
+   * the lease is renewed or the invocation stops.
+   */
   readonly mayWrite: () => Promise<boolean>;
   readonly word: () => ReplicationReport;
   /** Writes the last report. */
@@ -83,8 +86,8 @@ export const createReplicationReporter = (options: ReplicationReporterOptions): 
     if (!response.ok) return;
     if (response.value === 'lost') stopReason = 'lost';
     else if (response.value.endJob >= job.job) stopReason = 'end';
-    // The lease counts from the request, because the response may have been slow. It is not renewed if the journal
-    // cannot be written.
+    // The write lease is renewed from the time at which the report was sent, because the response may have been slow.
+    // It is not renewed if the journal cannot be written.
     else if (flushed.ok) renewedAtMs = requestedAtMs;
   };
   let pause = new AbortController();
@@ -119,7 +122,8 @@ export const createReplicationReporter = (options: ReplicationReporterOptions): 
       beat += 1;
       const word = buildReport(options, beat);
       last = { ...word, phase: phase === 'rest' ? word.phase : phase, detail };
-      // Changes are missed from here on, and a later invocation must know that.
+      // The row is written with `isResting: false`, which tells a later invocation that nobody listened for changes
+      // from here on.
       await row.report(recordOf(last, false));
       return last;
     },

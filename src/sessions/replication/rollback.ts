@@ -12,7 +12,10 @@ import type { Ledger, LedgerEntry } from './ledger.ts';
 import type { EarlierJob, ReplicationJournal, ReplicationRecord } from './ports.ts';
 import { readJournal } from './recorder.ts';
 
-/** Derives the earlier job that is being rolled back from the row as it was found. */
+/**
+ * Returns the earlier job that this job rolls back, or `null` if there is none. `before` is the replication row as it
+ * was before this invocation claimed it.
+ */
 export const earlierJobOf = (
   { job, undoes, from }: SessionCopyJob,
   before: ReplicationRecord | null,
@@ -25,7 +28,10 @@ export const earlierJobOf = (
   return { job: before.job, segments, isWhole, ...more };
 };
 
-/** The earlier job wrote to one group what it had read from the other, so its ledger is valid in both directions. */
+/**
+ * Fills the ledgers from the journal of the job that is being rolled back. That job wrote to one group what it had read
+ * from the other, so its record of writes also shows what the original group holds.
+ */
 export const loadEarlierLedgers = async (
   journal: ReplicationJournal,
   { segments, isRestored }: EarlierJob,
@@ -36,10 +42,14 @@ export const loadEarlierLedgers = async (
   return await readJournal(journal, segments, mirrors);
 };
 
-/** Adopts the entries that both groups held, or may have held. A later change shows in the group where it was made. */
+/**
+ * Wraps a ledger so that replaying the earlier job's journal keeps only the entries that both groups held, or may have
+ * held. If a user has changed such an entry since, it differs from the ledger in the group where the change was made.
+ */
 const mirroredLedger = (ledger: Ledger, mirror: (written: LedgerEntry) => LedgerEntry | null): Ledger => ({
   ...ledger,
-  // A version refers to the group that the earlier job wrote to, which is now the source.
+  // The entry version is dropped, because it is valid only in the group that the earlier job wrote to, which is now the
+  // source.
   set: (key, { version: _version, ...written }) => {
     const mirrored = mirror(written);
     if (mirrored !== null) ledger.set(key, mirrored);
@@ -49,6 +59,9 @@ const mirroredLedger = (ledger: Ledger, mirror: (written: LedgerEntry) => Ledger
 const mirrorReplicated = (written: LedgerEntry): LedgerEntry | null =>
   written.fate === 'written' || written.fate === 'unsure' ? written : null;
 
-/** An entry that may never have been written to the target can be missing there without a logout. */
+/**
+ * Marks an entry that was restored from a snapshot as `unsure`. The current target may never have held it, so its
+ * absence there does not mean a logout.
+ */
 const mirrorRestored = (written: LedgerEntry): LedgerEntry | null =>
   written.fate === 'written' ? { ...written, fate: 'unsure' } : null;

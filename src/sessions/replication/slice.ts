@@ -1,7 +1,10 @@
 /** Limits how long one invocation of the replication function runs. */
 import { HANDOVER_WAIT_MS } from './job.ts';
 
-/** Lambda allows 15 minutes. Shorter slices let the controller notice a dead invocation sooner. */
+/**
+ * How long one invocation works before it waits for a successor. Lambda allows 15 minutes, but a shorter time lets the
+ * controller notice a dead invocation sooner.
+ */
 const SLICE_MS = 540_000;
 /** The time left after `HANDOVER_WAIT_MS` to shut down cleanly before Lambda ends the process. */
 const MARGIN_MS = 15_000;

@@ -15,7 +15,7 @@ export interface ListedSnapshot {
 export const snapshotName = (beganAtMs: number, holder: string): string =>
   `${new Date(beganAtMs).toISOString().replaceAll(/[:.]/g, '')}-${holder.slice(0, 8)}`;
 
-/** Other objects in the bucket are left alone. */
+/** Matches the objects that belong to a snapshot. Other objects in the bucket are never read or deleted. */
 const SNAPSHOT_NAME_PATTERN = /^\d{4}-\d\d-\d\dT\d{9}Z-[\w-]{1,8}\//;
 
 /** Groups the objects into snapshots, newest first. */
@@ -34,7 +34,10 @@ export const snapshotsIn = (objects: readonly SnapshotObject[]): readonly Listed
 
 /** Two snapshots are retained, because the newest may turn out to be damaged when it is needed. */
 const RETAINED_COUNT = 2;
-/** Lambda's maximum run time. After that, no invocation can still be writing the snapshot. */
+/**
+ * An incomplete snapshot is deleted once its newest object is this old. The time is Lambda's maximum run time, so no
+ * invocation can still be writing the snapshot.
+ */
 const ABANDONED_AFTER_MS = 900_000;
 
 /**

@@ -22,7 +22,10 @@ interface RestorableSnapshot {
 }
 
 const PAGE_KEYS = 200;
-/** The reader number is constant: a snapshot never changes, so no part is read again. */
+/**
+ * The connection number that is reported for every part. A new number would make replication read a part again, which
+ * is never needed because a snapshot does not change.
+ */
 const READER = 1;
 const PAGE_TOKEN_BYTES = 4;
 
@@ -32,7 +35,8 @@ export const sourceFromSnapshot = (
   { maps, clock }: { readonly maps: readonly string[]; readonly clock: Pick<Clock, 'nowMs'> },
 ): SessionSource => {
   const opened = new Map<number, OpenSnapshotPart>();
-  // The owner never matches an earlier invocation's, because an entry that is missing from a snapshot is not a logout.
+  // Each invocation reports a new random owner. With an unchanged owner, replication would treat a missing entry as a
+  // logout, which is wrong for a snapshot.
   const owner = randomUUID();
   const open = async (number: number): Promise<OpenSnapshotPart | string> => {
     const read = await readPart(bucket, { generation: name, number, part: manifest.parts[number] });

@@ -33,9 +33,15 @@ export interface SnapshotJob {
   readonly untilMs: number;
 }
 
-/** Lower than for replication, because the cluster is serving users meanwhile. */
+/**
+ * How many partitions are read at once, and how many keys of each. The limits are lower than for replication, because
+ * the cluster is serving users meanwhile.
+ */
 const CONCURRENCY = { partitions: 4, keys: 16 };
-/** A partition that is migrating between members briefly has no owner. */
+/**
+ * How long to wait before reading a partition again after a transient failure. For example, a partition briefly has no
+ * owner while it migrates between members.
+ */
 const RETRY_DELAY_MS = 500;
 /**
  * How long to wait for a partition without a readable owner. The snapshot is then abandoned, because it must contain

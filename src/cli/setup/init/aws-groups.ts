@@ -12,7 +12,7 @@ import { type ListenerRoute, readRoutes } from './aws-routes.ts';
 export interface Account {
   readonly clients: AwsClients;
   readonly region: string;
-  /** Taken from a group's ARN, so empty if the account has no groups. */
+  /** The AWS account id. It is taken from an Auto Scaling group's ARN, so it is empty if the account has no groups. */
   readonly id: string;
   readonly groups: readonly GroupSettings[];
 }
@@ -35,11 +35,14 @@ export interface GroupResources {
   /** Instances that are in service. */
   readonly hosts: readonly Host[];
   readonly targetGroups: readonly TargetGroupSettings[];
-  /** The route most likely to serve user requests comes first. */
+  /**
+   * The load balancer listeners and rules that forward to the group. The one most likely to serve user requests comes
+   * first.
+   */
   readonly routes: readonly ListenerRoute[];
 }
 
-/** For each of init's reads. */
+/** The timeout of each AWS lookup that `quorate init` makes. */
 export const DEADLINE_MS = 10_000;
 
 /** @throws CallFailed, whose message names what is missing: credentials, a region or a permission */
@@ -50,7 +53,10 @@ export const readAccount = async (clients: AwsClients): Promise<Account> => {
   return { clients, region: await client.config.region(), id, groups };
 };
 
-/** A failed call adds a note and loses only the proposal that depends on it. */
+/**
+ * Returns the result of an AWS call. If the call fails, it adds a note for the user and returns `otherwise`, so that
+ * `init` continues without the default answer that the call would have supplied.
+ */
 export const orElse = async <T>(part: Promise<T>, otherwise: T, notes: string[]): Promise<T> => {
   const read = await readingOf(part);
   if (read.ok) return read.value;
@@ -109,8 +115,8 @@ const readHosts = async ({ instances }: GroupSettings, { retried }: AwsClients):
 };
 
 /**
- * Chooses the security group that already allows a port. The others, such as one for SSH, are often shared with
- * unrelated hosts.
+ * Chooses the security group with the narrowest rule that already allows `port`. A host's other security groups, such
+ * as one for SSH, are a poor choice because they are often shared with unrelated hosts.
  * @returns the first group if none allows the port, and an empty string for an empty list
  * @throws CallFailed
  */

@@ -50,7 +50,10 @@ export const readRoutes = async (
 
 const rankOf = ({ port }: ListenerRoute): number => (port === 443 ? 0 : port === 80 ? 1 : 2);
 
-/** The default action comes first. A Network Load Balancer has no other rules. */
+/**
+ * Lists a listener's default action, followed by its rules. A listener of a Network Load Balancer has only the default
+ * action.
+ */
 const rulesIn = async (
   client: ElasticLoadBalancingV2Client,
   { ListenerArn = '', DefaultActions }: Listener,

@@ -40,7 +40,10 @@ export const mainTargetGroup = ({ routes, targetGroups }: GroupResources): Targe
   targetGroups.find(({ arn }) => arn === routes[0]?.targetGroups[0]) ?? targetGroups[0];
 
 export interface HealthCheck {
-  /** `PROTOCOL:PORT` of the health check, then of the traffic. */
+  /**
+   * The target group's endpoints as `PROTOCOL:PORT`: first the one for health checks, then the one for user traffic if
+   * it differs.
+   */
   readonly endpoints: readonly string[];
   /** Empty if Quorate cannot use the health check. */
   readonly path: string;
@@ -55,8 +58,8 @@ export const healthCheckOf = (group: TargetGroupSettings | undefined): HealthChe
   const checked = endpoint(group.checked);
   const traffic = endpoint(group.traffic);
   const path = group.path ?? '';
-  // Hazelcast's own health path hangs on every member while any one is unresponsive, so it does not indicate the
-  // application's health.
+  // Hazelcast's own health path is not used as the application's health endpoint. It hangs on every member while any
+  // one member is unresponsive, so it says nothing about the application.
   if (path.startsWith('/hazelcast/')) return { endpoints: [traffic], path: '', matcher: '' };
   return {
     endpoints: [...new Set([checked, traffic])],
@@ -66,7 +69,8 @@ export const healthCheckOf = (group: TargetGroupSettings | undefined): HealthChe
 };
 
 /**
- * Quorate accepts only 2xx, whereas a load balancer may also accept a redirect to the login page.
+ * Proposes the application's health endpoint. The load balancer's health check is preferred if it accepts only 2xx, as
+ * Quorate does. A check that also accepts other statuses may be passing on a redirect to the login page.
  * @param answering an endpoint that returned 2xx on the host; `none` if no endpoint did, `undefined` if the host was
  * not queried
  */

@@ -1,6 +1,6 @@
 /**
- * Session replication reaches DynamoDB from the probers' subnets. A gateway endpoint changes a team's routing, so
- * `init` only prints how to create it.
+ * Session replication must reach DynamoDB from the probers' subnets, which a VPC gateway endpoint allows. Such an
+ * endpoint changes the team's route tables, so `init` does not create it, and only prints how to.
  */
 import { DescribeRouteTablesCommand, DescribeVpcEndpointsCommand } from '@aws-sdk/client-ec2';
 import { call } from '../../../aws/sdk/call.ts';

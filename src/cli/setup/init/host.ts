@@ -12,9 +12,12 @@ import { type GroupResources, orElse } from './aws-groups.ts';
 import { type Dialogue, NONE } from './dialogue.ts';
 import { type HealthCheck, healthCheckOf, mainTargetGroup } from './endpoints.ts';
 
-/** Each value has the syntax of the corresponding answer; `undefined` means that it was not found. */
+/**
+ * The settings found on the host. Each value is written as a user would type it in answer to the matching `init`
+ * question. `undefined` means that the setting was not found.
+ */
 export interface DiscoveredMemberSettings {
-  /** `NONE` if a container engine or a script runs the member. */
+  /** The member's systemd unit, or `NONE` if a container engine or a script runs the member. */
   readonly service?: string | undefined;
   readonly isContainer?: true;
   readonly port?: string | undefined;
@@ -34,7 +37,8 @@ const LIBRARIES = ['command-guard', 'processes', 'containers', 'owner-unit', 'cl
 const AGENTS_DEADLINE_MS = 10_000;
 
 /**
- * Asks for consent first. If the host cannot be read, a note is added.
+ * Runs the discovery script on one instance, after asking the user for consent. If the script cannot be run, a note for
+ * the user is added and no settings are returned.
  * @param port the port of the intended member, if known
  * @throws WrongUsage if the host runs several members and none is selected
  */
@@ -55,11 +59,17 @@ export const readHost = async (
   return parseHostReport(members.size === 0 ? output : await read(await chooseMemberPort(members, dialogue)));
 };
 
-/** Maps each member's port to its owner. The script lists members only if there are several. */
+/**
+ * Parses the script's list of Hazelcast members on the host, as a map from each member's port to what runs that member.
+ * The script prints the list only if there are several members.
+ */
 const membersIn = (output: string): ReadonlyMap<string, string> =>
   new Map([...output.matchAll(/^member=(\d{1,5}) ([\w:.@-]+)$/gm)].map(([, port = '', owner = '']) => [port, owner]));
 
-/** No default is proposed, because a wrong guess would make Quorate kill a member of another cluster. */
+/**
+ * Asks which of the host's members belongs to this fleet. No default is proposed, because a wrong guess would make
+ * Quorate kill a member of another cluster.
+ */
 const chooseMemberPort = async (members: ReadonlyMap<string, string>, { ask }: Dialogue): Promise<string> => {
   const listed = [...members].map(([port, owner]) => `${port} (${owner})`).join(', ');
   const found = `the instance runs ${members.size} Hazelcast members, on ports ${listed}`;
@@ -87,7 +97,10 @@ const runDiscovery = async (groupResources: GroupResources, port: string): Promi
   throw new UnusableResponse(`${host.id}: ${reason}`);
 };
 
-/** A value with any other character is dropped, so that no value can become shell code or an SSM parameter. */
+/**
+ * The characters allowed in a value that is inserted into the discovery script. A value with any other character is
+ * dropped, so that it cannot become shell code or an SSM parameter reference.
+ */
 const SHELL_SAFE = /^[\w.:/=&%~-]+$/;
 
 export const discoveryScript = (
@@ -102,7 +115,10 @@ export const discoveryScript = (
   return ['#!/bin/bash', ...variables, ...parts].join('\n');
 };
 
-/** SSM truncates the output at 2,500 characters and adds a marker, so the last line may hold a partial name. */
+/**
+ * Only this much of the script's output is parsed. SSM truncates output at 2,500 characters and adds a marker, so the
+ * last line of a longer output may hold a partial name, and is dropped.
+ */
 const OUTPUT_CHARS_MAX = 2_400;
 
 export const parseHostReport = (output: string): DiscoveredMemberSettings => {
@@ -124,6 +140,9 @@ export const parseHostReport = (output: string): DiscoveredMemberSettings => {
   };
 };
 
-/** Spring Session and Vert.x have "session" in the name, hazelcast-wm begins with `_web_`, and Payara uses the context path. */
+/**
+ * Guesses from their names which Hazelcast maps hold sessions. With Spring Session and Vert.x the name contains
+ * "session", with hazelcast-wm it begins with `_web_`, and with Payara it is the context path, which begins with `/`.
+ */
 export const sessionMaps = ({ maps }: DiscoveredMemberSettings): readonly string[] =>
   maps.filter((name) => /session|^_web_|^\//i.test(name));

@@ -31,7 +31,7 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
   }
   const file = join(folder, 'fleets.yml');
   if (existsSync(file)) throw new WrongUsage(`${file} is there already, and is left as it is`);
-  // The argument is a folder, but other commands take a file.
+  // Users may pass a fleets file here by mistake, because other commands take a file while `init` takes a folder.
   if (/\.ya?ml$/.test(folder))
     throw new WrongUsage(`${folder} looks like a file: name the folder that is to hold fleets.yml`);
   if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() === false)
@@ -47,7 +47,8 @@ export const init = async (folder: string, options: InitOptions, terminal: Sessi
     mkdirSync(folder, { recursive: true });
     writeFileSync(file, firstFleet(example, answers, options.terraform !== true));
     const written = [...new Set([file, ...writeRepository(folder)])];
-    // The user sees the rules that `deploy` will add before anything is tagged.
+    // `check` prints a summary of the new file, so that the user sees the security group rules that `deploy` will add
+    // before anything is tagged. With `--json`, it runs only to report an invalid file.
     const isChecked = terminal.isJson !== true || !isValid(file);
     if (isChecked && check(file, terminal) !== EXIT.fine) {
       terminal.error(
@@ -100,7 +101,8 @@ const tryReadAccount = async (clients: AwsClients, { options, terminal }: Dialog
   const account = await withProgress('AWS', readingOf(readAccount(clients)), terminal);
   if (account.ok) return account.value;
   const problem = `AWS cannot be asked which groups there are: ${forManualRetry(account.error)}`;
-  // A script that accepts all defaults must not continue with the example's values.
+  // With `--yes` this is fatal. Without data from AWS the default answers are the example file's values, and a script
+  // would accept them unseen.
   if (options.yes === true) throw new QuorateError(`nothing was written: ${problem}`);
   terminal.error(problem);
   return null;

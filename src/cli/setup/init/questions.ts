@@ -32,9 +32,11 @@ export interface Answers extends DeployAnswers {
 }
 
 interface MemberAnswers {
-  /** Non-numeric text is kept, so that validation of the file reports it. */
+  /**
+   * Hazelcast's port. An answer that is not a number is kept as text, so that validation of the fleets file reports it.
+   */
   readonly port: number | string;
-  /** Absent if a container engine or a script runs the member. */
+  /** The member's systemd unit. Absent if a container engine or a script runs the member. */
   readonly service?: string;
   readonly cluster: string;
   readonly version: string;
@@ -74,7 +76,8 @@ export const askGroup = async (dialogue: Dialogue, account: Account | null): Pro
   if (account !== null && options.group === undefined) {
     terminal.error(`Auto Scaling groups in ${account.region}, with their instances: ${listed}`);
   }
-  // The largest group is more likely production than staging.
+  // With `--staging` and several groups to choose from, none is proposed. The usual proposal is the largest group,
+  // which is more likely production than staging.
   const proposal = isAmbiguous && options.staging === true ? '' : (groups[0]?.name ?? 'api-servers');
   return await ask(options.group, 'The Auto Scaling group of the cluster', proposal);
 };
@@ -136,7 +139,8 @@ const canRestart = (
 };
 
 /**
- * The fleet tag's value determines what a deployment may terminate, so two fleets must never share a name.
+ * Asks for the fleet's name, and rejects a name that another fleet already has. The name is the value of the tag
+ * `quorate:fleet`, which determines the instances that Quorate may terminate.
  * @throws WrongUsage
  */
 const askName = async ({ ask, options }: Dialogue, { account, group }: Discovered): Promise<string> => {
@@ -155,8 +159,8 @@ const askName = async ({ ask, options }: Dialogue, { account, group }: Discovere
 };
 
 /**
- * Detects the tags of CodeDeploy and Elastic Beanstalk, and the 26 characters that Terraform appends to a
- * `name_prefix`.
+ * Guesses whether each application deployment replaces this Auto Scaling group with a new one. The signs are a tag of
+ * CodeDeploy or Elastic Beanstalk, or a name that ends in the 26 characters that Terraform appends to a `name_prefix`.
  */
 const isReplacedByDeployments = ({ group }: GroupResources): boolean =>
   /\d{18}[0-9a-f]{8}$/.test(group.name) ||
@@ -238,8 +242,8 @@ const askDeploySettings = async (
     'Two subnets in different zones that reach the instances, for the probers',
     around?.subnets.join(', ') ?? '',
   );
-  // The members' own security group is never proposed: it rarely allows itself on the application's port, and it grants
-  // all the access that the members have.
+  // The members' own security group is never proposed for the probers. It rarely has a rule that allows traffic from
+  // itself on the application's port, and it would give the probers all the network access that the members have.
   const securityGroup = await ask(
     options.securityGroup,
     `A security group for the probers: your own, or ${NEW}`,
@@ -279,7 +283,8 @@ const askIngress = async (
     notes.push("the instances' security group is not known: set ingress.nodes in the fleets file");
     return null;
   }
-  // Without a standby, the probers still need the load balancer for their self-test.
+  // The probers need access to the load balancer even if the fleet has no standby group, because they connect to it to
+  // test their own network.
   const route = side?.route ?? around?.routes[0]?.arn;
   const balancer =
     route === undefined ? (options.balancerSecurityGroup ?? '') : await askBalancerGroup(dialogue, around, route);

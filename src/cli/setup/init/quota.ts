@@ -10,7 +10,10 @@ import type { Dialogue } from './dialogue.ts';
 
 const DEADLINE_MS = 5_000;
 
-/** An unreadable quota is ignored, because `deploy` checks it again. */
+/**
+ * Prints the warning if the quota is too low. If the quota cannot be read from AWS, nothing is printed, because
+ * `deploy` checks it again.
+ */
 export const warnOfQuota = async ({ once }: AwsClients, { terminal, notes }: Dialogue): Promise<void> => {
   const abortSignal = within(DEADLINE_MS);
   const sent = once.lambda.send(new GetAccountSettingsCommand({}), { abortSignal });

@@ -1,6 +1,7 @@
 /**
- * Writes the files that accompany the fleets file in a team's repository. Existing files are preserved, except that a
- * tarball's path is updated.
+ * Writes the files that accompany the fleets file in a team's repository: package.json, README.md and .gitignore.
+ * Existing files are not overwritten. If Quorate was installed from a tarball, the tarball is copied into the
+ * repository and its path in the npm manifests is updated.
  */
 import { copyFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, isAbsolute, join, relative, resolve } from 'node:path';
@@ -52,8 +53,8 @@ const writePackage = (folder: string): readonly string[] =>
 const Manifest = v.object({ devDependencies: v.object({ quorate: v.string() }) });
 
 /**
- * Copies a tarball from outside the repository to `vendor/`. A clone would otherwise lack the tarball, and `npm ci`
- * would fail.
+ * If Quorate was installed from a tarball outside the repository, copies that tarball to `vendor/` and points the npm
+ * manifests at the copy. Otherwise `npm ci` would fail in a clone, which lacks the tarball.
  */
 const vendorTarball = (folder: string): readonly string[] => {
   const manifests = ['package.json', 'package-lock.json'].map((name) => join(folder, name));

@@ -1,4 +1,7 @@
-/** The launch templates of a standby group. Auto Scaling describes them in a form that CloudFormation does not accept. */
+/**
+ * Copies the live group's launch template settings into the CloudFormation template of a standby group. They need
+ * converting, because Auto Scaling describes them in a form that CloudFormation does not accept.
+ */
 import type {
   AutoScalingGroup,
   LaunchTemplateOverrides,
@@ -50,8 +53,9 @@ export const copyLaunch = async (
     const prefix = `Override${index + 1}`;
     Overrides.push(own === undefined ? rest : { ...rest, LaunchTemplateSpecification: referenceTo(prefix) });
     if (own === undefined) continue;
-    // A team that specifies another template stores the cluster name in it. With the live override template, standby
-    // members would join the live cluster.
+    // With `--launch-template`, the live group's launch templates for single instance types are not reused, and the
+    // team must supply its own. A team that passes this flag keeps the cluster name in its launch templates, so a live
+    // template would make standby members join the live cluster.
     const resolved = other === undefined ? await resolve(clients, own) : null;
     Object.assign(parameters, parametersOf(prefix, resolved));
     if (resolved === null) omitted.push(describeOmitted(prefix, override));
@@ -75,7 +79,10 @@ const referenceTo = (prefix: string): object => ({
   Version: { Ref: `${prefix}LaunchTemplateVersion` },
 });
 
-/** Without defaults, CloudFormation refuses to create the stack until the team gives the values. */
+/**
+ * The CloudFormation parameters for one launch template's id and version. If `defaults` is `null`, CloudFormation
+ * refuses to create the stack until the team supplies both values.
+ */
 const parametersOf = (prefix: string, defaults: ResolvedLaunchTemplate | null): object => ({
   [`${prefix}LaunchTemplateId`]: { Type: 'String', Default: defaults?.id },
   [`${prefix}LaunchTemplateVersion`]: {

@@ -7,8 +7,8 @@ const DISCOVERY_KEY = /hazelcast|cluster|discovery|(^|[^a-z])hz([^a-z]|$)/i;
 const DISCOVERY_VALUE = /hazelcast|(^|[^a-z])hz([^a-z]|$)/i;
 
 /**
- * If a discovery tag were copied, the standby's members would find the live members. AWS does not identify that tag, so
- * this is a heuristic.
+ * Guesses from its key and value whether Hazelcast members use a tag to discover each other; AWS does not record that.
+ * Such a tag must not be copied to the standby group, or its members would find the live members.
  */
 const mayBeForDiscovery = ({ Key = '', Value = '' }: TagDescription, cluster: string): boolean =>
   !RESERVED_KEY.test(Key) && (DISCOVERY_KEY.test(Key) || DISCOVERY_VALUE.test(Value) || Value === cluster);

@@ -30,7 +30,8 @@ export interface StandbyTemplate {
 }
 
 /**
- * Fails on any read error, because a partial copy is worse than none.
+ * Builds the standby group's template. It fails if any AWS call fails, because an incomplete copy of the live group is
+ * worse than none.
  * @throws CallFailed, UnusableResponse
  */
 export const standbyTemplate = async (
@@ -86,7 +87,10 @@ const copyTargetGroup = async ({ retried }: AwsClients, live: TargetGroupSetting
   };
 };
 
-/** `DesiredCapacity` is left out on purpose: with it, a stack update after a failover would empty the active group. */
+/**
+ * Builds the standby Auto Scaling group's resource. `DesiredCapacity` is left out on purpose. After a failover this
+ * group serves the traffic, and a stack update would otherwise scale it back to zero.
+ */
 const copyGroup = (
   live: AutoScalingGroup,
   { fleet, group, cluster, liveCluster }: StandbyTemplateOptions,

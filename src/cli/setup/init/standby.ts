@@ -23,7 +23,7 @@ import { CLUSTER_TAG, standbyTemplate } from './standby-template.ts';
 import { offerTags, otherRoutes } from './tags.ts';
 import { ruleLines } from './terraform.ts';
 
-/** @throws WrongUsage, ConfigInvalid, QuorateError; in which case nothing is written */
+/** @throws WrongUsage, ConfigInvalid, QuorateError. No file is written if one of these is thrown. */
 export const initStandby = async (folder: string, given: InitOptions, terminal: Session): Promise<Exit> => {
   const options = resolveOptions({ ...given, fleets: given.fleets ?? join(folder, 'fleets.yml') });
   const fleet = chooseFleet(options);

@@ -34,7 +34,10 @@ export const resourcesOf = (all: readonly GroupResources[]): Pick<TagPlan, 'grou
   balancing: all.flatMap(({ targetGroups }) => targetGroups).map(({ arn }) => arn),
 });
 
-/** A failover also switches every other route to the group, but only if that route is tagged. */
+/**
+ * Returns the listeners and rules that forward to the group, apart from `main`, which the fleets file names. They need
+ * the fleet tag, because a failover switches them only if they have it.
+ */
 export const otherRoutes = ({ routes }: GroupResources, main: string): readonly string[] =>
   routes.map(({ arn }) => arn).filter((arn) => arn !== main);
 
@@ -76,7 +79,10 @@ export const offerTags = async (
   return { tagged: [], todo, hasFailed: true };
 };
 
-/** The groups come first, so that an instance that launches meanwhile inherits the tags. */
+/**
+ * Sets the tags. The Auto Scaling groups are tagged before the instances, so that an instance that launches meanwhile
+ * inherits the tags.
+ */
 const setTags = async (plan: TagPlan, { retried }: AwsClients): Promise<void> => {
   const Tags = tagsOf(plan);
   for (const ResourceId of plan.groups) {

@@ -1,6 +1,7 @@
 /**
- * Generates Terraform for teams that manage their security groups with it. Terraform would revert rules that the stack
- * adds to a group with inline rules.
+ * Generates Terraform code for the probers' security group and ingress rules, for teams that manage security groups
+ * with Terraform. If Quorate's stack added the rules to a Terraform group with inline rules, Terraform would remove
+ * them again.
  */
 import type { IngressRule } from '../../../deploy/ingress.ts';
 

@@ -17,7 +17,10 @@ import type { HostRecord } from '../../model/stored/host-record.ts';
 
 /** The level at which a pool counts as full, in basis points (1/10,000) of its limit. */
 const FULL_LEVEL = {
-  /** A JVM cannot load another class at 83 % usage (measured), because the rest is fragmented. */
+  /**
+   * Class metadata counts as full at 80 %. In measurements, a JVM could not load another class at 83 %, because the
+   * remaining space was fragmented.
+   */
   classes: 8_000,
   /** At this level the JVM collects garbage continuously (infra/host/counters.sh). */
   heap: 9_000,
@@ -28,8 +31,8 @@ export const MEMORY_POOLS: readonly PoolName[] = ['classes', 'heap', 'g1Old'];
 const POOL_LABELS = { classes: 'Metaspace', heap: 'heap', g1Old: 'heap' } as const;
 
 /**
- * Heap usage grows with load, and a morning ramp-up looks like a leak until it levels off. So the absolute level also
- * counts.
+ * Minimum heap levels for a forecast and for a replacement, in basis points. Growth alone is not enough: heap usage
+ * grows with load, and a morning ramp-up looks like a leak until it levels off.
  */
 const HEAP_FLOOR = {
   /** No new forecast is made below this level. */
@@ -42,15 +45,19 @@ const HEAP_FLOOR = {
 } as const;
 
 /**
- * G1 rarely runs a full collection, so most sources never report its live data. Garbage makes its old generation rise
- * and fall, but G1 aims to reclaim it below 80 % of the heap: 10 % are its reserve, 5 % its allowed waste, and 5 % the
- * smallest young generation. Measured: single readings of 95 % at 42 % live data, when a young collection found no room
- * (test/fixtures/jvm-memory/g1-old.json).
+ * Minimum levels of the G1 collector's old generation, in basis points of the heap. G1 rarely runs a full collection,
+ * so most sources never report its live data, and the old generation is used instead. Garbage makes that level rise and
+ * fall, but G1 aims to keep it below 80 % of the heap: it sets aside 10 % as a reserve, 5 % as allowed waste, and 5 %
+ * for the smallest young generation. A single high reading proves nothing: 95 % was measured with only 42 % live data,
+ * when a young collection found no room (test/fixtures/jvm-memory/g1-old.json).
  */
 const G1_FLOOR = {
   /** Readings below this level are not kept. */
   kept: 5_000,
-  /** No forecast is made unless the newest `readings` are all at this level, whatever other members do. */
+  /**
+   * A forecast requires several of the newest readings (as many as `readings`) to be at or above this level, even if
+   * other members are filling up too.
+   */
   told: 8_000,
   readings: 3,
 } as const;
@@ -71,8 +78,8 @@ const MAX_READING_AGE_S = 57_600;
  */
 const STALE_S = 900;
 /**
- * The newest reading also stays valid for this fraction of the observed period, because full collections may be hours
- * apart.
+ * The newest reading also stays valid for this fraction of the time that all readings span, if that is longer than
+ * `STALE_S`. Full collections, which produce heap readings, may be hours apart.
  */
 const STALE_SPAN_RATIO = 0.25;
 
@@ -195,8 +202,8 @@ export const memoryHistoryAfter = (
 };
 
 /**
- * Within this fraction of the time between two full collections, too little garbage accumulates to be mistaken for
- * growth.
+ * A heap reading counts as "just after a full collection" if the time since that collection is at most this fraction of
+ * the interval between full collections. Too little garbage accumulates in that time to be mistaken for growth.
  */
 const JUST_COLLECTED_RATIO = 0.1;
 
@@ -230,7 +237,8 @@ export const withReading = (
   for (const [at, each] of (isOther ? [] : before).entries()) {
     const next = before[at + 1];
     const ageS = atS - (kept.at(-1)?.atS ?? atS);
-    // A reading is dropped when the next older one is close enough to the last one kept.
+    // Thinning: a reading is dropped if the next older one is at most twice as old as the last reading kept, or at most
+    // two reading intervals old.
     const isNeeded = next === undefined || atS - next.atS > Math.max(2 * ageS, 2 * READING_INTERVAL_S);
     if (isNeeded && atS - each.atS <= MAX_READING_AGE_S) kept.push(each);
   }
@@ -259,13 +267,17 @@ export const msUntilFull = (
     if (first === undefined || !isSteady(readings, { now, middle, first })) return null;
     return forecast({ now, middle, first }, wasForecast ? 1 : HORIZON_RATIO, FULL_LEVEL[pool]);
   });
-  // A long-term trend takes precedence over that of the last few minutes.
+  // Of the possible forecasts, use the one with the longest intervals: a long-term trend takes precedence over that of
+  // the last few minutes.
   return forecasts.findLast((ms) => ms !== null) ?? null;
 };
 
 /** The forecast horizon, as a fraction of the time over which growth was observed. */
 const HORIZON_RATIO = 0.5;
-/** The earlier interval must be at least this fraction of the later one. */
+/**
+ * A forecast compares two consecutive intervals of readings. The earlier interval must be at least this fraction of the
+ * later one's length.
+ */
 const MIN_EARLIER_SPAN_RATIO = 0.6;
 
 /** Usage grew steadily: not in one burst (as when a new page loads its classes), and without large drops. */
@@ -286,14 +298,15 @@ type Intervals = Readonly<Record<'now' | 'middle' | 'first', MemorySample>>;
 
 const forecast = ({ now, middle, first }: Intervals, ahead: number, full: number): number | null => {
   const spanS = now.atS - middle.atS;
-  // Readings may be hours apart, so a few minutes of growth must not count as hours of growth.
+  // The observed period is capped at three times the later interval. Older readings may be hours apart, and a few
+  // minutes of growth must not count as hours of growth.
   const seenS = Math.min(now.atS - first.atS, 3 * spanS);
   const grown = now.full - middle.full;
   const grownBefore = middle.full - first.full;
   if (seenS < MIN_GROWTH_SPAN_S || grown < MIN_MEMORY_GROWTH || grownBefore < MIN_MEMORY_GROWTH) return null;
   const rate = grown / spanS;
-  // Each interval is assumed to grow by this fraction of the previous one. Accelerating growth is extrapolated
-  // linearly.
+  // The growth in each future interval is assumed to be `ratio` times the growth in the interval before it. The ratio
+  // is capped at 1, so accelerating growth is extrapolated linearly.
   const ratio = Math.min(1, rate / (grownBefore / (middle.atS - first.atS)));
   const left = Math.max(0, full - now.full);
   const leftS = ratio === 1 ? left / rate : spansUntil(left / grown, ratio) * spanS;
@@ -332,8 +345,8 @@ export const shortageOf = (
 };
 
 /**
- * Whether load may explain the growth when most members are filling up: only this member's heap is affected, and it
- * still has room.
+ * Whether this member's memory growth may be caused by load rather than by a leak. That is so if the heap is the only
+ * pool that is filling, and it still has room. The question arises when most members are filling up.
  */
 export const mayBeLoad = ({ filling = EMPTY_MEMORY_HISTORY, condition }: MemoryTrendState, nowMs: number): boolean =>
   (filling.heap[0]?.full ?? filling.g1Old?.[0]?.full ?? 0) < HEAP_FLOOR.shared &&
@@ -369,9 +382,10 @@ const withAnswers = ({ asked = [] }: Asked, results: readonly CommandResult[]): 
   });
 
 /**
- * Whether the host reports that the JVM is out of memory. Unlike a GC pause, that does not pass.
+ * Whether the host reports that the JVM is out of memory. Unlike a GC pause, that condition does not end by itself.
  *
- * @param sinceMs when the process was first seen. Earlier queries were about another process.
+ * @param sinceMs when the current process was first seen. Earlier host queries were about a previous process, and are
+ * ignored.
  */
 export const isExhausted = (
   state: Asked,

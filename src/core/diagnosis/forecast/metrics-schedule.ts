@@ -1,24 +1,32 @@
 /**
- * Decides which prober reads a member's metrics in a round, if any. A metrics page is expensive: read in every round by
- * two probers, that of the JMX exporter cost 12 % of a core (measured).
+ * Decides which prober, if any, reads a member's metrics in a probe round. Serving metrics is expensive: when two
+ * probers read the JMX exporter's page in every round, it cost 12 % of a CPU core (measured).
  */
 import type { MemberState } from '../../model/stored/group.ts';
 import { MIN_MEMORY_GROWTH } from './memory.ts';
 
 const STEADY_INTERVAL_MS = 60_000;
-/** A trend keeps one reading per 30 s at most, and the tick that reads may be some seconds late. */
+/**
+ * The interval between metrics reads while memory usage grows. It is a little over 30 s, because the history keeps at
+ * most one reading per 30 s, and the tick that reads the metrics may be some seconds late.
+ */
 const GROWING_INTERVAL_MS = 35_000;
-/** For the first minute of a failure the readings are evidence for the incident report. */
+/**
+ * The interval between metrics reads in the first minute of a member's failure. These readings are evidence for the
+ * incident report.
+ */
 const FAILING_INTERVAL_MS = 5_000;
-/** Growth that was last seen longer ago has ended. */
+/** Memory counts as growing only if the reading that showed the growth is younger than this. */
 const GROWTH_AGE_S = 120;
 
 type MetricsScheduleState = Pick<MemberState, 'filling' | 'failingSinceMs' | 'unservedSinceMs'>;
 
 /**
- * The metrics are due in the first tick of each interval of the clock, so the schedule needs no state of its own.
+ * Decides whether the member's metrics are due. Clock time is divided into fixed intervals, and the metrics are read in
+ * the first tick of each, so the schedule needs no stored state.
  *
- * @returns the number of the interval, by which the probers take turns; `null`: the metrics are not due
+ * @returns the number of the current interval, from which the probers derive whose turn it is; `null` if the metrics
+ * are not due
  */
 export const metricsTurnOf = (member: MetricsScheduleState, lastTickMs: number, nowMs: number): number | null => {
   const intervalMs = intervalOf(member, nowMs);
@@ -32,7 +40,10 @@ const intervalOf = (member: MetricsScheduleState, nowMs: number): number => {
   return isGrowing(member, nowMs) ? GROWING_INTERVAL_MS : STEADY_INTERVAL_MS;
 };
 
-/** G1's old generation does not count, because it grows all the time between collections. */
+/**
+ * Whether class metadata or heap usage grew between the last two readings. G1's old generation is ignored, because it
+ * always grows between collections.
+ */
 const isGrowing = ({ filling }: MetricsScheduleState, nowMs: number): boolean =>
   (['classes', 'heap'] as const).some((pool) => {
     const [last, before] = filling?.[pool] ?? [];

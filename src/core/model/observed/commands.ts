@@ -18,8 +18,9 @@ export type CommandResult = CommandStatus & {
 };
 
 /**
- * `failover` switches to the standby, or rebuilds in place, without waiting for the tolerance. `move` is a planned
- * switchover of a healthy cluster, which kills no member. `abort` rolls back the one in progress.
+ * The kinds of operator command. `failover` switches to the standby group, or rebuilds the cluster in place, without
+ * waiting for the tolerance. `move` is a planned switchover of a healthy cluster, which kills no member. `abort` rolls
+ * back the failover or switchover in progress.
  */
 export const OperatorCommandKind = v.picklist(['evict', 'replace', 'failover', 'move', 'abort']);
 
@@ -29,7 +30,10 @@ export const OperatorCommandKind = v.picklist(['evict', 'replace', 'failover', '
  */
 export const RETAINED_GROUP = 'retained-group';
 
-/** The command `restart` is stored likewise, with its instance in `member`, so that an earlier version does not replace the instance. */
+/**
+ * The command `restart` is stored as `replace` with this name in place of an instance id, and with the real instance in
+ * `member`. An earlier version then refuses the command instead of replacing the instance.
+ */
 export const RESTART_MEMBER = 'restart-member';
 
 /** An operator's command. The loop checks it against the safety rules, and decides it once for each `id`. */
@@ -53,13 +57,16 @@ const OnePause = v.looseObject({
   reason: v.string(),
   atMs: v.number(),
   untilMs: v.nullable(v.number()),
-  /** A CI job set the pause, so any other CI job may lift it. */
+  /** A CI job set this pause (`quorate pause`), so any other CI job may lift it. */
   isCi: v.exactOptional(v.literal(true)),
 });
 
 /** An operator's pause. It blocks actions until it is lifted or `untilMs` has passed. */
 export interface Pause extends DataOf<typeof OnePause> {
-  /** Pauses by other operators or for other reasons. None lasts longer than this one (api/pause-list.ts). */
+  /**
+   * Further pauses that were set by other operators or for other reasons. None of them ends later than the enclosing
+   * pause (api/pause-list.ts).
+   */
   readonly others?: readonly Pause[];
 }
 export const Pause: v.GenericSchema<unknown, Pause> = v.looseObject({

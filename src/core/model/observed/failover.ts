@@ -12,7 +12,10 @@ export interface Routing {
   readonly preview: GroupColor | null;
   /** A switch that takes several calls is incomplete: some or all traffic does not reach this group yet. */
   readonly isHalf?: true;
-  /** Other routes to this group that Quorate may not change. After a failover they would point to an empty group. */
+  /**
+   * Other routes to the same group that Quorate is not allowed to change. After a failover they would point to an empty
+   * group.
+   */
   readonly stranded?: readonly string[];
   readonly obstacle?: VerificationObstacle;
 }
@@ -24,7 +27,7 @@ export interface VerificationObstacle {
    * `path`: the request's path may not exist on the port that the load balancer forwards to, or a rule may refuse it.
    */
   readonly cause: 'rule' | 'request' | 'path';
-  /** For display, with the remedy if there is one. */
+  /** A description of the obstacle for display, with the remedy if there is one. */
   readonly reason: string;
 }
 
@@ -36,13 +39,13 @@ export interface Preview {
   readonly detail: string;
   /** The HTTP status, if it was not the expected one. */
   readonly status?: number;
-  /** The rule's token could not be read, so no request was sent. */
+  /** No request was sent, because the header token that the verification rule expects could not be read. */
   readonly isUnsent?: true;
   /** The prober itself gave no usable answer. */
   readonly isProberFailure?: true;
 }
 
-/** How a sample of the copied entries compares with what was written. */
+/** The result of reading a sample of the replicated entries back and comparing them with what was written. */
 const ReadBack = v.looseObject({
   equal: Count,
   different: Count,
@@ -53,9 +56,12 @@ export type ReadBack = DataOf<typeof ReadBack>;
 
 /** The progress report of one session replication job (the courier function). Phase `level` means caught up. */
 export const ReplicationReport = v.looseObject({
-  /** The failover's fence number. */
+  /** The job's id, which is the fencing token (`fence`) of the failover that started it. */
   job: Count,
-  /** A heartbeat counter. A job whose counter stops is considered dead; its clock is never used. */
+  /**
+   * A heartbeat counter. The job is considered dead when the counter stops rising, so the job's own clock is never
+   * needed.
+   */
   beat: Count,
   phase: v.picklist(['copying', 'level', 'ended', 'failed']),
   /** Completed passes over all maps. */
@@ -69,7 +75,7 @@ export const ReplicationReport = v.looseObject({
   unreachable: Count,
   /** Entries that were changed in the new group meanwhile, and were not overwritten. */
   conflicts: Count,
-  /** The sum over all samples of this job. */
+  /** The results of reading copied entries back, summed over all samples that this job has taken. */
   readBack: v.exactOptional(ReadBack),
   /** The old cluster's maps, listed only while the job has found no entry. */
   maps: v.exactOptional(v.array(MapSize)),
@@ -78,7 +84,10 @@ export const ReplicationReport = v.looseObject({
 });
 export type ReplicationReport = DataOf<typeof ReplicationReport>;
 
-/** The status of session snapshots (the `vault`), as last reported by the courier function in its own row. */
+/**
+ * The status of session snapshots (stored as `vault`), as last reported by the session replication function in its own
+ * row of the state table.
+ */
 export const SnapshotReport = v.looseObject({
   /**
    * When the last complete snapshot began; `null`: there is none. This uses the clock of the function that took it,

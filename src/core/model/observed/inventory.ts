@@ -3,7 +3,10 @@
 import type { Fallible } from './fallible.ts';
 import type { Address, InstanceId, InstanceRef } from './identity.ts';
 
-/** A calm fleet's inventory is read again after this long, and before each action, so a change may be seen that late. */
+/**
+ * While nothing is wrong, the inventory is cached for this long, so a change in AWS may be seen this much later. It is
+ * always read again before an action.
+ */
 export const INVENTORY_MAX_AGE_MS = 15_000;
 
 export type TargetState =
@@ -30,7 +33,10 @@ export interface Instance {
   /** Quorate put the instance in Standby for a graceful replacement, so it does not count as leaving. */
   readonly isRetiring?: true;
   readonly launchedAtMs: number;
-  /** Carries `quorate:fleet=<this fleet>` (I11). */
+  /**
+   * The instance carries the tag `quorate:fleet=<this fleet>`, which the opt-in tag rule (I11) requires for any action
+   * on it.
+   */
   readonly tagged: boolean;
   readonly target: TargetState;
   /** Auto Scaling has marked the instance `Unhealthy`. `ReplaceUnhealthy` will replace it even if it has recovered. */
@@ -61,7 +67,10 @@ export interface Impairment {
   readonly atMs: number | null;
 }
 
-/** An external change to the group that is in progress. Quorate must not interfere with it (I5). */
+/**
+ * A change to the group that somebody else has in progress. Quorate must not interfere with it, under the
+ * operator-control rule (I5).
+ */
 export interface OtherActor {
   readonly kind: 'instanceRefresh' | 'suspendedProcess' | 'deployment';
   /** The refresh, process or tag concerned, for display. */
@@ -87,7 +96,10 @@ export interface Inventory {
   readonly suspended: readonly string[];
   /** Auto Scaling marks instances that the load balancer finds unhealthy (health check type ELB). */
   readonly isCheckedByBalancer?: true;
-  /** A Network Load Balancer, which takes minutes to register a target, uses one of the target groups, or that is not known. */
+  /**
+   * One of the group's target groups is used by a Network Load Balancer, which takes minutes to register a target. The
+   * field is also set if the type of load balancer is unknown.
+   */
   readonly mayRegisterSlowly?: true;
   readonly otherActors: readonly OtherActor[];
   /** The active instance refresh. Absent: there is none, or it cannot be read. */
@@ -95,18 +107,24 @@ export interface Inventory {
     readonly id: string;
     readonly group: string;
     readonly region: string;
-    /** It will replace further instances: it is not being cancelled or rolled back. */
+    /** The refresh will replace further instances, because it is not being cancelled or rolled back. */
     readonly isAdvancing: boolean;
     readonly startedAtMs: number;
-    /** How long it waits for a new instance before it terminates the next one. */
+    /** How long the refresh waits for a new instance to warm up before it terminates the next old one. */
     readonly warmupMs: number;
   };
   /** The longest deregistration delay of the group's target groups. Absent: not known. */
   readonly deregistrationDelayMs?: number;
-  /** Terminated instances that Auto Scaling no longer lists. Members that still list them wait for them in vain. */
+  /**
+   * Terminated instances that Auto Scaling no longer lists. The Hazelcast cluster may still list their members, and
+   * then waits for them in vain.
+   */
   readonly departed: readonly InstanceId[];
   readonly instances: readonly Instance[];
-  /** Instances that Auto Scaling lists but EC2 does not describe, perhaps not yet. This is no evidence. Absent: none. */
+  /**
+   * Instances that Auto Scaling lists but EC2 does not describe, perhaps only because they are new. This does not show
+   * that they are gone. The field is absent if there are none.
+   */
   readonly unread?: readonly InstanceId[];
   /** Known instances that EC2 runs but Auto Scaling no longer lists: detached, or missing from a response. Absent: none. */
   readonly outside?: readonly InstanceId[];
@@ -143,6 +161,9 @@ export const isDetached = ({ lifecycle }: Instance): boolean => lifecycle === 'D
 
 export const isInOwnStandby = ({ isRetiring }: Instance): boolean => isRetiring === true;
 
-/** Auto Scaling reports `Standby` only after the load balancer has drained the instance. */
+/**
+ * Whether the instance that Quorate put in Standby has finished draining. Auto Scaling changes its state from
+ * `EnteringStandby` to `Standby` only after the load balancer has drained it.
+ */
 export const isDrained = ({ lifecycle, isRetiring }: Instance): boolean =>
   isRetiring === true && lifecycle === 'Standby';

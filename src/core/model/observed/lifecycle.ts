@@ -1,4 +1,7 @@
-/** The one classification of an instance, from Auto Scaling's lifecycle state and EC2's state together. */
+/**
+ * Classifies an instance by combining Auto Scaling's lifecycle state with EC2's instance state. All code uses this one
+ * classification.
+ */
 import type { Instance, Inventory } from './inventory.ts';
 
 /**
@@ -9,13 +12,17 @@ export type Standing = 'serving' | 'starting' | 'leaving' | 'gone' | 'setAside' 
 
 type States = Pick<Instance, 'lifecycle' | 'ec2State' | 'isRetiring'>;
 
-/** By the lifecycle state's first word: `Terminating:Wait` and `Terminating:Retained` are leaving too. */
+/**
+ * The classification by Auto Scaling's lifecycle state. Only the part before the colon is looked up, so
+ * `Terminating:Wait` and `Terminating:Retained` count as leaving too.
+ */
 const BY_LIFECYCLE: ReadonlyMap<string, Standing> = new Map([
   ['Pending', 'starting'],
   ['InService', 'serving'],
   ['Terminating', 'leaving'],
   ['Terminated', 'leaving'],
-  // The instance refresh restarts and manages that instance.
+  // An instance whose root volume is being replaced counts as leaving, because the instance refresh restarts and
+  // manages it.
   ['ReplacingRootVolume', 'leaving'],
   ['RootVolumeReplaced', 'starting'],
   ['Detaching', 'setAside'],
@@ -26,7 +33,10 @@ const BY_LIFECYCLE: ReadonlyMap<string, Standing> = new Map([
   ['Warmed', 'setAside'],
 ]);
 
-/** For an instance that Auto Scaling has in service or is starting. */
+/**
+ * The classification by EC2 state. It applies when Auto Scaling has the instance in service or is starting it, but EC2
+ * does not report it as running.
+ */
 const BY_EC2_STATE: ReadonlyMap<string, Standing> = new Map([
   ['pending', 'starting'],
   ['stopping', 'stopped'],
@@ -35,13 +45,16 @@ const BY_EC2_STATE: ReadonlyMap<string, Standing> = new Map([
 
 export const standingOf = ({ lifecycle, ec2State, isRetiring }: States): Standing => {
   if (ec2State === 'terminated' || ec2State === 'shutting-down') return 'gone';
-  // Quorate's own Standby keeps the member in the cluster.
+  // An instance that Quorate itself put in Standby counts as serving, because its member stays in the cluster.
   const own = isRetiring ? 'serving' : (BY_LIFECYCLE.get(lifecycle.split(':')[0] ?? '') ?? 'unknown');
   if (ec2State === 'running' || (own !== 'serving' && own !== 'starting')) return own;
   return BY_EC2_STATE.get(ec2State) ?? 'unknown';
 };
 
-/** The instance is no expected member any more: it is leaving, gone or set aside. */
+/**
+ * Whether the instance no longer counts as an expected member: it is being removed, is terminated, or has been taken
+ * out of service.
+ */
 export const isLeaving = (instance: States): boolean => ['leaving', 'gone', 'setAside'].includes(standingOf(instance));
 
 /**
@@ -59,12 +72,16 @@ export const isHeldByHook = ({ lifecycle }: States): boolean =>
 export const isUnnoticed = (instance: States): boolean =>
   instance.lifecycle === 'InService' && standingOf(instance) === 'gone';
 
-/** Before this, a scheduled event leaves time to replace the members one by one. */
+/**
+ * A scheduled EC2 event counts as an announced departure once it is less than this time away. Before that, there is
+ * time to replace the members one by one.
+ */
 const IMMINENT_MS = 600_000;
 
 /**
- * When AWS will take a running instance away: `atMs` is `null` where that is not known. `null`: no departure is announced.
- * @param drainingSinceMs the earliest time at which a drain may have begun
+ * When AWS will take a running instance away. Returns `null` if no departure is announced, and `{ atMs: null }` if one
+ * is announced but its time is unknown.
+ * @param drainingSinceMs the earliest time at which the load balancer may have begun to drain the instance
  */
 export const departureOf = (
   instance: Instance,

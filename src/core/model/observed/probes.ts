@@ -1,6 +1,7 @@
 /**
- * What the probers report. They interpret the members' replies themselves, so src/core does not depend on the cluster software. What a
- * member reports is only evidence and never selects a target (I12). Fields named `observer` identify a prober.
+ * The types for what the probers report. Probers interpret the members' replies themselves, so src/core does not depend
+ * on the cluster software. What a member reports is only evidence, and never selects the target of an action
+ * (target-identity rule, I12). Fields named `observer` identify a prober.
  */
 import * as v from 'valibot';
 import type { DataOf } from '../stored/fields.ts';
@@ -70,7 +71,10 @@ export interface Memory {
  */
 export type Evidence = 'silence' | 'fault' | 'stuck';
 
-/** The probes that a process has answered successfully. Only probers, including other versions, interpret the fields. */
+/**
+ * Which probes a process has answered successfully. The controller stores this record for the probers, which alone
+ * interpret its fields and may be of a different version.
+ */
 export const Answered = v.looseObject({
   health: v.boolean(),
   view: v.boolean(),
@@ -91,7 +95,10 @@ export interface Failure {
   readonly isRefused?: true;
   /** With the evidence `stuck`: other partitions of the member still answer. */
   readonly isPartial?: true;
-  /** With `isPartial`: the read has waited for longer than `REPLY_MAX_MS` (diagnosis/round.ts). */
+  /**
+   * Set only together with `isPartial`: the canary read has been unanswered for longer than `REPLY_MAX_MS`
+   * (diagnosis/round.ts).
+   */
   readonly isOverdue?: true;
   /** The member never answered a probe readably, and its application check fails. `remedy` is set in this case. */
   readonly isUnread?: true;
@@ -113,7 +120,10 @@ export interface ProbeResult {
   readonly ifNew?: ProbeVerdict;
   /** The judgement if the member was already stalled. Absent: same as `judgement`. */
   readonly ifStuck?: ProbeVerdict;
-  /** Opaque to src/core, and passed back to the prober in the next round. */
+  /**
+   * The probes that the process has answered. src/core stores the value without interpreting it, and passes it back to
+   * the prober in the next round.
+   */
   readonly answered: Answered;
   /** The prober's id of an unanswered request (a canary partition), to be checked again in the next round. */
   readonly again?: number;
@@ -121,7 +131,10 @@ export interface ProbeResult {
   readonly members: readonly ViewMember[] | null;
   /** The member's own uuid. Present only if its view uses other addresses than EC2 reports. */
   readonly self?: string;
-  /** The host under which the member lists itself. Present in the same case as `self`. */
+  /**
+   * The host name or address under which the member lists itself. It is present only if the member's view uses other
+   * addresses than EC2 reports.
+   */
   readonly listedAs?: string;
   /** Why the member's view cannot be read, and how to fix that. */
   readonly noList?: string;
@@ -131,9 +144,15 @@ export interface ProbeResult {
   readonly work?: 'done' | 'barred';
   /** How long the canary replies of this round took, in ms. Absent: no reply arrived. */
   readonly latency?: { readonly fastestMs: number; readonly slowestMs: number };
-  /** `areMade`: backups were in sync `ageMs` ago. `isUntold`: the member did not answer. Absent: it was not asked. */
+  /**
+   * The member's answer on whether its backups are in sync. `areMade` is true if they were in sync `ageMs` ago.
+   * `isUntold` is set if the member did not answer. The field is absent if the member was not asked.
+   */
   readonly copies?: { readonly areMade: boolean; readonly ageMs: number; readonly isUntold?: true };
-  /** The application check. A failure is a symptom, never a verdict on this member. */
+  /**
+   * The result of the application check. A failure does not prove that this member is at fault, because one unhealthy
+   * member can fail the check on all members.
+   */
   readonly application: Probe<null>;
   /** `null`: the fleet has no memory metrics configured, or they were not read in this round. */
   readonly memory: Probe<Memory> | null;
@@ -153,11 +172,17 @@ export interface PeerCheck {
   readonly answer: 'ok' | 'silent' | 'none';
 }
 
-/** Data that the cluster cannot serve, for a cause that no member's finding shows. It is impact, and never evidence for an action. */
+/**
+ * Data that the cluster cannot serve, although no member's probe result shows a cause. It is used to report the impact
+ * on users, and never as evidence for an action.
+ */
 export interface UnservedData {
   /** The estimated share of the partitions, above 0 and at most 1. */
   readonly share: number;
-  /** `noOwner`: no member holds them. `outsideOwner`: their owner is outside the group, and silent. `refused`: a session map refuses reads. */
+  /**
+   * Why the data cannot be served. `noOwner`: no member owns the data partitions. `outsideOwner`: their owner is
+   * outside the Auto Scaling group, and does not answer. `refused`: a session map refuses reads.
+   */
   readonly cause: 'noOwner' | 'outsideOwner' | 'refused';
   /** The silent owners' addresses or the maps' names, for display. */
   readonly names: readonly string[];
@@ -212,7 +237,10 @@ export interface ExtraProbes {
   readonly turn: number;
   /** By member, the `ProbeResult.again` of an unanswered request, to be repeated over a new connection. */
   readonly confirm: Readonly<Record<InstanceId, number>>;
-  /** The round is a final check, which is sent even while an earlier request is unanswered. */
+  /**
+   * The round is the final check before an action. Its probes are sent even if an earlier request to the member is
+   * still unanswered.
+   */
   readonly isLast: boolean;
   readonly crossings: readonly { readonly via: InstanceRef; readonly to: InstanceRef }[];
   /** Whether to ask every member if its backups are in sync. */

@@ -19,5 +19,8 @@ export const Attempt = v.looseObject({
 });
 export type Attempt = DataOf<typeof Attempt>;
 
-/** The instances that were evicted without ever having joined, since a member last joined (safety/rate-limit.ts). */
+/**
+ * How many instances were evicted without ever having joined the cluster, and when the last one was. The count is reset
+ * when a member joins (safety/rate-limit.ts).
+ */
 export const FailedLaunches = v.looseObject({ count: v.number(), lastAtMs: v.number() });

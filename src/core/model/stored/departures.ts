@@ -3,7 +3,10 @@ import * as v from 'valibot';
 import { Address, GroupColor, InstanceId } from '../observed/identity.ts';
 import { type DataOf, Integer, Ms, OptionalTrue } from './fields.ts';
 
-/** Several members are announced to leave, and are stopped one at a time (remediation/handover.ts). */
+/**
+ * A handover: AWS has announced that it will terminate several members together, so Quorate stops them gracefully one
+ * at a time to save their data (remediation/handover.ts).
+ */
 export const Handover = v.looseObject({
   sinceMs: Ms,
   /** The members that are still to leave, and the size of the cluster. */
@@ -13,12 +16,15 @@ export const Handover = v.looseObject({
   isReadable: OptionalTrue,
   /** Why the data cannot be saved: a `HandoverProblem`. */
   problem: v.exactOptional(v.string()),
-  /** The member whose turn it is. */
+  /** The member that is being deregistered and stopped now. */
   turn: v.exactOptional(
     v.looseObject({
       instanceId: InstanceId,
       address: Address,
-      /** Since when it gets no new requests; absent until the load balancer has confirmed that. */
+      /**
+       * Since when the member has received no new requests. The field is absent until the load balancer has confirmed
+       * the deregistration.
+       */
       outSinceMs: v.exactOptional(Ms),
       /** Recorded before the stop is sent. `commandId` is `null` until SSM has accepted it. */
       stop: v.exactOptional(v.looseObject({ fence: Integer, atMs: Ms, commandId: v.nullable(v.string()) })),
@@ -33,11 +39,17 @@ export const RefreshHold = v.looseObject({
   group: v.string(),
   region: v.string(),
   side: GroupColor,
-  /** As in `HealthCheckSuspension`. */
+  /**
+   * The Auto Scaling processes that Quorate has suspended. An EventBridge schedule resumes them at `untilMs`, unless
+   * Quorate does so earlier.
+   */
   processes: v.array(v.string()),
   untilMs: Ms,
   scheduleMisses: v.exactOptional(Integer),
-  /** `asked`, then `held` once AWS shows the suspension. `resumed`: an operator has ended it. `over`: nothing calls for it. */
+  /**
+   * The state of the suspension. `asked`: Quorate has requested it. `held`: AWS shows it. `resumed`: an operator has
+   * ended it. `over`: it is no longer needed.
+   */
   status: v.string(),
   /** The new instances that have failed to join. */
   failed: v.array(InstanceId),

@@ -16,14 +16,20 @@ const FencedHost = v.looseObject({
 });
 export type FencedHost = DataOf<typeof FencedHost>;
 
-/** The firewall rules on peers' hosts against one victim. The record stays until every host has removed its rule (I8). */
+/**
+ * A fence: the firewall rules with which the peers' hosts block one victim. The record stays until every host has
+ * removed its rule, so that none is left behind (cleanup invariant, I8).
+ */
 export const Fence = v.looseObject({
   fence: Integer,
   instanceId: InstanceId,
   address: Address,
   /** The victim's other EC2 addresses. Its peers may know it by one of them. */
   otherAddresses: v.exactOptional(v.array(Address)),
-  /** The victim was the master, so either all of its peers fence it or none (remediation/fence.ts). */
+  /**
+   * The victim was the Hazelcast master, so either all of its peers must block it or none of them
+   * (remediation/fence.ts).
+   */
   isMaster: v.boolean(),
   /** When the hosts remove the rule by themselves. */
   untilMs: Ms,
@@ -45,7 +51,10 @@ export const GracefulReplacement = v.looseObject({
   veterans: v.array(InstanceId),
   phase: v.picklist(['spare', 'safe', 'drain', 'stop', 'undo']),
   phaseSinceMs: Ms,
-  /** Whether this phase's action was accepted. In `undo`: whether the return to service may have been accepted. */
+  /**
+   * Whether the action of the current phase was accepted. In the phase `undo`, it means that the request to return the
+   * instance to service may have been accepted.
+   */
   isAsked: v.boolean(),
   commandId: v.nullable(v.string()),
 });
@@ -73,13 +82,19 @@ const EvictionStep = v.looseObject({
   commandId: v.nullable(v.string()),
   /** When SSM accepted the kill. Absent until then, and in rows of earlier versions. */
   sentAtMs: v.exactOptional(Ms),
-  /** The strongest sign so far that the kill has worked, and the latest time at which that can have happened (remediation/kill-effect.ts). */
+  /**
+   * The strongest sign so far that the kill has worked (`sign`), and the time by which the process must have ended
+   * (`atMs`). See remediation/kill-effect.ts.
+   */
   effect: v.exactOptional(v.looseObject({ sign: v.string(), atMs: Ms })),
 });
 export type EvictionStep = DataOf<typeof EvictionStep>;
 export type EvictionStepName = EvictionStep['rung'];
 
-/** An eviction, as a state machine that any later invocation can resume (I6). `rungs` are its steps so far. */
+/**
+ * An eviction, stored as a state machine so that any later invocation can resume it (state-store rule, I6). `rungs` are
+ * the steps that it has taken so far.
+ */
 export const Eviction = v.looseObject({
   /** The fence number (fencing token). Hosts refuse a lower one for the same victim. */
   fence: Integer,
@@ -92,12 +107,18 @@ export const Eviction = v.looseObject({
   confirmedAtMs: MsOrNull,
   /** When the victim had left the view of every cluster member. */
   evictedAtMs: MsOrNull,
-  /** `order` (an operator's command) and `retirement` (a graceful replacement) are not cancelled by a final check. */
+  /**
+   * What began the eviction: a failure that outlasted its tolerance, an operator's command (`order`), or a graceful
+   * replacement (`retirement`). A final check does not cancel the last two.
+   */
   begunBy: v.optional(v.picklist(['tolerance', 'order', 'retirement']), 'tolerance'),
   orderId: v.optional(v.nullable(v.string()), null),
   /** What is wrong with a responsive victim (safety/remedy.ts). Absent: the victim was not responsive. */
   symptom: v.exactOptional(v.string()),
-  /** The next eviction no longer waits for this one (remediation/finishing.ts). At most one eviction lacks this (I1). */
+  /**
+   * The next eviction no longer waits for this one (remediation/finishing.ts). At most one eviction lacks this flag,
+   * under the one-action-at-a-time rule (I1).
+   */
   isFinishing: OptionalTrue,
   /** Why the victim was killed, if its host did that before the eviction began (remediation/witnessed-kill.ts). */
   because: v.exactOptional(v.string()),
@@ -114,7 +135,9 @@ export const Remedy = v.looseObject({
   fence: Integer,
   instanceId: InstanceId,
   symptom: v.string(),
-  /** The kill, or the last time that another member had the symptom past its tolerance. */
+  /**
+   * When the symptom was last seen: at the kill, or later on another member that had it for longer than its tolerance.
+   */
   seenAtMs: Ms,
 });
 

@@ -9,13 +9,20 @@ import { ReplicationHeartbeat } from './replication-heartbeat.ts';
 export const PREPARING_PHASES = ['form', 'copy', 'isolate', 'level', 'restore', 'verify'] as const;
 
 /**
- * The phases in order. `launch`: the new group gets instances. `form`: they form their own cluster. `copy`: all
- * sessions are replicated once. `isolate`: unhealthy old members are killed, so that their backups become readable.
- * `level`: replication catches up. `restore`: replaces the last three by restoring a snapshot. `verify`: the new group
- * answers a test request. `switch`: traffic moves. `drain`: the old group finishes its requests. `retire`: the old
- * group is shut down. `settle`: temporary changes are reverted. `undo` is the rollback.
+ * The phases of a failover, in order.
+ * - `launch`: the new group gets instances.
+ * - `form`: they form their own cluster.
+ * - `copy`: all sessions are replicated once.
+ * - `isolate`: unhealthy old members are killed, so that the backups of their data become readable.
+ * - `level`: replication catches up.
+ * - `restore`: a snapshot is restored, instead of `copy`, `isolate` and `level`.
+ * - `verify`: the new group answers a test request.
+ * - `switch`: traffic moves.
+ * - `drain`: the old group finishes its requests.
+ * - `retire`: the old group is shut down.
+ * - `settle`: temporary changes are reverted.
  *
- * A rebuild in place uses only `replace`, `form` and `settle`.
+ * A rebuild in place uses only `replace`, `form` and `settle`. The rollback has its own phase, `undo`.
  */
 const FORWARD_PHASES = ['launch', 'replace', ...PREPARING_PHASES, 'switch', 'drain', 'retire', 'settle'] as const;
 export type ForwardPhase = (typeof FORWARD_PHASES)[number];
@@ -25,7 +32,7 @@ export type FailoverPhase = (typeof FAILOVER_PHASES)[number];
 /** In these phases a working group serves the traffic. Evictions there take priority over the failover's steps. */
 export const PHASES_ALLOWING_EVICTION: readonly FailoverPhase[] = ['drain', 'retire', 'settle', 'undo'];
 
-/** The failover only removes the old group and reverts its changes. */
+/** Whether the failover is in its last phases, in which it only removes the old group or reverts its own changes. */
 export const isEnding = ({ phase }: Pick<Failover, 'phase'>): boolean =>
   phase === 'retire' || phase === 'settle' || phase === 'undo';
 
@@ -35,7 +42,10 @@ const FailoverChange = v.variant('what', [
     what: v.literal('processes'),
     side: GroupColor,
     processes: v.array(v.string()),
-    /** As in `HealthCheckSuspension`. Earlier versions create no schedule for a failover. */
+    /**
+     * When an EventBridge schedule resumes the processes, unless Quorate does so earlier. The field is absent for
+     * earlier versions, which create no such schedule in a failover.
+     */
     untilMs: v.exactOptional(Ms),
     scheduleMisses: v.exactOptional(Integer),
   }),
@@ -55,16 +65,22 @@ const FailoverChange = v.variant('what', [
     job: v.number(),
     /** The job restores a snapshot, because no member of the old group was readable. */
     isRestoring: OptionalTrue,
-    /** The job's row says to end, so a job that has not started yet never will. */
+    /**
+     * Quorate has written the request to end into the job's row in the state table, so a job that has not started yet
+     * never will.
+     */
     isToldToEnd: OptionalTrue,
   }),
 ]);
 export type FailoverChange = DataOf<typeof FailoverChange>;
 
 const inEveryPhase = {
-  /** The fence number, which is also the id of the session replication job. */
+  /** The failover's fencing token, which is also the id of its session replication job. */
   fence: Integer,
-  /** In a failback, the replication job to reverse: changes made in the new group since are copied back. */
+  /**
+   * In a failback, the id of the replication job to reverse. The changes made in the new group since that job are
+   * copied back.
+   */
   undoes: v.optional(v.nullable(v.number()), null),
   path: v.picklist(['move', 'rebuild']),
   because: v.string(),
@@ -74,7 +90,7 @@ const inEveryPhase = {
   /** A planned switchover. It becomes a failover if the cluster loses quorum. */
   isPlanned: v.optional(v.boolean(), false),
   orderId: v.nullable(v.string()),
-  /** An operator gave the command `failover`, which overrides the gate. */
+  /** An operator gave the command `failover`, which overrides the gate for destructive actions (safety/gate.ts). */
   isForced: v.exactOptional(v.boolean()),
   /** Present in a failback after an `abort`: whether the original failover had copied every session. */
   wasCopied: v.exactOptional(v.boolean()),
@@ -89,7 +105,7 @@ const inEveryPhase = {
   size: v.number(),
   startedAtMs: Ms,
   phaseSinceMs: Ms,
-  /** Oldest first, and reverted in reverse order. */
+  /** The changes that this failover has made, oldest first. They are reverted in reverse order. */
   changed: v.array(FailoverChange),
   /** The last new heartbeat of the session replication job, and when it was seen. */
   courier: v.nullable(ReplicationHeartbeat),
@@ -104,8 +120,9 @@ const inEveryPhase = {
 };
 
 /**
- * The state machine of a failover to the other group (path `move`) or of a rebuild in place. It is stored in the row,
- * so that a later invocation can resume it after a crash (I6) and every change is reverted (I8).
+ * The state machine of a failover to the other group (path `move`) or of a rebuild in place. It is stored in the
+ * fleet's state row, so that a later invocation can resume it after a crash (state-store rule, I6) and every change is
+ * reverted (cleanup invariant, I8).
  */
 export const Failover = v.variant('phase', [
   v.looseObject({ ...inEveryPhase, phase: v.picklist(FORWARD_PHASES) }),
@@ -115,7 +132,10 @@ export const Failover = v.variant('phase', [
     undoneFor: v.nullable(v.string(), 'the reason was not kept'),
     /** The standby did not cause the rollback, so it may be tried again. */
     isStandbyFit: OptionalTrue,
-    /** An operator's `abort` before the switch was confirmed. If traffic did move, Quorate fails back. `null`: none. */
+    /**
+     * The reason for an operator's `abort` that arrived before the traffic switch was confirmed. If traffic did move,
+     * Quorate fails back. The value is `null` if there was no such command.
+     */
     abortedFor: v.optional(v.nullable(v.string()), null),
     /** The switch was already requested, so only the load balancer's state shows where the traffic goes. */
     isSwitchAsked: v.optional(v.boolean(), false),
@@ -153,7 +173,10 @@ export const Retained = v.looseObject({
   /** When a schedule resumes those processes, unless Quorate postpones it. */
   untilMs: Ms,
   scheduleMisses: v.exactOptional(Integer),
-  /** A member that was in standby for a graceful replacement; the group's size does not remove it. */
+  /**
+   * An instance that was in Auto Scaling's Standby state for a graceful replacement. Scaling the group to zero does not
+   * remove it.
+   */
   standingBy: v.exactOptional(InstanceRef),
   /** The command that retires the group. Absent: none was given. */
   retiring: v.exactOptional(v.looseObject({ orderId: v.string(), sinceMs: Ms })),

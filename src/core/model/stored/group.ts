@@ -53,7 +53,10 @@ export const CLUSTER_CONDITIONS = {
 export type ClusterCondition = keyof typeof CLUSTER_CONDITIONS;
 const ClusterCondition = v.picklist(namesOf(CLUSTER_CONDITIONS));
 
-/** Re-replication after the loss of a member. Backups count as out of sync until the members report otherwise (I4). */
+/**
+ * Re-replication after the loss of a member. Until the members report their backups in sync again, the backup-sync rule
+ * (I4) delays the next kill.
+ */
 const Resync = v.looseObject({
   sinceMs: Ms,
   /** Consecutive rounds in which every cluster member reported its backups in sync. */
@@ -67,13 +70,21 @@ const Backups = v.looseObject({
   members: v.array(
     v.looseObject({
       address: Address,
-      /** The `uuidSinceMs` of the member's process; 0 for a member outside the group; -1 if its copies do not count. */
+      /**
+       * Identifies the member's process by when it was first seen (its `uuidSinceMs`). The value is 0 for a member
+       * outside the Auto Scaling group, and -1 for a member whose copies of the data are not trusted.
+       */
       sinceMs: Ms,
     }),
   ),
-  /** Members that left alone while backups were in sync, so that the cluster kept all of their data. */
+  /**
+   * Members that left the cluster one at a time while backups were in sync, so that the cluster kept all of their data.
+   */
   covered: v.array(InstanceId),
-  /** The last membership change or negative answer; `null` while backups are known to be in sync. */
+  /**
+   * Since when Quorate has been waiting for backups to be confirmed: the last membership change, or the last report
+   * that they are not in sync. The value is `null` while they are known to be in sync.
+   */
   askingSinceMs: MsOrNull,
   /** Consecutive rounds in which every member reported its backups in sync. */
   safeRounds: v.number(),
@@ -88,7 +99,10 @@ const BrokenLink = v.looseObject({
   to: InstanceId,
   sinceMs: Ms,
   seenAtMs: Ms,
-  /** Set if a prober could not reach `to` either. After such a network outage, TCP backoff may last until this time. */
+  /**
+   * Until this time, TCP retransmission backoff may keep the link stalled even if the network has recovered. It is set
+   * if a prober could not reach `to` either, which indicates a network outage.
+   */
   stalledUntilMs: v.exactOptional(Ms),
 });
 export type BrokenLink = DataOf<typeof BrokenLink>;
@@ -125,7 +139,7 @@ const Streak = v.looseObject({
   stall: v.exactOptional(
     v.looseObject({
       anyMs: v.number(),
-      /** How long all sampled partitions have been stalled; `null`: some answer. */
+      /** How long all sampled data partitions have been stalled. The value is `null` if some of them answer. */
       allMs: MsOrNull,
       /** The time of the last round if the member was stalled in it, else `null`. */
       seenAtMs: MsOrNull,
@@ -135,11 +149,20 @@ const Streak = v.looseObject({
   reached: v.boolean(),
   /** Since when the prober has seen no failure, after the last failed round. */
   quietSinceMs: MsOrNull,
-  /** How long the current process was seen failing by its own fault, excluding the time from a failed to a good round. */
+  /**
+   * For how long the current process was seen failing, not counting stalls or an unreachable host. The time between a
+   * failed round and the next good round is excluded.
+   */
   failedMs: v.optional(v.number(), 0),
-  /** `failedMs` reduced by healthy time, and capped at the fault tolerance. */
+  /**
+   * The failure time that the member must still offset by being healthy: `failedMs` minus its healthy time, capped at
+   * the fault tolerance.
+   */
   owedMs: v.optional(v.number(), 0),
-  /** The end of the last round, if the member failed in it by its own fault; otherwise `null`. */
+  /**
+   * When the last round ended, if the member itself failed in it. The value is `null` after a good round, a stall or an
+   * unreachable host.
+   */
   badUntilMs: v.optional(MsOrNull, null),
 });
 export type Streak = DataOf<typeof Streak>;
@@ -169,7 +192,10 @@ export const MemoryTrend = v.looseObject({
   heap: v.array(MemorySample),
   /** G1's old generation with its garbage, while it is more than half full. Absent with other collectors. */
   g1Old: v.exactOptional(v.array(MemorySample)),
-  /** When the member's metrics last gave a usable level of each pool. The host is queried for the others. */
+  /**
+   * When the member's metrics last reported a usable level for class metadata and for the heap. A pool that the metrics
+   * do not cover is read from the host instead.
+   */
   classesMeteredAtS: v.exactOptional(Count),
   heapMeteredAtS: v.exactOptional(Count),
   /** Metaspace has no limit, so its exhaustion cannot be forecast. */
@@ -210,7 +236,10 @@ const MemberState = v.looseObject({
   listedAs: v.exactOptional(v.string()),
   /** The probes that the current process has answered. Absent in rows of older versions. */
   answered: v.exactOptional(Answered),
-  /** Samples of the current process. controller/memory-trends.ts stores them outside the row, which is written every 5 s. */
+  /**
+   * The memory usage history of the current process. controller/memory-trends.ts stores it outside the fleet's state
+   * row, because that row is written every 5 s.
+   */
   filling: v.exactOptional(MemoryTrend),
   /** The period in which the cluster listed a second member at this address. */
   neighbour: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, untilMs: Ms }))),
@@ -234,11 +263,14 @@ const MemberState = v.looseObject({
   rechecks: v.exactOptional(v.looseObject({ seenAtMs: Ms, answers: v.string() })),
   /** The canary partition that did not answer, to be checked again. */
   canaryPartition: v.optional(MsOrNull, null),
-  /** The instance carried the fleet's tag when EC2 last described it (I11). */
+  /** The instance carried the fleet's tag when EC2 last described it, as the opt-in tag rule (I11) requires. */
   tagged: v.optional(v.boolean(), false),
   condition: NodeCondition,
   conditionSinceMs: Ms,
-  /** The first of the consecutive inventory reads that omitted the instance. A single read may be stale. */
+  /**
+   * When the instance was first missing from the inventory, in an unbroken run of reads. It is not declared gone at
+   * once, because a single read may be stale.
+   */
   missingSinceMs: v.optional(MsOrNull, null),
 });
 export type MemberState = DataOf<typeof MemberState>;
@@ -261,12 +293,18 @@ export const GroupState = v.looseObject({
   backups: v.exactOptional(Backups),
   /** `null` while the cluster has quorum, or while no prober can see it. */
   loss: v.optional(v.nullable(Loss), null),
-  /** How long quorum was observed lost, including time in which it depended on members that may be flapping. */
+  /**
+   * The accumulated time for which quorum was observed lost. It is not reset while quorum depends on members that may
+   * be flapping.
+   */
   lostMs: v.optional(v.number(), 0),
   cuts: v.optional(v.array(BrokenLink), []),
   /** Since when an application check has failed although every member is healthy. */
   symptomsSinceMs: v.optional(MsOrNull, null),
-  /** Requests fail and no member is the cause (diagnosis/request-failures.ts); `null`: they succeed. Absent until they first did. */
+  /**
+   * Set while requests fail and no member is the cause (diagnosis/request-failures.ts). The value is `null` while
+   * requests succeed, and the field is absent until they have succeeded once.
+   */
   usersFail: v.exactOptional(v.nullable(v.looseObject({ sinceMs: Ms, ripeAtMs: Ms }))),
   /** Since when no member has admitted a prober's canary client; `null`: one does, or no canary is in use. */
   muteSinceMs: v.optional(MsOrNull, null),

@@ -24,23 +24,32 @@ const Holder = v.looseObject({
   instanceId: InstanceId,
   uuid: v.string(),
   goneAtMs: v.exactOptional(Ms),
-  /** Since when no new backups could be made before it left, and the size of the cluster then. */
+  /**
+   * `riskSinceMs` is the time from which no new backups could be made before this process left. `of` is the size of the
+   * cluster at that time.
+   */
   riskSinceMs: v.exactOptional(Ms),
   of: v.exactOptional(v.number()),
-  /** It left, or restarted, between two ticks that were far apart. */
+  /** The process left or restarted between two ticks that were far apart, so Quorate did not see how it ended. */
   isUnseen: v.exactOptional(v.literal(true)),
-  /** It left without a chance to hand its data over: it crashed, was killed, or stopped while backups were out of sync. */
+  /**
+   * The process left without a chance to hand its data over: it crashed, was killed, or stopped while backups were out
+   * of sync.
+   */
   isAbrupt: v.exactOptional(v.literal(true)),
 });
 export type Holder = DataOf<typeof Holder>;
 const Holders = v.array(Holder);
 
-/** The outage clock (alerting/outage.ts). */
+/** Tracks for how long users have been affected by an outage (alerting/outage.ts). */
 const Outage = v.looseObject({
   sinceMs: Ms,
   /** The last tick in which users were affected. */
   seenAtMs: Ms,
-  /** The last tick in which requests failed, their estimated share from 0 to 1, and the highest share so far. Absent: only data is at stake. */
+  /**
+   * The last tick in which requests failed, the estimated share of failing requests (0 to 1), and the highest share so
+   * far. The field is absent if no request has failed and only data is at risk.
+   */
   failing: v.exactOptional(v.looseObject({ atMs: Ms, share: v.number(), peak: v.number() })),
   /** The time in which users were affected, in slices of 10 s. */
   affected: v.array(v.looseObject({ fromMs: Ms, ms: v.number() })),
@@ -101,25 +110,31 @@ export const Summary = v.looseObject({
       failover: v.boolean(),
     }),
   ),
-  /** Absent: there is no impact. */
+  /** What currently hurts users or endangers their data. The field is absent if nothing does. */
   impacts: v.exactOptional(v.array(Impact)),
-  /** Absent: users were not affected in the last three minutes. */
+  /** The current outage. The field is absent if users were not affected in the last three minutes. */
   outage: v.exactOptional(Outage),
   /** Data that the cluster could not serve in this tick (`UnservedData`). */
   unserved: v.exactOptional(v.looseObject({ cause: v.string(), names: v.array(v.string()) })),
-  /** Present while the cluster lacks quorum, and from a member's departure until backups are in sync again. */
+  /**
+   * The processes that have held data since backups were last in sync. The field is present while the cluster lacks
+   * quorum, and from a member's departure until backups are in sync again.
+   */
   holders: v.exactOptional(Holders),
   /** The members' last answer was that backups are not in sync. Present only with `holders`. */
   isOutOfSync: v.exactOptional(v.literal(true)),
-  /** The counts of the latest complete minutes, newest last. Absent: the fleet does not read them. Empty: unknown. */
+  /**
+   * The load balancer's request counts for the latest complete minutes, newest last. The list is empty if the counts
+   * are unknown, and absent if the fleet does not read them.
+   */
   counts: v.exactOptional(v.array(BalancerCounts)),
-  /** When the counts were last read, and why that failed. */
+  /** When the load balancer's counts were last read, and the error if that read failed. */
   countsRead: v.exactOptional(v.looseObject({ atMs: Ms, error: v.exactOptional(v.string()) })),
   /** The members whose eviction is expected to end in a restart. Absent: none. */
   restarting: v.exactOptional(v.array(InstanceId)),
   /** The members whose termination Auto Scaling had announced, for as long as they are diagnosed or evicted. Absent: none. */
   draining: v.exactOptional(v.array(InstanceId)),
-  /** `ClusterDiagnosis.isStalled`. */
+  /** Quorum is lost only because responsive members are stalled (a copy of `ClusterDiagnosis.isStalled`). */
   isStalled: v.exactOptional(v.literal(true)),
   /** The group's desired capacity is 0. */
   isScaledToZero: v.exactOptional(v.literal(true)),
@@ -127,7 +142,7 @@ export const Summary = v.looseObject({
   routingDueAtMs: v.exactOptional(Ms),
   /** Auto Scaling replaces instances that fail the load balancer's health check, unless Quorate suspends that. */
   hasElbHealthChecks: v.exactOptional(v.literal(true)),
-  /** Members within their tolerance. */
+  /** Members that are failing, but whose tolerance has not ended yet. */
   suspects: v.array(v.looseObject({ instanceId: InstanceId, cause: v.string(), sinceMs: Ms, ripeAtMs: Ms })),
 });
 export type Summary = DataOf<typeof Summary>;
@@ -154,10 +169,13 @@ export type Affected = DataOf<typeof Affected>;
 
 /** The sessions that an incident cost (alerting/data-loss.ts). */
 const DataLoss = v.looseObject({
-  /** `all`, `some` or `unknown`. */
+  /** How many sessions were lost: `all`, `some` or `unknown`. */
   extent: v.string(),
   detail: v.string(),
-  /** Nothing else shows that anything happened, so even an unknown extent is reported. */
+  /**
+   * Every member was replaced or restarted between two checks. Nothing else shows that this happened, so the loss is
+   * reported even though its extent is unknown.
+   */
   isUnseen: v.exactOptional(v.literal(true)),
   /** No message has reported the loss yet. */
   isPending: v.exactOptional(v.literal(true)),
@@ -194,7 +212,10 @@ export const Incident = v.looseObject({
   /** The members that held the data when the incident began, or when backups were last in sync. */
   holders: v.exactOptional(Holders),
   loss: v.exactOptional(DataLoss),
-  /** Without a `loss`: `kept` if every session is known to have had a copy, else `unchecked`. Absent: not recorded. */
+  /**
+   * The outcome for sessions if no `loss` is recorded: `kept` if every session is known to have had a copy, and
+   * otherwise `unchecked`. The field is absent if no outcome was recorded.
+   */
   data: v.exactOptional(v.string()),
 });
 export type Incident = DataOf<typeof Incident>;

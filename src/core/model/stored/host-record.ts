@@ -26,9 +26,15 @@ const HostOutage = v.looseObject({
   wasUnreachable: v.boolean(),
   /** Quorate has asked the host to kill the member, so a stopped service is not an operator's doing. */
   wasKilled: v.boolean(),
-  /** The last start, reboot, pause or gap in observation. An older report is outdated. */
+  /**
+   * The time of the last service start, reboot, `quorate pause` or gap in observation. A host report from before this
+   * time is outdated.
+   */
   changedAtMs: Ms,
-  /** When the master, which alone drops and admits members, was last seen failing. Absent: it has not failed, or is this member. */
+  /**
+   * When the Hazelcast master was last seen failing. Only the master drops and admits members, so member lists do not
+   * change while it fails. The field is absent if the master has not failed, or if this member is the master.
+   */
   masterFailedAtMs: v.exactOptional(Ms),
   /** When the startup grace began. */
   graceFromMs: Ms,
@@ -46,7 +52,10 @@ export const HostRecord = v.looseObject({
   isExhausted: v.boolean(),
   report: v.exactOptional(HostReport),
   outage: v.exactOptional(HostOutage),
-  /** The deadline of the last kill command. The member may recover before the host runs it. */
+  /**
+   * The deadline of the last kill command. It is remembered because the member may recover first, and still be killed
+   * when the host runs the command.
+   */
   killDeadlineMs: v.exactOptional(Ms),
 });
 export type HostRecord = DataOf<typeof HostRecord>;

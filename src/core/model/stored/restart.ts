@@ -1,28 +1,40 @@
-/** The stored records of the lighter remedies. Earlier versions ignore them, and replace a member that stays down. */
+/**
+ * The stored records of the optional remedies: restarts in place, kills that the host confirms, and the history of
+ * silences. Earlier versions ignore these records, and replace a member that stays down.
+ */
 import * as v from 'valibot';
 import { Address, InstanceId } from '../observed/identity.ts';
 import { type DataOf, Integer, Ms } from './fields.ts';
 
-/** The restart of a member on its own host (remediation/restart.ts). It is kept for an hour, in which a second failure replaces the instance. */
+/**
+ * The restart of a member on its own host (remediation/restart.ts). The record is kept for an hour. If the member fails
+ * again in that time, its instance is replaced.
+ */
 export const Restart = v.looseObject({
   instanceId: InstanceId,
   address: Address,
   fence: Integer,
-  /** `killed`, `crashed` or `commanded`. */
+  /** Why the member is restarted: it was `killed`, it `crashed`, or an operator `commanded` it. */
   cause: v.string(),
   orderId: v.nullable(v.string()),
   startedAtMs: Ms,
-  /** `drain` and `stop` (only on command), `start`, `join`, and then `rejoined` or `failed`. */
+  /**
+   * The phases in order are `drain`, `stop`, `start`, `join`, and then `rejoined` or `failed`. Only a restart that an
+   * operator commanded has the first two.
+   */
   phase: v.string(),
   phaseSinceMs: Ms,
   /** The SSM command of this phase; `null` until SSM has accepted it. */
   commandId: v.nullable(v.string()),
-  /** Why it failed. */
+  /** Why the restart failed. */
   detail: v.exactOptional(v.string()),
 });
 export type Restart = DataOf<typeof Restart>;
 
-/** A kill that was sent before the tolerance ended, and that the host decides on (remediation/witnessed-kill.ts). */
+/**
+ * A conditional kill, sent before the member's tolerance has ended. The host carries it out only if it also finds the
+ * process unresponsive (remediation/witnessed-kill.ts).
+ */
 export const WitnessedKill = v.looseObject({
   instanceId: InstanceId,
   address: Address,
@@ -35,13 +47,19 @@ export type WitnessedKill = DataOf<typeof WitnessedKill>;
 
 const Silence = v.looseObject({ instanceId: InstanceId, endedAtMs: Ms, lastedMs: v.number() });
 
-/** The silences that ended by themselves (diagnosis/silences.ts). */
+/**
+ * The silences that ended by themselves: periods in which a member did not answer, such as GC pauses
+ * (diagnosis/silences.ts).
+ */
 export const Silences = v.looseObject({
   /** Since when the fleet has been probed every few seconds, without a gap of an hour. */
   watchedSinceMs: Ms,
-  /** Of the last 30 days, each that no later one has exceeded: the first is the longest, the last is the latest. */
+  /**
+   * The silences of the last 30 days that are longer than every later one, oldest first. So the first entry is the
+   * longest, and the last is the most recent.
+   */
   longest: v.array(Silence),
-  /** Those of the last 10 minutes. */
+  /** The silences that ended in the last 10 minutes. */
   recent: v.array(Silence),
 });
 export type Silences = DataOf<typeof Silences>;

@@ -6,7 +6,10 @@ import { type DataOf, Integer, Ms } from './fields.ts';
 /** Quorate's suspension of Auto Scaling's health checks (reversible/protection.ts), stored as `still`. */
 export const HealthCheckSuspension = v.looseObject({
   side: GroupColor,
-  /** The processes that Quorate has suspended. Empty: none is suspended, as after the first failed round. */
+  /**
+   * The Auto Scaling processes that Quorate has suspended. The list is empty while none is suspended yet, for example
+   * after only one failed probe round.
+   */
   processes: v.array(v.string()),
   /** The last round that called for the suspension, for example because requests failed on several members. */
   badAtMs: Ms,
@@ -20,8 +23,9 @@ export const HealthCheckSuspension = v.looseObject({
 export type HealthCheckSuspension = DataOf<typeof HealthCheckSuspension>;
 
 /**
- * A member outside the cluster that is deregistered until it recovers or is evicted (remediation/deregistered.ts). `untilMs`,
- * `askedAtMs`, `service` and `isStartedAgain` mirror the host's record for status and earlier versions only.
+ * A member that has left the cluster, and is deregistered from the load balancer until it recovers or is evicted
+ * (remediation/deregistered.ts). `untilMs`, `askedAtMs`, `service` and `isStartedAgain` are copies from the host's
+ * record, kept only for status output and for earlier versions.
  */
 export const DeregisteredMember = v.looseObject({
   instanceId: InstanceId,

@@ -1,11 +1,14 @@
 /**
- * Decides when Auto Scaling's health checks would do harm in the active group. suspensions.ts suspends them for that long.
+ * Decides when Auto Scaling's health checks would do harm in the active group. suspensions.ts suspends them for that
+ * long.
  *
- * With health check type ELB, Auto Scaling replaces what the load balancer finds unhealthy, and may replace a
- * deregistered target. One unhealthy member or a shared dependency can fail that check on every member. So the checks
- * are suspended from the second such round on. They stay suspended while Auto Scaling would destroy what the gate
- * protects, or the application fails on several responsive members. If no responsive member is at risk and nothing was
- * evicted for 5 min, remediation is left to Auto Scaling.
+ * With health check type ELB, Auto Scaling replaces every instance that the load balancer finds unhealthy, and may
+ * replace a deregistered target. One unhealthy member or a shared dependency can make that check fail on every member.
+ * So the checks are suspended from the second probe round that shows such a risk.
+ *
+ * They stay suspended while Auto Scaling would destroy a member that the safety gate protects, or while the application
+ * fails on several responsive members. If no responsive member is at risk and Quorate has evicted nothing for 5 min,
+ * remediation is left to Auto Scaling.
  */
 
 import { hasTrafficLeft } from '../../group-by-tag.ts';
@@ -22,24 +25,37 @@ import { blocksDestruction } from '../../safety/gate.ts';
 import { RECHECK_MS } from './resuming.ts';
 import { type Suspension, suspensionsOf } from './suspension-records.ts';
 
-/** A suspension ends only after this long without a failed round, because an unhealthy member may flap. */
+/**
+ * A suspension ends only after this much time has passed since the last bad probe round, because an unhealthy member
+ * may flap.
+ */
 const QUIET_MS = 10_000;
 
-/** `HealthCheck` marks instances, and `ReplaceUnhealthy` replaces those that are marked. */
+/**
+ * The Auto Scaling processes to suspend. `HealthCheck` marks instances as unhealthy, and `ReplaceUnhealthy` replaces
+ * those that are marked.
+ */
 export const HEALTH_CHECK_PROCESSES: readonly string[] = ['HealthCheck', 'ReplaceUnhealthy'];
 
 export interface Protection {
-  /** The record with this tick's times. */
+  /**
+   * The suspension record to store in `State.still`, with its timestamps updated for this tick; `null` if there is
+   * none.
+   */
   readonly still: HealthCheckSuspension | null;
   /** The processes that should be suspended now. */
   readonly processes: readonly string[];
-  /** The record is dropped once its processes are resumed. */
+  /** Set when the suspension is no longer needed. Its record is dropped once its processes are resumed. */
   readonly isOver?: true;
 }
 
 const NONE: Protection = { still: null, processes: [] };
 
-/** @param tick its state includes what this tick has planned so far */
+/**
+ * Decides which Auto Scaling processes should be suspended in the active group now.
+ *
+ * @param tick its state includes what this tick has planned so far
+ */
 export const protectionOf = (tick: PlanContext): Protection => {
   const { state, observation } = tick;
   const { inventory, nowMs } = observation;
@@ -51,12 +67,15 @@ export const protectionOf = (tick: PlanContext): Protection => {
   const failing = failingMembers(tick, inventory.value);
   const isProtecting = protectsMembers(tick, inventory.value, failing);
   const fresh = { side, processes: [], untilMs: 0, ...still, badAtMs: nowMs, curingAtMs: nowMs };
-  // While Quorate is paused or blind, a suspension that protects nobody is left to its schedule.
+  // While Quorate is paused by an operator or cannot observe the fleet, it keeps up only a suspension that still
+  // protects a member. Any other is not renewed, and its EventBridge schedule ends it.
   if (tick.holds.length > 0)
     return isProtecting && unchanged.processes.length > 0 ? { ...unchanged, still: fresh } : { still, processes: [] };
-  // The changeover to the group that now receives the traffic waits for this suspension to end.
+  // The traffic has moved to another group without a failover. The suspension ends, because Quorate changes over to
+  // that group only afterwards.
   if (hasTrafficLeft(inventory) && state.failover === null) return NONE;
-  // The failures that a failover has dealt with are no reason to outlast it.
+  // While a failover keeps these processes suspended, they are claimed here only if a member needs protection.
+  // Otherwise the failures that the failover has already dealt with would prolong the suspension after it ends.
   if (suspensionsOf(state).some(isHeldByFailover(state)))
     return isProtecting ? { still: fresh, processes: HEALTH_CHECK_PROCESSES } : NONE;
   const isBad = isProtecting || failing.length > 1 || mayBeRestarting(tick, inventory.value);
@@ -74,7 +93,10 @@ const isHeldByFailover =
   ({ owner, side, processes }: Suspension): boolean =>
     owner === 'failover' && side === active && processes.includes('ReplaceUnhealthy');
 
-/** Requests fail on several members, none of which Quorate protects, and for minutes it has evicted nothing. */
+/**
+ * Whether Quorate leaves remediation to Auto Scaling: requests still fail on several members, but for `RECHECK_MS` (5
+ * min) Quorate has neither protected nor evicted a member.
+ */
 export const isLeftToAutoScaling = ({ badAtMs, curingAtMs = badAtMs }: HealthCheckSuspension): boolean =>
   badAtMs - curingAtMs >= RECHECK_MS;
 
@@ -89,7 +111,8 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
       (node.isResponsive === true || activeGroupState(state).nodes[node.instanceId]?.hasWorked === true) &&
       instances.some((each) => isSame(node)(each) && !isLeaving(each)),
   );
-  // A drained member that hangs past its tolerance is left to Auto Scaling, like one that was never drained.
+  // A member that was deregistered early and is still unresponsive after its tolerance is no longer protected on that
+  // account. It is left to Auto Scaling, like a member that was never deregistered.
   const isOverdue = ({ condition }: Diagnosis): boolean => condition === 'Zombie';
   const isDeregistered = (node: Diagnosis): boolean =>
     state.aside.some(
@@ -101,7 +124,9 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
     );
   const isThreatened = (node: Diagnosis): boolean => node.suspicion !== null || failing.some(isSame(node));
   const responsive = staying.filter((node) => node.isResponsive === true && failing.some(isSame(node)));
-  // Load and long calls follow the data to the next member, and the remedy check would not see Auto Scaling's kill.
+  // A stalled or slow member is protected too. If it were replaced, its load and its long calls would move with its
+  // data to the next member. The remedy check (I14) would not stop that from repeating, because it does not see Auto
+  // Scaling's terminations.
   const isBusy = ({ instanceId, suspicion }: Diagnosis): boolean =>
     suspicion?.evidence === 'stuck' || activeGroupState(state).nodes[instanceId]?.late !== undefined;
   return (
@@ -113,7 +138,10 @@ const protectsMembers = (tick: PlanContext, { instances }: Inventory, failing: r
   );
 };
 
-/** Whether a member may be restarting. A check every 5 s makes its target unhealthy before its tolerance ends. */
+/**
+ * Whether a member may be restarting, and is still within its failure tolerance. A load balancer that checks every 5 s
+ * marks the target unhealthy before that tolerance ends, so Auto Scaling could replace it too soon.
+ */
 const mayBeRestarting = ({ state, nodes, observation: { nowMs } }: PlanContext, { instances }: Inventory): boolean =>
   nodes.some(
     (node) =>

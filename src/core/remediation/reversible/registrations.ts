@@ -1,11 +1,12 @@
 /**
- * The one owner of deregistrations that may have to be undone. Each tick computes which members should get no requests and why
- * (`claimOn`), and `planRegistrations` makes that so. No planner registers anything. An eviction deregisters its victim as its
- * first step, and leaves a record here if it is cancelled.
+ * The only module that plans load balancer deregistrations that may have to be undone. Each tick, `claimOn` computes
+ * which members should get no requests and why, and `planRegistrations` plans the calls. No other planner registers a
+ * member. An eviction deregisters its victim itself, as its first step, and leaves a record here if it is cancelled.
  *
- * A member is recorded in `State.aside` before it is deregistered, and only a member that Quorate has deregistered is registered
- * again. Nothing is changed while Quorate is blind or paused. At a traffic switch the records move into the failover, where a
- * failback finds them.
+ * A member is recorded in `State.aside` before it is deregistered, and only a member that Quorate has deregistered is
+ * registered again. Nothing is changed while Quorate cannot observe the fleet or an operator has paused it. When a
+ * failover switches the traffic, the records move into the failover's record, so that a failback can register those
+ * members again.
  */
 
 import { peerVerdict } from '../../diagnosis/peers.ts';
@@ -31,7 +32,8 @@ import { isOutsideCluster, restartRecordOf } from '../deregistered.ts';
 import { areOthersHealthy, isStableAgain, mayDrainEarly } from '../early-drain.ts';
 
 const REASONS = {
-  // The load balancer would send it requests until its health checks have failed, and again whenever it fails open.
+  // A killed member is deregistered, because the load balancer would send it requests until its health checks have
+  // failed, and again whenever all targets are unhealthy (fail-open).
   killed: 'a failover has killed it',
   suspect: 'it is failing, and the other members can take its requests',
   restarting: 'it is being restarted',
@@ -49,17 +51,22 @@ const claimOn = (
   if (isRestarting(tick.state, node.instanceId) && tick.facts.cluster.canServe) return 'restarting';
   if (tick.state.handover?.turn?.instanceId === node.instanceId) return 'leaving';
   if (isEarly === true && mayDrainEarly(tick, node) && !awaitsSuspension(tick)) return 'suspect';
-  // Without quorum the load balancer's health check is needed as evidence, and deregistering would lose it.
+  // A member outside the cluster is deregistered only while the cluster can serve. Without quorum, the load balancer's
+  // health check of that member is needed as evidence, and deregistering would end that check.
   return isOutsideCluster(tick, node) && tick.facts.cluster.canServe ? 'outside' : null;
 };
 
-/** With ELB health checks, Auto Scaling would replace a deregistered instance. protection.ts suspends them first. */
+/**
+ * Whether the deregistration must wait until protection.ts has suspended Auto Scaling's health checks. With ELB health
+ * checks running, Auto Scaling would replace a deregistered instance.
+ */
 const awaitsSuspension = ({ observation: { inventory } }: PlanContext): boolean =>
   inventory.ok && inventory.value.isCheckedByBalancer === true && !inventory.value.suspended.includes('HealthCheck');
 
 /**
- * A member that responds but has not joined has no sessions or stale ones, so it must not get requests. A broken path to one
- * prober is no reason to keep out a member that the other prober or its peers find healthy.
+ * Whether the member has recovered and may get requests again. It must have joined the cluster, because a member that
+ * only responds has no sessions or stale ones. A member that one prober cannot reach is still accepted if the other
+ * prober or its peers find it healthy.
  */
 const isBack = (tick: PlanContext, node: Member): boolean => {
   const { instanceId, suspicion, condition } = node;
@@ -73,8 +80,9 @@ const isBack = (tick: PlanContext, node: Member): boolean => {
 };
 
 /**
- * There is a healthy cluster, and it does not list the member. Without quorum the listing must have lasted, because an
- * island looks like the cluster whenever the others miss a probe.
+ * Whether there are healthy members and they do not list this member. Without quorum, a member also counts as unlisted
+ * until it has been listed for `faultToleranceMs`, because an isolated member looks like the cluster whenever the
+ * others miss a probe.
  */
 const isUnlisted = ({ policy, state, cluster, observation }: PlanContext, { instanceId }: Diagnosis): boolean => {
   const sinceMs = activeGroupState(state).nodes[instanceId]?.listedSinceMs;
@@ -83,14 +91,19 @@ const isUnlisted = ({ policy, state, cluster, observation }: PlanContext, { inst
   return !clusterHasQuorum(cluster) && observation.nowMs - sinceMs < policy.faultToleranceMs;
 };
 
-/** @param given its state is the one before planning */
+/**
+ * Plans the register and deregister calls of this tick.
+ *
+ * @param given the tick's context, with the state as it was before planning
+ */
 export const planRegistrations = (
   given: PlanContext,
   { plan, state }: PlanAndState,
 ): MaintenanceActions & Pick<PlanAndState, 'state'> => {
   const tick = { ...given, state };
   const { failover } = state;
-  // A refusal that concerns a member must not cancel a failover's own actions.
+  // Register and deregister calls wait while a failover has actions in this tick. If such a call were refused, that
+  // would cancel the failover's actions too.
   const isBusy = failover !== null && plan.kind === 'act';
   const updates = state.aside
     .filter((record) => !isRecordObsolete(tick, record))
@@ -133,7 +146,10 @@ const reconcile = (tick: PlanContext, record: DeregisteredMember, isBusy: boolea
   };
 };
 
-/** A member that was drained early waits until it is stable, unless the others need it. */
+/**
+ * Whether to delay registering a member that was deregistered early and has recovered. It waits until it has been
+ * stable for a while, unless other members are unhealthy and it is needed.
+ */
 const isDamped = (tick: PlanContext, node: Member, { isEarly, failingSinceMs }: DeregisteredMember): boolean =>
   isEarly === true && !isStableAgain(tick, node, failingSinceMs) && areOthersHealthy(tick, node);
 
@@ -151,7 +167,10 @@ const isRecordObsolete = ({ state, observation }: PlanContext, aside: Deregister
   );
 };
 
-/** EC2 lists a terminated instance for about an hour, so an instance that has been missing for longer is gone. */
+/**
+ * How long EC2 keeps listing a terminated instance: about an hour. An instance that has been missing for longer is
+ * gone.
+ */
 const EC2_RETENTION_MS = 3_600_000;
 
 export const isDeregisteredByOthers = ({ state, observation }: PlanContext, instanceId: InstanceId): boolean => {
@@ -171,7 +190,10 @@ export const withKilledMembers = (tick: PlanContext, victims: readonly Member[])
   return { ...tick, state: { ...state, aside: [...others, ...records] } };
 };
 
-/** Records the victim of an eviction that is cancelled or ends in a restart, which may have been deregistered. */
+/**
+ * Records a member whose eviction is cancelled or ends in a restart. The eviction may have deregistered it, and this
+ * record gets it registered again.
+ */
 export const withSparedMember = (
   tick: PlanContext,
   state: State,
@@ -195,8 +217,8 @@ export const withDeregisteredMembers = (
 };
 
 /**
- * In a failback, registers those members again. They may have restarted since, and the load balancer's health checks
- * keep requests away from any that have not.
+ * In a failback, registers the old group's members that Quorate had deregistered before the traffic switch. They may
+ * have restarted since, and the load balancer's health checks keep requests away from any that have not.
  */
 export const registerForFailback = (tick: PlanContext, { to, deregistered = [] }: Failover): readonly Action[] => {
   const group = inventoryOf(tick, to);
@@ -229,7 +251,8 @@ const recordsAfter = (
     const own = outcomes.filter(isSame(aside));
     if (own.some(isRegisterSettled)) return [];
     const isOut = aside.isOut || own.some((each) => each.kind === 'deregister' && isCertain(each));
-    // Only the first call shows who deregistered it: a retry may see the effect of a call whose response was lost.
+    // `wasOut` means that someone else had already deregistered the member. Only Quorate's first call can show that: a
+    // retry may see the effect of an earlier call whose response was lost.
     const isFirst = !aside.isOut && aside.deregistrations === 1;
     const wasOut = isFirst && own.some(({ wasUnregistered }) => wasUnregistered);
     return [{ ...aside, isOut, ...(wasOut && { wasOut }) }];

@@ -21,7 +21,8 @@ export const membersAtRiskOnResume = (
     const { worksSinceMs = null, failingSinceMs = null } = nodes[each.instanceId] ?? {};
     // If a member's probe responses are unreadable, only the load balancer shows that it is healthy.
     const isServing = failingSinceMs === null && each.target === 'healthy';
-    // An impairment reported by AWS is not the result of a slow boot.
+    // An instance that AWS reports as impaired is left out. Its unhealthy status is real, and not the result of a slow
+    // boot.
     const isUnimpaired = each.impairments.length === 0 && !isLeaving(each);
     return isUnimpaired && (worksSinceMs !== null || isServing);
   });
@@ -33,8 +34,9 @@ export const membersAtRiskOnResume = (
 };
 
 /**
- * The load balancer finds a slowly booted member healthy after five successful checks, by default 30 s apart. A target
- * that stays unhealthy for twice that time is left to Auto Scaling.
+ * How long resuming waits for the load balancer to find a recovered member healthy. That takes five successful checks,
+ * by default 30 s apart, and this is twice that time. A target that is still unhealthy afterwards is left to Auto
+ * Scaling.
  */
 export const RECHECK_MS = 300_000;
 
@@ -47,7 +49,7 @@ export const RECHECK_MS = 300_000;
 export const actionsToResume = (tick: PlanContext, entry: Processes, sinceMs: number): readonly GroupAction[] => {
   const { side, processes } = entry;
   const inventory = inventoryOf(tick, side);
-  // Auto Scaling may have marked an instance since the inventory was read.
+  // Wait for a newer inventory, because Auto Scaling may have marked an instance unhealthy since this one was read.
   if (inventory.ok && inventory.value.readAtMs <= sinceMs) return [];
   const { marked, failing } = membersAtRiskOnResume(tick, entry);
   if (failing.length > 0 && tick.observation.nowMs - sinceMs < RECHECK_MS) return [];

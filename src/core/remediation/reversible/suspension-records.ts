@@ -1,6 +1,7 @@
 /**
- * The record of the Auto Scaling processes that Quorate has suspended. Each process is stored with the reason that holds it, in the
- * field where earlier versions look for that reason: `failover.changed`, `retained`, `still` or `refreshHold`.
+ * Reads and writes the records of the Auto Scaling processes that Quorate has suspended. Each reason for a suspension
+ * (its `Owner`) has its own field in the state, where earlier Quorate versions also look for it: `failover.changed`,
+ * `retained`, `still` or `refreshHold`.
  */
 import type { ActionOutcome } from '../../model/actions.ts';
 import type { GroupColor } from '../../model/observed/identity.ts';
@@ -12,9 +13,9 @@ export interface Suspension {
   readonly owner: Owner;
   readonly side: GroupColor;
   readonly processes: readonly string[];
-  /** When the group's schedule resumes the processes; 0: there is no schedule. */
+  /** When the group's EventBridge schedule will resume the processes; 0 if there is no schedule. */
   readonly untilMs: number;
-  /** How many consecutive calls to create that schedule timed out or were throttled. */
+  /** How many consecutive calls to create the group's EventBridge schedule timed out or were throttled. */
   readonly scheduleMisses?: number;
 }
 

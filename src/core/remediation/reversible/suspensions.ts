@@ -1,9 +1,10 @@
 /**
- * The one owner of suspensions. Each tick computes which Auto Scaling processes should be suspended and why (`claimsOf`), and
- * `reconcile` makes that so. No planner suspends or resumes anything.
+ * The only module that suspends and resumes Auto Scaling processes. Each tick, `claimsOf` computes which processes
+ * should be suspended and why, and `reconcile` plans the calls.
  *
- * A process is recorded before it is suspended, and only recorded processes are resumed. One EventBridge schedule for each group resumes
- * them if Quorate stops running; Quorate postpones it for as long as it runs. While Quorate is blind or paused, it only renews.
+ * A process is recorded before it is suspended, and only recorded processes are resumed. Each group has one EventBridge
+ * schedule that resumes them if Quorate stops running; Quorate keeps postponing it (a renewal) for as long as it runs.
+ * While Quorate cannot observe the fleet or an operator has paused it, it only renews existing suspensions.
  */
 import {
   type GroupAction,
@@ -23,24 +24,31 @@ import { hasPlaceFor, type Suspension, suspensionsOf, withSuspensions } from './
 
 /** The time from a suspension, or its last renewal, until the schedule resumes the processes. */
 export const SUSPENDED_MS = 600_000;
-/** Leaves time for a second renewal if the controller dies during the first. */
+/**
+ * A suspension is renewed this long after it was made or last renewed. That leaves time for a second attempt before
+ * `SUSPENDED_MS` runs out, if the controller dies during the first.
+ */
 const RENEW_AFTER_MS = 240_000;
 /** A call that AWS refused, or whose response was lost, is retried after this long. */
 const RETRY_AFTER_MS = 5_000;
 
 /**
- * Health checks can cut a slow boot short, and their marks outlast the boot: an instance marked while `ReplaceUnhealthy` was
- * suspended is terminated when that process resumes. `AZRebalance` would replace instances while the cluster forms.
+ * The Auto Scaling processes that are suspended during a failover. Health checks could replace an instance that boots
+ * slowly. Suspending `ReplaceUnhealthy` alone is not enough: an instance that `HealthCheck` marks meanwhile is
+ * terminated when that process resumes. `AZRebalance` would replace instances while the cluster forms.
  */
 export const FAILOVER_PROCESSES: readonly string[] = [...HEALTH_CHECK_PROCESSES, 'AZRebalance'];
 
 interface Claim extends Pick<Suspension, 'owner' | 'side' | 'processes'> {
-  /** How soon a process that AWS shows as running is suspended again. */
+  /** If AWS shows one of these processes as running, the suspend call is repeated this long after the previous one. */
   readonly retryAfterMs: number;
   readonly reason: string;
 }
 
-/** What should be suspended now. A process that several claims name is recorded with the first. */
+/**
+ * Lists the reasons (claims) to have processes suspended now. A process that several claims name is recorded under the
+ * first of them.
+ */
 const claimsOf = (tick: PlanContext, protection: Protection, ledger: readonly Suspension[]): readonly Claim[] => {
   const { failover, retained, active, refreshHold } = tick.state;
   const failingOver =
@@ -83,14 +91,20 @@ const claimsOf = (tick: PlanContext, protection: Protection, ledger: readonly Su
   ];
 };
 
-/** A rollback does not know which group has the traffic until it reads that the routing is back. */
+/**
+ * Whether a failover that is being rolled back may have left traffic on the new group. Once the switch was requested,
+ * that is assumed until the load balancer shows all traffic on the old group.
+ */
 const mayHaveSwitched = ({ observation }: PlanContext, failover: Failover): boolean => {
   const routing = observation.move?.routing;
   const isBack = routing?.ok === true && routing.value.side === failover.from && routing.value.isHalf !== true;
   return failover.phase === 'undo' && failover.isSwitchAsked && !isBack;
 };
 
-/** A failover gives up on processes that cannot be resumed safely. They must not be left to their schedule either. */
+/**
+ * When a failover gives up on processes that cannot be resumed safely, moves them to the health check suspension record
+ * (`still`). Without a record, the EventBridge schedule would resume them anyway.
+ */
 const withAbandoned = ({ state, observation }: PlanContext, planned: State): State => {
   const onActive = (each: State): Suspension | undefined =>
     suspensionsOf(each).find(({ owner, side }) => owner === 'failover' && side === planned.active);
@@ -101,7 +115,11 @@ const withAbandoned = ({ state, observation }: PlanContext, planned: State): Sta
   return { ...planned, still: { side, processes, untilMs, badAtMs: observation.nowMs } };
 };
 
-/** @param given its state is the one before planning */
+/**
+ * Plans the suspend and resume calls of this tick, for both groups.
+ *
+ * @param given the tick's context, with the state as it was before planning
+ */
 export const planSuspensions = (
   given: PlanContext,
   { plan, state: next }: PlanAndState,
@@ -111,11 +129,13 @@ export const planSuspensions = (
   const tick = { ...given, state: { ...planned, still: protection.still } };
   const ledger = [
     ...suspensionsOf(tick.state),
-    // A failover ends only after its suspensions have. The other records may have been dropped in this tick.
+    // Adds the suspensions whose record was dropped in this tick, so that they are still resumed. A failover's are not
+    // among them, because a failover ends only after its suspensions have.
     ...suspensionsOf(given.state).filter((each) => each.owner !== 'failover' && !hasPlaceFor(tick.state, each)),
   ];
   const claims = claimsOf(tick, protection, ledger);
-  // A refusal that concerns the group without traffic must not cancel an action elsewhere.
+  // The inactive group's processes are not suspended in a tick whose actions all concern the other group. If that call
+  // were refused, it would cancel those actions too.
   const mayCall = (side: GroupColor): boolean =>
     side === planned.active ||
     plan.kind !== 'act' ||
@@ -176,7 +196,9 @@ const reconcile = (
   const waiting = released.flatMap(({ left, acts }) =>
     left === null || left.untilMs === 0 || acts.some(isResume) ? [] : [left],
   );
-  // While Quorate is paused or blind, it suspends nothing anew, and a protection that has ended is left to its schedule.
+  // While Quorate is paused by an operator or cannot observe the fleet, it only renews what is already suspended. A
+  // suspension that is no longer needed is not renewed, unless it is a failover's, and its EventBridge schedule ends
+  // it.
   const isFree = tick.holds.length === 0;
   const processes = processesIn([...held, ...waiting.filter(({ owner }) => isFree || owner === 'failover')]).filter(
     (each) => isFree || group?.suspended.includes(each) === true,
@@ -185,7 +207,8 @@ const reconcile = (
   const untilMs = isNew ? 0 : Math.max(0, ...recorded.map((each) => each.untilMs));
   const misses = Math.max(0, ...recorded.map(({ scheduleMisses = 0 }) => scheduleMisses));
   const lapsed = held.filter((each) => isFree && each.processes.some((p) => !group?.suspended.includes(p)));
-  // The first miss is retried in the next tick. Later ones wait, because each costs the tick a second.
+  // A miss is a call to create the EventBridge schedule that timed out or was throttled. The first miss is retried in
+  // the next tick. Later ones wait for `RETRY_AFTER_MS`, because each attempt delays the tick by a second.
   const afterMs = Math.min(
     [RENEW_AFTER_MS, 0][misses] ?? RETRY_AFTER_MS,
     ...lapsed.map(({ retryAfterMs }) => retryAfterMs),
@@ -222,7 +245,10 @@ const reconcile = (
 
 const isResume = (act: GroupAction): act is Extract<GroupAction, { kind: 'unsuspend' }> => act.kind === 'unsuspend';
 
-/** The next actions for processes that nothing claims any more, and what is left of their record. */
+/**
+ * Plans how to resume processes that no longer need to be suspended. Returns the next actions, and what is left of the
+ * suspension's record.
+ */
 const release = (
   tick: PlanContext,
   suspension: Suspension,
@@ -231,14 +257,16 @@ const release = (
   const mayResume = tick.holds.length === 0;
   const inventory = inventoryOf(tick, side);
   if (!hasPlaceFor(tick.state, suspension)) {
-    // Without a record there is a single call. If it fails or is not made, the schedule resumes the processes.
+    // The suspension's record is gone from the state, so the resume call cannot be retried in a later tick. If it fails
+    // or is not made, the EventBridge schedule resumes the processes.
     const isMoot = (!inventory.ok && inventory.isGone === true) || (untilMs > 0 && untilMs <= tick.observation.nowMs);
     return {
       left: null,
       acts: mayResume && !isMoot ? [{ kind: 'unsuspend', side, processes }] : [],
     };
   }
-  // A record stays until AWS shows the earlier state (I8). failover/rollback.ts removes a failover's.
+  // The record is kept until AWS shows the processes as resumed (invariant I8). A failover's record is removed by
+  // failover/rollback.ts instead.
   const isResumed = inventory.ok && !processes.some((p) => inventory.value.suspended.includes(p));
   if (owner !== 'failover' && untilMs === 0 && isResumed) return { left: null, acts: [] };
   const acts = mayResume ? actionsToResume(tick, suspension, releasedAtMs(tick, suspension)) : [];

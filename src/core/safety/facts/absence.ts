@@ -32,10 +32,12 @@ export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['a
   const { outage, report, isExhausted } = hostOf(diagnosed.state, node.instanceId) ?? {};
   if (isRestarting(diagnosed.state, node.instanceId) && outage?.mayRestart === true) return 'restarting';
   if (outage?.mayRestart !== true || isExhausted === true || !canComeBack(diagnosed, node)) return null;
-  // The cluster waits for a member that it still lists, unless the host has already started another process.
+  // A member that the cluster still lists gets no time to come back, because requests wait for it meanwhile. The
+  // exception is a host that has already started a new process.
   const isRestarted = outage.port === 'closed' && isNewProcess(outage, report);
   if (isStillListed(diagnosed, node, outage) && !isRestarted) return null;
-  // A restart that failed in this outage has stopped the service itself.
+  // A stopped service is not an operator's doing if Quorate killed it, or if a restart by Quorate failed during this
+  // outage.
   const isOurs = outage.wasKilled || hasRestartFailedSince(diagnosed.state, node.instanceId, outage.sinceMs);
   if (report?.service === 'inactive' && !isOurs) return 'stopped';
   const isCurrent = report !== undefined && report.askedAtMs >= reportCountsFromMs(diagnosed, outage);
@@ -44,8 +46,9 @@ export const absenceOf = (diagnosed: Diagnosed, node: Diagnosis): MemberFacts['a
 };
 
 /**
- * A peer that returns from a pause or a network partition briefly lists members that the cluster has dropped. While the master fails,
- * nobody can drop a member, so its listing says nothing about it.
+ * Whether the cluster really still lists the member. Two kinds of listing are ignored. A peer that returns from a GC
+ * pause or a network partition briefly lists members that the cluster has dropped. And while the Hazelcast master is
+ * failing, no member can be dropped, so being listed means nothing.
  */
 const isStillListed = (
   { policy, state, observation }: Diagnosed,

@@ -1,4 +1,7 @@
-/** Whose data had a second copy when backups were last in sync, and which members of that time are left. */
+/**
+ * Determines which members' data had a second copy when backups were last in sync, and which of those members are still
+ * there.
+ */
 
 import { backupsOf, nodeAt } from '../../diagnosis/backups.ts';
 import type { Diagnosed } from '../../model/actions.ts';
@@ -14,11 +17,15 @@ export const backupCoverOf = (diagnosed: Diagnosed, instanceId: InstanceId, memo
   if (members.length === 0) return 'neverSynced';
   const isMember = members.some(({ address, sinceMs }) => address === memory.address && sinceMs === memory.uuidSinceMs);
   if (!isMember && !covered.includes(instanceId)) return 'unsynced';
-  // In a split of two, neither member is the island: each may have served users alone.
+  // When a cluster of two splits, each member may have served users alone, so either one may hold writes that the other
+  // lacks.
   return isMember && members.length === 2 && memory.listedSinceMs === null ? 'apart' : 'synced';
 };
 
-/** The process started under observation, and the cluster has never listed it. It holds only its own writes. */
+/**
+ * Whether the process started while Quorate was observing, and the cluster has never listed it. Such a process holds
+ * none of the cluster's data, only what was written to it directly.
+ */
 const hasNeverJoined = (
   { state, observation, cluster }: Diagnosed,
   instanceId: InstanceId,

@@ -1,7 +1,8 @@
 /**
- * Recognises a member that hangs outside the cluster. Killing it takes nothing from the members that have dropped it,
- * so for I2 and I3 it is enough that a quorum of them responds. They need not be healthy: a peer that reconnects to the
- * hung member stops sending on some of its other connections until that member answers or is killed (docs/adr/0019).
+ * Recognises a member that hangs after the cluster has dropped it. Killing it costs the remaining members nothing, so
+ * the insufficient-evidence rule (I2) and the quorum-protection rule (I3) require only that a quorum of them responds.
+ * They need not be healthy, because the hung member may be the cause: a peer that reconnects to it stops sending on
+ * some of its other connections until the hung member answers or is killed (docs/adr/0019).
  */
 
 import { isNewProcess } from '../../diagnosis/host-reports.ts';
@@ -36,7 +37,8 @@ export const runsOutsideCluster = (
   if (condition !== 'Dead' || isResponsive === true || outage === undefined) return false;
   const { streaks = {} } = activeGroupState(state).nodes[instanceId] ?? {};
   return (
-    // A hung process accepts connections until its backlog is full. A member that is cut off accepts none, and may be healthy.
+    // A prober must have connected during this failure. A hung process accepts connections until its TCP backlog is
+    // full, whereas a member that is cut off by the network accepts none, and may be healthy.
     Object.values(streaks).some(({ reached }) => reached) &&
     outage.port !== 'closed' &&
     report?.service === 'running' &&
@@ -61,7 +63,11 @@ export const quorumThatDropped = (diagnosed: Diagnosed, instanceId: InstanceId):
   return isTogether && isQuorum ? working : [];
 };
 
-/** A member that answers only now and then has recent failures for every prober. A stall is not counted as one. */
+/**
+ * Whether at least one prober finds the member healthy now and has recorded no recent failure time for it. This
+ * excludes a member that answers only now and then, which has recent failures for every prober. Stalls do not count as
+ * failure time.
+ */
 const worksForOneProber = ({ state, observation }: Diagnosed, id: InstanceId): boolean => {
   const { streaks = {}, owed = {} } = activeGroupState(state).nodes[id] ?? {};
   return observation.rounds.filter(passedSelfTest).some(({ observer, findings }) => {
@@ -71,8 +77,9 @@ const worksForOneProber = ({ state, observation }: Diagnosed, id: InstanceId): b
 };
 
 /**
- * The member reported its confirmed list in this round, has given no wrong answer, and is within its tolerance. Its
- * current failure began only after the victim had hung for a while: failures that begin together suggest a shared cause.
+ * Whether the member appears to fail only because the hung victim blocks it. The member must have reported its
+ * confirmed list in this round, have given no wrong answer, and be within its tolerance. Its failure must also have
+ * begun a while after the victim's, because failures that begin together suggest a shared cause.
  */
 const isHeldUpBy = (diagnosed: Diagnosed, id: InstanceId, victim: Diagnosis): boolean => {
   const { policy, state, nodes, observation } = diagnosed;

@@ -7,28 +7,43 @@ import type { ClusterDiagnosis, Diagnosis } from '../../model/diagnosis.ts';
 import type { InstanceId } from '../../model/observed/identity.ts';
 
 export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 'condition' | 'suspicion'> {
-  /*
-   * Health. The four notions ask different questions, from the weakest to the strictest.
+  /**
+   * The next four fields describe the member's health. Each answers a different question, and they are ordered from the
+   * weakest to the strictest.
    */
-  /** The member gives Hazelcast-level answers, even if it is stalled or an island. Its data is protected. */
+  /**
+   * The member gives Hazelcast-level answers, even if it is stalled or outside the majority partition. The last-copy
+   * rule (I13) protects the data of such a member.
+   */
   readonly isResponsive: boolean;
-  /** The member is in the majority partition and not suspected, in this tick. Its copies of the data exist. */
+  /**
+   * The member is in the majority partition and is not suspected of failing in this tick, so its copies of the data
+   * count as available.
+   */
   readonly isHealthy: boolean;
-  /** From when the member counts towards quorum: it is in the majority partition and has passed for every prober for a tolerance. */
+  /**
+   * The time from which the member counts towards quorum: when it will have passed all probers' checks for the fault
+   * tolerance. It is `null` if the member cannot count, for example because it is failing or outside the majority
+   * partition.
+   */
   readonly countsForQuorumAtMs: number | null;
   /** The member is in the majority partition, but has passed its probes for less than `stableAfterMs`. Its backups are not relied on. */
   readonly isUnstable: boolean;
 
-  /*
-   * Evidence.
-   */
+  /** The next fields describe the evidence that the member has failed. */
   /** How many probers see the member fail. */
   readonly failingProbers: number;
   /** The process that was healthy accepts connections and answers nothing within the probe deadline. */
   readonly isSilent: boolean;
-  /** The member has recently been asked with a long deadline. If it answers most such questions, it is responsive. */
+  /**
+   * The member has recently been probed with a long deadline (a recheck). If it answers most rechecks, it counts as
+   * responsive.
+   */
   readonly wasRechecked: boolean;
-  /** The member passes its probes, but alone takes seconds for every read, for every prober and for a whole tolerance. */
+  /**
+   * The member passes its probes, but every canary read has taken seconds for a whole tolerance, while its peers answer
+   * in time. All probers see this.
+   */
   readonly isTooSlow: boolean;
   /** The member has served a canary read in this tick. */
   readonly servesReads: boolean;
@@ -37,10 +52,8 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   /** A second source (peers, EC2, the host or the load balancer) also reports the member as unhealthy. */
   readonly isConfirmed: boolean;
 
-  /*
-   * Membership.
-   */
-  /** The number of its member slot; `null`: the member is new or leaving, and no expected member. */
+  /** The next fields describe the member's place in the cluster. */
+  /** The number of the member's slot among the expected members. It is `null` for a member that is new or leaving. */
   readonly slot: number | null;
   /** The majority partition lists the member, and so waits for it. */
   readonly isListed: boolean;
@@ -54,21 +67,32 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
   readonly isLeaving: boolean;
   /** The cluster consists of this member and one healthy other. */
   readonly isOneOfTwo: boolean;
-  /** The partitions of a split all wait for this member, and have quorum between them. */
+  /**
+   * The cluster is split, every network partition is waiting for this member, and the other members together would have
+   * quorum.
+   */
   readonly holdsUpSplit: boolean;
   /** The process that was a member still runs, answers nothing, and is no longer listed. */
   readonly hangsOutsideCluster: boolean;
-  /** It was seen hanging, is dropped, and its host reports the process from before the failure. Its backlog may be full by now (docs/adr/0001). */
+  /**
+   * The member was seen hanging and has been dropped from the cluster, and its host reports that the same process still
+   * runs. This holds even if the process no longer accepts connections because its TCP backlog is full (docs/adr/0001).
+   */
   readonly runsOutsideCluster: boolean;
-  /** The members that have dropped such a process and respond, if they are a quorum (docs/adr/0019); else empty. */
+  /**
+   * For a member that hangs outside the cluster: the responding members that have dropped it (docs/adr/0019). The list
+   * is empty unless they form a quorum.
+   */
   readonly droppedBy: readonly InstanceId[];
 
-  /*
-   * Process and data.
-   */
+  /** The remaining fields describe the member's process and its data. */
   /** Nothing shows that the process has ended or is out of memory: not its port, its host or EC2. */
   readonly mayBeRunning: boolean;
-  /** The process is gone and may come back: an operator has stopped it, or it may be restarting within its grace. */
+  /**
+   * Why a process that is gone may come back. `stopped`: an operator has stopped it. `restarting`: it may be
+   * restarting, and is within its grace period. The value is `null` if the process is not gone, or is not expected
+   * back.
+   */
   readonly absence: 'stopped' | 'restarting' | null;
   /** When the startup grace of the current failure ends. */
   readonly graceEndMs: number;
@@ -78,19 +102,25 @@ export interface MemberFacts extends Pick<Diagnosis, 'instanceId' | 'address' | 
 }
 
 /**
- * How a member's data stood when backups were last in sync. `empty`: the process never joined. `neverSynced`: backups were never
- * confirmed. `unsynced`: not while this process was a member. `apart`: one of two that ran alone. `synced`: its data had a backup,
- * which still exists unless another member of that time is lost.
+ * Whether a member's data has a backup, judged by the last time that backups were in sync.
+ * - `empty`: the process never joined the cluster.
+ * - `neverSynced`: backups were never confirmed in sync.
+ * - `unsynced`: backups were not confirmed in sync while this process was a member.
+ * - `apart`: the member belongs to a cluster of two, and ran separately from the other member.
+ * - `synced`: its data had a backup, which still exists unless another member has been lost since.
  */
 export type BackupCover = 'empty' | 'neverSynced' | 'unsynced' | 'apart' | 'synced';
 
-/** A member of the time when backups were last in sync. */
+/** A member that was in the cluster when backups were last in sync. */
 export interface SyncedMember {
   /** The instance id, or the address of a member outside the group. */
   readonly name: string;
   /** The same process still runs. */
   readonly isSameProcess: boolean;
-  /** The same process is still healthy. Of a member outside the group, only its peers' lists are known. */
+  /**
+   * The same process still runs and is healthy. A member outside the Auto Scaling group is not probed, so it counts as
+   * intact while all healthy members list it.
+   */
   readonly isIntact: boolean;
 }
 
@@ -105,9 +135,14 @@ export interface ClusterFacts extends Pick<ClusterDiagnosis, 'condition' | 'beca
   readonly canServe: boolean;
   /** Quorum is lost, but the remaining members serve, and replacing the missing ones restores it. */
   readonly isRepairable: boolean;
-  /** Empty: backups were never known to be in sync. */
+  /**
+   * The members that were in the cluster when backups were last in sync. The list is empty if backups were never known
+   * to be in sync.
+   */
   readonly synced: readonly SyncedMember[];
-  /** The members that left alone while backups were in sync. */
+  /**
+   * The members that left the cluster one at a time while backups were in sync, so that none of their data was lost.
+   */
   readonly covered: readonly InstanceId[];
 }
 

@@ -9,11 +9,17 @@ import { type InstanceId, isSame } from '../../model/observed/identity.ts';
 import { activeGroupState, hostOf } from '../../model/state.ts';
 import type { MemberState } from '../../model/stored/group.ts';
 
-/** In doubt the member has joined: one that works without giving its uuid leaves no trace of having been in the majority partition. */
+/**
+ * Whether a process on this instance has been in the cluster, or may have been. A member without a UUID leaves no
+ * record of having been in the majority partition, so it is assumed to have joined if it was ever healthy.
+ */
 export const hasJoined = ({ coreUuid, listedSinceMs, hasWorked, uuid }: MemberState): boolean =>
   coreUuid !== null || listedSinceMs !== null || (hasWorked && uuid === '');
 
-/** Applies to an instance without a member slot. */
+/**
+ * Whether the instance has failed without ever becoming an expected member. The caller must have checked that it has no
+ * member slot.
+ */
 export const isFailedLaunch = (diagnosed: Diagnosed, instanceId: InstanceId, memory: MemberState): boolean => {
   const { state, cluster, observation } = diagnosed;
   if (memory.condition !== 'Dead') return false;
@@ -23,9 +29,10 @@ export const isFailedLaunch = (diagnosed: Diagnosed, instanceId: InstanceId, mem
 };
 
 /**
- * In a group without any member, no peer shows that the probers can read a healthy one: a wrong port in the fleets file looks the same.
- * So no target may be healthy, and the host must report the service as failed, or the load balancer must fail an instance whose whole
- * life Quorate has watched.
+ * Whether an instance has failed to launch in a group that has no members at all. The probes alone cannot show that,
+ * because a wrong port in the fleets file would look the same. So the load balancer must have no healthy target, and a
+ * second source must confirm the failure: either the host reports the service as failed, or the load balancer finds the
+ * instance unhealthy and Quorate has observed it since its launch.
  */
 const failsInEmptyGroup = ({ state, observation }: Diagnosed, instanceId: InstanceId, memory: MemberState): boolean => {
   const side = activeGroupState(state);
@@ -37,7 +44,10 @@ const failsInEmptyGroup = ({ state, observation }: Diagnosed, instanceId: Instan
   return hostOf(state, instanceId)?.report?.service === 'failed' || (isWatched && instance?.target === 'unhealthy');
 };
 
-/** Without quorum we cannot tell which partition is the real cluster, so a member that another one lists is not gone. */
+/**
+ * Whether the member is `Dead` or a `Ghost`, and no member outside the majority partition lists it. The second
+ * condition is needed because, without quorum, Quorate cannot tell which network partition is the real cluster.
+ */
 export const isGone = (
   { state, cluster }: Diagnosed,
   instanceId: InstanceId,
@@ -72,10 +82,12 @@ export const mayBeSplit = ({ condition }: ClusterDiagnosis): boolean =>
   condition === 'Split' || condition === 'Unknown';
 
 /**
- * The partitions of a split can all wait for one unhealthy member, and do not merge before it is gone. That member is
- * identified beyond doubt when all others are healthy, list it, and have quorum between them. A partition still lists
- * the other one until it has given up the master, which needs an answer from the unhealthy member; until then the
- * cluster is `Unknown`, not `Split`.
+ * Whether this unhealthy member keeps a split cluster from merging. All network partitions can be waiting for one
+ * member, and then do not merge until it is gone. That member is identified beyond doubt when all the others are
+ * healthy, list it, and together have quorum.
+ *
+ * The cluster's condition may be `Unknown` as well as `Split`. One partition keeps listing the other until it has given
+ * up on the master, and that step needs an answer from the unhealthy member.
  */
 export const holdsUpSplit = (
   { policy, state, cluster, observation: { nowMs } }: Diagnosed,

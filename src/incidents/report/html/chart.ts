@@ -17,11 +17,13 @@ interface Span extends Period {
   readonly tone: Tone;
 }
 
-/** With more members, the lanes of those that stayed healthy are drawn thin. */
+/** If a report has more members than this, the rows of the members that stayed healthy are drawn thin. */
 const ROOMY_MEMBERS_MAX = 12;
-/** d3 picks round times, and returns up to twice as many as this. */
+/** The number of labels requested for the time axis. d3 picks round times, and may return up to twice as many. */
 const AXIS_TICKS = 5;
-/** One failure among 50 must stay visible. In percent of the row's height. */
+/**
+ * The minimum height of a non-zero column, in percent of the row's height, so that one failure among 50 stays visible.
+ */
 const COLUMN_MIN = 8;
 
 export const chartOf = (report: IncidentReport): Markup => {
@@ -90,7 +92,10 @@ const columns = (
 
 const maxOf = (values: readonly number[]): number => values.reduce((a, b) => Math.max(a, b), 0);
 
-/** One bar for each minute, with its numbers: a chart of columns would show an unknown minute as 0. */
+/**
+ * Draws the load balancer's 5xx counts as one labelled bar per minute. A column chart is not used, because a minute
+ * without data would look like 0.
+ */
 const countRows = ({ counts, fromMs, toMs }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   if (counts.length === 0) return [];
   const known = new Map(counts.map((minute) => [minute.fromMs, minute]));
@@ -184,7 +189,7 @@ const isEventful = ({ statuses }: TimelineMember): boolean =>
 const isAffected = ({ incident }: IncidentReport, { instanceId }: TimelineMember): boolean =>
   incident?.members.some((each) => each.instanceId === instanceId) ?? false;
 
-/** The summary's start, duration and status on the time axis. */
+/** Draws the incident's row: a bar from its start until the recovery, and another for the time after it. */
 const incidentRows = ({ incident, summary, toMs }: IncidentReport, x: TimeToPercent): readonly Markup[] => {
   if (incident === null) return [];
   const { startedAtMs, durationMs } = summary;
@@ -241,7 +246,9 @@ const memoryRows = (report: IncidentReport, x: TimeToPercent): readonly Markup[]
       : [row('plot memory', name, plot(`${title} by member`, ['100 %', '50 %', '0 %'], lines))];
   });
 
-/** The line breaks wherever the member gave no reading. */
+/**
+ * Builds the SVG path of one member's usage of a memory pool. The line has a gap wherever the member reported no value.
+ */
 const stepLine = ({ memory }: TimelineMember, pool: keyof MemoryUse, x: TimeToPercent): string => {
   let endMs: number | null = null;
   let path = '';

@@ -35,7 +35,8 @@ export const pageDataOf = (report: IncidentReport): Markup => {
     members: report.members.map(({ instanceId, address, statuses }) => [
       id(instanceId),
       id(address),
-      // Times are relative here, because there is an entry for every change of every member.
+      // These times are stored relative to the start of the report to keep the page small: there is an entry for every
+      // change of every member.
       statuses.map((status) => [
         status.fromMs - fromMs,
         status.toMs - fromMs,
@@ -49,11 +50,14 @@ export const pageDataOf = (report: IncidentReport): Markup => {
     ]),
   };
   const json = JSON.stringify({ ...data, texts: [...texts.keys()].map((text) => printable(text)) });
-  // Without `<`, no text can end the script element that holds the data.
+  // Every `<` is escaped, so that no text can close the script element that holds this data.
   return new Markup(json.replaceAll('<', '\\u003c'));
 };
 
-/** Layout only: recording format 1 stores one sentence. The results of the actions, which end it, are listed separately. */
+/**
+ * Splits a tick's summary sentence into clauses for display, because recording format 1 stores it as one string. The
+ * results of actions at the end of the sentence are dropped, because the page lists them separately.
+ */
 const clausesOf = (sentence: string): readonly string[] =>
   sentence.replace(/(: \w+ (done|failed|deferred|unknown|skipped)\b.*|\.)$/, '').split('; ');
 

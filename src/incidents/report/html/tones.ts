@@ -15,8 +15,8 @@ export const toneOf = (condition: string): Tone =>
   CONDITIONS.find(([, conditions]) => conditions.includes(condition))?.[0] ?? 'neutral';
 
 /**
- * The controller does not diagnose a draining instance, and reports it as `Unknown`. Its lane shows the AWS state
- * instead.
+ * The label of a status in a member's row of the timeline chart. The controller does not diagnose an instance that is
+ * being terminated, and gives it the condition `Unknown`. The chart shows `Terminating` instead.
  */
 export const laneLabelOf = (status: MemberStatus): string =>
   status.condition === 'Unknown' && /Terminat|shutting-down/.test(status.aws) ? 'Terminating' : labelOf(status);
