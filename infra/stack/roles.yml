@@ -45,7 +45,7 @@ Resources:
                   - elasticloadbalancing:DescribeTargetHealth
                   - ssm:DescribeInstanceInformation
                 Resource: '*'
-              # lambda-prober.ts lambdaObserver.
+              # lambda-prober.ts lambdaProber.
               - &ask
                 Sid: Ask
                 Effect: Allow
@@ -57,7 +57,7 @@ Resources:
                 Action: [elasticloadbalancing:DeregisterTargets, elasticloadbalancing:RegisterTargets]
                 Resource: !Sub 'arn:${AWS::Partition}:elasticloadbalancing:${AWS::Region}:${AWS::AccountId}:targetgroup/*'
                 Condition: &tagged { StringEquals: { aws:ResourceTag/quorate:fleet: '${file(infra/stack/fleets.cjs):acting}' } }
-              # host-commands.ts orderHosts, askHost: Quorate's own documents ...
+              # host-commands.ts sendHostCommand, askHost: Quorate's own documents ...
               - Sid: OrderDocument
                 Effect: Allow
                 Action: ssm:SendCommand

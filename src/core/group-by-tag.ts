@@ -11,6 +11,7 @@ import type { Inventory } from './model/observed/inventory.ts';
 import type { State } from './model/state.ts';
 import { type Eviction, evictionStepOf } from './model/stored/eviction.ts';
 import { EMPTY_GROUP_STATE } from './model/stored/group.ts';
+import { type Operation, operationsOf } from './operations.ts';
 
 /** What the inventory reader needs to know in order to choose the group. */
 export interface Followed {
@@ -25,13 +26,29 @@ export const followedIn = (state: State): Followed | undefined =>
   state.following && {
     group: state.following.group,
     mayLeave:
-      state.failover === null &&
-      state.retirement === null &&
+      !operationsOf(state).some(delaysChangeover) &&
       state.fences.length === 0 &&
-      (state.still?.processes.length ?? 0) === 0 &&
-      state.evictions.every((each) => each.confirmedAtMs === null || isOnlyDraining(each)),
+      (state.still?.processes.length ?? 0) === 0,
     isRebuilding: state.failover !== null,
   };
+
+/** Whether a changeover would leave this operation half done, for example with a member that is killed but not started. */
+const delaysChangeover = ({ kind, record }: Operation): boolean => {
+  switch (kind) {
+    case 'failover':
+    case 'replacement':
+    case 'witnessedKill':
+      return true;
+    case 'eviction':
+      return record.confirmedAtMs !== null && !isOnlyDraining(record);
+    case 'restart':
+      return record.phase !== 'join';
+    // These two only protect the data of a group that no longer receives traffic.
+    case 'handover':
+    case 'refreshHold':
+      return false;
+  }
+};
 
 /**
  * Whether the eviction only waits for Auto Scaling to drain and terminate the instance. That can take minutes, so it

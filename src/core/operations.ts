@@ -77,3 +77,7 @@ export const remediationsOf = (state: State): readonly Operation[] =>
 /** The evicted member has left the cluster, and only the termination of its instance remains. That can take minutes. */
 export const awaitsTermination = (operation: Operation): boolean =>
   operation.kind === 'eviction' && operation.record.evictedAtMs !== null;
+
+/** The instance refresh is halted because a new member failed to start. Only an operator can end that. */
+export const awaitsOperator = (operation: Operation): operation is OperationOfKind<'refreshHold'> =>
+  operation.kind === 'refreshHold' && operation.record.failed.length > 0;

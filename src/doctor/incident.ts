@@ -2,20 +2,20 @@
 
 import { NO_QUORUM_CONDITIONS } from '../core/alerting/incident.ts';
 import { activeGroupState, type State } from '../core/model/state.ts';
-import { awaitsTermination, operationsOf } from '../core/operations.ts';
+import { awaitsOperator, awaitsTermination, operationsOf } from '../core/operations.ts';
 import { OPERATION_NAMES } from '../text/operations.ts';
 import { isStale } from '../views/status.ts';
 
 /**
  * Describes the incident that is in progress. The cluster conditions `Blind` and `Unknown` are not incidents here,
  * because they are how a configuration error shows, which doctor should then look for. An evicted instance that only
- * awaits its termination is not an incident either.
+ * awaits its termination is not an incident either, nor is a halted instance refresh, whose cause doctor may find.
  *
  * @returns a description, or `null` if there is no incident
  */
 export const incidentIn = (state: State | null, nowMs: number): string | null => {
   if (state === null) return null;
-  const operation = operationsOf(state).find((each) => !awaitsTermination(each));
+  const operation = operationsOf(state).find((each) => !awaitsTermination(each) && !awaitsOperator(each));
   if (operation !== undefined) return `${OPERATION_NAMES[operation.kind]} is in progress`;
   if (isStale({ state, nowMs })) return null;
   const { cluster } = activeGroupState(state);

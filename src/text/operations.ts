@@ -1,4 +1,7 @@
-/** Describes an operation with the same text for `status`, `plan`, `explain`, notifications and the log. */
+/**
+ * Describes an operation and its phases for `status`, `plan`, `explain`, notifications and the log. Output that shows
+ * more detail, such as an eviction's steps, builds on the same phrases.
+ */
 
 import type { Handover, RefreshHold } from '../core/model/stored/departures.ts';
 import type { Eviction, GracefulReplacement } from '../core/model/stored/eviction.ts';

@@ -56,7 +56,7 @@ export const MUTATIONS: readonly Mutation[] = [
     name: 'backup-sync',
     fault: 'the backup sync rule is dropped',
     file: 'src/core/safety/permit.ts',
-    from: 'blocksDuringReplication, // I4',
+    from: 'blocksDuringReplication, // backup sync (I4)',
     to: '',
     caughtBy: 'test/simulation/timelines/remediation/replacement.test.ts',
   },

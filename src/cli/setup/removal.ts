@@ -7,10 +7,10 @@ import { type Fleet, fleetOn, withFollowed } from '../../config/fleet.ts';
 import { confirmedImpacts } from '../../core/alerting/impact.ts';
 import type { GroupColor } from '../../core/model/observed/identity.ts';
 import type { State } from '../../core/model/state.ts';
-import { operationsOf } from '../../core/operations.ts';
+import { awaitsOperator, operationsOf } from '../../core/operations.ts';
 import { suspensionsOf } from '../../core/remediation/reversible/suspension-records.ts';
 import { quoted } from '../../doctor/fixes.ts';
-import { OPERATION_NAMES } from '../../text/operations.ts';
+import { OPERATION_NAMES, refreshCommands } from '../../text/operations.ts';
 import { type FleetStatus, isStale } from '../../views/status.ts';
 import { commandLine, type GlobalOptions } from '../shared/options.ts';
 
@@ -27,6 +27,10 @@ export const reasonToWait = (status: FleetStatus, options: GlobalOptions): strin
   // group may have been deleted already, or replaced by several others.
   const isBlind = confirmedImpacts(state.summary?.impacts ?? [], status.nowMs)[0]?.kind === 'blind';
   if (isBlind || state.following?.doubt != null) return null;
+  if (awaitsOperator(operation)) {
+    const halted = `the instance refresh of fleet ${fleet} is halted, because a new member failed to start. Run one of:`;
+    return [halted, ...refreshCommands(operation.record)].join('\n  ');
+  }
   // While an operator has paused Quorate, the action makes no progress, so the advice begins with `quorate resume`.
   const resume = pause === null ? '' : `run ${commandLine(`resume --fleet ${fleet}`, options)}, `;
   const wait = `wait until ${commandLine('status', options)} shows none (it names what blocks one), then run ${commandLine('pause --all', options)}`;

@@ -1,13 +1,14 @@
 /**
  * The eviction sequence as a state machine: which step comes next, and what confirms the previous one.
  *
- * final check -> deregister -> kill -> (no member lists it) -> replace -> (terminated) -> done
+ *   final check -> deregister -> kill -> (no member lists it) -> replace -> (terminated) -> done
+ *                                 |                                ^ |
+ *                                 | host unreachable: in parallel  | '--> terminate by force
+ *                                 | unconfirmed in time, or failed |
+ *                                 '-------> fence on the peers ----'
+ *                                             lifted if it fails
  *
- * There are two fallbacks:
- * - If the kill fails or is not confirmed in time, the peers fence the victim (block its address) before it is
- * replaced. If the victim's host is unreachable, the fence starts in parallel with the kill. A fence that fails is
- * lifted.
- * - If `replace` does not end the instance, it is terminated by force.
+ * A fence is a set of firewall rules on the peers that block the victim's address.
  *
  * The final check is the last point at which an eviction is cancelled. Its result is valid for as long as the kill may
  * take. After a longer interruption (`quorate pause`, a handover, blind probers) the check is repeated, unless the

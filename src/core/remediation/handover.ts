@@ -3,7 +3,7 @@
  * a member that stops does not migrate its data, so members that end together take both copies of some sessions with
  * them. Quorate therefore stops them gracefully beforehand, one at a time:
  *
- * deregister -> (its requests have ended, backups reported in sync) -> stop -> (no member lists it) -> the next one
+ *   deregister -> (its requests have ended, backups reported in sync) -> stop -> (no member lists it) -> the next one
  *
  * The last one is left to AWS. reversible/registrations.ts deregisters a member, and registers it again if it stays
  * after all.

@@ -1,4 +1,6 @@
-/** What a fleet that selects its group by tag does before, during and after a deployment. */
+/**
+ * Tests the controller before, during and after a deployment, for a fleet that selects its Auto Scaling group by tag.
+ */
 import { describe, expect, it } from 'vitest';
 import { refusalFor } from '../../../src/controller/preconditions.ts';
 import { rowOf, textOfState } from '../../../src/controller/state-row.ts';
@@ -109,6 +111,17 @@ describe('a fleet that follows its tag', () => {
     expect(followedIn(IN_OLD)?.mayLeave).toBe(true);
     expect(followedIn(state)?.mayLeave).toBe(false);
     expect(actsIn(run(following(withVictim(hung), NEW), state, 0))).toContain('kill');
+  });
+
+  it.each([
+    ['stop', false],
+    ['start', false],
+    ['join', true],
+  ])('leaves during a restart in phase %s: %s', (phase, mayLeave) => {
+    const member = { instanceId: idOf(3), address: addressOf(3), fence: 1, cause: 'killed', orderId: null };
+    const restart = { ...member, startedAtMs: T0, phase, phaseSinceMs: T0, commandId: null };
+
+    expect(followedIn({ ...IN_OLD, restarts: [restart] })?.mayLeave).toBe(mayLeave);
   });
 
   it('resumes the health checks that it suspended before it leaves', () => {

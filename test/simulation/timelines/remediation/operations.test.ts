@@ -1,11 +1,14 @@
-/** Every command agrees on what is in progress, in each tick of stories that the real loop plays. */
+/**
+ * Tests that all CLI commands agree on which operation is in progress, at every tick of stories played by the real
+ * controller loop.
+ */
 import { describe, expect, it } from 'vitest';
 import { statusLines } from '../../../../src/cli/inspect/status-lines.ts';
 import { leftovers, reasonToWait } from '../../../../src/cli/setup/removal.ts';
 import { incidentIn } from '../../../../src/doctor/incident.ts';
 import { statusVerdict } from '../../../../src/views/status-report.ts';
 import { FLEET } from '../../../support/aws/wire-fleet.ts';
-import { FAULTS } from '../../stories/faults.ts';
+import { at, FAULTS } from '../../stories/faults.ts';
 import { NAMED } from '../../stories/named.ts';
 import { story } from '../../stories/story.ts';
 import { drive } from '../../world/drive.ts';
@@ -50,7 +53,7 @@ describe('an operation in progress', () => {
     },
     {
       name: 'a hold on an instance refresh',
-      script: scriptOf('failing-refresh'),
+      script: story('', 2, { bootMs: 105_000 }, [{ at: at(), what: 'refresh', everyMs: 60_000 }]).script,
       applies: ({ refreshHold }: State) => refreshHold?.status === 'held',
       line: 'in flight holding the instance refresh',
     },
@@ -61,6 +64,15 @@ describe('an operation in progress', () => {
       expect(reasonToWait(status, OPTIONS)).toMatch(/is under way: wait until/);
       expect(incidentIn(status.state, status.nowMs)).toMatch(/is in progress$/);
       expect(leftovers(FLEET, status.state)).toContainEqual(expect.stringContaining(`${name} was not completed`));
+    }
+  });
+
+  it('lets doctor run during a halted instance refresh, and remove says how to end it', async () => {
+    const statuses = await statusesWhile(scriptOf('failing-refresh'), (state) => !!state.refreshHold?.failed.length);
+
+    for (const status of statuses) {
+      expect(incidentIn(status.state, status.nowMs) ?? '').not.toContain('instance refresh');
+      expect(reasonToWait(status, OPTIONS)).toContain('aws autoscaling cancel-instance-refresh');
     }
   });
 
